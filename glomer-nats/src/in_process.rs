@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use clap::Parser;
+use glomer_runtime::driver::AnyNode;
 use glomer_runtime::log::{Level, Record};
 use glomer_runtime::store::{Directory, Durability, Store};
 use glomer_runtime::{Batch, Init, Node, Output};
@@ -67,8 +68,16 @@ pub fn run<S: Default + 'static>() -> ExitCode {
 
 /// Like [`run`], with a function that creates the state from `init`.
 pub fn run_with<S: 'static>(make: impl FnMut(&Init) -> S + 'static) -> ExitCode {
-    let Arguments { log, node_args } = Arguments::parse();
     let make = Rc::new(RefCell::new(make));
+    serve(&|seed| {
+        let make = make.clone();
+        Ok(AnyNode::erased(seed, move |init| make.borrow_mut()(init))?)
+    })
+}
+
+/// Runs the nodes that `start` creates from a seed.
+fn serve(start: &dyn Fn(u64) -> Result<AnyNode>) -> ExitCode {
+    let Arguments { log, node_args } = Arguments::parse();
     cli::block_on(log, async {
         let (connection, carrier) = node_args.connect().await?;
         let mut node = InProcessNode {
@@ -77,11 +86,7 @@ pub fn run_with<S: 'static>(make: impl FnMut(&Init) -> S + 'static) -> ExitCode 
             level: level(log.level()),
             // Other threads may wake the futures of the node.
             waker: Arc::new(NotifyWaker(Notify::new())),
-            start: || {
-                let make = make.clone();
-                let seed = RandomState::new().hash_one(0);
-                Ok(Node::with(seed, move |init| make.borrow_mut()(init))?)
-            },
+            start,
             node: None,
             store: None,
             output: Output::default(),
@@ -96,13 +101,13 @@ pub fn run_with<S: 'static>(make: impl FnMut(&Init) -> S + 'static) -> ExitCode 
 }
 
 /// A node with its environment.
-struct InProcessNode<S: 'static, F> {
+struct InProcessNode<'a> {
     connection: Connection,
     carrier: Carrier,
     level: Level,
     waker: Arc<NotifyWaker>,
-    start: F,
-    node: Option<Node<S>>,
+    start: &'a dyn Fn(u64) -> Result<AnyNode>,
+    node: Option<AnyNode>,
     store: Option<Store<Directory>>,
     output: Output,
     /// Lines for the node.
@@ -120,7 +125,7 @@ impl Wake for NotifyWaker {
     }
 }
 
-impl<S: 'static, F: Fn() -> Result<Node<S>>> InProcessNode<S, F> {
+impl InProcessNode<'_> {
     async fn run(&mut self) -> Result<()> {
         let mut stop = std::pin::pin!(signals::wait());
         loop {
@@ -169,7 +174,7 @@ impl<S: 'static, F: Fn() -> Result<Node<S>>> InProcessNode<S, F> {
     }
 
     fn start(&mut self) -> Result<()> {
-        let mut node = (self.start)()?;
+        let mut node = (self.start)(RandomState::new().hash_one(0))?;
         node.set_log_level(self.level);
         node.warn_of_other_states();
         node.set_waker(self.waker.clone().into());
@@ -199,9 +204,10 @@ impl<S: 'static, F: Fn() -> Result<Node<S>>> InProcessNode<S, F> {
             };
             let line = self.processed..self.processed + length;
             let lines = std::mem::take(&mut self.lines);
-            let handled = self
-                .active_node()
-                .map(|node| node.handle(now, &lines[line]));
+            let handled = self.active_node().map(|node| {
+                node.begin(now);
+                node.receive(&lines[line]);
+            });
             self.lines = lines;
             if handled.is_none() {
                 break;
@@ -218,13 +224,14 @@ impl<S: 'static, F: Fn() -> Result<Node<S>>> InProcessNode<S, F> {
         if let Some(node) = self.active_node()
             && node.deadline().is_some_and(|due| due <= now)
         {
-            node.tick(now);
+            node.begin(now);
+            node.end();
         }
         self.forward_output()
     }
 
     /// Returns the node, unless it is paused or its output waits.
-    fn active_node(&mut self) -> Option<&mut Node<S>> {
+    fn active_node(&mut self) -> Option<&mut AnyNode> {
         let is_active = !self.carrier.is_paused() && !self.carrier.is_backed_up();
         self.node.as_mut().filter(|_| is_active)
     }

@@ -1,7 +1,8 @@
 //! The interface between a node and its driver, for drivers of your own.
 //!
-//! A [`Node`](crate::Node) does no I/O. Its driver calls [`turn`](crate::Node::turn) with the new
-//! lines, takes the [`Output`], and does its [`Action`]s in order. It also
+//! A [`Node`](crate::Node) does no I/O. Its driver calls [`begin`](crate::Node::begin),
+//! [`receive`](crate::Node::receive) for each new line, and [`end`](crate::Node::end). Then it takes the
+//! [`Output`], and does its [`Action`]s in order. It also
 //! [takes](crate::Node::take_log) and shows the log. [`run`](crate::run()) is a
 //! driver for standard input and output, and [`sim::Host`](crate::sim::Host) is one for virtual
 //! time.
@@ -26,9 +27,11 @@
 //!     r#"{"src":"c1","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}}"#,
 //!     r#"{"src":"c1","dest":"n1","body":{"type":"keep","msg_id":2,"value":7}}"#,
 //! ];
-//! node.turn(Duration::ZERO, |node| {
-//!     lines.iter().for_each(|line| node.handle(Duration::ZERO, line.as_bytes()));
-//! });
+//! node.begin(Duration::ZERO);
+//! for line in lines {
+//!     node.receive(line.as_bytes());
+//! }
+//! node.end();
 //!
 //! let mut done = Vec::new();
 //! let mut output = Output::default();
@@ -53,3 +56,4 @@
 
 pub use crate::core::{Action, Batch, Contents, Outgoing, Output, Write, Writes};
 pub use crate::message::{NodeName, NodeNameError, SERVICES, is_client, is_service};
+pub use crate::node::{AnyNode, AnyState};

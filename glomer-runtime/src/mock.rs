@@ -318,6 +318,11 @@ impl Mock {
                 continue;
             };
             if let Some(answer) = self.ask(&dest, &envelope) {
+                let answer = || {
+                    let line = answer?;
+                    let reply = read::read(line.as_bytes()).expect("the mock writes messages");
+                    Ok(read::KeptReply::of(&reply.body))
+                };
                 let core = &self.core;
                 did |= core
                     .rpcs

@@ -15,6 +15,8 @@ thread_local! {
     static CATCHING: Cell<bool> = const { Cell::new(false) };
     /// Its panics so far.
     static SEEN: RefCell<Vec<Panic>> = const { RefCell::new(Vec::new()) };
+    /// The last panic outside of handlers.
+    static UNCAUGHT: Cell<Option<String>> = const { Cell::new(None) };
 }
 
 /// A panic, as the hook sees it.
@@ -82,6 +84,11 @@ fn catch_panic<R>(f: impl FnOnce() -> R) -> Result<R, (String, Option<Panic>)> {
     })
 }
 
+/// Takes the place and the message of this thread's last panic outside of handlers.
+pub(crate) fn take_uncaught() -> Option<String> {
+    UNCAUGHT.try_with(Cell::take).ok()?
+}
+
 /// Only the panic hook knows the position of a panic.
 fn install_hook() {
     static HOOK: Once = Once::new();
@@ -89,6 +96,10 @@ fn install_hook() {
         let previous = panic::take_hook();
         panic::set_hook(Box::new(move |info| {
             if !CATCHING.get() {
+                let place = info.location().map(ToString::to_string).unwrap_or_default();
+                let text = format!("{place}: {}", message(info.payload_as_str()));
+                // The thread may be at its end.
+                let _ = UNCAUGHT.try_with(|uncaught| uncaught.set(Some(text)));
                 previous(info);
             } else if ends_process(info) {
                 explain_end();

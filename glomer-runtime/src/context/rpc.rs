@@ -10,7 +10,6 @@ use std::time::Duration;
 
 use crate::core::Core;
 use crate::message::decode::decode_reply;
-use crate::message::read;
 use crate::message::{Error, Message, ReadReply};
 
 /// The future of a reply; see [`Context::rpc`](crate::Context::rpc).
@@ -76,10 +75,7 @@ impl<M: Message<Reply: ReadReply>> Future for Rpc<M> {
             .expect("an rpc is not polled after it completed");
         let reply = task::ready!(self.core.rpcs.poll(msg_id, cx.waker()));
         self.msg_id = None;
-        Poll::Ready(reply.and_then(|line| {
-            let reply = read::read(line.as_bytes()).expect("the node has parsed this line before");
-            decode_reply::<M>(&reply.body)
-        }))
+        Poll::Ready(reply.and_then(|reply| decode_reply::<M>(&reply.body())))
     }
 }
 

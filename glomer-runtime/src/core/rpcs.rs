@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use super::timers::{TimerAction, TimerKey, Timers};
 use crate::message::Error;
+use crate::message::read::KeptReply;
 
 /// The pending rpcs of a node, by their `msg_id`.
 #[derive(Default)]
@@ -23,8 +24,7 @@ struct PendingRpc {
 
 enum RpcState {
     Waiting(Option<Waker>),
-    /// The line of the reply, or an error.
-    Done(Result<String, Error>),
+    Done(Result<KeptReply, Error>),
 }
 
 impl Rpcs {
@@ -58,8 +58,8 @@ impl Rpcs {
         }
     }
 
-    /// Returns the line of the reply once it is there, and forgets the rpc.
-    pub(crate) fn poll(&self, msg_id: u64, waker: &Waker) -> Poll<Result<String, Error>> {
+    /// Returns the reply once it is there, and forgets the rpc.
+    pub(crate) fn poll(&self, msg_id: u64, waker: &Waker) -> Poll<Result<KeptReply, Error>> {
         let mut pending = self.pending.borrow_mut();
         match pending.get_mut(&msg_id) {
             Some(PendingRpc {
@@ -95,7 +95,7 @@ impl Rpcs {
         &self,
         msg_id: u64,
         from: Option<&str>,
-        reply: Result<String, Error>,
+        reply: impl FnOnce() -> Result<KeptReply, Error>,
         timers: &Timers,
     ) -> bool {
         let waker = {
@@ -111,7 +111,7 @@ impl Rpcs {
             }
             let waker = waker.take();
             timers.cancel(rpc.timer);
-            rpc.state = RpcState::Done(reply);
+            rpc.state = RpcState::Done(reply());
             waker
         };
         waker.inspect(Waker::wake_by_ref);
@@ -126,7 +126,7 @@ impl Rpcs {
         };
         drop(pending);
         let error = Error::timeout(format!("no reply from {dest}"));
-        self.complete(msg_id, None, Err(error), timers);
+        self.complete(msg_id, None, || Err(error), timers);
     }
 
     /// Fails all rpcs, because the input has ended.
@@ -134,7 +134,7 @@ impl Rpcs {
         let pending: Vec<u64> = self.pending.borrow().keys().copied().collect();
         for msg_id in pending {
             let error = Error::timeout("the input ended before the reply came");
-            self.complete(msg_id, None, Err(error), timers);
+            self.complete(msg_id, None, || Err(error), timers);
         }
     }
 }

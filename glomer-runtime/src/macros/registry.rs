@@ -1,21 +1,26 @@
 //! The annotated functions of a program, and which node they belong to.
 
-use std::any::{Any, type_name};
+use std::any::Any;
 use std::collections::BTreeMap;
 use std::fmt;
 
+use super::erased::{AnyEvery, AnyHandler, StateType};
 use super::function::{Every, Handler, Location};
-use super::shown::Show;
 
 /// One annotated function, for any state type.
 pub struct Registration {
-    function: &'static (dyn Any + Send + Sync),
+    function: Function,
     /// The `type` that a handler handles; `None` for a periodic function.
     message: Option<&'static str>,
     name: &'static str,
     location: Location,
-    /// Returns the name of the state type.
-    state: fn() -> &'static str,
+    state: fn() -> StateType,
+}
+
+#[derive(Clone, Copy)]
+enum Function {
+    Handler(&'static dyn AnyHandler),
+    Every(&'static dyn AnyEvery),
 }
 
 impl fmt::Debug for Registration {
@@ -34,11 +39,11 @@ impl Registration {
     /// Registers a handler.
     pub const fn handler<S: 'static>(handler: &'static Handler<S>) -> Self {
         Self {
-            function: handler,
+            function: Function::Handler(handler),
             message: Some(handler.message),
             name: handler.name,
             location: handler.location,
-            state: type_name::<S>,
+            state: StateType::of::<S>,
         }
     }
 
@@ -55,11 +60,11 @@ impl Registration {
     /// Registers a periodic function.
     pub const fn every<S: 'static>(every: &'static Every<S>) -> Self {
         Self {
-            function: every,
+            function: Function::Every(every),
             message: None,
             name: every.name,
             location: every.location,
-            state: type_name::<S>,
+            state: StateType::of::<S>,
         }
     }
 }
@@ -75,7 +80,7 @@ impl fmt::Display for Registration {
         write!(
             f,
             "`{name}` at {location} uses the state type `{}`",
-            state()
+            state().name
         )
     }
 }
@@ -98,57 +103,64 @@ pub(crate) fn functions_for(message: Option<&str>) -> Vec<String> {
         .collect()
 }
 
-/// The functions of nodes with the state type `S`.
-pub(crate) struct Registry<S: 'static> {
-    handlers: BTreeMap<&'static str, &'static Handler<S>>,
-    pub(crate) every: Vec<&'static Every<S>>,
+/// The functions of nodes with one state type.
+pub(crate) struct Registry {
+    pub(crate) state: StateType,
+    handlers: BTreeMap<&'static str, &'static dyn AnyHandler>,
+    pub(crate) every: Vec<&'static dyn AnyEvery>,
 }
 
-impl<S> Registry<S> {
-    pub(crate) fn collect() -> Result<Self, StartError> {
+impl Registry {
+    pub(crate) fn collect(state: StateType) -> Result<Self, StartError> {
         let registered = registered();
-        let mut handlers: BTreeMap<_, &'static Handler<S>> = BTreeMap::new();
-        for registration in &registered {
-            let Some(handler) = registration.function.downcast_ref::<Handler<S>>() else {
-                continue;
+        let own = || registered.iter().filter(|it| (it.state)().id == state.id);
+        let (mut handlers, mut every) = (BTreeMap::new(), Vec::new());
+        for registration in own() {
+            let handler = match registration.function {
+                Function::Handler(handler) => handler,
+                Function::Every(function) => {
+                    every.push(function);
+                    continue;
+                }
             };
-            if let Some(other) = handlers.insert(handler.message, handler) {
-                let [first, second] =
-                    [other, handler].map(|it| format!("`{}` at {}", it.name, it.location));
+            let message = registration.message.unwrap_or_default();
+            if handlers.insert(message, handler).is_some() {
+                let both = own().filter(|it| it.message == Some(message)).take(2);
+                let both: String = both
+                    .map(|it| format!("  `{}` at {}\n", it.name, it.location))
+                    .collect();
                 return Err(StartError(format!(
-                    "two handlers with the state type `{}` handle `{}`:\n  {first}\n  {second}\n\
+                    "two handlers with the state type `{}` handle `{message}`:\n{both}\
                      remove one, or give it another type",
-                    type_name::<S>(),
-                    handler.message
+                    state.name
                 )));
             }
         }
-        let every: Vec<&'static Every<S>> = registered
-            .iter()
-            .filter_map(|it| it.function.downcast_ref::<Every<S>>())
-            .collect();
         if handlers.is_empty() && every.is_empty() {
-            return Err(StartError(nothing_for::<S>(&registered)));
+            return Err(StartError(nothing_for(state.name, &registered)));
         }
-        Ok(Self { handlers, every })
+        Ok(Self {
+            state,
+            handlers,
+            every,
+        })
     }
 
-    pub(crate) fn handler(&self, message: &str) -> Option<&'static Handler<S>> {
+    pub(crate) fn handler(&self, message: &str) -> Option<&'static dyn AnyHandler> {
         self.handlers.get(message).copied()
     }
 
-    /// Returns how to show the state as text, or `None` if its type has no way.
-    pub(crate) fn show(&self) -> Option<Show<S>> {
+    /// Returns the state as text, or `None` if its type has no way.
+    pub(crate) fn show(&self, state: &dyn Any) -> Option<String> {
         let mut handlers = self.handlers.values();
-        let by_handler = handlers.find_map(|handler| handler.show);
-        by_handler.or_else(|| self.every.iter().find_map(|every| every.show))
+        let by_handler = handlers.find_map(|handler| handler.show(state));
+        by_handler.or_else(|| self.every.iter().find_map(|every| every.show(state)))
     }
 
     /// Returns the functions of this program with another state type.
-    pub(crate) fn others() -> impl Iterator<Item = &'static Registration> {
-        let is_own =
-            |it: &Registration| it.function.is::<Handler<S>>() || it.function.is::<Every<S>>();
-        registered().into_iter().filter(move |it| !is_own(it))
+    pub(crate) fn others(&self) -> impl Iterator<Item = &'static Registration> {
+        let registered = registered().into_iter();
+        registered.filter(|it| (it.state)().id != self.state.id)
     }
 
     /// Explains that this node has no handler for a message: lists the types that it handles, and
@@ -159,7 +171,7 @@ impl<S> Registry<S> {
             "no handler for `{message}`; this node handles {}",
             known.join(", ")
         );
-        let others = Self::others().filter(|it| it.message == Some(message));
+        let others = self.others().filter(|it| it.message == Some(message));
         for other in others.take(SHOWN) {
             text.push_str(&format!("; {other}"));
         }
@@ -168,8 +180,7 @@ impl<S> Registry<S> {
 }
 
 /// Explains that no function uses a state type.
-fn nothing_for<S>(registered: &[&Registration]) -> String {
-    let state = type_name::<S>();
+fn nothing_for(state: &str, registered: &[&Registration]) -> String {
     let mut text = format!("no `#[handler]` uses the state type `{state}`");
     for other in registered.iter().take(SHOWN) {
         text.push_str(&format!("\n  {other}"));
@@ -178,13 +189,13 @@ fn nothing_for<S>(registered: &[&Registration]) -> String {
         text.push_str(&format!("\n  and {} more", registered.len() - SHOWN));
     }
     // Functions without a parameter for the state have the state type `()`.
-    let with_state = registered.iter().find(|it| (it.state)() != "()");
+    let with_state = registered.iter().find(|it| (it.state)().name != "()");
     text.push_str(&match with_state.or(registered.first()) {
         None => "\nwrite `#[handler(\"…\")]` on a function; if your handlers are in a library, \
                  link it with `use the_library as _;`"
             .to_owned(),
         Some(first) => {
-            let path = (first.state)().split('<').next().unwrap_or_default();
+            let path = (first.state)().name.split('<').next().unwrap_or_default();
             let name = path.rsplit("::").next().unwrap_or_default();
             format!(
                 "\nwrite `run::<{name}>()` in `main`, or use the state type `{state}` in these \

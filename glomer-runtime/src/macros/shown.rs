@@ -54,9 +54,9 @@ macro_rules! __as_text {
 const LIMIT: usize = 16 * 1024;
 
 /// Returns a state as text. A longer text ends with `…`.
-pub(crate) fn text<S>(state: &S, show: Show<S>) -> String {
+pub(super) fn text(show: &dyn Fn(&mut dyn Write) -> io::Result<()>) -> String {
     let mut text = Text::default();
-    let shown = panic::catch(|| show(state, &mut text));
+    let shown = panic::catch(|| show(&mut text));
     let mut said = text.start();
     match shown {
         Ok(Ok(())) => {}

@@ -291,6 +291,29 @@ impl<'a> RawBody<'a> {
     }
 }
 
+/// The fields of a reply, until the future of its rpc reads them. Only the future knows their types.
+pub(crate) struct KeptReply(Vec<(Box<str>, Box<RawValue>)>);
+
+impl KeptReply {
+    pub(crate) fn of(body: &RawBody<'_>) -> KeptReply {
+        let fields = body.fields(Shown::Nothing);
+        let fields = fields.map(|field| (Box::from(&*field.name), field.value.to_owned()));
+        KeptReply(fields.collect())
+    }
+
+    pub(crate) fn body(&self) -> RawBody<'_> {
+        let fields = self.0.iter().map(|(name, value)| RawField {
+            name: Cow::Borrowed(name),
+            value,
+            is_header: false,
+        });
+        RawBody {
+            fields: fields.collect(),
+            ..RawBody::default()
+        }
+    }
+}
+
 /// The fields of the header that a type can see.
 #[derive(Clone, Copy)]
 pub(super) enum Shown {

@@ -1,14 +1,12 @@
 //! Dispatches a message: to `init`, to a handler, or to a pending rpc.
 
-use std::rc::Rc;
-
 use super::Node;
-use crate::context::{Context, Shared};
-use crate::core::{Core, Identity, TimerAction};
+use crate::context::Context;
+use crate::core::{Identity, TimerAction};
 use crate::log::Level;
-use crate::macros::{Call, Handler};
+use crate::macros::{AnyHandler, AnyShared};
 use crate::message::decode::{decode, decode_error};
-use crate::message::read::{Envelope, RawBody};
+use crate::message::read::{Envelope, KeptReply, RawBody};
 use crate::message::{Error, Init, Message};
 use crate::panic;
 
@@ -45,7 +43,7 @@ impl<S: 'static> Node<S> {
             return self.core.reply_with_error(request, &error);
         };
         match self.registry.handler(kind) {
-            Some(handler) => run_handler(&self.core, &self.context, state, handler, body),
+            Some(handler) => run_handler(&self.context, &**state, handler, body),
             None => {
                 let error = Error::not_supported(self.registry.explain_missing(kind));
                 self.core.reply_with_error(request, &error);
@@ -63,11 +61,11 @@ impl<S: 'static> Node<S> {
     }
 
     pub(super) fn take_reply(&mut self, envelope: &Envelope<'_>) {
-        let Envelope { line, src, body } = envelope;
+        let Envelope { src, body, .. } = envelope;
         let kind = body.kind.as_deref().unwrap_or("untyped");
-        let reply = match kind {
+        let reply = || match kind {
             "error" => Err(decode_error(body)),
-            _ => Ok(line.to_string()),
+            _ => Ok(KeptReply::of(body)),
         };
         let msg_id = body.in_reply_to.and_then(|digits| digits.parse().ok());
         let core = &self.core;
@@ -122,10 +120,10 @@ impl<S: 'static> Node<S> {
             format!("node {} starts", self.core.node_id())
         });
         for (index, every) in self.registry.every.iter().enumerate() {
-            let due = self.core.now.get().saturating_add(every.period);
+            let due = self.core.now.get().saturating_add(every.period());
             self.core.timers.set(due, TimerAction::RunEvery(index));
         }
-        self.state = Some(Shared::new(state));
+        self.state = Some(state);
         self.run_init_handler(body);
     }
 
@@ -133,7 +131,7 @@ impl<S: 'static> Node<S> {
     pub(super) fn run_init_handler(&self, body: &RawBody<'_>) {
         let Some(state) = &self.state else { return };
         match self.registry.handler(Init::TYPE) {
-            Some(handler) => run_handler(&self.core, &self.context, state, handler, body),
+            Some(handler) => run_handler(&self.context, &**state, handler, body),
             None => self.core.reply::<Init>(&self.context.request, Ok(())),
         }
     }
@@ -144,23 +142,15 @@ fn is_reply(kind: &str) -> bool {
     kind == "error" || kind.ends_with("_ok")
 }
 
-fn run_handler<S>(
-    core: &Rc<Core>,
+fn run_handler(
     context: &Context,
-    state: &Shared<S>,
-    handler: &'static Handler<S>,
+    state: &dyn AnyShared,
+    handler: &'static dyn AnyHandler,
     body: &RawBody<'_>,
 ) {
+    let core = &context.core;
     core.begin_turn();
-    let call = Call {
-        core,
-        context,
-        state,
-        function: handler,
-        is_init: handler.message == Init::TYPE,
-        body,
-    };
-    if let Err(report) = panic::catch(|| (handler.run)(call)) {
+    if let Err(report) = panic::catch(|| handler.call(context, state, body)) {
         core.panicked(handler, &report, Some(&context.request));
     }
 }

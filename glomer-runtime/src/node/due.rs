@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use super::{MAX_TURNS, Node};
 use crate::core::{TimerAction, TimerKey};
-use crate::macros::{Every, Tick};
 use crate::message::{Error, read};
 use crate::panic;
 
@@ -40,26 +39,20 @@ impl<S: 'static> Node<S> {
 
     pub(super) fn run_every(&mut self, index: usize, due: Duration) {
         let Some(state) = &self.state else { return };
-        let every: &Every<S> = self.registry.every[index];
+        let every = self.registry.every[index];
         let now = self.core.now.get();
         // Keeps the rhythm, but does not catch up on missed runs.
-        let is_late = due.saturating_add(every.period) <= now;
+        let is_late = due.saturating_add(every.period()) <= now;
         let since = if is_late { now } else { due };
-        let next = since.saturating_add(every.period);
+        let next = since.saturating_add(every.period());
         self.core.timers.set(next, TimerAction::RunEvery(index));
         if !self.core.life.is_ready.get() {
             return;
         }
         self.context.set_request(self.core.node_id(), None, 0);
         self.core.begin_turn();
-        let tick = Tick {
-            core: &self.core,
-            context: &self.context,
-            state,
-            function: every,
-            last_run: &self.runs[index],
-        };
-        if let Err(report) = panic::catch(|| (every.run)(tick)) {
+        let run = || every.call(&self.context, &**state, &self.runs[index]);
+        if let Err(report) = panic::catch(run) {
             self.core.panicked(every, &report, None);
         }
     }

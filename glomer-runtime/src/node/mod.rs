@@ -2,10 +2,15 @@
 
 mod dispatch;
 mod due;
+mod states;
 
-use std::any::type_name;
+pub use self::states::StateBudget;
+pub(crate) use self::states::StateChanges;
+
+use std::any::Any;
 use std::cell::Cell;
 use std::fmt;
+use std::marker::PhantomData;
 use std::rc::Rc;
 use std::task::Waker;
 use std::time::Duration;
@@ -13,7 +18,7 @@ use std::time::Duration;
 use crate::context::{Context, Shared};
 use crate::core::{Contents, Core, Output, Storage};
 use crate::log::{Level, Record, excerpt};
-use crate::macros::{self, Registry, StartError};
+use crate::macros::{AnyShared, Registry, StartError, StateType};
 use crate::message::read::Room;
 use crate::message::{Error, Init};
 
@@ -57,8 +62,9 @@ pub(crate) const OVER: &str = "the node ends, as `end_on_panic` demands: a handl
 /// let mut output = Output::default();
 /// let started = Instant::now();
 /// for line in input {
-///     let now = started.elapsed();
-///     node.turn(now, |node| node.handle(now, line.as_bytes()));
+///     node.begin(started.elapsed());
+///     node.receive(line.as_bytes());
+///     node.end();
 ///     node.swap_output(&mut output);
 ///     for action in output.actions() {
 ///         match action {
@@ -76,9 +82,12 @@ pub(crate) const OVER: &str = "the node ends, as `end_on_panic` demands: a handl
 /// assert!(line.ends_with(br#""type":"add_ok","in_reply_to":2,"sum":5}}"#));
 /// ```
 pub struct Node<S: 'static> {
-    registry: Registry<S>,
-    make: Box<dyn FnMut(&Init) -> S>,
-    state: Option<Shared<S>>,
+    registry: Registry,
+    make: MakeState,
+    state: Option<Box<dyn AnyShared>>,
+    state_type: PhantomData<fn(S) -> S>,
+    /// The time of the current turn.
+    turn: Duration,
     core: Rc<Core>,
     context: Context,
     /// The task of each periodic function's last run, if that run waited.
@@ -89,10 +98,50 @@ pub struct Node<S: 'static> {
     names: Option<Rc<[String]>>,
 }
 
+/// Creates the state of a node.
+type MakeState = Box<dyn FnMut(&Init) -> Box<dyn AnyShared>>;
+
+/// A node with any state type. A driver that uses it is compiled once, and can run nodes of several
+/// state types. [`Node::erased`] creates one.
+pub type AnyNode = Node<AnyState>;
+
+/// The state type of an [`AnyNode`], which stands for the real one.
+#[derive(Debug)]
+pub enum AnyState {}
+
+impl AnyNode {
+    /// Like [`with`](Self::with), but the type of the node does not name the state type.
+    ///
+    /// # Errors
+    ///
+    /// As [`with`](Self::with).
+    pub fn erased<S: 'static>(
+        seed: u64,
+        make: impl FnMut(&Init) -> S + 'static,
+    ) -> Result<Self, StartError> {
+        Self::of_type(seed, StateType::of::<S>(), erase(make))
+    }
+
+    /// Passes the state to `look`, if the node has received `init`.
+    ///
+    /// # Panics
+    ///
+    /// If the state is [borrowed](Shared::with).
+    pub fn any_state(&self, look: &mut dyn FnMut(&dyn Any)) {
+        if let Some(state) = &self.state {
+            state.look(look);
+        }
+    }
+}
+
+fn erase<S: 'static>(mut make: impl FnMut(&Init) -> S + 'static) -> MakeState {
+    Box::new(move |init| Box::new(Shared::new(make(init))))
+}
+
 impl<S: 'static> fmt::Debug for Node<S> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Node")
-            .field("state", &type_name::<S>())
+            .field("state", &self.registry.state.name)
             .field("node_id", &self.context.node_id())
             .field("lines", &self.lines)
             .finish_non_exhaustive()
@@ -120,13 +169,19 @@ impl<S: 'static> Node<S> {
     /// If no handler uses the state type `S`, or two handlers of `S` handle the same type of
     /// message.
     pub fn with(seed: u64, make: impl FnMut(&Init) -> S + 'static) -> Result<Self, StartError> {
+        Self::of_type(seed, StateType::of::<S>(), erase(make))
+    }
+
+    fn of_type(seed: u64, state: StateType, make: MakeState) -> Result<Self, StartError> {
         let core = Core::new(seed);
-        let registry = Registry::collect()?;
+        let registry = Registry::collect(state)?;
         Ok(Self {
             runs: registry.every.iter().map(|_| Cell::default()).collect(),
             registry,
-            make: Box::new(make),
+            make,
             state: None,
+            state_type: PhantomData,
+            turn: Duration::ZERO,
             context: Context::new(core.clone()),
             core,
             lines: 0,
@@ -146,11 +201,11 @@ impl<S: 'static> Node<S> {
     /// This is for drivers that run the only node of a process. Tests may run nodes of several
     /// state types.
     pub fn warn_of_other_states(&self) {
-        for other in Registry::<S>::others() {
+        for other in self.registry.others() {
             self.core.log(Level::Warn, || {
                 format!(
                     "{other}, but this node has the state type `{}`",
-                    type_name::<S>()
+                    self.registry.state.name
                 )
             });
         }
@@ -253,7 +308,7 @@ impl<S: 'static> Node<S> {
 
     /// Handles one line of input, without its line feed.
     ///
-    /// Overdue timers run first, as in a [turn](Self::turn).
+    /// Overdue timers run first, as in a [turn](Self::begin).
     pub fn handle(&mut self, now: Duration, line: &[u8]) {
         if now > self.core.now.get() {
             self.advance(now);
@@ -308,7 +363,8 @@ impl<S: 'static> Node<S> {
         self.run_timers(self.core.timers.due(now));
     }
 
-    /// Runs one turn of the node. `feed` passes the new lines to [`handle`](Self::handle).
+    /// Begins a turn of the node. The driver then passes the new lines to [`receive`](Self::receive),
+    /// calls [`end`](Self::end), and takes the output.
     ///
     /// Every driver does the same steps in the same order, also after a pause:
     ///
@@ -333,13 +389,33 @@ impl<S: 'static> Node<S> {
     ///     r#"{"src":"c1","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}}"#,
     ///     r#"{"src":"c1","dest":"n1","body":{"type":"echo","msg_id":2,"echo":"hello"}}"#,
     /// ];
-    /// let now = Duration::from_secs(5);
-    /// node.turn(now, |node| lines.iter().for_each(|line| node.handle(now, line.as_bytes())));
+    /// node.begin(Duration::from_secs(5));
+    /// for line in lines {
+    ///     node.receive(line.as_bytes());
+    /// }
+    /// node.end();
     /// assert_eq!(node.take_output().messages().count(), 2);
     /// ```
+    pub fn begin(&mut self, now: Duration) {
+        self.turn = now;
+    }
+
+    /// Handles one line of the current [turn](Self::begin), without its line feed.
+    pub fn receive(&mut self, line: &[u8]) {
+        self.handle(self.turn, line);
+    }
+
+    /// Ends the current [turn](Self::begin), and runs everything that is due.
+    pub fn end(&mut self) {
+        self.tick(self.turn);
+    }
+
+    /// Runs a whole [turn](Self::begin). `feed` passes the new lines to [`handle`](Self::handle).
+    #[deprecated(note = "call `begin`, `receive` for each line, and `end`")]
     pub fn turn<R>(&mut self, now: Duration, feed: impl FnOnce(&mut Self) -> R) -> R {
+        self.begin(now);
         let fed = feed(self);
-        self.tick(now);
+        self.end();
         fed
     }
 
@@ -383,8 +459,8 @@ impl<S: 'static> Node<S> {
     ///
     /// If the state is [borrowed](Shared::with).
     pub fn state<R>(&self, look: impl FnOnce(&S) -> R) -> Option<R> {
-        let state = self.state.as_ref()?;
-        Some(state.read(look))
+        let state: &dyn Any = self.state.as_deref()?;
+        Some(state.downcast_ref::<Shared<S>>()?.read(look))
     }
 
     /// Returns the state as text. Returns `None` before `init`, and if the state type is neither
@@ -421,8 +497,7 @@ impl<S: 'static> Node<S> {
     ///
     /// If the state is [borrowed](Shared::with).
     pub fn state_text(&self) -> Option<String> {
-        let show = self.registry.show()?;
-        self.state(|state| macros::text(state, show))
+        self.registry.show(self.state.as_deref()?)
     }
 
     /// Takes the new log records. The node keeps up to 4 MiB of them, and drops the oldest beyond
@@ -446,7 +521,7 @@ impl<S: 'static> Node<S> {
     /// Returns the longest period of its periodic functions, or zero if it has none. Within this
     /// time, an [idle](Self::is_idle) node runs each of them.
     pub fn longest_period(&self) -> Duration {
-        let periods = self.registry.every.iter().map(|every| every.period);
+        let periods = self.registry.every.iter().map(|every| every.period());
         periods.max().unwrap_or_default()
     }
 

@@ -1,6 +1,7 @@
 //! Runs one test with many seeds.
 
 use super::changes::WHAT_IF_VARIABLE;
+use crate::node::StateBudget;
 use crate::panic;
 use std::cell::Cell;
 use std::env;
@@ -21,6 +22,14 @@ thread_local! {
 /// its trace.
 pub(super) fn searching() -> bool {
     SEARCHING.get()
+}
+
+/// Returns how much of the states of nodes a test records: all if the user asked for a single seed.
+pub fn state_budget() -> StateBudget {
+    match env::var_os(SEED_VARIABLE) {
+        Some(_) => StateBudget::FULL,
+        None => StateBudget::SMALL,
+    }
 }
 
 /// Runs a test with each seed, on all cores. If the test fails for some seed, the function fails
@@ -133,10 +142,43 @@ pub fn find_first<I, T: Send>(
 where
     I: IntoIterator<Item = u64, IntoIter: Send>,
 {
-    let seeds = Mutex::new(numbers.into_iter());
-    let smallest = AtomicU64::new(u64::MAX);
+    let cores = thread::available_parallelism().map_or(1, NonZero::get);
+    find_first_on(cores, numbers, |_, number| look(number))
+}
+
+/// Does the same as [`find_first`] on this number of threads. `look` also gets the number of its
+/// thread. A thread that has found something looks at no greater number.
+pub fn find_first_on<I, T: Send>(
+    threads: usize,
+    numbers: I,
+    look: impl Fn(usize, u64) -> Option<T> + Sync,
+) -> Option<(u64, T)>
+where
+    I: IntoIterator<Item = u64, IntoIter: Send>,
+{
     let finds = Mutex::new(Vec::new());
-    let search = || {
+    search(threads, &mut numbers.into_iter(), &|thread, number| {
+        let Some(found) = look(thread, number) else {
+            return false;
+        };
+        if let Ok(mut finds) = finds.lock() {
+            finds.push((number, found));
+        }
+        true
+    });
+    let finds = finds.into_inner().unwrap_or_default();
+    finds.into_iter().min_by_key(|(number, _)| *number)
+}
+
+/// Calls `finds` with each number, up to the smallest one for which it returns true.
+fn search(
+    threads: usize,
+    numbers: &mut (dyn Iterator<Item = u64> + Send),
+    finds: &(dyn Fn(usize, u64) -> bool + Sync),
+) {
+    let seeds = Mutex::new(numbers);
+    let smallest = AtomicU64::new(u64::MAX);
+    let search = &|thread: usize| {
         SEARCHING.set(true);
         loop {
             // No thread panics while it holds a lock.
@@ -144,19 +186,14 @@ where
             let Some(seed) = next.filter(|seed| *seed <= smallest.load(Ordering::Relaxed)) else {
                 break;
             };
-            if let Some(found) = look(seed) {
+            if finds(thread, seed) {
                 smallest.fetch_min(seed, Ordering::Relaxed);
-                if let Ok(mut finds) = finds.lock() {
-                    finds.push((seed, found));
-                }
             }
         }
-        SEARCHING.set(false);
     };
-    let cores = thread::available_parallelism().map_or(1, NonZero::get);
     let this = thread::current();
     thread::scope(|scope| {
-        for _ in 0..cores {
+        for number in 0..threads {
             let worker = thread::Builder::new();
             // The reports of the watchdog name the test after its thread.
             let worker = match this.name() {
@@ -164,10 +201,8 @@ where
                 None => worker,
             };
             worker
-                .spawn_scoped(scope, search)
+                .spawn_scoped(scope, move || search(number))
                 .expect("the system has room for a thread");
         }
     });
-    let finds = finds.into_inner().unwrap_or_default();
-    finds.into_iter().min_by_key(|(seed, _)| *seed)
 }

@@ -21,8 +21,10 @@ pub struct FailedCluster<'a> {
     pub journal: Journal<'a>,
     /// The operations of clients.
     pub operations: &'a [Operation],
-    /// The states of running nodes as text, by the names of the nodes.
-    pub states: Vec<(&'a str, String)>,
+    /// The last changes of states: their time, the index of the node, and its state as text.
+    pub states: Vec<(Duration, usize, String)>,
+    /// The message of the panic with its place, unless the test has replaced the panic hook.
+    pub panic: Option<String>,
 }
 
 /// A function that reports a failed cluster. It returns the path of the report, if it wrote one.
@@ -30,6 +32,14 @@ pub struct FailedCluster<'a> {
 pub struct FailureReport(pub fn(&FailedCluster<'_>) -> Option<PathBuf>);
 
 inventory::collect!(FailureReport);
+
+/// Returns whether a crate has registered a function.
+pub(super) fn is_reported() -> bool {
+    inventory::iter::<FailureReport>
+        .into_iter()
+        .next()
+        .is_some()
+}
 
 /// Reports a failed cluster to the crates that registered a function. The test is panicking, so
 /// that another panic must not leave this function.

@@ -3,11 +3,11 @@
 use super::clock::Clock;
 use super::disk::{Failed, Health, SimulatedDisk};
 use super::latency::Latency;
-use super::program::{AnyNode, Program};
+use super::program::Program;
 use crate::core::{Contents, Output};
 use crate::log::{Level, Record};
 use crate::macros::StartError;
-use crate::node::OVER;
+use crate::node::{AnyNode, OVER, StateBudget, StateChanges};
 use crate::rng::Rng;
 use crate::watch::{Watch, during};
 use std::any::{Any, type_name};
@@ -82,6 +82,8 @@ pub struct Host {
     alarms: BTreeSet<(Duration, usize)>,
     /// The number of running nodes with waiting handlers or tasks.
     waiting: usize,
+    /// `None` unless the host follows the states of nodes.
+    state_budget: Option<StateBudget>,
 }
 
 impl fmt::Debug for Host {
@@ -97,7 +99,7 @@ impl fmt::Debug for Host {
 struct Member {
     program: Program,
     /// `None` while the node is down.
-    node: Option<Box<dyn AnyNode>>,
+    node: Option<AnyNode>,
     /// The number of starts.
     incarnation: u64,
     paused: bool,
@@ -110,6 +112,7 @@ struct Member {
     disk: SimulatedDisk,
     /// The log records of a node that ended itself.
     last_words: Vec<Record>,
+    states: Option<StateChanges>,
 }
 
 impl Host {
@@ -129,6 +132,7 @@ impl Host {
                     waiting: false,
                     disk: SimulatedDisk::new(Latency::default(), disk_seed(seed, &name)),
                     last_words: Vec::new(),
+                    states: None,
                 };
                 (name, member)
             })
@@ -146,6 +150,7 @@ impl Host {
             log_level: Level::default(),
             alarms: BTreeSet::new(),
             waiting: 0,
+            state_budget: None,
         }
     }
 
@@ -180,8 +185,12 @@ impl Host {
         let mut started = (member.program.make)(seed)?;
         started.set_log_level(self.log_level);
         started.share_names(Rc::clone(&self.names));
-        let has_disk = !member.program.forgets;
-        started.set_disk(has_disk.then(|| member.disk.contents().clone()));
+        if member.program.forgets {
+            started.use_memory_for_disk();
+        } else {
+            started.set_disk(member.disk.contents().clone());
+        }
+        member.states = self.state_budget.map(StateChanges::new);
         member.node = Some(started);
         Ok(())
     }
@@ -219,9 +228,9 @@ impl Host {
         member.paused = false;
         for line in std::mem::take(&mut member.inbox) {
             if let Some(running) = &mut member.node {
-                let shown = member.clock.at(now);
+                running.begin(member.clock.at(now));
                 during(self.watch, &self.names[node], &line, || {
-                    running.handle(shown, &line);
+                    running.receive(&line);
                 });
             }
         }
@@ -239,9 +248,9 @@ impl Host {
         if member.paused {
             member.inbox.push_back(line.to_owned());
         } else {
-            let shown = member.clock.at(now);
+            running.begin(member.clock.at(now));
             during(self.watch, &self.names[node], line, || {
-                running.handle(shown, line);
+                running.receive(line);
             });
             self.update_alarm(now, node);
         }
@@ -259,7 +268,8 @@ impl Host {
         if let Some(running) = &mut member.node
             && running.deadline().is_some_and(|due| due <= shown)
         {
-            during(self.watch, &self.names[node], &[], || running.tick(shown));
+            running.begin(shown);
+            during(self.watch, &self.names[node], &[], || running.end());
         }
         self.update_alarm(now, node);
     }
@@ -399,7 +409,7 @@ impl Host {
         self.members[node]
             .node
             .as_ref()?
-            .state(&mut |state| match state.downcast_ref() {
+            .any_state(&mut |state| match state.downcast_ref() {
                 Some(state) => seen = look.take().map(|look| look(state)),
                 None => other = true,
             });
@@ -415,7 +425,7 @@ impl Host {
     /// Passes the state of a node to `look`, unless the node is down or has not received `init`.
     pub(super) fn look_at(&self, node: usize, look: &mut dyn FnMut(&dyn Any)) {
         if let Some(running) = &self.members[node].node {
-            running.state(look);
+            running.any_state(look);
         }
     }
 
@@ -428,6 +438,19 @@ impl Host {
     /// [`Node::state_text`](crate::Node::state_text). Returns `None` if the node is down.
     pub fn state_text(&self, node: usize) -> Option<String> {
         self.members[node].node.as_ref()?.state_text()
+    }
+
+    /// Follows the states of nodes from their next start, for [`changed_state`](Host::changed_state).
+    #[doc(hidden)]
+    pub fn follow_states(&mut self, budget: StateBudget) {
+        self.state_budget = Some(budget);
+    }
+
+    /// Returns the state of a node as text, if the host follows it and it has changed since the last call.
+    #[doc(hidden)]
+    pub fn changed_state(&mut self, node: usize) -> Option<&str> {
+        let member = &mut self.members[node];
+        member.states.as_mut()?.change(member.node.as_ref()?)
     }
 
     /// Sets the alarm of a node after a tick or a line.

@@ -281,12 +281,16 @@ mod simulation;
 mod traffic;
 mod world;
 
+#[doc(hidden)]
+pub use crate::node::StateBudget;
 pub use crate::services::simulated as service;
 pub use builder::Builder;
 pub use changes::{ChangedFate, MessageChange};
 #[doc(hidden)]
 pub use changes::{LONGEST, up_to_a_year};
-pub use check::{check, command_for, find_first, find_seed};
+pub use check::{check, command_for, find_seed};
+#[doc(hidden)]
+pub use check::{find_first, find_first_on, state_budget};
 pub use client::Client;
 pub use clock::Clock;
 pub use cluster::Cluster;

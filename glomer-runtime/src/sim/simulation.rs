@@ -47,6 +47,8 @@ const TRACE: usize = 60;
 
 /// The number of log records that a cluster keeps.
 const KEPT_LOG: usize = 10_000;
+/// The number of changes of states that a cluster keeps.
+const KEPT_STATES: usize = 1_000;
 
 /// The settings of a cluster.
 pub(super) struct Options {
@@ -98,6 +100,8 @@ pub(super) struct Simulation {
     pub(super) counters: Counters,
     pub(super) recorder: Recorder,
     pub(super) log: VecDeque<(Duration, Address, Record)>,
+    /// The last changes of states, with the indices of their nodes.
+    changed_states: VecDeque<(Duration, usize, String)>,
     /// A buffer that each node reuses.
     pub(super) output: Output,
     invariants: Vec<Invariant>,
@@ -122,6 +126,9 @@ impl Simulation {
         let nodes = nodes.map(|(number, program)| (format!("n{number}"), program));
         let mut host = Host::new(node_seeds, nodes);
         host.set_known_seed(options.seed);
+        if failure::is_reported() && !check::searching() {
+            host.follow_states(check::state_budget());
+        }
         // A cluster needs errors even if its log does not keep them.
         host.set_log_level(options.log_level.max(Level::Error));
         for node in 0..host.names().len() {
@@ -169,6 +176,7 @@ impl Simulation {
             counters: Counters::default(),
             recorder: Recorder::new(options.record_all),
             log: VecDeque::new(),
+            changed_states: VecDeque::new(),
             output: Output::default(),
             invariants: options.invariants,
         };
@@ -456,6 +464,13 @@ impl Simulation {
             self.hear_all(index);
             self.bury(index);
         }
+        if let Some(state) = self.host.changed_state(index) {
+            if self.changed_states.len() == KEPT_STATES {
+                self.changed_states.pop_front();
+            }
+            self.changed_states
+                .push_back((self.now, index, state.to_owned()));
+        }
         self.check_invariants(index);
     }
 
@@ -631,11 +646,9 @@ impl Drop for Simulation {
         if std::thread::panicking() && !check::searching() && self.recorder.count() > 0 {
             eprint!("{}{}", self.trace(TRACE), self.states());
             let nodes = self.host.names();
-            let states = nodes.iter().enumerate();
-            let states = states.filter_map(|(node, name)| {
-                let state = self.host.state_text(node)?;
-                Some((name.as_str(), state))
-            });
+            let last = (0..nodes.len())
+                .filter_map(|node| Some((self.now, node, self.host.state_text(node)?)));
+            let states = self.changed_states.iter().cloned().chain(last);
             failure::report(&FailedCluster {
                 seed: self.seed,
                 now: self.now,
@@ -643,6 +656,7 @@ impl Drop for Simulation {
                 journal: self.journal(),
                 operations: &self.operations,
                 states: states.collect(),
+                panic: crate::panic::take_uncaught(),
             });
         }
     }

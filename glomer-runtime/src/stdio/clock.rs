@@ -4,17 +4,16 @@
 //! [`guide::clock`](crate::guide::clock) describes the protocol.
 
 use std::borrow::Cow;
-use std::io;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
 use super::input::{Input, Line};
-use super::states::States;
 use super::stderr::Stderr;
 use super::stdout::{BoxError, OUTPUT_BATCH, Stdout, ends};
 use crate::log::excerpt;
-use crate::node::Node;
+use crate::node::AnyNode;
+use crate::node::{StateBudget, StateChanges};
 
 /// The sender of turns.
 const CLOCK: &str = "clock";
@@ -90,8 +89,8 @@ struct DoneBody<'a> {
 }
 
 /// Runs the node turn by turn until the input ends.
-pub(super) fn serve<S>(
-    node: &mut Node<S>,
+pub(super) fn serve(
+    node: &mut AnyNode,
     input: &mut Input,
     stdout: &mut Stdout,
     stderr: &mut Stderr,
@@ -103,7 +102,7 @@ pub(super) fn serve<S>(
     node.release();
     let mut now = Duration::ZERO;
     let mut lines = Vec::new();
-    let mut states = greeting.state.then(States::new);
+    let mut states = greeting.state.then(|| StateChanges::new(StateBudget::FULL));
     loop {
         let line = match input.next_line() {
             Some(Line::Whole(line)) => line,
@@ -124,20 +123,19 @@ pub(super) fn serve<S>(
         } = turn.body;
         now = now.max(Duration::from_nanos(nanos));
         let mut handled = 0;
-        node.turn(now, |node| {
-            while handled < messages {
-                if input.hand_over(node, now) {
-                    handled += 1;
-                } else if !input.read_or_wait()? {
-                    break;
-                }
-                if node.output_len() >= OUTPUT_BATCH {
-                    stdout.gather(node, stderr, &mut lines)?;
-                    stdout.write_gathered(&mut lines)?;
-                }
+        node.begin(now);
+        while handled < messages {
+            if input.hand_over(node) {
+                handled += 1;
+            } else if !input.read_or_wait()? {
+                break;
             }
-            Ok::<_, io::Error>(())
-        })?;
+            if node.output_len() >= OUTPUT_BATCH {
+                stdout.gather(node, stderr, &mut lines)?;
+                stdout.write_gathered(&mut lines)?;
+            }
+        }
+        node.end();
         if handled < messages {
             break;
         }

@@ -6,7 +6,7 @@ use std::io;
 use crate::core::Output;
 #[cfg(feature = "disk")]
 use crate::disk::store::{Directory, Durability, Store};
-use crate::node::Node;
+use crate::node::AnyNode;
 
 /// The disk of a running node.
 #[derive(Default)]
@@ -18,8 +18,8 @@ pub(super) struct NodeDisk {
 impl NodeDisk {
     /// Attaches the disk in this folder to the node. Without a folder, the node uses memory if
     /// `enough` allows it.
-    pub(super) fn set_up<S>(
-        node: &mut Node<S>,
+    pub(super) fn set_up(
+        node: &mut AnyNode,
         folder: Option<OsString>,
         enough: bool,
     ) -> io::Result<NodeDisk> {
@@ -46,9 +46,9 @@ impl NodeDisk {
     /// Writes the data of an output to the disk. In real time, it survives a crash of the machine;
     /// in virtual time, only the end of the process, since machines do not crash.
     #[cfg(feature = "disk")]
-    pub(super) fn keep<S>(
+    pub(super) fn keep(
         &mut self,
-        node: &Node<S>,
+        node: &AnyNode,
         output: &Output,
         real_time: bool,
     ) -> io::Result<()> {
@@ -72,7 +72,7 @@ impl NodeDisk {
     /// Without the feature `disk`, a node has no writes.
     #[cfg(not(feature = "disk"))]
     #[expect(clippy::unused_self, reason = "as with the feature")]
-    pub(super) fn keep<S>(&mut self, _: &Node<S>, _: &Output, _: bool) -> io::Result<()> {
+    pub(super) fn keep(&mut self, _: &AnyNode, _: &Output, _: bool) -> io::Result<()> {
         Ok(())
     }
 }
@@ -101,7 +101,7 @@ mod tests {
 
     #[test]
     fn a_disk_that_cannot_be_had_is_not_replaced_by_memory() {
-        let mut node = Node::<u64>::new(0).unwrap();
+        let mut node = AnyNode::erased(0, |_| 0_u64).unwrap();
         let refused = NodeDisk::set_up(&mut node, Some("/tmp".into()), true).err();
         let text = refused.expect("the node does not start").to_string();
         assert!(text.contains("feature `disk`"), "{text}");

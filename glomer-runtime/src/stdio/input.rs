@@ -9,7 +9,7 @@ use rustix::event::{PollFd, PollFlags};
 use rustix::io::Errno;
 
 use super::poll::wait;
-use crate::node::Node;
+use crate::node::AnyNode;
 use crate::watch::{Watch, during};
 
 /// The limit is half of what the workbench waits for a turn. The workbench counts errors on
@@ -145,13 +145,13 @@ impl Input {
     }
 
     /// Passes the next line to the node. Returns false if there is none yet.
-    pub(super) fn hand_over<S>(&mut self, node: &mut Node<S>, now: Duration) -> bool {
+    pub(super) fn hand_over(&mut self, node: &mut AnyNode) -> bool {
         let max_line = self.max_line;
         let watched = self.watched.take();
         match self.next_line() {
             Some(Line::Whole(line)) => match &watched {
-                Some(name) => during(WATCH, name, line, || node.handle(now, line)),
-                None => node.handle(now, line),
+                Some(name) => during(WATCH, name, line, || node.receive(line)),
+                None => node.receive(line),
             },
             Some(Line::TooLong(start)) => {
                 let why =

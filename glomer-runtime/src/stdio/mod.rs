@@ -6,7 +6,6 @@ mod disk;
 mod input;
 mod poll;
 mod run;
-mod states;
 mod stderr;
 mod stdout;
 

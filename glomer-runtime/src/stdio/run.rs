@@ -16,8 +16,9 @@ use super::poll::wait;
 use super::stderr::Stderr;
 use super::stdout::{BoxError, OUTPUT_BATCH, Stdout, ends};
 use crate::log::Level;
+use crate::macros::StartError;
 use crate::message::Init;
-use crate::node::Node;
+use crate::node::AnyNode;
 
 /// How long the last log records wait for room on standard error.
 const LAST_WORDS: Duration = Duration::from_millis(100);
@@ -37,7 +38,7 @@ const MAX_LINE: usize = 16 * 1024 * 1024;
 /// | `GLOMER_PEERS` | `ready` if all nodes can receive messages from the start, as under `glomer test` and `glomer-nats`. | see below |
 ///
 /// Maelstrom registers its nodes one by one, and stops reading the output of a node that sends to
-/// an unregistered one. So without `GLOMER_PEERS`, the node [holds](Node::hold_messages) messages
+/// an unregistered one. So without `GLOMER_PEERS`, the node [holds](crate::Node::hold_messages) messages
 /// to other nodes until it receives the first message other than `init`.
 ///
 /// Standard output carries only messages. While the node runs, the output of `println!` in handlers
@@ -116,8 +117,13 @@ impl Stdio {
 
     /// Runs the node, like [`run_with`].
     pub fn run_with<S: 'static>(self, make: impl FnMut(&Init) -> S + 'static) -> ExitCode {
+        // `RandomState` is the standard library's only source of random numbers.
+        self.run_node(AnyNode::erased(RandomState::new().hash_one(0), make))
+    }
+
+    fn run_node(self, node: Result<AnyNode, StartError>) -> ExitCode {
         let mut stderr = Stderr::default();
-        let code = match serve(self, make, &mut stderr) {
+        let code = match serve(self, node, &mut stderr) {
             Ok(()) => ExitCode::SUCCESS,
             // The reader of the output has ended, so there is no one to report to.
             Err(error) if is_broken_pipe(&*error) => ExitCode::SUCCESS,
@@ -158,13 +164,12 @@ fn line_limit(text: &str) -> Result<usize, String> {
         .map_err(|_| format!("`{text}` is not a number of bytes; write one such as {MAX_LINE}"))
 }
 
-fn serve<S: 'static>(
+fn serve(
     how: Stdio,
-    make: impl FnMut(&Init) -> S + 'static,
+    node: Result<AnyNode, StartError>,
     stderr: &mut Stderr,
 ) -> Result<(), BoxError> {
-    // `RandomState` is the standard library's only source of random numbers.
-    let mut node = Node::with(RandomState::new().hash_one(0), make)?;
+    let mut node = node?;
     if let Some(level) = setting("GLOMER_LOG", str::parse)? {
         node.set_log_level(level);
     }
@@ -209,14 +214,13 @@ fn serve<S: 'static>(
                 node.tell_that_it_holds();
             }
         }
-        node.turn(now, |node| {
-            while input.hand_over(node, now) {
-                if node.output_len() >= OUTPUT_BATCH {
-                    stdout.write(node, stderr)?;
-                }
+        node.begin(now);
+        while input.hand_over(&mut node) {
+            if node.output_len() >= OUTPUT_BATCH {
+                stdout.write(&mut node, stderr)?;
             }
-            Ok::<_, io::Error>(())
-        })?;
+        }
+        node.end();
         if !more {
             node.finish(started.elapsed());
             return Ok(stdout.write(&mut node, stderr)?);

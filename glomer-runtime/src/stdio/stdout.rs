@@ -10,7 +10,7 @@ use super::disk::{self, NodeDisk};
 use super::poll::wait;
 use super::stderr::Stderr;
 use crate::core::Output;
-use crate::node::{Node, OVER};
+use crate::node::{AnyNode, OVER};
 
 /// The amount of output to collect before a write, in bytes. Together with the line that exceeds
 /// it, this usually fits an empty pipe on Linux (64 KiB). So the node continues while its reader
@@ -21,7 +21,7 @@ pub(super) const OUTPUT_BATCH: usize = 64 * 1024 - 512;
 pub(super) type BoxError = Box<dyn std::error::Error>;
 
 /// Fails if the node has ended itself.
-pub(super) fn ends<S>(node: &Node<S>) -> io::Result<()> {
+pub(super) fn ends(node: &AnyNode) -> io::Result<()> {
     if node.is_over() {
         return Err(io::Error::other(OVER));
     }
@@ -53,7 +53,7 @@ impl Stdout {
     }
 
     /// Writes the log of the node, and does the actions in its output.
-    pub(super) fn write<S>(&mut self, node: &mut Node<S>, stderr: &mut Stderr) -> io::Result<()> {
+    pub(super) fn write(&mut self, node: &mut AnyNode, stderr: &mut Stderr) -> io::Result<()> {
         self.take_output(node, stderr)?;
         write_all(&self.file, self.output.before_writes().lines())?;
         self.disk.keep(node, &self.output, true)?;
@@ -64,9 +64,9 @@ impl Stdout {
 
     /// Does the same in virtual time, but adds the messages to `lines`, so that the caller can
     /// write them together with others.
-    pub(super) fn gather<S>(
+    pub(super) fn gather(
         &mut self,
-        node: &mut Node<S>,
+        node: &mut AnyNode,
         stderr: &mut Stderr,
         lines: &mut Vec<u8>,
     ) -> io::Result<()> {
@@ -87,7 +87,7 @@ impl Stdout {
     }
 
     /// Writes the log of the node, and takes its output.
-    fn take_output<S>(&mut self, node: &mut Node<S>, stderr: &mut Stderr) -> io::Result<()> {
+    fn take_output(&mut self, node: &mut AnyNode, stderr: &mut Stderr) -> io::Result<()> {
         for record in node.take_log() {
             stderr.log(record);
         }
