@@ -45,7 +45,8 @@ pub use glomer_engine::{drivers, engine};
 #[doc(inline)]
 pub use glomer_engine::{faults, workloads};
 pub use outcome::shrink::Shrunk;
-pub use test::{Test, Tested, Tests};
+pub use outcome::tested::Tested;
+pub use test::{Test, Tests};
 
 /// The items that a file with a workload of your own needs.
 ///

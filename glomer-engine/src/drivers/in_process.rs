@@ -4,11 +4,14 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use glomer_runtime::log::Level;
-use glomer_runtime::sim::{Health, Host, Invariant, Latency, MessageChange, Program, Violation};
+use glomer_runtime::sim::{
+    Health, Host, Invariant, Latency, MessageChange, Program, StateBudget, Violation,
+};
 use glomer_runtime::{Action as NodeAction, Output};
 
 use super::deliveries::{ArrivedMessage, DelayedDeliveries};
 use super::node_errors::NodeErrors;
+use super::node_records::NodeRecords;
 use super::run::{Run, Timing};
 use super::virtual_time::{VirtualNodes, drive};
 use crate::engine::Engine;
@@ -21,17 +24,18 @@ use crate::faults::plan::Plan;
 /// The same plan gives the same run, as long as nodes take random numbers and the time from their
 /// context.
 pub fn run(plan: Plan, turn_latency: Duration, program: impl Fn(usize) -> Program) -> Run {
-    run_with(plan, turn_latency, program, Vec::new(), Vec::new())
+    run_with(plan, turn_latency, &program, Vec::new(), Vec::new(), None)
 }
 
 /// Runs a plan like [`run`], with changes to single messages. The run ends when one of these
-/// invariants does not hold.
+/// invariants does not hold. `records` gets the logs of the nodes, and their states within a budget.
 pub fn run_with(
     plan: Plan,
     turn_latency: Duration,
-    program: impl Fn(usize) -> Program,
+    program: &dyn Fn(usize) -> Program,
     changes: Vec<MessageChange>,
     invariants: Vec<Invariant>,
+    records: Option<(&mut NodeRecords, StateBudget)>,
 ) -> Run {
     let names = plan.setting.nodes.iter().cloned().enumerate();
     // The engine uses the seed itself.
@@ -42,7 +46,12 @@ pub fn run_with(
     for node in 0..plan.setting.nodes.len() {
         host.set_disk_latency(node, plan.disk_latency);
     }
+    let (records, budget) = records.unzip();
+    if let Some(budget) = budget {
+        host.follow_states(budget);
+    }
     let mut nodes = InProcess {
+        records,
         errors: vec![NodeErrors::default(); plan.setting.nodes.len()],
         host,
         turns: BTreeMap::new(),
@@ -70,7 +79,8 @@ pub fn run_with(
     Run::of(engine, node_errors, timing)
 }
 
-struct InProcess {
+struct InProcess<'a> {
+    records: Option<&'a mut NodeRecords>,
     host: Host,
     /// The nodes that have a turn in the next round, with the messages delivered to them.
     turns: BTreeMap<usize, Vec<Vec<u8>>>,
@@ -82,7 +92,7 @@ struct InProcess {
     invariants: Vec<Invariant>,
 }
 
-impl VirtualNodes for InProcess {
+impl VirtualNodes for InProcess<'_> {
     fn start(&mut self, _: Duration, node: usize) -> Result<(), ProblemKind> {
         self.host.start(node).map_err(|error| {
             let error = error.to_string();
@@ -174,7 +184,7 @@ impl VirtualNodes for InProcess {
     fn between_rounds(&mut self, _: Duration, _: &mut Engine) {}
 }
 
-impl InProcess {
+impl InProcess<'_> {
     /// Checks all invariants after a turn of a node.
     fn check_invariants(&mut self, now: Duration, node: usize) -> Result<(), Box<Problem>> {
         for invariant in &mut self.invariants {
@@ -193,7 +203,15 @@ impl InProcess {
         if was_running && !self.host.is_running(node) {
             self.stopped.push(node);
         }
+        if let Some(records) = &mut self.records
+            && let Some(state) = self.host.changed_state(node)
+        {
+            records.states.record(node, now, state.to_owned());
+        }
         for record in self.host.take_log(node) {
+            if let Some(records) = &mut self.records {
+                records.log(node, now, &record);
+            }
             let name = &self.host.names()[node];
             if record.level == Level::Error {
                 self.errors[node].report(name, &record.text);

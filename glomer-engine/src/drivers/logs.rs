@@ -74,12 +74,7 @@ impl NodeLogs {
             if times.marks.is_empty() {
                 continue;
             }
-            let mut text = String::new();
-            for (time, length) in &times.marks {
-                let since = time.as_nanos() as i128 - origin.as_nanos() as i128;
-                text += &format!("{since} {length}\n");
-            }
-            fs::write(path.with_extension(TIMES), text)?;
+            fs::write(path.with_extension(TIMES), times_text(&times.marks, origin))?;
         }
         Ok(())
     }
@@ -123,4 +118,13 @@ impl NodeLogs {
             problem.log = Some(path.display().to_string());
         }
     }
+}
+
+/// Returns the content of a file with [`TIMES`].
+pub(super) fn times_text(marks: &[(Duration, u64)], origin: Duration) -> String {
+    let line = |(time, length): &(Duration, u64)| {
+        let since = time.as_nanos() as i128 - origin.as_nanos() as i128;
+        format!("{since} {length}\n")
+    };
+    marks.iter().map(line).collect()
 }

@@ -15,6 +15,7 @@ mod journal_file;
 #[cfg(feature = "command")]
 pub mod logs;
 pub mod node_errors;
+pub mod node_records;
 #[cfg(feature = "command")]
 mod nodes;
 #[cfg(feature = "command")]
@@ -26,7 +27,6 @@ pub mod progress;
 pub mod run;
 #[cfg(feature = "command")]
 pub mod spool;
-#[cfg(feature = "command")]
 pub mod states;
 #[cfg(feature = "command")]
 pub mod stderr;

@@ -23,7 +23,7 @@ const OVERHEAD: usize = 32;
 /// The recorded states of all nodes.
 #[derive(Debug)]
 pub struct StateRecorder {
-    names: Vec<NodeName>,
+    pub(super) names: Vec<NodeName>,
     nodes: Vec<NodeStates>,
     /// Maximum size of the states of each node.
     most: usize,

@@ -2,11 +2,11 @@
 
 use std::fs;
 use std::io;
+use std::ops::{Deref, DerefMut};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
-use super::frequency::Frequency;
 use super::live_page;
 use super::options::TestOptions;
 use super::run_summary::RunSummary;
@@ -18,8 +18,8 @@ use crate::drivers::{NodeKind, node_names, processes};
 use crate::engine::problem::ProblemKind;
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
-use crate::outcome::failure_kind::FailureKind;
-use crate::outcome::results::{self, Ending, Expectations, Results, failures};
+use crate::outcome::results::{Ending, failures};
+use crate::outcome::tested::Tested;
 use crate::workloads::Workloads;
 
 /// The common parts of all runs of a command.
@@ -38,24 +38,28 @@ pub(super) struct Job<'a> {
     pub(super) clock: DetectedClock,
 }
 
-/// A run with its results.
+/// A checked run of the command.
 pub(super) struct Attempt {
-    /// Plan of the run.
-    pub(super) plan: Plan,
-    /// Requirements for the run.
-    pub(super) expected: Expectations,
-    /// Record of the run.
-    pub(super) run: Run,
-    /// Results of the run.
-    pub(super) results: Results,
-    /// How the run ended.
-    pub(super) ending: Ending,
+    pub(super) tested: Tested,
     /// Options of the run.
     pub(super) options: TestOptions,
-    /// How often runs with the same schedule failed, if they differ.
-    pub(super) frequency: Option<Frequency>,
+
     /// The same run without the changes to messages.
     pub(super) original: Option<Original>,
+}
+
+impl Deref for Attempt {
+    type Target = Tested;
+
+    fn deref(&self) -> &Tested {
+        &self.tested
+    }
+}
+
+impl DerefMut for Attempt {
+    fn deref_mut(&mut self) -> &mut Tested {
+        &mut self.tested
+    }
 }
 
 /// A run for comparison, and the directory of its logs.
@@ -98,9 +102,11 @@ impl Job<'_> {
         let (plan, original) = self.with_messages(&options, plan, logs)?;
         let mut attempt = self.run_and_check(options, plan, logs, progress.as_deref_mut())?;
         attempt.original = original;
-        let is_repeated = attempt.ending != Ending::Valid
-            && !self.fails_with_any_seed(&attempt.run)
-            && !hangs(&attempt.run);
+        if self.options.has_many_seeds {
+            attempt.excuse();
+        }
+        let is_repeated =
+            attempt.has_failed() && !self.fails_with_any_seed(&attempt.run) && !hangs(&attempt.run);
         if is_repeated {
             if let Some(progress) = &progress {
                 progress.set_activity("repeating the run");
@@ -165,7 +171,7 @@ impl Job<'_> {
         }
         let attempt = Attempt::of(plan, run, options);
         let disks = Disks::new(logs, &node_names(&attempt.plan)?)?;
-        disks.remove(attempt.ending == Ending::Valid)?;
+        disks.remove(attempt.ending() == Ending::Valid)?;
         Ok(attempt)
     }
 
@@ -228,16 +234,9 @@ pub(super) fn hangs(run: &Run) -> bool {
 impl Attempt {
     /// Checks a run.
     pub(super) fn of(plan: Plan, run: Run, options: TestOptions) -> Attempt {
-        let expected = options.expectations(&plan);
-        let results = results::check_run(&run, &expected);
         Attempt {
-            ending: Ending::of(run.problem.as_ref(), results.validity),
-            plan,
-            expected,
-            run,
-            results,
+            tested: Tested::check(plan, run, options.availability),
             options,
-            frequency: None,
             original: None,
         }
     }
@@ -251,21 +250,6 @@ impl Attempt {
         } else {
             String::new()
         }
-    }
-
-    /// Returns the kinds of the run's failures, the most important first, for the comparison with
-    /// other runs.
-    pub(super) fn failure_kinds(&self) -> Vec<FailureKind> {
-        if let Some(problem) = &self.run.problem {
-            return vec![FailureKind::new(problem.failure_kind())];
-        }
-        let Attempt {
-            run,
-            results,
-            expected,
-            ..
-        } = self;
-        FailureKind::all(run, results, expected, results.validity, |_| true)
     }
 
     /// Describes the most important failure of the run. Runs that fail in the same way have the

@@ -10,13 +10,13 @@ use glomer_runtime::driver::NodeName;
 use super::brief::{Paint, brief};
 use super::layout::{self, print, print_error};
 use super::recorded_messages;
-use super::saving::SCHEDULE;
 use super::stored_run::{self, StoredRun};
 use crate::drivers::logs::{LOG, TIMES};
 use crate::drivers::terminal;
 use crate::outcome::diagram::diagram_within;
 use crate::outcome::results::Ending;
 use crate::report::store::NODE_LOGS;
+use crate::report::store::SCHEDULE;
 use crate::report::{self, store};
 use crate::workloads::Workloads;
 
@@ -61,7 +61,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     };
     let page = write_page(dir, &run)?;
     let attempt = run.attempt;
-    let ending = attempt.ending;
+    let ending = attempt.ending();
     if args.json {
         terminal::print(&serde_json::to_string(&attempt.results.map)?)?;
         return Ok(ending.exit_code());

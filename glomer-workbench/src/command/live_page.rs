@@ -20,6 +20,7 @@ use crate::faults::plan::Plan;
 use crate::history::History;
 use crate::outcome::results::Ending;
 use crate::report::store;
+use crate::verdict::Validity;
 
 /// Name of the file that asks for the page.
 const WATCHED: &str = "watched";
@@ -127,7 +128,7 @@ fn write(
         ..Run::recorded(history, journal)
     };
     let mut attempt = Attempt::of(plan, run, options);
-    attempt.ending = Ending::Unknown;
+    attempt.set_validity(Validity::Unknown);
     let shown = attempt.options.described(&attempt.expected);
     // A reader never sees a part of a page.
     let place = dir.join(NEXT);

@@ -8,7 +8,6 @@ pub mod check;
 pub mod cli;
 mod ending_counts;
 pub mod explain;
-mod frequency;
 mod layout;
 mod live_page;
 pub mod new;

@@ -52,13 +52,8 @@ impl RunSummary {
 
     /// Returns the summary of a run that these arguments repeat.
     pub(super) fn of(attempt: &Attempt, arguments: &GivenArguments) -> RunSummary {
-        let Attempt {
-            expected,
-            run,
-            results,
-            options,
-            ..
-        } = attempt;
+        let (expected, options) = (&attempt.expected, &attempt.options);
+        let (run, results) = (&attempt.run, &attempt.results);
         let is_given = |name: &str| {
             let flag = format!("--{name}");
             arguments.names().any(|given| given.starts_with(&flag))

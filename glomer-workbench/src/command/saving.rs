@@ -11,6 +11,7 @@ use super::attempt::{Attempt, Job, Original};
 use super::layout;
 use super::options::{ClockKind, GivenArguments, TURN_LATENCY, TestOptions};
 use super::run_summary::RunSummary;
+use super::smallest::Smallest;
 use super::this_program::{shell_command, this_program};
 use crate::drivers::disks::Disks;
 use crate::drivers::logs::{LOG, TIMES};
@@ -20,13 +21,8 @@ use crate::faults::MessageChange;
 use crate::history::Op;
 use crate::outcome::diagram::diagram_within;
 use crate::outcome::results;
-use crate::outcome::shrink::Shrunk;
-use crate::report::store::{NODE_LOGS, RunDir};
+use crate::report::store::{RunDir, SCHEDULE, SMALLEST};
 use crate::report::{self, compare};
-
-/// Folder of the smallest run, in that of the original run.
-const SMALLEST: &str = "smallest";
-pub(super) const SCHEDULE: &str = "schedule.json";
 
 impl Job<'_> {
     /// Returns whether the command replays the smallest run of an earlier command.
@@ -59,7 +55,7 @@ impl Job<'_> {
     /// If a file cannot be written.
     pub(super) fn save_smallest(
         &self,
-        found: Option<Shrunk<Attempt>>,
+        found: Option<Smallest>,
         logs: &Path,
         dir: &Path,
     ) -> io::Result<Option<String>> {
@@ -72,24 +68,16 @@ impl Job<'_> {
         Ok(text)
     }
 
-    fn save_found(
-        &self,
-        mut found: Shrunk<Attempt>,
-        logs: &Path,
-        dir: &Path,
-    ) -> io::Result<String> {
-        let size = found.to_string();
-        let attempt = &mut found.outcome;
+    fn save_found(&self, mut found: Smallest, logs: &Path, dir: &Path) -> io::Result<String> {
+        let Smallest { size, attempt } = &mut found;
         let small = RunDir::within(dir.join(SMALLEST))?;
         attempt.copy_logs_to(logs, &small.logs())?;
         let file = small.path().join(SCHEDULE);
         let replay = attempt.command(Some(&file));
         attempt.save(&small, &replay)?;
-        report::link_smallest(dir, &size)?;
+        report::link_smallest(dir, size)?;
         let mut text = format!("{size}\n");
-        if let Some(frequency) = &attempt.frequency {
-            text += &format!("{frequency}\n");
-        }
+
         let why = &attempt.results.why;
         let explained = match &attempt.run.problem {
             Some(problem) => problem.to_string(),
@@ -281,7 +269,7 @@ impl Attempt {
     /// # Errors
     /// If a file cannot be written.
     pub(super) fn save(&self, dir: &RunDir, replay: &str) -> io::Result<Option<String>> {
-        let Attempt { run, results, .. } = self;
+        let (run, results) = (&self.run, &self.results);
         let json = results::json(&results.map).map_err(io::Error::other)?;
         let arguments = self.arguments();
         let summary = RunSummary::of(self, &arguments);
@@ -320,53 +308,5 @@ impl Attempt {
         original
             .map(|original| original.save(dir.path(), &self.options.what_if))
             .transpose()
-    }
-
-    /// Writes the report to `dir`, from which `to_run` leads to the directory of the run.
-    ///
-    /// # Errors
-    /// If a file cannot be written, or a log cannot be read.
-    pub(super) fn write_report(
-        &self,
-        dir: &Path,
-        to_run: &str,
-        options: &[(String, String)],
-        replay: &str,
-    ) -> io::Result<()> {
-        let Attempt {
-            plan,
-            expected,
-            run,
-            results,
-            ..
-        } = self;
-        let [edn, jsonl] = spool::FILES;
-        let names = ["results.edn", results::FILE, edn, jsonl, SCHEDULE];
-        let log = |node: &NodeName| {
-            let path = node.file(&Path::new(to_run).join(NODE_LOGS), LOG);
-            (node.to_string(), path.display().to_string())
-        };
-        let problem = run.problem.as_ref().map(ToString::to_string);
-        let files = names.map(|name| format!("{to_run}{name}")).into_iter();
-        let files = files.filter(|file| dir.join(file).exists());
-        report::write(
-            dir,
-            &report::ReportInput {
-                workload: &expected.workload,
-                options,
-                seed: expected.seed,
-                replay,
-                problem: problem.as_deref(),
-                history: &run.history,
-                nemesis: &plan.faults,
-                journal: &run.journal,
-                results,
-                node_errors: &run.node_errors,
-                unrepeatable: run.timing.unrepeatable(),
-                ending: self.ending,
-                logs: &node_names(plan)?.iter().map(log).collect::<Vec<_>>(),
-                files: &files.collect::<Vec<_>>(),
-            },
-        )
     }
 }

@@ -3,13 +3,11 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::fmt;
-use std::path::PathBuf;
 use std::time::Instant;
 
+use super::attempt::Attempt;
 use super::ending_counts::EndingCounts;
 use crate::engine::Hits;
-use crate::engine::problem::Problem;
-use crate::outcome::results::Ending;
 use crate::verdict::without_numbers;
 
 /// Maximum number of further seeds that are shown for a kind of failure.
@@ -17,42 +15,11 @@ const SEEDS_SHOWN: usize = 5;
 /// Maximum number of kinds of warnings that are shown.
 const WARNINGS_SHOWN: usize = 5;
 
-/// The result of a seed.
-pub(super) struct SeedResult {
-    pub(super) seed: u64,
-    pub(super) ending: Ending,
-    /// Whether the run is unknown for the only reason that clients found no node or no data.
-    pub(super) is_inconclusive: bool,
-    pub(super) hits: Hits,
-    /// Warnings of the run.
-    pub(super) warnings: Vec<String>,
-    pub(super) failure: Option<FailedSeed>,
-    pub(super) unrepeatable: Option<String>,
-    /// The options that the seed drew.
-    pub(super) drawn: String,
-    pub(super) json: Option<String>,
-}
-
-/// A run that was not valid.
-pub(super) struct FailedSeed {
-    pub(super) kind: String,
-    /// Directory of the run, if it is in the store.
-    pub(super) dir: Option<PathBuf>,
-    /// Description of the smallest run that fails in the same way.
-    pub(super) smallest: Option<String>,
-    /// The problem that ended the run, if it would end the runs of all other seeds, too.
-    pub(super) problem: Option<Problem>,
-}
-
 /// The results of all seeds.
 pub(super) struct SearchSummary {
     total: Option<u64>,
     began: Instant,
-    endings: EndingCounts,
-    /// Number of runs in which clients found no node or no data.
-    inconclusive: u64,
-    /// The worst ending of the other runs.
-    worst: Option<Ending>,
+    pub(super) endings: EndingCounts,
     hits: Hits,
     /// The seeds of each kind of failure, in ascending order.
     kinds: BTreeMap<String, Vec<u64>>,
@@ -77,8 +44,7 @@ impl SearchSummary {
             total,
             began: Instant::now(),
             endings: EndingCounts::default(),
-            inconclusive: 0,
-            worst: None,
+
             hits: Hits::default(),
             kinds: BTreeMap::new(),
             warnings: BTreeMap::new(),
@@ -86,22 +52,21 @@ impl SearchSummary {
         }
     }
 
-    /// Adds the result of a seed.
-    pub(super) fn count(&mut self, outcome: SeedResult) {
-        self.endings.count(outcome.ending);
-        if outcome.is_inconclusive {
-            self.inconclusive += 1;
-        } else {
-            self.worst = self.worst.max(Some(outcome.ending));
+    /// Adds a run.
+    pub(super) fn count(&mut self, attempt: &Attempt) {
+        let (seed, run) = (attempt.seed, &attempt.run);
+        self.endings.count(attempt);
+        self.hits += run.hits;
+        if attempt.has_failed() {
+            let seeds = self.kinds.entry(attempt.main_failure()).or_default();
+            seeds.insert(seeds.partition_point(|other| *other < seed), seed);
         }
-        self.hits += outcome.hits;
-        if let Some(failure) = outcome.failure {
-            let seeds = self.kinds.entry(failure.kind).or_default();
-            let place = seeds.partition_point(|seed| *seed < outcome.seed);
-            seeds.insert(place, outcome.seed);
-        }
-        self.count_warnings(outcome.seed, outcome.warnings);
-        let unrepeatable = outcome.unrepeatable.map(|why| (outcome.seed, why));
+        let errors = run.node_errors.causes.iter();
+        let errors =
+            errors.map(|cause| format!("{} reported an error: {}", cause.node, cause.sample));
+        let warnings = attempt.results.warnings.iter().cloned();
+        self.count_warnings(seed, warnings.chain(errors).collect());
+        let unrepeatable = run.timing.unrepeatable().map(|why| (seed, why.to_owned()));
         self.unrepeatable.extend(unrepeatable);
     }
 
@@ -125,17 +90,6 @@ impl SearchSummary {
             };
             self.warnings.insert(kind, runs);
         }
-    }
-
-    /// Returns the worst ending. Runs in which clients found nothing count only if the search has
-    /// no others.
-    pub(super) fn worst(&self) -> Ending {
-        let only_inconclusive = if self.inconclusive > 0 {
-            Ending::Unknown
-        } else {
-            Ending::Valid
-        };
-        self.worst.unwrap_or(only_inconclusive)
     }
 
     fn per_second(&self) -> f64 {
@@ -171,12 +125,12 @@ impl fmt::Display for SearchSummary {
             self.per_second()
         )?;
         write!(f, "Faults struck: {}", self.hits)?;
-        if self.inconclusive > 0 {
+        if self.endings.inconclusive > 0 {
             write!(
                 f,
                 "\n{} of the unknown runs are inconclusive: operations found their node down or no data, \
                  or no two transactions depend on each other",
-                self.inconclusive
+                self.endings.inconclusive
             )?;
         }
         let mut warnings: Vec<&Warning> = self.warnings.values().collect();

@@ -11,8 +11,9 @@ use crate::faults::limits::MOST_FILE_BYTES;
 
 /// The seeds of a command: first those of a file, then consecutive ones.
 pub(super) struct Seeds {
-    listed: std::vec::IntoIter<u64>,
-    next: u64,
+    listed: Vec<u64>,
+    /// The first of the consecutive seeds.
+    first: u64,
     /// Number of seeds that follow those of the file; `None` for no limit.
     left: Option<u64>,
 }
@@ -34,8 +35,8 @@ impl Seeds {
             (None, false) => Some(u64::from(options.seeds.is_none())),
         };
         let seeds = Seeds {
-            listed: listed.into_iter(),
-            next: options.seed.or(scheduled).unwrap_or_else(any_seed),
+            listed,
+            first: options.seed.or(scheduled).unwrap_or_else(any_seed),
             left,
         };
         match (seeds.total(), &options.seeds) {
@@ -48,25 +49,19 @@ impl Seeds {
         }
     }
 
-    /// Returns the number of remaining seeds; `None` without a limit.
+    /// Returns the number of seeds; `None` without a limit.
     pub(super) fn total(&self) -> Option<u64> {
-        self.left.map(|left| left + self.listed.len() as u64)
+        self.left
+            .map(|left| left.saturating_add(self.listed.len() as u64))
     }
-}
 
-impl Iterator for Seeds {
-    type Item = u64;
-
-    fn next(&mut self) -> Option<u64> {
-        if let Some(seed) = self.listed.next() {
-            return Some(seed);
-        }
-        if let Some(left) = &mut self.left {
-            *left = left.checked_sub(1)?;
-        }
-        let seed = self.next;
-        self.next = seed.wrapping_add(1);
-        Some(seed)
+    /// Returns the seed at a place, counted from 0, or `None` after the last one.
+    pub(super) fn get(&self, place: u64) -> Option<u64> {
+        let Some(offset) = place.checked_sub(self.listed.len() as u64) else {
+            return Some(self.listed[place as usize]);
+        };
+        let exists = self.left.is_none_or(|left| offset < left);
+        exists.then(|| self.first.wrapping_add(offset))
     }
 }
 

@@ -9,7 +9,6 @@ use super::attempt::Job;
 use super::layout::print;
 use super::options::{ClockKind, TestOptions};
 use super::run_summary::RunSummary;
-use super::saving::SCHEDULE;
 use super::scratch::Scratch;
 use super::test;
 use crate::drivers::NodeKind;
@@ -18,6 +17,7 @@ use crate::drivers::progress::Progress;
 use crate::drivers::virtual_processes::DetectedClock;
 use crate::faults::schedule::Schedule;
 use crate::outcome::results::Ending;
+use crate::report::store::SCHEDULE;
 use crate::workloads::Workloads;
 
 /// The options of `glomer shrink`.
@@ -52,11 +52,12 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
             "schedule.json has no \"arguments\", which are the command that created it",
         ));
     }
-    let options = TestOptions {
+    let mut options = TestOptions {
         clock: ClockKind::Virtual,
         no_shrink: false,
         ..test::options(words, workloads)?
     };
+    options.use_nodes(&schedule.nodes);
     options
         .fit(workloads, Some(&schedule))
         .map_err(io::Error::other)?;
@@ -77,7 +78,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     let scratch = Scratch::new(0);
     let logs = scratch.path();
     let attempt = job.attempt(schedule.seed, logs, Some(&mut progress))?;
-    if attempt.ending == Ending::Valid {
+    if attempt.ending() == Ending::Valid {
         progress.clear();
         return Err(io::Error::other(format!(
             "the schedule of {} does not fail in virtual time. In real time, it may fail, \
@@ -93,7 +94,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
             .as_deref()
             .unwrap_or("No smaller run fails in the same way."),
     )?;
-    Ok(attempt.ending.exit_code())
+    Ok(attempt.ending().exit_code())
 }
 
 /// Returns the path of a directory without links, since `latest` soon points to another run. The path

@@ -12,7 +12,6 @@ use hdrhistogram::Histogram;
 use super::attempt::Attempt;
 use super::recorded_messages::{self, RecordedMessages};
 use super::run_summary::RunSummary;
-use super::saving::SCHEDULE;
 use super::test;
 use crate::drivers::logs::LOG;
 use crate::drivers::node_errors::NodeErrors;
@@ -26,6 +25,7 @@ use crate::history::History;
 use crate::outcome::results::{self, Results};
 use crate::outcome::what_if;
 use crate::report::store::NODE_LOGS;
+use crate::report::store::SCHEDULE;
 use crate::report::stored;
 use crate::workloads::Workloads;
 
@@ -56,6 +56,8 @@ pub(super) fn read(dir: &Path, workloads: &Workloads) -> io::Result<StoredRun> {
     }
     let mut options = test::options(&schedule.arguments, workloads)?;
     options.use_recorded_delay(&schedule);
+    // A file of names may exist only on the machine of the run.
+    options.use_nodes(&schedule.nodes);
     let plan = options.plan(workloads, schedule.seed);
     let plan = plan.and_then(|plan| schedule.clone().plan(&plan).map_err(|it| it.to_string()));
     let plan = plan.map_err(io::Error::other)?;

@@ -14,7 +14,6 @@ use super::brief::{Paint, brief};
 use super::ending_counts::EndingCounts;
 use super::layout::{fitted, print, print_error};
 use super::options::{GivenArguments, Ignored, TestOptions, with_names};
-use super::saving::SCHEDULE;
 use super::search;
 use super::seeds::Seeds;
 use crate::drivers::process::{Launch, cores};
@@ -28,6 +27,7 @@ use crate::faults::schedule::Schedule;
 use crate::outcome::failures::Failures;
 use crate::outcome::results::{Ending, FAILURE};
 use crate::report::store::RunDir;
+use crate::report::store::SCHEDULE;
 use crate::workloads::Workloads;
 
 /// The options of `glomer test`.
@@ -141,6 +141,7 @@ fn runs(
     let selects_seeds = options.runs.is_some() || options.until_failure || options.seeds.is_some();
     let options = &TestOptions {
         states,
+        has_many_seeds,
         is_search: selects_seeds && options.is_virtual() && schedule.is_none(),
         ..options.clone()
     };
@@ -153,15 +154,14 @@ fn runs(
         clock: DetectedClock::default(),
     };
     if has_many_seeds && options.is_virtual() {
-        return search::run(&job, seeds);
+        return search::run(&job, &seeds);
     }
-    let mut worst = Ending::Valid;
+
     let mut endings = EndingCounts::default();
-    for (number, seed) in seeds.enumerate() {
-        let ending = one_run(&job, seed, number)?;
-        endings.count(ending);
-        worst = worst.max(ending);
-        let is_last = options.until_failure && ending != Ending::Valid;
+    for (number, seed) in (0..).map_while(|place| seeds.get(place)).enumerate() {
+        let attempt = one_run(&job, seed, number)?;
+        endings.count(&attempt);
+        let is_last = options.until_failure && attempt.has_failed();
         if is_last || interrupt.load(Ordering::Relaxed) {
             break;
         }
@@ -169,7 +169,7 @@ fn runs(
     if options.runs.is_some() || options.until_failure {
         print_error(&endings);
     }
-    Ok(worst.exit_code())
+    Ok(endings.worst().exit_code())
 }
 
 /// Returns a flag that signals set when they ask the command to end.
@@ -197,7 +197,7 @@ fn is_ignored(signal: i32) -> bool {
     mask.is_some_and(|mask| mask >> (signal - 1) & 1 == 1)
 }
 
-fn one_run(job: &Job<'_>, seed: u64, number: usize) -> io::Result<Ending> {
+fn one_run(job: &Job<'_>, seed: u64, number: usize) -> io::Result<Attempt> {
     let options = job.options;
     let mut progress = Progress::new(options.quiet);
     let SavedRun {
@@ -208,9 +208,9 @@ fn one_run(job: &Job<'_>, seed: u64, number: usize) -> io::Result<Ending> {
     } = run_and_save(job, seed, &mut progress, |attempt, explain, progress| {
         show(options, number, attempt, explain, progress)
     })?;
-    let (results, ending) = (&attempt.results, attempt.ending);
+    let (results, ending) = (&attempt.results, attempt.ending());
     if options.json {
-        return Ok(ending);
+        return Ok(attempt);
     }
     if let Some(smallest) = smallest {
         let paint = Paint::of_stdout();
@@ -232,7 +232,7 @@ fn one_run(job: &Job<'_>, seed: u64, number: usize) -> io::Result<Ending> {
     if let Some(delivery) = results.delivery {
         progress.print_always(&fitted(format!("Delivery was {delivery}.")));
     }
-    Ok(ending)
+    Ok(attempt)
 }
 
 /// A run with its results in the store.
@@ -307,8 +307,7 @@ fn show(
     explain: bool,
     progress: &Progress,
 ) -> io::Result<()> {
-    let Attempt { run, ending, .. } = attempt;
-    let (ending, results) = (*ending, &attempt.results.map);
+    let (run, ending, results) = (&attempt.run, attempt.ending(), &attempt.results.map);
     // The first warnings appeared during the run.
     for warning in attempt.results.warnings.iter().skip(run.warnings.len()) {
         progress.print_always(&fitted(warning));

@@ -3,11 +3,8 @@
 use std::collections::BTreeSet;
 
 use super::outages::Outages;
-use super::results::Expectations;
-#[cfg(feature = "command")]
-use super::results::Results;
+use super::results::{Expectations, Results};
 use super::verdicts::Verdicts;
-#[cfg(feature = "command")]
 use crate::checker::txn::lacks_dependencies;
 use crate::drivers::run::Run;
 use crate::edn::Edn;
@@ -15,32 +12,52 @@ use crate::history::{Op, OpType, Process};
 use crate::verdict::{Validity, Verdict};
 
 /// Errors with which a node replies that the requested data does not exist or has another value.
-#[cfg(feature = "command")]
 const NO_DATA: [&str; 3] = ["key-does-not-exist", "precondition-failed", "txn-conflict"];
 
 /// The error of a node that waits for others, such as for a new leader: its name, and the start of
 /// the text that some workloads note instead.
 const UNAVAILABLE: [&str; 2] = ["temporarily-unavailable", "indeterminate: error 11 "];
 
-/// Returns whether an invalid run is inconclusive: it has no transactions that depend on each
-/// other, or some function never succeeded, and nothing else is wrong. Each operation of such a
-/// function must have found too few nodes, or no suitable data.
-#[cfg(feature = "command")]
-pub(crate) fn is_inconclusive(run: &Run, results: &Results, expected: &Expectations) -> bool {
-    let checked = &results.checked;
-    let lacks_dependencies = lacks_dependencies(&checked.workload);
-    if run.problem.is_some()
-        || is_invalid(&checked.exceptions)
-        || is_invalid(&checked.availability)
-        || is_invalid(&checked.workload) && !lacks_dependencies
-        || !is_invalid(&checked.stats) && !lacks_dependencies
-    {
-        return false;
+/// The reason why a run shows nothing, although nothing is wrong in it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Inconclusive {
+    /// Faults kept clients from [asking](asked_nothing) anything.
+    Outage,
+    /// Some function never succeeded: each of its operations found no suitable data, or too few nodes.
+    NoData,
+    /// Transactions succeeded, but no two of them depend on each other.
+    NoDependencies,
+}
+
+impl Inconclusive {
+    /// Returns why a run is inconclusive, or `None` if it is valid or something is wrong.
+    pub(super) fn of(
+        run: &Run,
+        results: &Results,
+        expected: &Expectations,
+    ) -> Option<Inconclusive> {
+        if results.asked_nothing {
+            return Some(Inconclusive::Outage);
+        }
+        let checked = &results.checked;
+        let lacks_dependencies = lacks_dependencies(&checked.workload);
+        if run.problem.is_some()
+            || is_invalid(&checked.exceptions)
+            || is_invalid(&checked.availability)
+            || is_invalid(&checked.workload) && !lacks_dependencies
+            || !is_invalid(&checked.stats) && !lacks_dependencies
+        {
+            return None;
+        }
+        if !is_invalid(&checked.stats) && run.history.client_ops().any(|op| op.kind == OpType::Ok) {
+            return Some(Inconclusive::NoDependencies);
+        }
+        let outages = Outages::of(&run.history, expected);
+        let found_nothing = failed_functions(run).all(|(invoked, completed)| {
+            completed.is_some_and(found_no_data) || outages.hit(invoked, completed)
+        });
+        found_nothing.then_some(Inconclusive::NoData)
     }
-    let outages = Outages::of(&run.history, expected);
-    failed_functions(run).all(|(invoked, completed)| {
-        completed.is_some_and(found_no_data) || outages.hit(invoked, completed)
-    })
 }
 
 /// Returns whether faults kept clients from asking anything: some function never succeeded, each of
@@ -93,7 +110,6 @@ fn failed_functions(run: &Run) -> impl Iterator<Item = (&Op, Option<&Op>)> {
     })
 }
 
-#[cfg(feature = "command")]
 fn found_no_data(op: &Op) -> bool {
     op.kind == OpType::Fail && error_code(op).is_some_and(|code| NO_DATA.contains(&code))
 }

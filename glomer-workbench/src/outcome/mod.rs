@@ -8,9 +8,9 @@
 //! 2. [`Explanation`](explanation::Explanation) has the reasons of the verdicts, with the fates of
 //!    messages.
 //! 3. [`Results`](results::Results) has both, and the map that the command prints.
+//! 4. [`Tested`](crate::Tested) has the results, the run and its plan.
 
 pub mod diagram;
-#[cfg(feature = "command")]
 pub mod difference;
 pub mod explanation;
 pub(crate) mod failure_kind;
@@ -21,6 +21,7 @@ mod outages;
 pub mod results;
 pub mod shrink;
 mod silent_nodes;
+pub(crate) mod tested;
 pub mod verdicts;
 pub(crate) mod what_if;
 pub(crate) mod wrap;

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::process::ExitCode;
 
+use glomer_runtime::sim::Delivery;
 use hdrhistogram::Histogram;
 
 use super::explanation::Explanation;
@@ -15,6 +16,7 @@ use crate::edn::Edn;
 use crate::engine::journal::{Counts, Journal};
 use crate::engine::problem::Problem;
 use crate::faults::Faults;
+use crate::faults::plan::Plan;
 use crate::history::OpType;
 use crate::verdict::{Reason, Validity, Verdict, merge_validity, without_numbers};
 use crate::workloads::{AnyWorkload, Setting};
@@ -48,6 +50,22 @@ pub struct Expectations {
     /// Whether the delivery of messages may have hidden stale reads: requests of clients waited
     /// behind the latency between nodes.
     pub stale_reads_may_hide: bool,
+}
+
+impl Expectations {
+    /// Returns the requirements for the run of a plan.
+    pub fn of(plan: &Plan, availability: Option<Availability>) -> Expectations {
+        Expectations {
+            workload: plan.workload.clone(),
+            setting: plan.setting.clone(),
+            faults: plan.faults.clone(),
+            availability,
+            seed: plan.seed,
+            stale_reads_may_hide: !plan.latency.mean().is_zero()
+                && plan.delivery == Delivery::InTurn
+                && plan.workload.stale_reads_matter(),
+        }
+    }
 }
 
 /// Explains why a run shows nothing.

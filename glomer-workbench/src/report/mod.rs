@@ -5,6 +5,7 @@ pub mod compare;
 mod edn_view;
 mod lamport;
 mod latency;
+mod of_run;
 mod operations;
 mod page;
 mod playback;
@@ -24,6 +25,8 @@ use crate::faults::{Faults, period};
 use crate::history::History;
 use crate::outcome::results::{Ending, Results};
 use crate::workloads::AnyWorkload;
+
+pub(crate) use self::of_run::logs_of;
 
 /// Styles of all pages.
 pub(crate) const STYLE: &str = include_str!("page.css");

@@ -12,6 +12,10 @@ pub(crate) const NAME: &str = "%Y%m%dT%H%M%S%.3f%z";
 
 /// Name of the directory with the logs of the nodes, in that of a run.
 pub(crate) const NODE_LOGS: &str = "node-logs";
+/// Folder of the smallest run, in that of the original run.
+pub(crate) const SMALLEST: &str = "smallest";
+/// Name of the file with the schedule of a run.
+pub(crate) const SCHEDULE: &str = "schedule.json";
 
 /// The directory of a run.
 #[derive(Clone, Debug)]

@@ -1,24 +1,19 @@
 //! Writes the report of a [`Cluster`](glomer_runtime::sim::Cluster) whose test fails.
 
-use std::fmt::Write;
-use std::fs;
-use std::io;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 
 use glomer_runtime::Error;
-use glomer_runtime::driver::NodeName;
 use glomer_runtime::sim::{EntryKind, FailedCluster, FailureReport, Fate, Operation, command_for};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
 use super::page;
 use crate::checker::Availability;
-use crate::drivers::logs::{LOG, TIMES};
 use crate::drivers::node_errors::NodeErrors;
-use crate::drivers::states::StateRecorder;
+use crate::drivers::node_records::NodeRecords;
 use crate::edn::Edn;
 use crate::engine::journal::{EventKind, Journal};
 use crate::faults::Faults;
@@ -27,12 +22,14 @@ use crate::history::{History, Op, OpType, Process};
 use crate::outcome::explanation::Explanation;
 use crate::outcome::results::{Ending, Results};
 use crate::outcome::verdicts::with_verdict;
-use crate::report::ReportInput;
-use crate::report::store::{NODE_LOGS, make_dir};
+use crate::report::store::NODE_LOGS;
+use crate::report::{self, ReportInput};
 use crate::verdict::{Reason, Validity, Verdict};
 use crate::workloads::{AnyWorkload, Client, Notation, NotedOp, OpContext, Workload};
 
 glomer_runtime::__private::submit! { FailureReport(write) }
+
+const KEEP_ALL: &str = "To keep all events, call `.record_all()` before `.start()`.";
 
 /// Stands for the requests of a test, which has no workload.
 #[derive(Clone)]
@@ -80,11 +77,28 @@ struct Line<'a> {
 
 fn write(failed: &FailedCluster<'_>) -> Option<PathBuf> {
     let folder = page::folder()?;
-    let logs = write_logs(failed, &folder.join(NODE_LOGS)).ok()?;
+    records(failed)?
+        .write(&folder.join(NODE_LOGS), Duration::ZERO)
+        .ok()?;
+    let logs = report::logs_of(failed.nodes, "").ok()?;
     let history = history(failed);
     let test = thread::current().name().unwrap_or("test").to_owned();
     let headline = format!("{test} failed at {:?}", failed.now);
-    let verdict = Verdict::new(false).because(Reason::new(headline));
+    let lines = failed.panic.iter().flat_map(|panic| panic.lines());
+    let reason = lines.fold(Reason::new(headline), |reason, line| {
+        reason.because(line, [])
+    });
+    let verdict = Verdict::new(false).because(reason);
+    // Without the first messages, a command for another fate would have the wrong number.
+    let (replay, warnings) = match failed.journal.forgotten() {
+        0 => (command_for(failed.seed), Vec::new()),
+        count => (
+            String::new(),
+            vec![format!(
+                "The page lacks the first {count} events. {KEEP_ALL}"
+            )],
+        ),
+    };
     let checked = with_verdict(verdict, &history, None::<Availability>);
     let why = Explanation::of_history([("workload", &checked.workload)]);
     let results = Results {
@@ -92,12 +106,12 @@ fn write(failed: &FailedCluster<'_>) -> Option<PathBuf> {
         map: Edn::map([("valid?", false.into())]),
         checked,
         why,
-        warnings: Vec::new(),
+        warnings,
         asked_nothing: false,
         delivery: None,
         messages_per_operation: None,
     };
-    page::write_to(
+    report::write(
         &folder,
         &ReportInput {
             workload: &AnyWorkload::new(Requests),
@@ -106,7 +120,7 @@ fn write(failed: &FailedCluster<'_>) -> Option<PathBuf> {
                 ("clock".to_owned(), "virtual".to_owned()),
             ],
             seed: failed.seed,
-            replay: &command_for(failed.seed),
+            replay: &replay,
             problem: None,
             history: &history,
             nemesis: &Faults::none(),
@@ -119,6 +133,8 @@ fn write(failed: &FailedCluster<'_>) -> Option<PathBuf> {
             files: &[],
         },
     )
+    .ok()?;
+    Some(folder.join("index.html"))
 }
 
 fn nanos(time: Duration) -> i64 {
@@ -224,36 +240,17 @@ fn parts(body: &str) -> (String, Edn) {
     (kind.to_owned(), value)
 }
 
-/// Writes the logs and the last states of the nodes. Returns the names of the nodes, each with the
-/// path of its log within the report's folder.
-fn write_logs(failed: &FailedCluster<'_>, folder: &Path) -> io::Result<Vec<(String, String)>> {
-    make_dir(folder)?;
-    let names: Result<Vec<NodeName>, _> = failed.nodes.iter().map(|name| name.parse()).collect();
-    let names = names.map_err(io::Error::other)?;
-    let mut states = StateRecorder::new(names.clone());
-    let mut logs = Vec::new();
-    for (number, name) in names.iter().enumerate() {
-        let (mut log, mut times) = (String::new(), String::new());
-        for entry in failed.journal.entries() {
-            if let EntryKind::Logged { node, record } = entry.what
-                && node == name.as_str()
-            {
-                let _ = writeln!(log, "{record}");
-                let _ = writeln!(times, "{} {}", nanos(entry.at), log.len());
-            }
+/// Returns the logs and states of the nodes.
+fn records(failed: &FailedCluster<'_>) -> Option<NodeRecords> {
+    let mut records = NodeRecords::new(failed.nodes)?;
+    for entry in failed.journal.entries() {
+        if let EntryKind::Logged { node, record } = entry.what {
+            let node = failed.nodes.iter().position(|name| name == node)?;
+            records.log(node, entry.at, record);
         }
-        fs::write(name.file(folder, LOG), log)?;
-        fs::write(name.file(folder, TIMES), times)?;
-        let state = failed
-            .states
-            .iter()
-            .find(|(node, _)| *node == name.as_str());
-        if let Some((_, state)) = state {
-            states.record(number, failed.now, state.clone());
-        }
-        let path = name.file(Path::new(NODE_LOGS), LOG);
-        logs.push((name.to_string(), path.display().to_string()));
     }
-    states.write(folder, Duration::ZERO)?;
-    Ok(logs)
+    for (at, node, state) in &failed.states {
+        records.states.record(*node, *at, state.clone());
+    }
+    Some(records)
 }

@@ -8,14 +8,13 @@
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
-#[cfg(feature = "command")]
-use std::panic::AssertUnwindSafe;
 use std::rc::Rc;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use glomer_runtime::sim::{Delivery, Host, Invariant, Latency, Program, find_first};
+use glomer_runtime::sim::{Delivery, Host, Invariant, Latency, find_first};
 
+use super::run::Programs;
 use super::{Test, Tested, Tests};
 use crate::edn::Edn;
 use crate::engine::journal::EventKind;
@@ -90,7 +89,7 @@ impl Test {
     }
 
     /// Tries all runs, and returns the first that fails.
-    pub(super) fn explore(&self, program: &(impl Fn(usize) -> Program + Sync), seed: u64) -> Tests {
+    pub(super) fn explore(&self, program: &Programs<'_>, seed: u64) -> Tests {
         let deviations = self.deviations.unwrap_or(0);
         let mut count = BTreeMap::new();
         let mut seen = HashSet::new();
@@ -112,12 +111,12 @@ impl Test {
                 }
             }
         }
-        let smallest = refused.as_ref().filter(|_| self.can_shrink());
-        let smallest = smallest.and_then(|refused| self.smallest(refused, program));
+        let smallest = refused
+            .as_mut()
+            .and_then(|refused| self.examine(refused, program));
         Tests {
             name: self.plan.workload.name(),
-            #[cfg(feature = "command")]
-            plan: AssertUnwindSafe(self.plan_of(seed)),
+
             count,
             lacked_dependencies: false,
             deviations: Some(deviations),
@@ -130,7 +129,7 @@ impl Test {
     fn run_level(
         &self,
         level: &[Option<Schedule>],
-        program: &(impl Fn(usize) -> Program + Sync),
+        program: &Programs<'_>,
         seed: u64,
     ) -> (Option<Tested>, BTreeMap<u64, Explored>) {
         let tried = Mutex::new(BTreeMap::new());
@@ -152,7 +151,7 @@ impl Test {
     fn explore_one(
         &self,
         schedule: Option<&Schedule>,
-        program: &impl Fn(usize) -> Program,
+        program: &Programs<'_>,
         seed: u64,
     ) -> (Tested, Explored) {
         let plan = self.plan_of(seed);
@@ -163,7 +162,7 @@ impl Test {
         };
         let states = Rc::new(Cell::new(0));
         let digest = digest_of_states(Rc::clone(&states));
-        let tested = self.run_plan_with(plan, program, vec![digest]);
+        let tested = self.run_plan_with(plan, program, vec![digest], None);
         let after = schedule.and_then(|schedule| schedule.faults.last());
         let explored = Explored {
             validity: tested.validity(),

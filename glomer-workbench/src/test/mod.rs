@@ -5,9 +5,9 @@ mod cluster_page;
 mod exhaustive;
 #[cfg(feature = "command")]
 mod page;
+mod results;
 mod run;
 mod search_cache;
-mod tested;
 
 use std::fmt;
 use std::path::Path;
@@ -21,9 +21,10 @@ use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
 use crate::faults::{Faults, MessageChange};
 use crate::outcome::shrink::TURNS;
+use crate::outcome::tested::Tested;
 use crate::workloads::{Topology, Workload};
 
-pub use tested::{Tested, Tests};
+pub use results::Tests;
 
 /// Default of [`Test::shrink`], which corresponds to [`TURNS`].
 const SHRINK_LIMIT: Duration = Duration::from_secs(30);
@@ -33,14 +34,15 @@ const SHRINK_LIMIT: Duration = Duration::from_secs(30);
 ///
 /// Engine, network, faults, services and checkers are those of the `glomer` command. By default, runs
 /// have 5 nodes and no faults, and last 60 s. Each seed draws what the test does not set: latency,
-/// rate, clients and the time between faults. Three rules differ from the command:
+/// rate, clients and the time between faults. Two rules differ from the command:
 ///
 /// - Requests of clients do not wait behind messages in flight to the same node, as they do under
 ///   Maelstrom. See [`delivery`](Test::delivery).
 /// - A run is unknown, not invalid, if no operation of some function succeeded, or no operation at
-///   all. A test accepts such a run if faults kept clients from asking anything.
-/// - A run is also unknown if no two transactions depend on each other, as in a run with few
-///   transactions. A test accepts such a run.
+///   all. It still fails the test, unless it is inconclusive.
+///
+/// As in a search of the command, an inconclusive run does not end the test: operations found too few
+/// nodes or no suitable data, or no two transactions depend on each other.
 ///
 /// ```
 /// use glomer_runtime::prelude::*;
@@ -338,7 +340,7 @@ impl Test {
     }
 
     /// Accepts runs whose verdict is unknown. An example is a run in which no operation of some
-    /// function found suitable data. At least one run must still be valid.
+    /// function got a reply. At least one run must still be valid.
     pub fn tolerate_unknown(mut self) -> Test {
         self.tolerate_unknown = true;
         self

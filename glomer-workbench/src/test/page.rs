@@ -1,17 +1,15 @@
 //! Writes the report of a failed test to a folder beside the programs that Cargo built.
 
-use std::fs;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::{fs, io};
 
 use glomer_runtime::sim::command_for;
 
 use super::Tested;
 use super::search_cache::place_of_test;
-use crate::faults::plan::Plan;
-use crate::faults::schedule::Schedule;
-use crate::outcome::results::Ending;
-use crate::report::{self, ReportInput, store};
+use crate::outcome::shrink::Shrunk;
+use crate::report::store::{NODE_LOGS, SCHEDULE, SMALLEST};
+use crate::report::{self, store};
 
 const FOLDER: &str = "glomer-reports";
 
@@ -26,41 +24,32 @@ pub(super) fn folder() -> Option<PathBuf> {
     Some(folder)
 }
 
-/// Writes the report of a run, and returns its path. Returns `None` if that is not possible, since
-/// the text of the failure says enough.
-pub(super) fn write(tested: &Tested, plan: &Plan, schedule: Option<&Schedule>) -> Option<PathBuf> {
-    let plan = match schedule {
-        Some(schedule) => &Arc::new(schedule.clone()).plan(plan).ok()?,
-        None => plan,
-    };
+/// Writes the reports of a run and of the smallest one that fails in the same way, and returns the path
+/// of the first. Returns `None` if that is not possible, since the text of the failure says enough.
+pub(super) fn write(whole: &Tested, smallest: Option<&Shrunk<Tested>>) -> Option<PathBuf> {
     let folder = folder()?;
-    let objections = tested.objections.join("\n");
-    write_to(
-        &folder,
-        &ReportInput {
-            workload: &plan.workload,
-            options: &[
-                ("nodes", plan.setting.nodes.len().to_string()),
-                ("clients", plan.setting.concurrency.to_string()),
-            ]
-            .map(|(name, value)| (name.to_owned(), value)),
-            seed: tested.seed,
-            replay: &command_for(tested.seed),
-            problem: (!objections.is_empty()).then_some(&*objections),
-            history: &tested.run.history,
-            nemesis: &plan.faults,
-            journal: &tested.run.journal,
-            results: &tested.results,
-            node_errors: &tested.run.node_errors,
-            unrepeatable: None,
-            ending: Ending::of(tested.run.problem.as_ref(), tested.validity()),
-            logs: &[],
-            files: &[],
-        },
-    )
+    write_run(&folder, whole, &command_for(whole.seed)).ok()?;
+    if let Some(smallest) = smallest {
+        // The seed repeats the whole run, whose messages have other numbers.
+        write_run(&folder.join(SMALLEST), &smallest.outcome, "").ok()?;
+        report::link_smallest(&folder, &smallest.to_string()).ok()?;
+    }
+    Some(folder.join("index.html"))
 }
 
-pub(super) fn write_to(folder: &Path, run: &ReportInput<'_>) -> Option<PathBuf> {
-    report::write(folder, run).ok()?;
-    Some(folder.join("index.html"))
+fn write_run(folder: &Path, tested: &Tested, replay: &str) -> io::Result<()> {
+    let Tested { run, plan, .. } = tested;
+    fs::create_dir_all(folder)?;
+    if let Some(records) = &tested.records {
+        records.write(&folder.join(NODE_LOGS), run.startup)?;
+    }
+    let schedule = run.schedule.to_json().map_err(io::Error::other)?;
+    store::write(&folder.join(SCHEDULE), &schedule)?;
+    let options = [
+        ("nodes", plan.setting.nodes.len().to_string()),
+        ("clients", plan.setting.concurrency.to_string()),
+        ("clock", "virtual".to_owned()),
+    ];
+    let options = options.map(|(name, value)| (name.to_owned(), value));
+    tested.write_report(folder, "", &options, replay)
 }

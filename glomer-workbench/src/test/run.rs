@@ -1,32 +1,34 @@
 //! Runs a test once for each seed, and shrinks the first run that fails.
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
-use std::env;
 use std::num::NonZero;
 use std::panic::{self, AssertUnwindSafe};
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
-use std::thread;
 use std::time::{Duration, Instant};
+use std::{env, thread};
 
 use glomer_runtime::Init;
-use glomer_runtime::sim::{Delivery, Invariant, Program, find_seed};
+use glomer_runtime::sim::{Invariant, Program, StateBudget, find_seed, state_budget};
 
+use super::results::without_backtraces;
 use super::search_cache::SearchCache;
-use super::tested::without_backtraces;
 use super::{Test, Tested, Tests};
 use crate::checker::txn::lacks_dependencies;
+use crate::drivers::node_records::NodeRecords;
 use crate::drivers::{self, SearchSettings, in_process};
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
 use crate::faults::{Faults, MessageChange};
-use crate::history::{Op, OpType};
+use crate::history::OpType;
+use crate::outcome::difference;
 use crate::outcome::failure_kind::FailureKind;
-use crate::outcome::results::{Expectations, check_run};
-use crate::outcome::shrink::{Limits, Shrunk, Tried, shrink};
-use crate::outcome::what_if::saving_change;
-use crate::verdict::{Validity, Verdict, merge_validity, without_numbers};
+use crate::outcome::inconclusive::Inconclusive;
+use crate::outcome::shrink::replays::{Purpose, Replays};
+use crate::outcome::shrink::{Limits, Shrunk};
+use crate::verdict::{Validity, merge_validity, without_numbers};
+
+/// Returns the program of the node with a given number.
+pub(super) type Programs<'a> = dyn Fn(usize) -> Program + Sync + 'a;
 
 /// Environment variable that turns the shrinking of failed runs off.
 const SHRINK_VARIABLE: &str = "GLOMER_SHRINK";
@@ -57,7 +59,12 @@ impl Test {
     /// # Panics
     /// If the workload cannot run with these options.
     #[track_caller]
-    pub fn run_programs(mut self, program: impl Fn(usize) -> Program + Sync) -> Tests {
+    pub fn run_programs(self, program: impl Fn(usize) -> Program + Sync) -> Tests {
+        self.prepare_and_run(&program)
+    }
+
+    #[track_caller]
+    fn prepare_and_run(mut self, program: &Programs<'_>) -> Tests {
         let setting = &mut self.plan.setting;
         let workload = self.plan.workload.clone();
         let nodes = setting.nodes.len();
@@ -94,62 +101,93 @@ impl Test {
             self.concurrency = Some(self.plan.setting.concurrency);
             self.plan.faults = Faults::none();
             let seed = self.seeds.as_ref().and_then(|seeds| seeds.first());
-            return self.explore(&program, seed.copied().unwrap_or(0));
+            return self.explore(program, seed.copied().unwrap_or(0));
         }
         let seeds = self.seeds.take();
-        let seeds = seeds.unwrap_or_else(|| (0..100).collect());
-        let count = Mutex::new(BTreeMap::new());
-        let lacked_dependencies = AtomicBool::new(false);
+        self.search(seeds.unwrap_or_else(|| (0..100).collect()), program)
+    }
+
+    /// Runs seeds until one fails.
+    #[track_caller]
+    fn search(&self, seeds: Vec<u64>, program: &Programs<'_>) -> Tests {
+        let run = |seed| self.run_plan(self.plan_of(seed), program, None);
+        let verdicts = Mutex::new(Vec::new());
         let refused = find_seed(seeds, |seed| {
-            let tested = self.run_plan(self.plan_of(seed), &program);
-            let validity = tested.validity();
-            let mut count = count.lock().unwrap_or_else(PoisonError::into_inner);
-            *count.entry(validity).or_insert(0) += 1;
-            let refused = match validity {
-                Validity::True => false,
-                Validity::Unknown if tested.lacks_dependencies => {
-                    lacked_dependencies.store(true, Ordering::Relaxed);
-                    false
-                }
-                Validity::Unknown => !self.tolerate_unknown && !tested.results.asked_nothing,
-                Validity::False => true,
-            };
-            refused.then_some(tested)
+            let tested = run(seed);
+            let mut verdicts = verdicts.lock().unwrap_or_else(PoisonError::into_inner);
+            verdicts.push((seed, tested.validity(), tested.inconclusive));
+            let is_tolerated = self.tolerate_unknown && tested.validity() == Validity::Unknown;
+            (tested.has_failed() && !is_tolerated).then_some(tested)
         });
-        let mut smallest = None;
-        let refused = refused.map(|(seed, mut tested)| {
-            let began = Instant::now();
-            let again = self.run_plan(self.plan_of(seed), &program);
-            let took = began.elapsed();
-            let can_shrink = tested.validity() == Validity::False && self.can_shrink();
-            if tested.run.history != again.run.history {
-                tested.objections.push(NOT_REPEATABLE.to_owned());
-            } else if can_shrink && took >= SLOW {
-                tested.objections.push(format!(
-                    "this run takes {took:.0?} of real time, too long for shrinking; check whether \
-                     its handlers block"
-                ));
-            } else if can_shrink {
-                smallest = self.smallest(&tested, &program).map(Box::new);
-            }
-            Box::new(tested)
-        });
-        let count = count.into_inner().unwrap_or_else(PoisonError::into_inner);
+        let verdicts = verdicts
+            .into_inner()
+            .unwrap_or_else(PoisonError::into_inner);
+        let mut count = BTreeMap::new();
+        for (_, validity, _) in &verdicts {
+            *count.entry(*validity).or_insert(0) += 1;
+        }
+        let first_with = |why: Inconclusive| {
+            let found = verdicts.iter().filter(|(.., found)| *found == Some(why));
+            found.map(|(seed, ..)| *seed).min()
+        };
+        let mut refused = refused.map(|(_, tested)| tested);
+        // A node that never has data would otherwise fail without an explanation.
+        if refused.is_none() && !self.tolerate_unknown && !count.contains_key(&Validity::True) {
+            refused = first_with(Inconclusive::NoData).map(run);
+        }
+        let smallest = refused
+            .as_mut()
+            .and_then(|refused| self.examine(refused, program));
         Tests {
-            name: workload.name(),
-            #[cfg(feature = "command")]
-            plan: AssertUnwindSafe(self.plan.clone()),
+            name: self.plan.workload.name(),
             count,
-            lacked_dependencies: lacked_dependencies.into_inner(),
+            lacked_dependencies: first_with(Inconclusive::NoDependencies).is_some(),
             deviations: None,
-            refused,
-            smallest,
+            refused: refused.map(Box::new),
+            smallest: smallest.map(Box::new),
         }
     }
 
-    /// Returns whether a failing run may be shrunk.
-    pub(super) fn can_shrink(&self) -> bool {
-        self.shrink_turns > 0 && allows_shrinking()
+    /// Repeats a failed run for its page, and returns the smallest run that fails in the same way.
+    pub(super) fn examine(
+        &self,
+        tested: &mut Tested,
+        program: &Programs<'_>,
+    ) -> Option<Shrunk<Tested>> {
+        let began = Instant::now();
+        let again = self.run_plan(tested.plan.clone(), program, Some(state_budget()));
+        let took = began.elapsed();
+        if tested.run.history != again.run.history {
+            let difference = difference::between(&tested.run, &again.run).unwrap_or_default();
+            tested
+                .objections
+                .push(format!("{NOT_REPEATABLE}. {difference}"));
+            return None;
+        }
+        tested.records = again.records;
+        if tested.validity() != Validity::False || self.shrink_turns == 0 || !allows_shrinking() {
+            return None;
+        }
+        if took >= SLOW {
+            tested.objections.push(format!(
+                "this run takes {took:.0?} of real time, too long for shrinking; check whether \
+                 its handlers block"
+            ));
+            return None;
+        }
+        let run = |plan, purpose| {
+            let states = (purpose == Purpose::Page).then_some(StateBudget::FULL);
+            Ok(self.run_plan(plan, program, states))
+        };
+        let replays = Replays {
+            whole: tested,
+            run: &run,
+        };
+        let mut found = self.smallest(&replays)?;
+        if let Ok(Some(saving)) = replays.saving_change(&found) {
+            found.outcome.results.explain(&saving.sentence);
+        }
+        Some(found)
     }
 
     /// Returns the plan of a run. Its seed draws what the test does not set.
@@ -184,97 +222,45 @@ impl Test {
         plan
     }
 
-    /// Searches for the smallest run that fails in the same way.
-    pub(super) fn smallest(
-        &self,
-        tested: &Tested,
-        program: &(impl Fn(usize) -> Program + Sync),
-    ) -> Option<Shrunk<Tested>> {
-        let kind = tested.failure_kinds.first()?;
-        let (plan, whole) = (self.plan_of(tested.seed), &tested.run.schedule);
-        let workload = &plan.workload;
-        let attempt = |_, schedule: &Schedule| {
-            let Ok(plan) = Arc::new(schedule.clone()).plan(&plan) else {
-                return Tried {
-                    turns: 0,
-                    outcome: None,
-                };
-            };
-            let tested = self.run_plan(plan, program);
-            let fails =
-                tested.validity() == Validity::False && kind.is_among(&tested.failure_kinds);
-            Tried {
-                turns: tested.run.timing.turns(),
-                outcome: fails.then_some(tested),
-            }
-        };
-        let explained = |schedule: &Schedule, mut smallest: Tested| {
-            let saving = saving_change(&smallest.run, |change| {
-                let changed = Arc::new(schedule.clone().with_message(change));
-                let valid = changed.plan(&plan).map(|plan| self.run_plan(plan, program));
-                Ok::<_, Infallible>(valid.is_ok_and(|tested| tested.validity() == Validity::True))
-            });
-            if let Ok(Some(saving)) = saving {
-                smallest.results.explain(&saving.sentence);
-            }
-            smallest
-        };
-        let cache = SearchCache::of_test(workload.name(), whole, kind.words());
-        if let Some(found) = cache.as_ref().and_then(SearchCache::get) {
-            let schedule = found.schedule?;
-            let began = Instant::now();
-            if let Some(outcome) = attempt(0, &schedule).outcome {
-                return Some(Shrunk {
-                    outcome: explained(&schedule, outcome),
-                    schedule,
-                    before: whole.size(),
-                    runs: 1,
-                    took: began.elapsed(),
-                    is_smallest: found.is_smallest,
-                    is_remembered: true,
-                });
-            }
+    /// Shrinks a run, unless an earlier run of this test has.
+    fn smallest(&self, replays: &Replays<'_>) -> Option<Shrunk<Tested>> {
+        let (whole, kind) = (
+            &replays.whole.run.schedule,
+            replays.whole.failure_kinds.first()?,
+        );
+        let cache = SearchCache::of_test(self.plan.workload.name(), whole, kind.words());
+        if let Some(cached) = cache.as_ref().and_then(SearchCache::get)
+            && let Ok(Some(found)) = replays.remembered(cached.schedule?, cached.is_smallest)
+        {
+            return Some(found);
         }
         let limits = Limits {
             turns: self.shrink_turns,
             threads: thread::available_parallelism().map_or(1, NonZero::get),
         };
-        let explaining = tested.results.operations_of_reasons(&tested.run);
-        let found = shrink(whole, &explaining, workload, limits, || false, attempt);
+        let found = replays.smallest(limits, &|| false).ok()?;
         if let Some(cache) = cache {
             let smallest = found.as_ref();
             let is_smallest = smallest.is_some_and(|found| found.is_smallest);
             cache.store(smallest.map(|found| &found.schedule), is_smallest);
         }
-        found.map(|found| Shrunk {
-            outcome: explained(&found.schedule, found.outcome),
-            ..found
-        })
+        found
     }
 
-    /// Runs a plan and checks the result.
-    fn run_plan(&self, plan: Plan, program: &impl Fn(usize) -> Program) -> Tested {
-        self.run_plan_with(plan, program, Vec::new())
+    /// Runs a plan and checks the result. With a budget for `states`, records the nodes for a page.
+    fn run_plan(&self, plan: Plan, program: &Programs<'_>, states: Option<StateBudget>) -> Tested {
+        self.run_plan_with(plan, program, Vec::new(), states)
     }
 
     /// Does the same with additional invariants.
     pub(super) fn run_plan_with(
         &self,
         plan: Plan,
-        program: &impl Fn(usize) -> Program,
+        program: &Programs<'_>,
         more: Vec<Invariant>,
+        states: Option<StateBudget>,
     ) -> Tested {
         let seed = plan.seed;
-        let expected = Expectations {
-            workload: plan.workload.clone(),
-            setting: plan.setting.clone(),
-            faults: plan.faults.clone(),
-            availability: self.availability,
-            seed,
-            stale_reads_may_hide: !plan.latency.mean().is_zero()
-                && plan.delivery == Delivery::InTurn
-                && plan.workload.stale_reads_matter(),
-        };
         let turn_latency = self.turn_latency;
         let turn_latency =
             turn_latency.unwrap_or_else(|| drivers::turn_latency(plan.workload.name(), seed));
@@ -289,61 +275,74 @@ impl Test {
             Some(_) => Vec::new(),
             None => self.changes.clone(),
         };
-        let mut run = in_process::run_with(plan, turn_latency, program, changes, invariants);
+        let states = states.filter(|_| cfg!(feature = "command"));
+        let mut records = states.and_then(|_| NodeRecords::new(&plan.setting.nodes));
+        let recorded = records.as_mut().zip(states);
+        let mut run = in_process::run_with(
+            plan.clone(),
+            turn_latency,
+            program,
+            changes,
+            invariants,
+            recorded,
+        );
         run.schedule.arguments = arguments;
-        let results = check_run(&run, &expected);
-        let mut tested = Tested {
-            seed,
-            objections: Vec::new(),
-            failure_kinds: Vec::new(),
-            lacks_dependencies: false,
+        let mut tested = Tested::check(plan, run, self.availability);
+        tested.records = records;
+        tested.excuse();
+        self.weaken_missing_results(&mut tested);
+        self.add_objections(&mut tested);
+        tested
+    }
+
+    /// Makes a run unknown if its only failure is a function that never succeeded, which Maelstrom calls
+    /// invalid.
+    fn weaken_missing_results(&self, tested: &mut Tested) {
+        let Tested {
             run,
             results,
-        };
-        // The code below handles functions that never succeeded.
-        let counts = |part: &str| part != "stats";
-        let Tested { run, results, .. } = &tested;
-        tested.failure_kinds = FailureKind::all(run, results, &expected, Validity::False, counts);
-        // As under Maelstrom, every function must have succeeded. With many seeds and faults, some
-        // correct runs do not achieve that, so here the verdict is unknown.
-        let checked = &tested.results.checked;
-        let unknown_at_worst = |verdict: &Verdict| match self.deviations {
+            expected,
+            ..
+        } = &*tested;
+        if run
+            .problem
+            .as_ref()
+            .is_some_and(|problem| problem.is_violation())
+        {
+            return;
+        }
+        let checked = &results.checked;
+        let stats = match self.deviations {
             // The few operations of such a run need not include all functions.
             Some(_) => Validity::True,
-            None => verdict.validity().min(Validity::Unknown),
+            None => checked.stats.validity().min(Validity::Unknown),
         };
-        let is_ok = |op: &Op| op.kind == OpType::Ok;
-        let nothing = !tested.run.history.client_ops().any(is_ok);
-        let others = merge_validity([
-            checked.exceptions.validity(),
-            checked.availability.validity(),
-            unknown_at_worst(&checked.stats),
-        ]);
-        let lacks_dependencies = lacks_dependencies(&checked.workload);
-        let workload = if nothing || lacks_dependencies {
+        let nothing = !run.history.client_ops().any(|op| op.kind == OpType::Ok);
+        let workload = if nothing || lacks_dependencies(&checked.workload) {
             Validity::Unknown
         } else {
             checked.workload.validity()
         };
-        tested.lacks_dependencies = lacks_dependencies && !nothing && others == Validity::True;
-        tested.set_validity(merge_validity([others, workload]));
+        let validity = merge_validity([
+            checked.exceptions.validity(),
+            checked.availability.validity(),
+            stats,
+            workload,
+        ]);
+        tested.failure_kinds = FailureKind::all(run, results, expected, Validity::False, |part| {
+            part != "stats"
+        });
+        tested.set_validity(validity);
         if nothing {
             let text = "no operation succeeded, so the run shows nothing";
             tested.objections.push(text.to_owned());
         }
+    }
+
+    /// Adds the problem that ended the run, the errors of nodes, and the failed checks of the test.
+    fn add_objections(&self, tested: &mut Tested) {
         if let Some(problem) = &tested.run.problem {
-            let validity = if problem.is_violation() {
-                Validity::False
-            } else {
-                Validity::Unknown
-            };
-            let text = problem.to_string();
-            if problem.is_violation() {
-                // Everything else may only follow from the early end.
-                let kind = FailureKind::new(problem.failure_kind());
-                tested.failure_kinds = vec![kind];
-            }
-            tested.object(validity, text);
+            tested.object(Validity::Unknown, problem.to_string());
         }
         if tested.run.node_errors.total() > 0 && !self.tolerate_panics {
             // Compare the causes alone: another run may have them on other nodes and in other
@@ -356,7 +355,7 @@ impl Test {
             tested.object(Validity::False, text);
         }
         for check in &self.checks {
-            if let Err(payload) = panic::catch_unwind(AssertUnwindSafe(|| check(&tested))) {
+            if let Err(payload) = panic::catch_unwind(AssertUnwindSafe(|| check(tested))) {
                 let text = payload.downcast_ref::<String>().map(String::as_str);
                 let text = text.or(payload.downcast_ref::<&str>().copied());
                 let text = text.unwrap_or("a check of the test panicked").to_owned();
@@ -366,7 +365,6 @@ impl Test {
                 tested.object(Validity::False, text);
             }
         }
-        tested
     }
 }
 

@@ -283,7 +283,7 @@ impl Challenge {
             interrupt,
             clock: DetectedClock::default(),
         };
-        let seed = Seeds::of(&options, None)?.next().unwrap_or_default();
+        let seed = Seeds::of(&options, None)?.get(0).unwrap_or_default();
         let mut progress = Progress::new(options.quiet);
         progress.print(&fitted(format!(
             "{}: {}, with seed {seed}",
@@ -292,7 +292,7 @@ impl Challenge {
         let (saved, runs) = self.several(&job, args, seed, &mut progress)?;
         progress.clear();
         let outcome = self.outcome(&saved.attempt, runs, saved.dir.path());
-        let ending = match saved.attempt.ending {
+        let ending = match saved.attempt.ending() {
             Ending::Valid if !outcome.done => Ending::Invalid,
             ending => ending,
         };
@@ -370,7 +370,7 @@ impl Challenge {
     }
 
     fn is_done(&self, attempt: &Attempt) -> bool {
-        attempt.ending == Ending::Valid && self.met(attempt).iter().all(|target| target.met)
+        attempt.ending() == Ending::Valid && self.met(attempt).iter().all(|target| target.met)
     }
 
     fn met(&self, attempt: &Attempt) -> Vec<TargetResult> {
@@ -394,7 +394,7 @@ impl Challenge {
         ChallengeResult {
             challenge: self.name.to_owned(),
             done: self.is_done(attempt),
-            verdict: match attempt.ending {
+            verdict: match attempt.ending() {
                 Ending::Broken => "broken".to_owned(),
                 _ => attempt.results.validity.to_string(),
             },

@@ -303,6 +303,10 @@ pub struct TestOptions {
     #[arg(skip)]
     pub(super) states: bool,
 
+    /// Whether the command has several runs.
+    #[arg(skip)]
+    pub(super) has_many_seeds: bool,
+
     /// Whether each seed draws the settings that the user did not give.
     #[arg(skip)]
     pub(super) is_search: bool,
@@ -337,8 +341,7 @@ impl TestOptions {
             .chain(self.args.iter().cloned())
             .collect();
         options.push(("program", program.join(" ")));
-        let nodes = self.nodes().unwrap_or_default();
-        options.push(("nodes", nodes.len().to_string()));
+        options.push(("nodes", expected.setting.nodes.len().to_string()));
         let concurrency = match self.is_given("--concurrency") {
             true => self.concurrency.to_string(),
             false => expected.setting.concurrency.to_string(),

@@ -9,13 +9,12 @@ use glomer_runtime::driver::NodeName;
 use glomer_runtime::sim::{self, Latency};
 
 use super::{ClockKind, Concurrency, DeliveryOrder, LatencyDist, NemesisTargets, TestOptions};
-use crate::command::saving::SCHEDULE;
 use crate::drivers;
 use crate::faults::Needs;
 use crate::faults::limits::{LONGEST, MOST_CLIENTS, MOST_FILE_BYTES, MOST_NODES};
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
-use crate::outcome::results::Expectations;
+use crate::report::store::SCHEDULE;
 use crate::workloads::{Setting, Workloads};
 
 /// The option for the maximum delay before a node handles a message.
@@ -75,6 +74,13 @@ impl TestOptions {
         let recorded = schedule.recorded(TURN_LATENCY);
         let recorded = recorded.and_then(|value| value.parse().ok());
         self.turn_latency = Some(recorded.unwrap_or(FORMER_DELAY));
+    }
+
+    /// Uses these nodes, whatever the options for their names and number say.
+    pub(in crate::command) fn use_nodes(&mut self, nodes: &[String]) {
+        self.nodes = nodes.to_vec();
+        (self.node_count, self.nodes_file) = (None, None);
+        self.node.clear();
     }
 
     /// Returns whether nodes run in virtual time.
@@ -234,20 +240,6 @@ impl TestOptions {
             log_net_recv: self.log_net_recv,
             ..plan
         })
-    }
-
-    /// Returns what the check of a run needs to know beside its history.
-    pub fn expectations(&self, plan: &Plan) -> Expectations {
-        Expectations {
-            workload: plan.workload.clone(),
-            setting: plan.setting.clone(),
-            faults: plan.faults.clone(),
-            availability: self.availability,
-            seed: plan.seed,
-            stale_reads_may_hide: self.latency > 0
-                && self.delivery == DeliveryOrder::InTurn
-                && plan.workload.stale_reads_matter(),
-        }
     }
 }
 

@@ -10,7 +10,6 @@ use tiny_http::Request;
 use super::{decoded, path_in_store};
 use crate::command::attempt::Job;
 use crate::command::options::GivenArguments;
-use crate::command::saving::SCHEDULE;
 use crate::command::test::{self, SavedRun};
 use crate::drivers::NodeKind;
 use crate::drivers::process::Launch;
@@ -19,6 +18,7 @@ use crate::drivers::virtual_processes::DetectedClock;
 use crate::faults::MessageChange;
 use crate::faults::schedule::Schedule;
 use crate::report::compare;
+use crate::report::store::SCHEDULE;
 use crate::workloads::Workloads;
 
 /// Maximum length of a form in bytes.

@@ -1,7 +1,9 @@
 //! Shrinks a failing run to the smallest one that fails in the same way, by delta debugging over
 //! schedules (Zeller and Hildebrandt, Simplifying and Isolating Failure-Inducing Input, 2002).
 
+mod frequency;
 mod race;
+pub(crate) mod replays;
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -10,6 +12,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use self::frequency::Frequency;
 use self::race::Race;
 use crate::faults::schedule::Schedule;
 use crate::workloads::AnyWorkload;
@@ -41,6 +44,8 @@ pub struct Shrunk<T> {
     pub is_smallest: bool,
     /// Whether an earlier run of the same test found it.
     pub is_remembered: bool,
+    /// How often runs with the schedule failed, if they differ.
+    frequency: Option<Frequency>,
 }
 
 /// Shows the size before and after: `412 operations, 14 faults → 3 operations, 1 fault`.
@@ -56,7 +61,9 @@ impl<T> fmt::Display for Shrunk<T> {
         if !self.is_smallest {
             f.write_str("; the search reached its limit")?;
         }
-        f.write_str(")")
+        f.write_str(")")?;
+        self.frequency
+            .map_or(Ok(()), |frequency| write!(f, "\n{frequency}"))
     }
 }
 
@@ -149,6 +156,7 @@ pub fn shrink<T: Send>(
         took: began.elapsed(),
         is_smallest: !shrinker.is_over,
         is_remembered: false,
+        frequency: None,
     })
 }
 

@@ -10,7 +10,7 @@ const COUNTED: u32 = 10;
 
 /// The number of runs that failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Frequency {
+pub(crate) struct Frequency {
     failed: u32,
     runs: u32,
 }

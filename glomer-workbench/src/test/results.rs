@@ -2,118 +2,22 @@
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Write};
-#[cfg(feature = "command")]
-use std::panic::AssertUnwindSafe;
 use std::panic::{self, Location};
-#[cfg(feature = "command")]
-use std::path::PathBuf;
 use std::thread;
 
 use glomer_runtime::sim::command_for;
 
-#[cfg(feature = "command")]
-use super::page;
-use crate::drivers::run::{Run, Timing};
-use crate::edn::Edn;
-#[cfg(feature = "command")]
-use crate::faults::plan::Plan;
+use crate::drivers::run::Timing;
 use crate::outcome::diagram::diagram;
-use crate::outcome::failure_kind::FailureKind;
-use crate::outcome::results::Results;
 use crate::outcome::shrink::Shrunk;
-use crate::verdict::{Reason, Validity, counted, merge_validity};
-
-/// Width of the results in an explanation.
-const WIDTH: usize = 100;
-
-/// A run of a [`Test`](super::Test).
-#[non_exhaustive]
-pub struct Tested {
-    /// Seed of the run.
-    pub seed: u64,
-    /// Recorded history, messages and errors.
-    pub run: Run,
-    /// Results of the checkers, as the command prints them, and the verdict of the run.
-    pub results: Results,
-    /// Other problems of the run, in sentences.
-    pub objections: Vec<String>,
-    /// Kinds of failures, the most important first, for the comparison with other runs.
-    pub(super) failure_kinds: Vec<FailureKind>,
-    /// Whether the verdict is unknown for the only reason that no two transactions depend on each
-    /// other.
-    pub(super) lacks_dependencies: bool,
-}
-
-impl fmt::Debug for Tested {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Tested")
-            .field("seed", &self.seed)
-            .field("validity", &self.validity())
-            .field("objections", &self.objections)
-            .finish_non_exhaustive()
-    }
-}
-
-impl Tested {
-    /// Adds a problem, after which the verdict is at best this validity.
-    pub(super) fn object(&mut self, validity: Validity, text: String) {
-        self.objections.push(text);
-        self.lacks_dependencies = false;
-        self.set_validity(merge_validity([self.validity(), validity]));
-    }
-
-    pub(super) fn set_validity(&mut self, validity: Validity) {
-        self.results.validity = validity;
-        self.results.map.insert("valid?", validity.into());
-    }
-
-    /// Returns the verdict of the run.
-    pub fn validity(&self) -> Validity {
-        self.results.validity
-    }
-
-    /// Returns a figure of the workload's checker.
-    pub fn figure(&self, name: &str) -> Option<&Edn> {
-        self.results.checked.workload.get(name)
-    }
-
-    /// Returns the reasons of the checkers for the verdict, the most important first.
-    pub fn reasons(&self) -> impl Iterator<Item = &Reason> {
-        self.results.why.reasons().iter()
-    }
-}
-
-/// Explains why a run is not valid.
-struct FailureText<'a>(&'a Tested);
-
-impl fmt::Display for FailureText<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for objection in &self.0.objections {
-            writeln!(f, "{objection}")?;
-        }
-        let why = self.0.results.why.brief();
-        if !why.is_empty() {
-            writeln!(f, "{why}")?;
-        }
-        Ok(())
-    }
-}
-
-/// Explains why the run is not valid, and shows the results.
-impl fmt::Display for Tested {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        FailureText(self).fmt(f)?;
-        f.write_str(&self.results.map.shown(WIDTH))
-    }
-}
+use crate::outcome::tested::{FailureText, Tested, WIDTH};
+use crate::verdict::{Validity, counted};
 
 /// The results of a [`Test`](super::Test).
 #[must_use = "call `assert_valid` to check the verdicts"]
 pub struct Tests {
     pub(super) name: &'static str,
-    /// Tests may catch the panic of [`assert_valid`](Tests::assert_valid).
-    #[cfg(feature = "command")]
-    pub(super) plan: AssertUnwindSafe<Plan>,
+
     pub(super) count: BTreeMap<Validity, usize>,
     /// Whether the test accepted a run in which no two transactions depend on each other.
     pub(super) lacked_dependencies: bool,
@@ -176,7 +80,7 @@ impl Tests {
             let _ = writeln!(text, "\n{errors}");
         }
         #[cfg(feature = "command")]
-        if let Some(page) = self.write_page(tested) {
+        if let Some(page) = super::page::write(tested, self.smallest()) {
             let _ = writeln!(text, "\nReport: {}", page.display());
         }
         match &self.smallest {
@@ -198,17 +102,6 @@ impl Tests {
         }
         let _ = write!(text, "To repeat this run: {}", command_for(tested.seed));
         fail(text)
-    }
-}
-
-#[cfg(feature = "command")]
-impl Tests {
-    /// Writes the page of the smallest run that fails, and returns its path.
-    fn write_page(&self, refused: &Tested) -> Option<PathBuf> {
-        match &self.smallest {
-            Some(small) => page::write(&small.outcome, &self.plan, Some(&small.schedule)),
-            None => page::write(refused, &self.plan, Some(&refused.run.schedule)),
-        }
     }
 }
 

@@ -1,0 +1,68 @@
+//! The logs and states of nodes in this process, for the page of a failed test.
+
+use std::fmt::Write;
+use std::time::Duration;
+#[cfg(feature = "command")]
+use std::{fs, io, path::Path};
+
+use glomer_runtime::driver::NodeName;
+use glomer_runtime::log::Record;
+
+#[cfg(feature = "command")]
+use super::logs::{LOG, TIMES, times_text};
+use super::states::StateRecorder;
+
+/// Size of a node's log in bytes, after which its records are left out.
+const MOST_BYTES: usize = 512 << 10;
+
+/// The logs and states of all nodes.
+#[derive(Debug)]
+pub struct NodeRecords {
+    /// The states.
+    pub states: StateRecorder,
+    logs: Vec<TimedLog>,
+}
+
+#[derive(Clone, Debug, Default)]
+struct TimedLog {
+    text: String,
+    /// The time of each record, and the length of the text with it.
+    marks: Vec<(Duration, u64)>,
+}
+
+impl NodeRecords {
+    /// Creates empty records for these nodes. Returns `None` if a name is invalid.
+    pub fn new(nodes: &[String]) -> Option<NodeRecords> {
+        Some(NodeRecords {
+            states: StateRecorder::new(NodeName::of_test(nodes).ok()?),
+            logs: vec![TimedLog::default(); nodes.len()],
+        })
+    }
+
+    /// Adds a record to the log of a node.
+    pub fn log(&mut self, node: usize, now: Duration, record: &Record) {
+        let TimedLog { text, marks } = &mut self.logs[node];
+        if text.len() >= MOST_BYTES {
+            return;
+        }
+        let _ = writeln!(text, "{record}");
+        if text.len() >= MOST_BYTES {
+            text.push_str("glomer: later records are left out\n");
+        }
+        marks.push((now, text.len() as u64));
+    }
+
+    /// Writes the same files as for nodes that are processes. Times are measured from `origin`.
+    ///
+    /// # Errors
+    /// If a file cannot be written.
+    #[cfg(feature = "command")]
+    pub fn write(&self, folder: &Path, origin: Duration) -> io::Result<()> {
+        fs::create_dir_all(folder)?;
+        for (name, log) in self.states.names.iter().zip(&self.logs) {
+            fs::write(name.file(folder, LOG), &log.text)?;
+            fs::write(name.file(folder, TIMES), times_text(&log.marks, origin))?;
+        }
+        self.states.write(folder, origin)
+    }
+}

@@ -1,0 +1,147 @@
+//! Replays a failed run with other schedules, for nodes of any kind: to shrink it, and to find a
+//! message without which it would be valid.
+
+use std::io;
+use std::sync::{Arc, OnceLock};
+use std::time::Instant;
+
+use super::{Limits, Shrunk, Tried, frequency, shrink};
+use crate::faults::plan::Plan;
+use crate::faults::schedule::Schedule;
+use crate::outcome::results::Ending;
+use crate::outcome::tested::Tested;
+use crate::outcome::what_if::{SavingChange, saving_change};
+
+/// The purpose of a replay.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    /// Only the verdict counts.
+    Verdict,
+    /// The same on the thread with this number, beside other replays.
+    VerdictOn(usize),
+    /// The run gets a page, with the logs and states of its nodes.
+    Page,
+}
+
+/// A failed run, and a way to run its nodes again. All errors are those of `run`.
+pub(crate) struct Replays<'a> {
+    pub(crate) whole: &'a Tested,
+    pub(crate) run: &'a (dyn Fn(Plan, Purpose) -> io::Result<Tested> + Sync),
+}
+
+impl Replays<'_> {
+    /// Searches for the smallest run that fails in the same way.
+    pub(crate) fn smallest(
+        &self,
+        limits: Limits,
+        is_interrupted: &(dyn Fn() -> bool + Sync),
+    ) -> io::Result<Option<Shrunk<Tested>>> {
+        let Tested {
+            run,
+            results,
+            plan,
+            failure_kinds,
+            ..
+        } = self.whole;
+        if failure_kinds.is_empty() {
+            return Ok(None);
+        }
+        let failed = OnceLock::new();
+        let attempt = |thread, schedule: &Schedule| {
+            let once = || self.failing(schedule, Purpose::VerdictOn(thread));
+            let tried = if self.runs_differ() {
+                frequency::mostly_fails(once)
+            } else {
+                once()
+            };
+            let (turns, outcome) = tried.unwrap_or_else(|error| {
+                let _ = failed.set(error);
+                (0, None)
+            });
+            Tried { turns, outcome }
+        };
+        let explaining = results.operations_of_reasons(run);
+        let ends = || failed.get().is_some() || is_interrupted();
+        let found = shrink(
+            &run.schedule,
+            &explaining,
+            &plan.workload,
+            limits,
+            ends,
+            attempt,
+        );
+        if let Some(error) = failed.into_inner() {
+            return Err(error);
+        }
+        let Some(mut found) = found else {
+            return Ok(None);
+        };
+        let for_page = || self.failing(&found.schedule, Purpose::Page);
+        if self.runs_differ() {
+            let Some((outcome, frequency)) = frequency::count(for_page)? else {
+                return Ok(None);
+            };
+            (found.outcome, found.frequency) = (outcome, Some(frequency));
+        } else if let (_, Some(outcome)) = for_page()? {
+            found.outcome = outcome;
+        }
+        Ok(Some(found))
+    }
+
+    /// Replays the result of an earlier search. Returns `None` if it no longer fails in the same way.
+    pub(crate) fn remembered(
+        &self,
+        schedule: Schedule,
+        is_smallest: bool,
+    ) -> io::Result<Option<Shrunk<Tested>>> {
+        let began = Instant::now();
+        let (_, outcome) = self.failing(&schedule, Purpose::Page)?;
+        Ok(outcome.map(|outcome| Shrunk {
+            outcome,
+            schedule,
+            before: self.whole.run.schedule.size(),
+            runs: 1,
+            took: began.elapsed(),
+            is_smallest,
+            is_remembered: true,
+            frequency: None,
+        }))
+    }
+
+    /// Looks for a change to a single message that makes the smallest run valid.
+    pub(crate) fn saving_change(&self, found: &Shrunk<Tested>) -> io::Result<Option<SavingChange>> {
+        // If runs differ, a valid one says nothing about the message.
+        if self.runs_differ() {
+            return Ok(None);
+        }
+        saving_change(&found.outcome.run, |change| {
+            let changed = found.schedule.clone().with_message(change);
+            let tried = self.replay(changed, Purpose::Verdict)?;
+            Ok(tried.is_some_and(|tried| tried.ending() == Ending::Valid))
+        })
+    }
+
+    fn runs_differ(&self) -> bool {
+        self.whole.run.timing.unrepeatable().is_some()
+    }
+
+    /// Returns the number of turns of a replay, and the replay if it fails in the same way.
+    fn failing(&self, schedule: &Schedule, purpose: Purpose) -> io::Result<(u64, Option<Tested>)> {
+        let Some(tested) = self.replay(schedule.clone(), purpose)? else {
+            return Ok((0, None));
+        };
+        let kind = self.whole.failure_kinds.first();
+        let fails = tested.ending() == self.whole.ending()
+            && kind.is_some_and(|kind| kind.is_among(&tested.failure_kinds));
+        Ok((tested.run.timing.turns(), fails.then_some(tested)))
+    }
+
+    /// Runs a schedule. Returns `None` if it has too few nodes or clients for the workload.
+    fn replay(&self, schedule: Schedule, purpose: Purpose) -> io::Result<Option<Tested>> {
+        let Ok(mut plan) = Arc::new(schedule).plan(&self.whole.plan) else {
+            return Ok(None);
+        };
+        (plan.log_net_send, plan.log_net_recv) = (false, false);
+        (self.run)(plan, purpose).map(Some)
+    }
+}
