@@ -9,6 +9,8 @@ pub(crate) mod json;
 mod print;
 mod read;
 
+use crate::sorting::Arrange;
+
 use std::cmp::Ordering;
 use std::hash::{Hash, Hasher};
 
@@ -253,7 +255,7 @@ fn compare_digits(a: &str, b: &str) -> Ordering {
 
 fn sorted<T: Ord>(items: &[T]) -> Vec<&T> {
     let mut items: Vec<&T> = items.iter().collect();
-    items.sort_unstable();
+    items.arrange();
     items
 }
 

@@ -8,6 +8,8 @@ use std::fs;
 use std::io::{self, ErrorKind, Read};
 use std::path::{Path, PathBuf};
 
+use crate::sorting::Arrange;
+
 use flate2::read::MultiGzDecoder;
 
 /// The files of a folder that may hold its history, the preferred first.
@@ -204,6 +206,6 @@ fn operations(folder: &Path) -> Vec<PathBuf> {
     });
     let files = clients.map(|client| client.path().join("operations.json"));
     let mut files: Vec<PathBuf> = files.filter(|file| file.is_file()).collect();
-    files.sort_unstable();
+    files.arrange();
     files
 }

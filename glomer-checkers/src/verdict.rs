@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use crate::edn::Edn;
 use crate::history::History;
+use crate::sorting::Arrange;
 
 /// Whether a history is correct, from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -296,7 +297,7 @@ impl Reason {
     #[doc(hidden)]
     pub fn mark(&mut self, messages: impl IntoIterator<Item = u64>) {
         self.messages.extend(messages);
-        self.messages.sort_unstable();
+        self.messages.arrange();
         self.messages.dedup();
     }
 }

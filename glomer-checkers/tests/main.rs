@@ -8,3 +8,5 @@ mod objects;
 mod order;
 mod queue;
 mod sessions;
+mod sorting;
+mod tables;

@@ -3,13 +3,14 @@
 //! the long tests.
 
 mod check_command;
-mod checkers;
 mod checkers_recorded;
 mod cli;
 mod cli_terminal;
 mod in_process;
 mod report;
 mod run_engine;
+mod stats;
+#[allow(dead_code, reason = "the tables of the checkers use the rest")]
+#[path = "../../glomer-checkers/tests/tables/support.rs"]
+mod support;
 mod why;
-
-use checkers::{models, support};

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use crate::edn::Edn;
 use crate::history::Excerpt;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
+use crate::sorting::Arrange;
 use crate::verdict::{Reason, Validity, Verdict, entry};
 
 /// The meaning of an operation for a bank.
@@ -195,7 +196,7 @@ impl Bank {
                 badness,
             });
         }
-        wrong.sort_by_key(|wrong| wrong.completed);
+        wrong.arrange_by_key(|wrong| wrong.completed);
         let verdict = Verdict::new(Validity::from(wrong.is_empty()))
             .figure("read-count", reads.len())
             .figure("error-count", wrong.len())

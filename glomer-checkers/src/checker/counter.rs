@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use super::final_reads;
 use crate::edn::Edn;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
+use crate::sorting::Arrange;
 use crate::verdict::{Reason, Validity, Verdict, entry, listed};
 
 /// The maximum number of ranges of acceptable sums. Clients usually add small numbers, so that the
@@ -100,7 +101,7 @@ pub fn counter<Op, Output>(
             None => {}
         }
     }
-    reads.sort_unstable();
+    reads.arrange();
     let mut acceptable = vec![(sum, sum)];
     for delta in indeterminate {
         acceptable = with_or_without(&acceptable, delta);
@@ -205,7 +206,7 @@ pub fn counter_at_any_time<Op, Output>(
             _ => {}
         }
     }
-    changes.sort_unstable();
+    changes.arrange();
     let (mut least, mut most) = (0, 0);
     let bounds: Vec<(Moment, i128, i128)> = changes
         .into_iter()
@@ -215,7 +216,7 @@ pub fn counter_at_any_time<Op, Output>(
             (at, least, most)
         })
         .collect();
-    reads.sort_unstable_by_key(|(_, end, _)| *end);
+    reads.arrange_by_key(|(_, end, _)| *end);
     let wrong: Vec<_> = reads
         .iter()
         .filter_map(|(operation, end, sum)| {
@@ -297,7 +298,7 @@ pub(crate) fn impossible_sum<Op, Output>(
             None => {}
         }
     }
-    events.sort_unstable_by_key(|(at, ..)| *at);
+    events.arrange_by_key(|(at, ..)| *at);
     let (mut least, mut most) = (0_i128, 0_i128);
     for (at, event, operation) in events {
         match event {
@@ -446,7 +447,7 @@ fn with_or_without(ranges: &[(i128, i128)], delta: i128) -> Vec<(i128, i128)> {
         .iter()
         .map(|(lower, upper)| (lower + delta, upper + delta));
     let mut all: Vec<(i128, i128)> = ranges.iter().copied().chain(shifted).collect();
-    all.sort_unstable();
+    all.arrange();
     let mut merged: Vec<(i128, i128)> = Vec::with_capacity(all.len());
     for (lower, upper) in all {
         match merged.last_mut() {

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::history::typed::TypedHistory;
+use crate::sorting::tree;
 use crate::verdict::{Reason, listed};
 
 /// Maximum number of nodes that the reason names.
@@ -21,7 +22,7 @@ pub(super) fn all_failed<Op, Output>(history: &TypedHistory<Op, Output>) -> Opti
     if asked.is_empty() {
         return None;
     }
-    let nodes: BTreeSet<String> = asked.iter().map(|process| history.who(*process)).collect();
+    let nodes: BTreeSet<String> = tree(asked.iter().map(|process| history.who(*process)));
     let mut named: Vec<&str> = nodes.iter().map(String::as_str).collect();
     let others = named.split_off(named.len().min(MAX_NAMED)).len();
     let others = format!("{others} others");

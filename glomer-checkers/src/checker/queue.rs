@@ -6,6 +6,7 @@ use std::hash::Hash;
 use crate::edn::Edn;
 use crate::history::Excerpt;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
+use crate::sorting::Arrange;
 use crate::verdict::{Reason, Validity, Verdict};
 
 /// The maximum number of elements of each kind in results.
@@ -173,9 +174,9 @@ where
         }
     }
     let mut elements: Vec<Element> = elements.into_values().collect();
-    elements.sort_by(|one, other| one.value.cmp(&other.value));
+    elements.arrange_by(|one, other| one.value.cmp(&other.value));
     for element in &mut elements {
-        element.out.sort_unstable();
+        element.out.arrange();
     }
     let pick = |of: fn(&Element) -> usize| -> Vec<(&Element, usize)> {
         let counted = elements.iter().map(|element| (element, of(element)));

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use crate::edn::Edn;
 use crate::history::Excerpt;
 use crate::history::typed::{Moment, Operation, TypedHistory};
+use crate::sorting::Arrange;
 use crate::verdict::{Reason, Verdict};
 
 /// The maximum number of duplicates in results.
@@ -58,9 +59,9 @@ where
         ids.into_iter().filter(|(_, count)| *count > 1).collect();
     let duplicated_count = duplicated.len();
     // Show the most frequent values, and of equally frequent ones the greatest, sorted by value.
-    duplicated.sort_by_key(|(_, count)| *count);
+    duplicated.arrange_by_key(|(_, count)| *count);
     let mut shown = duplicated.split_off(duplicated_count.saturating_sub(SHOWN));
-    shown.sort();
+    shown.arrange();
     let shown = shown
         .into_iter()
         .map(|(id, count)| (id.clone().into(), count.into()));
@@ -82,7 +83,7 @@ fn again<Op, Output: Clone + Into<Edn> + Ord>(
         .iter()
         .filter_map(|operation| Some((operation.completed?, operation, operation.output()?)))
         .collect();
-    ends.sort_unstable_by_key(|(at, ..)| *at);
+    ends.arrange_by_key(|(at, ..)| *at);
     let mut first: BTreeMap<&Output, (Moment, &Operation<Op, Output>)> = BTreeMap::new();
     let (id, earlier, later) = ends.into_iter().find_map(|(at, operation, id)| {
         let earlier = first.insert(id, (at, operation))?;

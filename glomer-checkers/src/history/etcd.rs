@@ -6,6 +6,7 @@
 use std::collections::{BTreeSet, HashMap};
 
 use crate::edn::Edn;
+use crate::sorting::Arrange;
 
 use super::entry::{Op, OpType, Process};
 
@@ -105,7 +106,7 @@ pub(super) fn history(operations: &[Edn]) -> Result<Vec<Op>, (usize, String)> {
             }
         }
     }
-    events.sort_by_key(|(time, is_end, ..)| (*time, *is_end));
+    events.arrange_by_key(|(time, is_end, ..)| (*time, *is_end));
     let absent = keys.into_iter().flat_map(|key| {
         next += 1;
         let process = next;

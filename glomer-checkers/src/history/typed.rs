@@ -7,6 +7,7 @@ use std::time::Duration;
 use crate::edn::Edn;
 use crate::history::notation::{Notation, NotedOp, NotedOutput};
 use crate::history::{self, Op as Entry, OpType, Process};
+use crate::sorting::Arrange;
 
 /// The position of an invocation or a completion in a history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -293,11 +294,11 @@ impl<Op, Output> FromIterator<Operation<Op, Output>> for TypedHistory<Op, Output
                     .flatten()
             })
             .collect();
-        moments.sort_by_key(|moment| moment.time);
+        moments.arrange_by_key(|moment| moment.time);
         for (index, moment) in moments.into_iter().enumerate() {
             moment.index = index;
         }
-        operations.sort_by_key(|operation| operation.invoked);
+        operations.arrange_by_key(|operation| operation.invoked);
         Self::of(operations)
     }
 }

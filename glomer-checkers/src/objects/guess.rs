@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::edn::Edn;
 use crate::history::{History, Op, OpType, is_transaction};
+use crate::sorting::tree;
 use crate::verdict::{Verdict, listed};
 
 /// Adds the likely object to a verdict that is unknown because the history is of another object.
@@ -15,7 +16,7 @@ pub fn advice(name: &str, history: &History, verdict: Verdict) -> Verdict {
     if likely.is_empty() || likely.contains(&name) {
         return verdict;
     }
-    let functions: BTreeSet<&str> = history.client_ops().map(|op| op.f.as_str()).collect();
+    let functions: BTreeSet<&str> = tree(history.client_ops().map(|op| op.f.as_str()));
     let functions: Vec<&str> = functions.into_iter().collect();
     Verdict::unknown(format!(
         "{error}. The history contains the operations {}: check it with `--workload {}`",
@@ -42,7 +43,7 @@ pub fn guess(history: &History) -> Option<&'static str> {
         op.kind == OpType::Ok && op.f == "acquire" && token.unwrap_or(&op.value).as_int().is_some()
     };
     let has_tokens = || {
-        let names: BTreeSet<&Edn> = history.client_ops().map(|op| &op.value).collect();
+        let names: BTreeSet<&Edn> = tree(history.client_ops().map(|op| &op.value));
         let ends = history.client_ops().filter(|op| returns_token(op));
         // Locks may have numbers as names.
         let invoked = |value: &Edn| {
@@ -59,7 +60,7 @@ pub fn guess(history: &History) -> Option<&'static str> {
 
 /// Returns the names of the objects that fit the operations of a history.
 fn likely(history: &History) -> Vec<&'static str> {
-    let functions: BTreeSet<&str> = history.client_ops().map(|op| op.f.as_str()).collect();
+    let functions: BTreeSet<&str> = tree(history.client_ops().map(|op| op.f.as_str()));
     let has_only = |known: &[&str]| functions.iter().all(|f| known.contains(f));
     let has = |f| functions.contains(f);
     if functions.is_empty() {

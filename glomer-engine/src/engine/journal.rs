@@ -14,6 +14,7 @@ use std::sync::{Arc, OnceLock};
 use glomer_runtime::driver::is_client;
 use glomer_runtime::sim::Dropped;
 
+use crate::sorting::Arrange;
 use crate::verdict::Verdict;
 
 /// What happened to a message.
@@ -336,7 +337,7 @@ impl Journal {
                 &event.body,
             );
         }
-        self.events.sort_by_key(|event| event.time);
+        self.events.arrange_by_key(|event| event.time);
     }
 
     fn keep(&mut self, body: &Arc<str>) -> Arc<str> {

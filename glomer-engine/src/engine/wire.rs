@@ -4,6 +4,8 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::fmt;
 
+use crate::sorting::tree;
+
 use serde::de::{MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
@@ -176,10 +178,8 @@ pub(crate) fn repair(line: &[u8]) -> Option<(String, Deviation)> {
     if !text[values.byte_offset()..].trim().is_empty() {
         deviation = Some(Deviation::Trailing);
     }
-    let mut last: BTreeMap<&str, &RawValue> = fields
-        .iter()
-        .map(|(name, value)| (&**name, *value))
-        .collect();
+    let mut last: BTreeMap<&str, &RawValue> =
+        tree(fields.iter().map(|(name, value)| (&**name, *value)));
     if last.len() < fields.len() {
         deviation = Some(Deviation::Repeated);
     }

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use glomer_runtime::Rng;
 
 use crate::edn::Edn;
+use crate::sorting::{Arrange, tree};
 
 /// For each node, the nodes whose messages it drops. Nodes are numbers.
 pub type Grudge = BTreeMap<usize, BTreeSet<usize>>;
@@ -101,7 +102,7 @@ fn exact_ring(order: &[usize]) -> Grudge {
                 .skip(start)
                 .take(seen)
                 .collect();
-            let hears: BTreeSet<usize> = window.iter().copied().collect();
+            let hears: BTreeSet<usize> = tree(window.iter().copied());
             let drops = (0..nodes).filter(|node| !hears.contains(node)).collect();
             (window[window.len() / 2], drops)
         })
@@ -114,7 +115,7 @@ fn stochastic_ring(nodes: usize, rng: &Rng) -> Grudge {
     loop {
         let mut order: Vec<usize> = (0..nodes).collect();
         rng.shuffle(&mut order);
-        order.sort_by_key(|node| links[*node].len());
+        order.arrange_by_key(|node| links[*node].len());
         let loneliest = order[0];
         let partner = order.iter().find(|node| !links[loneliest].contains(node));
         let Some(&partner) = partner.filter(|_| links[loneliest].len() < majority(nodes)) else {

@@ -53,6 +53,7 @@ use super::limits::{self, MOST_FILE_BYTES, MOST_SLOW};
 use super::schedule_check::NodeIndices;
 use crate::edn::Edn;
 use crate::history::{Op, OpType, Process};
+use crate::sorting::{Arrange, tree};
 use crate::verdict::counted;
 use crate::version;
 use crate::workloads::{AnyWorkload, Notation};
@@ -370,7 +371,7 @@ impl Schedule {
     /// Returns the operations of each thread with their times, in order.
     pub(crate) fn queues(&self) -> Vec<VecDeque<(Duration, Notation)>> {
         let mut operations: Vec<&Planned> = self.operations.iter().collect();
-        operations.sort_by_key(|op| op.at);
+        operations.arrange_by_key(|op| op.at);
         let mut queues = vec![VecDeque::new(); self.concurrency];
         for op in operations {
             queues[op.thread].push_back((op.at, op.notation()));
@@ -426,7 +427,7 @@ impl Schedule {
     /// Returns the threads that have operations.
     #[doc(hidden)]
     pub fn used_threads(&self) -> Vec<usize> {
-        let threads: BTreeSet<usize> = self.operations.iter().map(|op| op.thread).collect();
+        let threads: BTreeSet<usize> = tree(self.operations.iter().map(|op| op.thread));
         threads.into_iter().collect()
     }
 

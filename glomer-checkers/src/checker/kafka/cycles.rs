@@ -13,6 +13,7 @@ use adya::graph::{
 
 use crate::edn::Edn;
 use crate::history::OpType;
+use crate::sorting::Arrange;
 use crate::verdict::entry;
 
 use super::facts::{Facts, KeyValue};
@@ -131,7 +132,7 @@ fn realtime(events: &[Event<'_>]) -> Vec<(usize, usize)> {
             }
         }
     }
-    moments.sort_unstable();
+    moments.arrange();
     let mut edges = Vec::new();
     // The ended transactions that do not precede another ended one.
     let mut frontier: Vec<usize> = Vec::new();

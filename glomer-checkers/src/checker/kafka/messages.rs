@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::time::Duration;
 
 use crate::edn::Edn;
+use crate::sorting::Arrange;
 
 use super::facts::Facts;
 use super::log::Log;
@@ -75,7 +76,7 @@ pub(super) fn never_sent(events: &[Event<'_>], facts: &Facts, names: &Names<'_>)
         .filter(|(message, _)| !facts.sender.contains_key(message))
         .map(|(message, pollers)| (pollers[0], *message))
         .collect();
-    unsent.sort_unstable();
+    unsent.arrange();
     unsent
         .into_iter()
         .map(|(reader, (key, value))| {
@@ -122,7 +123,7 @@ pub(super) fn lost(
             .filter(|(value, index)| *index <= bound && !polled(value))
             .map(|(value, index)| (index, value))
             .collect();
-        expected.sort_unstable();
+        expected.arrange();
         for (_, value) in expected {
             let Some(&writer) = facts.sender.get(&(*key, value)) else {
                 continue;

@@ -50,6 +50,7 @@ use std::collections::{BTreeMap, HashMap};
 use crate::edn::Edn;
 use crate::history::OpType;
 use crate::history::typed::{Operation, TypedHistory};
+use crate::sorting::Arrange;
 use crate::verdict::{Validity, Verdict};
 
 use facts::Facts;
@@ -211,7 +212,7 @@ impl Errors {
     fn most(&mut self, kind: &'static str, mut found: Vec<(usize, Edn)>) {
         if !found.is_empty() {
             let count = found.len();
-            found.sort_by_key(|(size, _)| *size);
+            found.arrange_by_key(|(size, _)| *size);
             let shown = found.into_iter().take(MOST_SHOWN).map(|(_, found)| found);
             self.0.insert(kind, counted(count, shown.collect()));
         }
@@ -220,7 +221,7 @@ impl Errors {
     /// Adds the widest gaps, the widest last.
     fn skips(&mut self, kind: &'static str, mut found: Vec<Gap>, show: impl Fn(&Gap) -> Edn) {
         if !found.is_empty() {
-            found.sort_by_key(|gap| gap.delta);
+            found.arrange_by_key(|gap| gap.delta);
             let shown = &found[found.len().saturating_sub(GAPS_SHOWN)..];
             let shown = shown.iter().map(show).collect();
             self.0.insert(kind, counted(found.len(), shown));
@@ -235,7 +236,7 @@ impl Errors {
         show: impl Fn(&Gap) -> Edn,
     ) {
         if !found.is_empty() {
-            found.sort_by_key(|gap| gap.delta);
+            found.arrange_by_key(|gap| gap.delta);
             let shown = found.iter().take(GAPS_SHOWN).map(show).collect();
             self.0.insert(kind, counted(found.len(), shown));
         }
@@ -245,7 +246,8 @@ impl Errors {
     fn cycles(&mut self, kind: &'static str, mut found: Vec<Edn>) {
         if !found.is_empty() {
             let count = found.len();
-            found.sort_by_key(|cycle| cycle.get("steps").and_then(Edn::as_seq).map(<[Edn]>::len));
+            found
+                .arrange_by_key(|cycle| cycle.get("steps").and_then(Edn::as_seq).map(<[Edn]>::len));
             found.truncate(CYCLES_SHOWN);
             self.0.insert(kind, counted(count, found));
         }

@@ -5,6 +5,7 @@ use std::collections::HashMap;
 use crate::edn::Edn;
 use crate::history::OpType;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
+use crate::sorting::Arrange;
 use crate::verdict::entry;
 
 /// The number of a key or a message.
@@ -189,7 +190,7 @@ pub(super) fn read<'h, Op, Output>(
         });
     }
     // Operations without a completion come last.
-    events.sort_by_key(|event| (event.completed.is_none(), event.at()));
+    events.arrange_by_key(|event| (event.completed.is_none(), event.at()));
     Ok((events, names))
 }
 
@@ -237,7 +238,7 @@ fn transaction<'a>(value: &'a Edn, names: &mut Names<'a>) -> Option<Transaction>
         }
     }
     for by_key in [&mut transaction.sends, &mut transaction.polls] {
-        by_key.sort_by_key(|(key, _)| names.value(*key));
+        by_key.arrange_by_key(|(key, _)| names.value(*key));
     }
     Some(transaction)
 }

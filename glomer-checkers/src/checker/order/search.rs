@@ -33,6 +33,7 @@ use rustc_hash::FxHashMap;
 
 use super::space::{Action, StateId, Steps};
 use super::{Effect, deep};
+use crate::sorting::Arrange;
 
 /// The maximum number of configurations at a time.
 pub(super) const MAX_HELD: usize = 50_000;
@@ -170,7 +171,7 @@ fn search_by(ways: &[Way], space: &mut dyn Steps, calls: &[Call], steps: &mut us
             unknown[place].calls.push(number);
         }
     }
-    events.sort_unstable_by_key(|(place, _)| *place);
+    events.arrange_by_key(|(place, _)| *place);
     let mut search = Search {
         space,
         calls,
@@ -736,7 +737,7 @@ impl Frontier {
     /// Returns the configurations, those with the fewest early effects first.
     fn into_configurations(self) -> Vec<Configuration> {
         let mut all: Vec<Configuration> = self.groups.into_values().flatten().collect();
-        all.sort_unstable_by_key(|configuration| (configuration.ahead, configuration.found));
+        all.arrange_by_key(|configuration| (configuration.ahead, configuration.found));
         all
     }
 }

@@ -1,6 +1,7 @@
 //! Explains why no order exists.
 
 use crate::history::typed::Operation;
+use crate::sorting::Arrange;
 use crate::verdict::Reason;
 
 use super::Model;
@@ -74,7 +75,7 @@ where
         ),
     };
     let mut left: Vec<String> = states.map(shortened).collect();
-    left.sort_unstable();
+    left.arrange();
     left.dedup();
     if left.len() > STATES {
         return reason;

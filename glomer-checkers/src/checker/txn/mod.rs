@@ -39,6 +39,7 @@ use adya::history::{Interner, ReadValue, Scalar};
 use crate::edn::Edn;
 use crate::history::typed::{Outcome, TypedHistory};
 use crate::history::{Excerpt, History, OpType, Process};
+use crate::sorting::{Arrange, tree};
 use crate::verdict::{counted, entry, entry_index};
 
 use super::{ConsistencyModel, Validity, Verdict};
@@ -528,7 +529,7 @@ impl Findings {
             others.any(|other| adya::model::implied_models(&[other.name()]).contains(model.name()))
         };
         let names = models.iter().filter(|model| !is_implied(model));
-        let names: BTreeSet<&str> = names.map(|model| model.name()).collect();
+        let names: BTreeSet<&str> = tree(names.map(|model| model.name()));
         let mut findings = Self::default();
         for name in names {
             match Guarantee::named(name) {
@@ -555,8 +556,8 @@ impl Findings {
             .anomalies
             .iter()
             .map(|(kind, found)| (kind.clone(), found.iter().map(witness).collect()));
-        let mut found: BTreeMap<String, Vec<Edn>> = shown.collect();
-        let before: BTreeSet<String> = found.keys().cloned().collect();
+        let mut found: BTreeMap<String, Vec<Edn>> = tree(shown);
+        let before: BTreeSet<String> = tree(found.keys().cloned());
 
         let prohibited = adya::model::prohibited_by(&[model]);
         found.remove("internal");
@@ -569,7 +570,7 @@ impl Findings {
             }
         }
         let cases = cases(txns, &report.anomalies, &found, &prohibited);
-        let kinds: BTreeSet<String> = found.keys().cloned().collect();
+        let kinds: BTreeSet<String> = tree(found.keys().cloned());
         let (not, also_not) = if kinds == before {
             let also_not = report.also_not.into_iter().collect();
             (report.not.into_iter().collect(), also_not)
@@ -609,7 +610,7 @@ impl Findings {
                 self.cases.push(case);
             }
         }
-        self.cases.sort_by_key(|case| why::rank(&case.kind));
+        self.cases.arrange_by_key(|case| why::rank(&case.kind));
         self.anomalies.extend(other.anomalies);
         self.not.extend(other.not);
         self.also_not.extend(other.also_not);
@@ -876,7 +877,7 @@ fn cases(
     if cases.iter().any(|case| prohibited.contains(&case.kind)) {
         cases.retain(|case| prohibited.contains(&case.kind));
     }
-    cases.sort_by_key(|case| why::rank(&case.kind));
+    cases.arrange_by_key(|case| why::rank(&case.kind));
     cases
 }
 
@@ -939,14 +940,17 @@ fn own(txns: &TxnHistory<'_>, case: &Edn) -> Evidence {
 
 /// Returns models by the names that Elle prints.
 fn names(models: &BTreeSet<String>) -> Edn {
-    let names: BTreeSet<Edn> = models
-        .iter()
-        .map(|name| match name.as_str() {
-            name if name == ConsistencyModel::STRICT_SERIALIZABLE.name() => "strong-serializable",
-            name => name,
-        })
-        .map(Edn::kw)
-        .collect();
+    let names: BTreeSet<Edn> = tree(
+        models
+            .iter()
+            .map(|name| match name.as_str() {
+                name if name == ConsistencyModel::STRICT_SERIALIZABLE.name() => {
+                    "strong-serializable"
+                }
+                name => name,
+            })
+            .map(Edn::kw),
+    );
     Edn::Set(names.into_iter().collect())
 }
 
@@ -996,7 +1000,7 @@ fn witness(anomaly: &adya::Anomaly) -> Edn {
         (_, value) => given(value),
     };
     let mut entries: Vec<(&String, &serde_json::Value)> = detail.iter().collect();
-    entries.sort_by_key(|(key, _)| DETAILS.iter().position(|detail| detail == key));
+    entries.arrange_by_key(|(key, _)| DETAILS.iter().position(|detail| detail == key));
     Edn::map(
         entries
             .into_iter()

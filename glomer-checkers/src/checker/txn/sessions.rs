@@ -20,6 +20,7 @@ use std::rc::Rc;
 use crate::edn::Edn;
 use crate::history::typed::Moment;
 use crate::history::{Excerpt, OpType};
+use crate::sorting::Arrange;
 
 use super::graph::{Edges, Graph};
 use super::transactions::{Entry, Mop, Transaction};
@@ -219,8 +220,9 @@ impl<'a> Accesses<'a> {
         };
         let transactions = txns.transactions().iter();
         let mut transactions: Vec<&Transaction> = transactions.filter(took_effect).collect();
-        transactions
-            .sort_by_key(|transaction| (transaction.invocation.process, transaction.invocation.at));
+        transactions.arrange_by_key(|transaction| {
+            (transaction.invocation.process, transaction.invocation.at)
+        });
 
         let mut source = Source {
             transactions: Vec::new(),
@@ -460,7 +462,7 @@ impl<'a> Accesses<'a> {
         let unseen = edges.node();
         edges.add(longest.last().copied(), unseen);
         let mut sorted = longest.to_vec();
-        sorted.sort_unstable();
+        sorted.arrange();
         for write in writes {
             if sorted.binary_search(write).is_err() {
                 edges.add(Some(unseen), *write);
@@ -529,7 +531,7 @@ impl<'a> Accesses<'a> {
             }
             first = next;
         }
-        moments.sort_unstable();
+        moments.arrange();
         // The ends so far, without those that precede the start of another one of them.
         let mut ended: Vec<(Moment, u32)> = Vec::new();
         for (at, began, last, first) in moments {
@@ -569,7 +571,7 @@ impl<'a> Accesses<'a> {
         });
         let steps = steps.collect();
         let mut ends: Vec<usize> = cycle.into_iter().map(end).collect();
-        ends.sort_unstable();
+        ends.arrange();
         ends.dedup();
         Found::Cycle(ends, steps)
     }

@@ -10,6 +10,7 @@ use std::iter;
 
 use crate::edn::Edn;
 use crate::history::{Excerpt, OpType};
+use crate::sorting::Arrange;
 use crate::verdict::{counted, entry};
 
 use super::transactions::{Entry, Mop, Transaction};
@@ -40,10 +41,10 @@ impl<'a> TxnHistory<'a> {
         let mut entries: Vec<&Entry> = entries.collect();
         let is_start = |entry: &Entry| entry.kind == OpType::Invoke;
         if transactions.iter().all(Transaction::has_start) {
-            entries.sort_unstable_by_key(|entry| entry.at);
+            entries.arrange_by_key(|entry| entry.at);
         } else {
             // Nothing is known about the starts. So they come first.
-            entries.sort_unstable_by_key(|entry| (!is_start(entry), entry.at));
+            entries.arrange_by_key(|entry| (!is_start(entry), entry.at));
         }
         Self {
             transactions,

@@ -1,4 +1,4 @@
-//! What simulating costs: `cargo bench -p glomer-runtime --bench sim`.
+//! What simulating costs: `cargo bench --manifest-path benches/Cargo.toml --bench sim`.
 //!
 //! The `item/s` are messages (in `start`, nodes), from sending to handling.
 

@@ -3,9 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use glomer_checkers::edn::Edn;
+use glomer_checkers::history::{History, Op, OpType, Process};
 use glomer_runtime::Rng;
-use glomer_workbench::edn::Edn;
-use glomer_workbench::history::{History, Op, OpType, Process};
 
 /// Probabilities of operations without success.
 #[derive(Clone, Copy)]

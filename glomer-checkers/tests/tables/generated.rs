@@ -1,14 +1,14 @@
 //! Checkers accept generated correct histories, and find a single wrong reply among thousands.
 
+use glomer_checkers::checker::Validity;
+use glomer_checkers::edn::Edn;
+use glomer_checkers::history::{History, Op, OpType};
+use glomer_engine::workloads::Setting;
 use glomer_runtime::Rng;
-use glomer_workbench::checker::Validity;
-use glomer_workbench::edn::Edn;
-use glomer_workbench::history::{History, Op, OpType};
-use glomer_workbench::workloads::Setting;
 use proptest::prelude::*;
 
-use crate::models::{Counter, FailureRates, Ids, Logs, Model, Registers, Set, Transactions, run};
-use crate::support;
+use super::models::{Counter, FailureRates, Ids, Logs, Model, Registers, Set, Transactions, run};
+use super::support;
 
 const FAILURE_RATES: FailureRates = FailureRates {
     info: 0.03,

@@ -1,8 +1,8 @@
 //! g-counter and pn-counter
 
-use glomer_workbench::edn::Edn;
+use glomer_checkers::edn::Edn;
 
-use crate::support::{STRICTER, assert_has, assert_table, check};
+use super::support::{STRICTER, assert_has, assert_table, check};
 
 #[test]
 fn a_final_read_of_the_sum_is_valid() {

@@ -2,11 +2,11 @@
 //!
 //! For each anomaly, the history is invalid under the weakest model that the anomaly rules out, and
 //! valid under the strongest model that allows it.
-use glomer_workbench::checker::ConsistencyModel;
-use glomer_workbench::edn::Edn;
-use glomer_workbench::workloads::Setting;
+use glomer_checkers::checker::ConsistencyModel;
+use glomer_checkers::edn::Edn;
+use glomer_engine::workloads::Setting;
 
-use crate::support::{Row, assert_has, edn, history, verdict, warning};
+use super::support::{Row, assert_has, edn, history, verdict, warning};
 
 /// Checks the history together with two other transactions that depend on each other, because a
 /// history without dependencies is not valid.

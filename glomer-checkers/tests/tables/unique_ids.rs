@@ -1,6 +1,6 @@
 //! unique-ids
 
-use crate::support::{assert_has, assert_table, check};
+use super::support::{assert_has, assert_table, check};
 
 #[test]
 fn distinct_ids_of_any_type_are_valid() {

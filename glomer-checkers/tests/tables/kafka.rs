@@ -1,9 +1,9 @@
 //! kafka
 
-use glomer_workbench::edn::Edn;
-use glomer_workbench::workloads::Setting;
+use glomer_checkers::edn::Edn;
+use glomer_engine::workloads::Setting;
 
-use crate::support::{assert_has, check, edn, verdict, warning};
+use super::support::{assert_has, check, edn, verdict, warning};
 
 fn kafka(lines: &str) -> Edn {
     check("kafka", lines)

@@ -1,11 +1,11 @@
 //! lin-kv
 
-use glomer_workbench::checker::Validity;
-use glomer_workbench::edn::Edn;
-use glomer_workbench::history::History;
-use glomer_workbench::workloads::{Setting, Workloads};
+use glomer_checkers::checker::Validity;
+use glomer_checkers::edn::Edn;
+use glomer_checkers::history::History;
+use glomer_engine::workloads::{Setting, Workloads};
 
-use crate::support::{assert_has, assert_table, check, history, verdict};
+use super::support::{assert_has, assert_table, check, history, verdict};
 
 fn lin_kv(lines: &str) -> Edn {
     check("lin-kv", lines)

@@ -1,11 +1,11 @@
 //! Compares the lin-kv checker with the crate `todc-utils` on random histories. About half of them
 //! are linearizable. Most have several operations in flight, and some indeterminate operations.
 
+use glomer_checkers::checker::Validity;
+use glomer_checkers::edn::Edn;
+use glomer_checkers::history::{History, Op, OpType, Process};
+use glomer_engine::workloads::Setting;
 use glomer_runtime::Rng;
-use glomer_workbench::checker::Validity;
-use glomer_workbench::edn::Edn;
-use glomer_workbench::history::{History, Op, OpType, Process};
-use glomer_workbench::workloads::Setting;
 use proptest::prelude::*;
 use todc_utils::linearizability::WGLChecker;
 use todc_utils::linearizability::history::{Action, History as Actions};
@@ -134,7 +134,7 @@ fn ours(operations: &[Span]) -> Validity {
     }
     moments.sort_by_key(|(moment, _)| *moment);
     let history: History = moments.into_iter().map(|(_, op)| op).collect();
-    Validity::of(&crate::support::verdict(
+    Validity::of(&super::support::verdict(
         "lin-kv",
         &history,
         &Setting::new(1),

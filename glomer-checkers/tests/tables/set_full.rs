@@ -1,8 +1,8 @@
 //! broadcast and g-set
 
-use glomer_workbench::workloads::Setting;
+use glomer_engine::workloads::Setting;
 
-use crate::support::{STRICTER, assert_has, assert_table, check, history, verdict};
+use super::support::{STRICTER, assert_has, assert_table, check, history, verdict};
 
 #[test]
 fn an_element_in_all_later_reads_is_stable() {

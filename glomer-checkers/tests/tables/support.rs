@@ -1,8 +1,8 @@
 //! A short notation for histories, and helpers for the results of checkers.
 
-use glomer_workbench::edn::Edn;
-use glomer_workbench::history::{History, Op, OpType, Process};
-use glomer_workbench::workloads::{Setting, Workloads};
+use glomer_checkers::edn::Edn;
+use glomer_checkers::history::{History, Op, OpType, Process};
+use glomer_engine::workloads::{Setting, Workloads};
 
 /// Reads a history from lines of `process kind function value`, ten milliseconds apart, such as
 ///
