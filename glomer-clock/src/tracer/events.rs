@@ -14,7 +14,7 @@ use rustix::process::{PidfdFlags, pidfd_open};
 use super::arch::Registers;
 use super::signals::Signals;
 use super::stops::Stop;
-use super::tasks::{For, Process, Restart, Resume, State, Task, Wait};
+use super::tasks::{For, LOOK_AFTER, Process, Restart, Resume, State, Task, Wait};
 use super::{Tracer, effort, filter, image, memory, still_there, vdso};
 
 /// The computing time after which a thread is preempted if others could run.
@@ -287,8 +287,9 @@ impl Tracer {
         let computed = effort::of_thread(tid);
         let computed = computed.saturating_sub(*task.computed.get_or_insert(computed));
         if computed >= task.look_after {
+            let is_first_look = task.look_after == LOOK_AFTER;
             task.look_after *= 4;
-            return self.look_for_loop(tid);
+            return self.look_for_loop(tid, is_first_look);
         }
         if computed >= PREEMPT_AFTER && others_wait {
             task.state = State::Ready(Resume::default());

@@ -18,6 +18,9 @@ use super::{Tracer, effort, still_there};
 
 /// The number of instructions to look at.
 const STEPS: usize = 3_000;
+/// The number at the first look at a thread that has never waited in a loop. Each step is a switch to the
+/// tracer, and most such threads only compute, as at the start of Node.js.
+const FEW_STEPS: usize = 200;
 /// The limit of a look in processor time. Emulated processors need milliseconds for each instruction.
 const LIMIT: Duration = Duration::from_millis(250);
 /// The number of instructions between two looks at that time.
@@ -38,8 +41,14 @@ enum Activity {
 
 impl Tracer {
     /// Looks whether a thread that runs for long waits in a loop. If so, others can run.
-    pub(super) fn look_for_loop(&mut self, tid: Pid) -> io::Result<()> {
-        match activity(tid)? {
+    pub(super) fn look_for_loop(&mut self, tid: Pid, is_first_look: bool) -> io::Result<()> {
+        let has_looped = self.task(tid).is_some_and(|task| task.has_looped);
+        let steps = if is_first_look && !has_looped {
+            FEW_STEPS
+        } else {
+            STEPS
+        };
+        match activity(tid, steps)? {
             Activity::Computes => {
                 if let Some(task) = self.task(tid) {
                     task.loops = 0;
@@ -61,6 +70,7 @@ impl Tracer {
                     blocked: None,
                 }));
                 task.loops += 1;
+                task.has_looped = true;
                 Ok(())
             }
         }
@@ -81,7 +91,7 @@ impl Tracer {
         task.loops = task.loops.saturating_sub(1);
         let (tid, process) = (task.tid, task.process);
         self.show_time(process);
-        self.look_for_loop(tid)?;
+        self.look_for_loop(tid, false)?;
         if self.task(tid).is_none_or(|task| task.wait().is_none()) {
             self.resumed += 1;
         }
@@ -90,7 +100,7 @@ impl Tracer {
 }
 
 /// Runs some instructions of a thread, one at a time.
-fn activity(tid: Pid) -> io::Result<Activity> {
+fn activity(tid: Pid, steps: usize) -> io::Result<Activity> {
     let Ok(begin) = Registers::of(tid) else {
         // The thread was killed.
         return Ok(Activity::Computes);
@@ -100,7 +110,7 @@ fn activity(tid: Pid) -> io::Result<Activity> {
     let mut length = None;
     let worked = || effort::of_this_thread() + effort::of_thread(tid);
     let began = worked();
-    while seen.len() < STEPS {
+    while seen.len() < steps {
         if seen.len() % UNSEEN == 0 && worked() - began > LIMIT {
             break;
         }

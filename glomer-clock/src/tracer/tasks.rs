@@ -72,6 +72,8 @@ pub(super) struct Task {
     pub(super) restarts: Option<Restart>,
     /// The number of times that the thread was found to wait in a loop, one after the other.
     pub(super) loops: u32,
+    /// Whether the thread was ever found to wait in a loop.
+    pub(super) has_looped: bool,
     /// The processor time that the thread had used when the watch first interrupted it. `None`
     /// after the thread stops by itself.
     pub(super) computed: Option<Duration>,
@@ -192,6 +194,7 @@ impl Task {
             restarts: None,
             computed: None,
             loops: 0,
+            has_looped: false,
             look_after: LOOK_AFTER,
         }
     }
