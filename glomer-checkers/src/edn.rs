@@ -6,6 +6,7 @@
 //! that results look the same.
 
 pub(crate) mod json;
+mod plain_json;
 mod print;
 mod read;
 

@@ -283,3 +283,20 @@ fn long_strings_are_truncated_with_their_length() {
         assert_eq!(with(&short).shortened(), with(&short), "{shape}");
     }
 }
+
+#[test]
+fn json_reads_the_same_with_and_without_a_float_beside_it() {
+    for (json, edn) in [
+        (
+            r#"{"b": 1, "a": [null, true], "b": 2}"#,
+            r#"{"a" [nil true], "b" 2}"#,
+        ),
+        ("[-0, -9223372036854775808]", "[0 -9223372036854775808]"),
+        ("18446744073709551615", "18446744073709551615N"),
+        ("-18446744073709551617", "-18446744073709551617N"),
+    ] {
+        let read = |json: &str| Edn::from_json(json).unwrap().to_string();
+        assert_eq!(read(json), edn);
+        assert_eq!(read(&format!("[{json}, 0.5]")), format!("[{edn} 0.5]"));
+    }
+}

@@ -1,8 +1,8 @@
 //! Reads JSON as EDN and writes EDN as JSON, with all digits of numbers.
 //!
 //! `serde_json` keeps all digits only with its feature `arbitrary_precision`, which changes how a
-//! whole program reads its types, including the programs of Glomer's users. This module uses
-//! `RawValue` to find each value, and parses the numbers itself.
+//! whole program reads its types, including the programs of Glomer's users. For texts with floats or
+//! wide integers, this module uses `RawValue` to find each value, and parses the numbers itself.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -12,6 +12,7 @@ use serde::{Deserialize, de, ser};
 use serde_json::value::RawValue;
 
 use super::Edn;
+use super::plain_json::PlainJson;
 
 /// The maximum nesting of arrays and objects. Maelstrom has the same limit.
 pub(crate) const MAX_DEPTH: usize = 1_000;
@@ -34,7 +35,10 @@ impl Edn {
     /// # Errors
     /// Returns an error if the text is not JSON, or nests deeper than 1000 levels.
     pub fn from_json(text: &str) -> Result<Self, serde_json::Error> {
-        read(serde_json::from_str(text)?, 0)
+        match serde_json::from_str(text) {
+            Ok(PlainJson(value)) => Ok(value),
+            Err(_) => read(serde_json::from_str(text)?, 0),
+        }
     }
 }
 
