@@ -5,6 +5,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Cluster, ms, secs};
 use glomer_workbench::faults::Partition;
 use glomer_workbench::{Test, workloads};
@@ -37,6 +38,9 @@ fn a_cluster_writes_its_page() {
         "a_cluster_writes_its_page failed at 1s",
         "4711",
         "partition",
+        // The assertion, with its place.
+        "tests/failing.rs:",
+        "assertion failed: cluster.state_text",
         "node-logs/n0.states.js",
         // With this command, the page repeats the test with another fate of a message.
         r#""replay":"GLOMER_SEED=0 cargo test failing::a_cluster_writes_its_page""#,
@@ -44,7 +48,71 @@ fn a_cluster_writes_its_page() {
         assert!(page.contains(part), "{part}");
     }
     let states = fs::read_to_string(folder.join("node-logs/n0.states.js")).unwrap();
-    assert!(states.contains("4711"), "{states}");
+    // The film has the state before the value, too.
+    assert!(
+        states.contains("Flood { messages: {} }") && states.contains("4711"),
+        "{states}"
+    );
+}
+
+#[test]
+fn the_page_of_a_cluster_says_that_it_lacks_events() {
+    let failed = catch_unwind(|| {
+        let mut cluster = Cluster::<Flood>::new(3).start();
+        for message in 0..100 {
+            cluster.call("n0", Broadcast { message }).unwrap();
+        }
+        panic!("the test fails");
+    });
+    assert!(failed.is_err());
+    let folder = report("the_page_of_a_cluster_says_that_it_lacks_events");
+    let page = fs::read_to_string(folder.join("index.html")).unwrap();
+    assert!(page.contains("The page lacks the first") && page.contains(".record_all()"));
+    // Commands for other fates would name the wrong messages.
+    assert!(!page.contains("GLOMER_SEED=0"));
+}
+
+/// Loses all values.
+#[derive(Debug, Default)]
+struct Sieve {
+    lost: u64,
+}
+
+#[handler("add")]
+fn add(sieve: &mut Sieve, cx: &Context, element: u64) {
+    sieve.lost += 1;
+    cx.log(format_args!("dropping {element}"));
+}
+
+#[handler("read", reply = "value")]
+fn read(_: &Sieve) -> Vec<u64> {
+    Vec::new()
+}
+
+#[test]
+fn pages_of_a_test_have_logs_states_and_schedules() {
+    let test = Test::new(workloads::GSet::default())
+        .nodes(1)
+        .time_limit(secs(5));
+    let tests = test.clone().run::<Sieve>();
+    catch_unwind(|| tests.assert_valid()).unwrap_err();
+    let whole = report("pages_of_a_test_have_logs_states_and_schedules");
+    let smallest = whole.join("smallest");
+    for (folder, link) in [
+        (&whole, "smallest/index.html"),
+        (&smallest, "../index.html"),
+    ] {
+        let read = |file: &str| fs::read_to_string(folder.join(file)).unwrap();
+        let page = read("index.html");
+        for part in [link, "dropping ", "node-logs/n0.states.js"] {
+            assert!(page.contains(part), "{part} in {folder:?}");
+        }
+        assert!(read("node-logs/n0.states.js").contains("Sieve { lost: 0 }"));
+    }
+    let replayed = test
+        .schedule_file(smallest.join("schedule.json"))
+        .run::<Sieve>();
+    assert_eq!(replayed.refused().unwrap().run.schedule.operations.len(), 1);
 }
 
 #[test]

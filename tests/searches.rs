@@ -308,3 +308,21 @@ fn a_stored_run_can_be_shrunk_later_and_replayed_in_real_time() {
     assert_eq!(code, Some(255));
     assert!(text.contains("nowhere.json: No such file"), "{text}");
 }
+
+#[test]
+fn a_run_that_could_ask_nothing_ends_no_search_in_real_time() {
+    let place = Place::new();
+    let schedule = r#"{"version": 1, "workload": "unique-ids", "seed": 1, "nodes": ["n0"],
+        "concurrency": 1, "time-limit": 2.0,
+        "operations": [{"thread": 0, "at": 0.1, "f": "generate", "value": "nil"}],
+        "faults": [{"fault": "kill", "value": ":all", "begin": 0.0, "effects": [{"kill": "n0"}]}]}"#;
+    fs::write(place.0.path().join("down.json"), schedule).unwrap();
+    let options = "test -w unique-ids --schedule down.json --runs 2 --until-failure --bin";
+    let args: Vec<&str> = options.split(' ').chain([BROADCAST]).collect();
+    let (code, printed) = place.glomer(&args);
+    assert_eq!(code, Some(2), "{printed}");
+    assert!(
+        printed.contains("2 runs: 0 valid, 0 invalid, 2 unknown"),
+        "{printed}"
+    );
+}

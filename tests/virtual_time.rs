@@ -518,3 +518,18 @@ fn options_for_virtual_time_are_refused_in_real_time() {
         assert!(printed.contains("virtual time"), "{printed}");
     }
 }
+
+#[test]
+fn a_stored_run_is_explained_without_the_files_that_its_options_name() {
+    let place = Place::new();
+    let node = place.node(&[]);
+    let names = place.0.path().join("names");
+    fs::write(&names, "east\nwest\n").unwrap();
+    let options = "test -w broadcast --clock virtual --time-limit 5 --seed 1 --nodes-file names --bin ./node.py";
+    let (code, printed) = place.glomer(&options.split(' ').collect::<Vec<_>>());
+    assert_eq!(code, Some(0), "{printed}");
+    fs::remove_file(names).unwrap();
+    fs::remove_file(node).unwrap();
+    let (code, printed) = place.glomer(&["explain"]);
+    assert_eq!(code, Some(0), "{printed}");
+}

@@ -711,3 +711,23 @@ fn held_messages_are_bounded() {
     let held = node.take_output().messages().count();
     assert!((1..=5).contains(&held), "{held}");
 }
+
+#[test]
+fn one_driver_runs_nodes_of_several_state_types() {
+    use glomer_runtime::driver::AnyNode;
+
+    let nodes: [AnyNode; 2] = [
+        AnyNode::erased(0, |_| Follower::default()).unwrap(),
+        AnyNode::erased(0, |_| Caller::default()).unwrap(),
+    ];
+    let init = br#"{"src":"c0","dest":"n0","body":{"type":"init","msg_id":1,"node_id":"n0","node_ids":["n0"]}}"#;
+    let mut are_followers = Vec::new();
+    for mut node in nodes {
+        node.begin(Duration::ZERO);
+        node.receive(init);
+        node.end();
+        assert!(node.take_output().messages().any(|it| it.kind == "init_ok"));
+        node.any_state(&mut |state| are_followers.push(state.is::<Follower>()));
+    }
+    assert_eq!(are_followers, [true, false]);
+}

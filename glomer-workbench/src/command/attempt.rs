@@ -102,7 +102,9 @@ impl Job<'_> {
         let (plan, original) = self.with_messages(&options, plan, logs)?;
         let mut attempt = self.run_and_check(options, plan, logs, progress.as_deref_mut())?;
         attempt.original = original;
-        if self.options.has_many_seeds {
+        // In real time, each run keeps the verdict that it has alone, as under Maelstrom.
+        let may_excuse = self.options.is_virtual() || attempt.results.asked_nothing;
+        if self.options.has_many_seeds && may_excuse {
             attempt.excuse();
         }
         let is_repeated =

@@ -261,3 +261,48 @@ fn a_reply_at_the_moment_of_its_timeout_is_in_time() {
     });
     test.run::<Punctual>().assert_valid();
 }
+
+/// A correct node of `lin-kv`. If it `refuses`, it aborts each `cas`.
+#[derive(Default)]
+struct Store {
+    values: BTreeMap<u64, u64>,
+    refuses: bool,
+}
+
+#[handler("read", reply = "value", message = StoreRead)]
+fn store_read(store: &Store, key: u64) -> Result<u64, Error> {
+    let value = store.values.get(&key).copied();
+    value.ok_or_else(|| Error::key_does_not_exist("no value"))
+}
+
+#[handler("write", message = StoreWrite)]
+fn store_write(store: &mut Store, key: u64, value: u64) {
+    store.values.insert(key, value);
+}
+
+#[handler("cas", message = StoreCas)]
+fn store_cas(store: &mut Store, key: u64, from: u64, to: u64) -> Result<(), Error> {
+    if store.refuses {
+        return Err(Error::txn_conflict("never"));
+    }
+    if store_read(store, key)? != from {
+        return Err(Error::precondition_failed("another value"));
+    }
+    store_write(store, key, to);
+    Ok(())
+}
+
+#[test]
+fn runs_without_suitable_data_fail_a_test_only_if_it_has_no_others() {
+    let test = Test::new(workloads::LinKv::default()).nodes(1).rate(10.0);
+    let tests = test.clone().time_limit(secs(2)).seeds(0..30).run::<Store>();
+    assert!(tests.count(Validity::Unknown) > 0, "{tests}");
+    tests.assert_valid();
+
+    let tests = test.time_limit(secs(10)).seeds(3..6).run_with(|_| Store {
+        refuses: true,
+        ..Store::default()
+    });
+    let refused = tests.refused().expect("no run shows anything");
+    assert_eq!((refused.seed, refused.validity()), (3, Validity::Unknown));
+}
