@@ -533,3 +533,17 @@ fn a_stored_run_is_explained_without_the_files_that_its_options_name() {
     let (code, printed) = place.glomer(&["explain"]);
     assert_eq!(code, Some(0), "{printed}");
 }
+
+#[test]
+fn without_a_workload_the_command_says_which_one_the_node_speaks() {
+    let place = Place::new();
+    let advice = "The workload was lin-kv, the default, but the node seems to speak broadcast. Add -w broadcast";
+    for (more, is_advised) in [("", true), ("--runs 2", true), ("-w lin-kv", false)] {
+        let options =
+            format!("test --clock virtual --time-limit 3 --seed 1 --no-shrink {more} --bin");
+        let args: Vec<&str> = options.split_whitespace().chain([FLOOD]).collect();
+        let (code, printed) = place.glomer(&args);
+        assert_eq!(code, Some(1), "{printed}");
+        assert_eq!(printed.contains(advice), is_advised, "{printed}");
+    }
+}

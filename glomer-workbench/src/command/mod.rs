@@ -12,6 +12,7 @@ mod layout;
 mod live_page;
 pub mod new;
 pub mod options;
+mod other_workload;
 pub mod program;
 mod recorded_messages;
 mod repeat;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::num::NonZero;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 use std::{fs, io, thread};
@@ -40,6 +40,7 @@ pub(super) fn run(job: &Job<'_>, seeds: &Seeds) -> io::Result<ExitCode> {
         summary: Mutex::new(SearchSummary::new(seeds.total())),
         shown: Mutex::new(Instant::now()),
         stored: Mutex::default(),
+        needs_advice: AtomicBool::new(false),
     };
     let folders: Vec<Scratch> = (0..jobs).map(Scratch::new).collect();
     let places = 0..seeds.total().unwrap_or(u64::MAX);
@@ -60,6 +61,12 @@ pub(super) fn run(job: &Job<'_>, seeds: &Seeds) -> io::Result<ExitCode> {
         ending = Ending::Broken;
     }
     progress.print_always(&fitted(&summary));
+    drop(folders);
+    if search.needs_advice.load(Ordering::Relaxed)
+        && let Some(advice) = job.advice_on_workload()?
+    {
+        progress.print_always(&fitted(advice));
+    }
     if !job.options.json {
         print(ending.closing_line())?;
     }
@@ -79,6 +86,8 @@ struct SeedSearch<'a> {
     shown: Mutex<Instant>,
     /// Number of runs in the store for each kind of failure.
     stored: Mutex<BTreeMap<String, u64>>,
+    /// Whether the nodes may speak another workload.
+    needs_advice: AtomicBool,
 }
 
 impl SeedSearch<'_> {
@@ -107,6 +116,8 @@ impl SeedSearch<'_> {
             true => self.store_failure(&mut attempt, logs)?,
             false => Vec::new(),
         };
+        let needs_advice = self.job.may_speak_another_workload(&attempt);
+        self.needs_advice.fetch_or(needs_advice, Ordering::Relaxed);
         // The lock also keeps the lines of a run together.
         let mut summary = locked(&self.summary);
         summary.count(&attempt);

@@ -232,6 +232,12 @@ fn one_run(job: &Job<'_>, seed: u64, number: usize) -> io::Result<Attempt> {
     if let Some(delivery) = results.delivery {
         progress.print_always(&fitted(format!("Delivery was {delivery}.")));
     }
+    if number == 0
+        && job.may_speak_another_workload(&attempt)
+        && let Some(advice) = job.advice_on_workload()?
+    {
+        progress.print_always(&fitted(advice));
+    }
     Ok(attempt)
 }
 
