@@ -718,7 +718,7 @@ fn one_driver_runs_nodes_of_several_state_types() {
 
     let nodes: [AnyNode; 2] = [
         AnyNode::erased(0, |_| Follower::default()).unwrap(),
-        AnyNode::erased(0, |_| Caller::default()).unwrap(),
+        AnyNode::erased(0, |_| Caller).unwrap(),
     ];
     let init = br#"{"src":"c0","dest":"n0","body":{"type":"init","msg_id":1,"node_id":"n0","node_ids":["n0"]}}"#;
     let mut are_followers = Vec::new();

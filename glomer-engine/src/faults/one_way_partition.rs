@@ -27,7 +27,7 @@ impl Fault for OneWayPartition {
         let nodes = &plan.setting.nodes;
         let deaf = rng.below(2) == 0;
         let target = Target::any(rng);
-        let chosen: BTreeSet<usize> = tree(target.draw(nodes.len(), rng).into_iter());
+        let chosen: BTreeSet<usize> = tree(target.draw(nodes.len(), rng));
         let rest: BTreeSet<usize> = tree((0..nodes.len()).filter(|n| !chosen.contains(n)));
         let (who, from) = if deaf { (chosen, rest) } else { (rest, chosen) };
         let grudge: Grudge = who.into_iter().map(|node| (node, from.clone())).collect();
