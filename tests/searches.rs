@@ -326,3 +326,29 @@ fn a_run_that_could_ask_nothing_ends_no_search_in_real_time() {
         "{printed}"
     );
 }
+
+/// `lin-kv` needs two clients for each node, so the options of a run do not fit its smallest run.
+#[test]
+fn a_smallest_run_with_fewer_nodes_is_repeated_and_explained() {
+    for more in ["--until-failure", "--concurrency 6"] {
+        let place = Place::new();
+        let options = "test -w lin-kv --node-count 3 --time-limit 3 --clock virtual --seed 1";
+        let options = format!("{options} {more} --bin");
+        let args: Vec<&str> = options.split(' ').chain([BROADCAST]).collect();
+        let (_, printed) = place.glomer(&args);
+        let schedule: Value = serde_json::from_str(&place.kept("smallest/schedule.json")).unwrap();
+        assert_eq!(schedule["concurrency"], 2, "{printed}");
+
+        let (code, explained) = place.glomer(&["explain", "store/latest/smallest"]);
+        assert_eq!(code, Some(1), "{explained}");
+        let (_, repeat) = printed.split_once("To repeat this run:\n").unwrap();
+        let repeat = repeat.lines().next().unwrap();
+        let mut shell = Command::new("sh");
+        let repeated = shell
+            .args(["-c", repeat])
+            .current_dir(&place.0)
+            .output()
+            .unwrap();
+        assert_eq!(repeated.status.code(), Some(1), "{repeated:?}");
+    }
+}

@@ -157,7 +157,7 @@ impl VirtualNodes for InProcess<'_> {
         now: Duration,
         sent: &mut dyn FnMut(usize, &[u8]),
     ) -> Result<Vec<usize>, Box<Problem>> {
-        // The same order as in `Node::turn`.
+        // The same order as in each turn of a `Node`.
         let mut turns = std::mem::take(&mut self.turns);
         for (node, lines) in &turns {
             for line in lines {

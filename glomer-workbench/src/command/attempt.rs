@@ -86,19 +86,17 @@ impl Job<'_> {
         if let Some(schedule) = self.schedule {
             options.use_recorded_delay(schedule);
         }
-        let plan = options
-            .plan(self.workloads, seed)
-            .map_err(io::Error::other)?;
         let plan = match self.schedule {
-            None => plan,
+            None => options.plan(self.workloads, seed),
             Some(schedule) => {
                 let schedule = Schedule {
                     seed,
                     ..Schedule::clone(schedule)
                 };
-                Arc::new(schedule).plan(&plan).map_err(io::Error::other)?
+                options.replay(self.workloads, &Arc::new(schedule))
             }
         };
+        let plan = plan.map_err(io::Error::other)?;
         let (plan, original) = self.with_messages(&options, plan, logs)?;
         let mut attempt = self.run_and_check(options, plan, logs, progress.as_deref_mut())?;
         attempt.original = original;

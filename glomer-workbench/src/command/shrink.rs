@@ -52,12 +52,11 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
             "schedule.json has no \"arguments\", which are the command that created it",
         ));
     }
-    let mut options = TestOptions {
+    let options = TestOptions {
         clock: ClockKind::Virtual,
         no_shrink: false,
         ..test::options(words, workloads)?
     };
-    options.use_nodes(&schedule.nodes);
     options
         .fit(workloads, Some(&schedule))
         .map_err(io::Error::other)?;

@@ -56,10 +56,7 @@ pub(super) fn read(dir: &Path, workloads: &Workloads) -> io::Result<StoredRun> {
     }
     let mut options = test::options(&schedule.arguments, workloads)?;
     options.use_recorded_delay(&schedule);
-    // A file of names may exist only on the machine of the run.
-    options.use_nodes(&schedule.nodes);
-    let plan = options.plan(workloads, schedule.seed);
-    let plan = plan.and_then(|plan| schedule.clone().plan(&plan).map_err(|it| it.to_string()));
+    let plan = options.replay(workloads, &schedule);
     let plan = plan.map_err(io::Error::other)?;
     let recorded = recorded_results(dir)?;
     let summary = RunSummary::read(dir);

@@ -92,8 +92,9 @@ fn schedule(options: &TestOptions, workloads: &Workloads) -> io::Result<Option<A
     options
         .fit(workloads, schedule.as_ref())
         .map_err(io::Error::other)?;
-    let warning = options.size_warning(workloads).map_err(io::Error::other)?;
-    if let Some(warning) = warning.filter(|_| schedule.is_none()) {
+    if schedule.is_none()
+        && let Some(warning) = options.size_warning(workloads).map_err(io::Error::other)?
+    {
         print_error(&warning);
     }
     Ok(schedule)

@@ -15,7 +15,7 @@ use crate::faults::limits::{LONGEST, MOST_CLIENTS, MOST_FILE_BYTES, MOST_NODES};
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
 use crate::report::store::SCHEDULE;
-use crate::workloads::{Setting, Workloads};
+use crate::workloads::{AnyWorkload, Setting, Workloads};
 
 /// The option for the maximum delay before a node handles a message.
 pub(in crate::command) const TURN_LATENCY: &str = "--turn-latency";
@@ -76,13 +76,6 @@ impl TestOptions {
         self.turn_latency = Some(recorded.unwrap_or(FORMER_DELAY));
     }
 
-    /// Uses these nodes, whatever the options for their names and number say.
-    pub(in crate::command) fn use_nodes(&mut self, nodes: &[String]) {
-        self.nodes = nodes.to_vec();
-        (self.node_count, self.nodes_file) = (None, None);
-        self.node.clear();
-    }
-
     /// Returns whether nodes run in virtual time.
     pub fn is_virtual(&self) -> bool {
         self.clock == ClockKind::Virtual
@@ -97,13 +90,10 @@ impl TestOptions {
         workloads: &Workloads,
         schedule: Option<&Arc<Schedule>>,
     ) -> Result<(), String> {
-        let mut plan = self.plan(workloads, 0)?;
-        if let Some(schedule) = schedule {
-            let file = self.schedule.as_deref().unwrap_or(Path::new(SCHEDULE));
-            plan = schedule
-                .plan(&plan)
-                .map_err(|error| format!("{}: {error}", file.display()))?;
-        }
+        let plan = match schedule {
+            Some(schedule) => self.replay(workloads, schedule)?,
+            None => self.plan(workloads, 0)?,
+        };
         if self.clock == ClockKind::Virtual {
             return drivers::fits(&plan, Needs::VirtualTime).map_err(|error| error.to_string());
         }
@@ -175,6 +165,10 @@ impl TestOptions {
                 self.concurrency
             ));
         }
+        Ok(self.setting_of(nodes, concurrency))
+    }
+
+    fn setting_of(&self, nodes: Vec<String>, concurrency: usize) -> Setting {
         let mut setting = Setting::new(0);
         setting.nodes = nodes;
         setting.concurrency = concurrency;
@@ -184,7 +178,7 @@ impl TestOptions {
         setting.max_txn_length = self.max_txn_length;
         setting.max_writes_per_key = self.max_writes_per_key;
         setting.consistency_models = self.consistency_models.clone();
-        Ok(setting)
+        setting
     }
 
     fn mean_latency(&self) -> Duration {
@@ -213,9 +207,30 @@ impl TestOptions {
             setting = fitting.next().unwrap_or(setting);
         }
         workload.can_run(&setting)?;
+        Ok(self.plan_of(workload, setting, seed))
+    }
+
+    /// Returns the plan that replays a schedule. The options for nodes and clients do not count: a smaller
+    /// run has fewer of them, and a file of names may exist only on another machine.
+    ///
+    /// # Errors
+    /// If the schedule does not fit the workload. The error names the file.
+    pub(in crate::command) fn replay(
+        &self,
+        workloads: &Workloads,
+        schedule: &Arc<Schedule>,
+    ) -> Result<Plan, String> {
+        let workload = workloads.get(&self.workload)?.clone();
+        let setting = self.setting_of(schedule.nodes.clone(), schedule.concurrency);
+        let plan = schedule.plan(&self.plan_of(workload, setting, schedule.seed));
+        let file = self.schedule.as_deref().unwrap_or(Path::new(SCHEDULE));
+        plan.map_err(|error| format!("{}: {error}", file.display()))
+    }
+
+    fn plan_of(&self, workload: AnyWorkload, setting: Setting, seed: u64) -> Plan {
         let mean = self.mean_latency();
         let plan = Plan::of(workload, setting.nodes.len());
-        Ok(Plan {
+        Plan {
             setting,
             seed,
             interval: (self.rate > 0.0).then(|| seconds(1.0 / self.rate)),
@@ -239,7 +254,7 @@ impl TestOptions {
             log_net_send: self.log_net_send,
             log_net_recv: self.log_net_recv,
             ..plan
-        })
+        }
     }
 }
 

@@ -26,7 +26,9 @@ impl TestOptions {
         let rng = Rng::seeded(seed ^ SWARM);
         let most = self.nodes()?;
         let count = rng.range(1..most.len() as u64 + 1) as usize;
-        options.use_nodes(&most[..count]);
+        options.nodes = most[..count].to_vec();
+        (options.node_count, options.nodes_file) = (None, None);
+        options.node.clear();
         options.nemesis.retain(|_| rng.chance(0.5));
         // From a tenth of the limit to the limit, evenly on a logarithmic scale.
         options.rate = self.rate * 0.1_f64.powf(rng.unit());
