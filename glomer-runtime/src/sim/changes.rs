@@ -4,6 +4,7 @@ use super::network::{Dropped, Fate, MessageId, Passage};
 use std::collections::BTreeMap;
 use std::env;
 use std::fmt;
+use std::panic::UnwindSafe;
 use std::str::FromStr;
 use std::time::Duration;
 
@@ -172,6 +173,9 @@ pub(super) struct Changes<T> {
     in_flight: BTreeMap<MessageId, ChangedFate>,
     delayed: BTreeMap<(Duration, MessageId), Passage<T>>,
 }
+
+// A `BTreeMap` demands `RefUnwindSafe` of its values, although it owns them. `Network` must not.
+impl<T: UnwindSafe> UnwindSafe for Changes<T> {}
 
 impl<T> Default for Changes<T> {
     fn default() -> Changes<T> {
