@@ -34,6 +34,7 @@
 //! | loops that wait without sleeping | the next turn, as if they slept |
 //! | `getrandom`, `/dev/urandom`, the random bytes of a new process | bytes from the seed |
 //! | the number of its first process (`getpid`) | a number from the seed |
+//! | time stamps of the last 1,000 files that it opened for writing | the time of the last change |
 //! | the number of the processor | always the first |
 //! | `io_uring` | the error "not supported", after which common runtimes use `epoll` |
 //!
@@ -47,7 +48,7 @@
 //! # What is real
 //!
 //! - Input from outside, such as the network, and files that change.
-//! - Time stamps of files.
+//! - Time stamps of folders, and of files that the program did not open for writing.
 //! - Random numbers from the processor itself (`RDRAND`), which `std::random_device` of C++ uses.
 //! - The numbers of child processes and threads.
 //!
@@ -55,8 +56,7 @@
 //!
 //! - Linux on x86-64 or 64-bit Arm, and permission to use `ptrace` and `pidfd_getfd`. On other
 //!   systems, the crate builds, and [`Program::spawn`] returns an error.
-//! - The program must not have handlers for real-time signals. The tracer loses these signals, also
-//!   those of `pthread_cancel`. [`Program::unrepeatable`] then says so.
+//! - A real-time signal without a handler ends its process with the status of `SIGKILL`.
 
 mod error;
 #[cfg_attr(

@@ -29,6 +29,29 @@ fn signals_arrive_during_a_wait() {
 }
 
 #[test]
+fn handlers_get_real_time_signals() {
+    assert_eq!(
+        output("real_time_signals"),
+        "cancelled 1\n\
+         signal 1 1 value 1 blocked 1 1 0\nread interrupted\n\
+         signal 1 1 value 2 blocked 1 1 0\nread succeeded\n\
+         signal 1 1 value 3 blocked 1 1 0\nsleep interrupted\n\
+         signal 1 1 value 4 blocked 1 1 0\nsigsuspend interrupted\n\
+         signal 1 1 value 5 blocked 1 1 0\nsignal 1 1 value 6 blocked 1 1 0\n\
+         signal 1 1 value 7 blocked 1 1 0\n\
+         signal 1 1 value 9 blocked 0 1 0\nkilled without a handler 1\n"
+    );
+}
+
+#[test]
+fn written_files_have_virtual_time_stamps() {
+    assert_eq!(
+        output("file_times"),
+        "new 0 0 0\nlater 3 3 3\nwritten 2 2 2\nset 60 60 60\nremoved\n"
+    );
+}
+
+#[test]
 fn timers_expire_in_virtual_time() {
     assert_eq!(
         output("timers"),

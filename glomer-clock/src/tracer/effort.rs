@@ -1,6 +1,7 @@
 //! Measures the processor time of a turn, because other programs may use the machine too.
 
 use std::fs;
+use std::ops::Range;
 use std::time::{Duration, Instant};
 
 use nix::libc;
@@ -55,9 +56,21 @@ pub(super) fn of_thread(tid: Pid) -> Duration {
     Duration::from_nanos(nanos.unwrap_or(0))
 }
 
+/// Returns how often a thread has touched a new page of memory.
+pub(super) fn new_pages(tid: Pid) -> u64 {
+    sum_of(&format!("/proc/{tid}/task/{tid}/stat"), 7..8)
+}
+
 fn ticks_of(pid: libc::pid_t) -> u64 {
-    let about = fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
+    sum_of(&format!("/proc/{pid}/stat"), 11..13)
+}
+
+/// Adds fields of a `stat` file, counted from the one after the name.
+fn sum_of(path: &str, fields: Range<usize>) -> u64 {
+    let about = fs::read_to_string(path).unwrap_or_default();
     let after_name = about.rsplit_once(") ").map_or("", |(_, rest)| rest);
-    let times = after_name.split(' ').skip(11).take(2);
-    times.filter_map(|ticks| ticks.parse::<u64>().ok()).sum()
+    let numbers = after_name.split(' ').take(fields.end).skip(fields.start);
+    numbers
+        .filter_map(|number| number.parse::<u64>().ok())
+        .sum()
 }

@@ -11,7 +11,7 @@ use nix::sys::signal::Signal;
 use nix::unistd::Pid;
 use rustix::process::{PidfdFlags, pidfd_open};
 
-use super::arch::Registers;
+use super::arch::{Registers, old};
 use super::signals::Signals;
 use super::stops::Stop;
 use super::tasks::{For, LOOK_AFTER, Process, Restart, Resume, State, Task, Wait};
@@ -59,11 +59,13 @@ impl Tracer {
             };
             let handle = pidfd_open(pid, PidfdFlags::empty())?;
             let parent = self.process(process);
+            let stops_at_stat = parent.as_ref().is_some_and(|it| it.stops_at_stat);
             let (page, shown) = parent.map_or((0, None), |it| (it.page, it.shown));
             // A process that ended long ago may have had the same number.
             self.processes.retain(|process| process.pid != tid);
             self.processes.push(Process {
                 shown,
+                stops_at_stat,
                 ..Process::new(tid, handle, Some(process), page)
             });
         }
@@ -199,8 +201,11 @@ impl Tracer {
         let begun = task.begun.take();
         task.limit = None;
         let until = task.interrupted.as_ref().and_then(|(_, until)| *until);
+        let ran = task.runs();
         task.state = State::Ready(Resume::default());
-        let (Ok(end), Some(begun)) = (Registers::of(tid), begun) else {
+        let end = Registers::of(tid).ok();
+        task.ended = end.filter(|end| end.result() <= -512);
+        let (Some(end), Some(begun)) = (end, begun) else {
             // The thread was killed, or nobody needs the result.
             return Ok(());
         };
@@ -209,6 +214,14 @@ impl Tracer {
         }
         let (arguments, result) = (begun.arguments(), end.result());
         match begun.call() {
+            libc::SYS_openat | old::SYS_open if result > -512 => {
+                self.has_opened(tid, result)?;
+                // Time stamps must not change the order of threads.
+                if ran && end.with_arguments_of(&begun).is_none() {
+                    self.set(tid, State::Runs);
+                    still_there(ptrace::cont(tid, None))?;
+                }
+            }
             libc::SYS_sysinfo if result >= 0 => {
                 let uptime = vdso::shows(7, now) / 1_000_000_000;
                 memory::write(tid, arguments[0], &uptime.to_ne_bytes())?;
@@ -235,24 +248,24 @@ impl Tracer {
         if signal == libc::SIGSEGV && self.reads_counter(tid)? {
             return Ok(());
         }
-        let signal = Signal::try_from(signal).ok();
-        if signal.is_none() {
-            self.is_unrepeatable("a thread was sent a real-time signal, which was lost");
-        }
         let Some(task) = self.task(tid) else {
             return Ok(());
         };
-        let process = task.process;
+        if let Some(info) = task.original(signal) {
+            still_there(ptrace::setsiginfo(tid, &info))?;
+        }
+        let Ok(standard) = Signal::try_from(signal) else {
+            return self.gets_real_time_signal(tid, signal);
+        };
         task.state = State::Ready(Resume {
-            signal,
+            signal: Some(standard),
             to_exit: false,
         });
         // After a handler, the kernel does not continue the wait.
-        if let Some(signal) = signal
-            && task.interrupted.is_some()
-            && Signals::of(process, tid).is_some_and(|signals| signals.catches(signal))
+        if (task.interrupted.is_some() || task.ended.is_some())
+            && Signals::of(task.process, tid).is_some_and(|signals| signals.catches(signal))
         {
-            task.interrupted = None;
+            (task.interrupted, task.ended) = (None, None);
         }
         Ok(())
     }
@@ -286,7 +299,10 @@ impl Tracer {
         // Count processor time, because other programs may use the machine too.
         let computed = effort::of_thread(tid);
         let computed = computed.saturating_sub(*task.computed.get_or_insert(computed));
-        if computed >= task.look_after {
+        // A look is slow, and a thread that takes new memory does not wait.
+        let pages = effort::new_pages(tid);
+        let grows = std::mem::replace(&mut task.pages, pages) != pages;
+        if computed >= task.look_after && (!grows || computed >= PREEMPT_AFTER) {
             let is_first_look = task.look_after == LOOK_AFTER;
             task.look_after *= 4;
             return self.look_for_loop(tid, is_first_look);

@@ -11,7 +11,9 @@ use seccompiler::{
 };
 
 use super::arch::{TARGET, old};
+use super::borrowed::Borrowed;
 use super::calls::NUMBERED;
+use super::{memory, vdso};
 
 const ALWAYS: &[i64] = &[
     SYS_accept,
@@ -86,21 +88,53 @@ const UNLESS_ZERO: &[(i64, u8)] = &[
     (old::SYS_poll, 2),
 ];
 
-/// Returns the filter in the binary form of the kernel, for a program that sees this number of its
-/// first process.
-pub(super) fn instructions(number: u64) -> io::Result<Vec<u8>> {
-    let filter = compile(number).map_err(io::Error::other)?;
-    let instructions = filter.iter().flat_map(|instruction| {
-        let [a, b] = instruction.code.to_ne_bytes();
-        let [c, d, e, f] = instruction.k.to_ne_bytes();
-        [a, b, instruction.jt, instruction.jf, c, d, e, f]
-    });
-    Ok(instructions.collect())
+/// Installs the filter in the first process, whose number the program sees as `number`.
+pub(super) fn install(thread: &mut Borrowed, number: u64, page: u64) -> io::Result<()> {
+    add(thread, rules(number).map_err(io::Error::other)?, page)
 }
 
-fn compile(number: u64) -> Result<BpfProgram, seccompiler::BackendError> {
-    let mut rules: BTreeMap<i64, Vec<SeccompRule>> =
-        ALWAYS.iter().map(|call| (*call, Vec::new())).collect();
+/// Lets all threads of a process stop at these calls, too.
+pub(super) fn extend(thread: &mut Borrowed, calls: &[i64], page: u64) -> io::Result<()> {
+    add(thread, always(calls), page)
+}
+
+/// The conditions under which a thread stops at each call.
+type Rules = BTreeMap<i64, Vec<SeccompRule>>;
+
+fn always(calls: &[i64]) -> Rules {
+    calls.iter().map(|call| (*call, Vec::new())).collect()
+}
+
+/// Adds a filter, which the kernel reads from the free space of the clock page.
+fn add(thread: &mut Borrowed, mut rules: Rules, page: u64) -> io::Result<()> {
+    // Old calls that this processor lacks have negative numbers.
+    rules.retain(|call, _| *call >= 0);
+    let filter = SeccompFilter::new(rules, SeccompAction::Allow, SeccompAction::Trace(0), TARGET)
+        .and_then(BpfProgram::try_from)
+        .map_err(io::Error::other)?;
+    let at = page + vdso::FREE;
+    let mut bytes = [filter.len() as u64, at + 16]
+        .map(u64::to_ne_bytes)
+        .concat();
+    for instruction in filter {
+        bytes.extend(instruction.code.to_ne_bytes());
+        bytes.extend([instruction.jt, instruction.jf]);
+        bytes.extend(instruction.k.to_ne_bytes());
+    }
+    if vdso::FREE + bytes.len() as u64 > vdso::PAGE {
+        return Err(io::Error::other("the filter of system calls is too large"));
+    }
+    memory::write(thread.tid, at, &bytes)?;
+    let arguments = [
+        u64::from(SECCOMP_SET_MODE_FILTER),
+        SECCOMP_FILTER_FLAG_TSYNC,
+        at,
+    ];
+    thread.call(SYS_seccomp, &arguments).map(drop)
+}
+
+fn rules(number: u64) -> Result<Rules, seccompiler::BackendError> {
+    let mut rules = always(ALWAYS);
     for (call, timeout) in UNLESS_ZERO {
         let waits = SeccompCondition::new(*timeout, SeccompCmpArgLen::Dword, SeccompCmpOp::Ne, 0)?;
         rules.insert(*call, vec![SeccompRule::new(vec![waits])?]);
@@ -110,9 +144,7 @@ fn compile(number: u64) -> Result<BpfProgram, seccompiler::BackendError> {
             SeccompCondition::new(*argument, SeccompCmpArgLen::Dword, SeccompCmpOp::Eq, number)?;
         rules.insert(*call, vec![SeccompRule::new(vec![is_first])?]);
     }
-    // Old calls that this processor lacks have negative numbers.
-    rules.retain(|call, _| *call >= 0);
-    SeccompFilter::new(rules, SeccompAction::Allow, SeccompAction::Trace(0), TARGET)?.try_into()
+    Ok(rules)
 }
 
 /// Returns whether the filter stops a program at this system call.

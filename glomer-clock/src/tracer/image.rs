@@ -3,14 +3,14 @@
 use std::io;
 
 use nix::libc;
-use nix::sys::ptrace;
+
 use nix::unistd::Pid;
 
-use super::arch::{self, Registers};
+use super::arch;
+use super::borrowed::{Borrowed, run_to_call};
 use super::filter;
 use super::memory;
 use super::rng::Rng;
-use super::stops::{self, Stop};
 use super::vdso;
 
 /// Entries of the auxiliary vector.
@@ -26,41 +26,27 @@ const STACK_LIMIT: usize = 1 << 20;
 /// Later ones inherit the filter.
 pub(super) fn prepare(pid: Pid, rng: &mut Rng, number: Option<u64>) -> io::Result<u64> {
     // Continue to the end of `execve`. From there on, the kernel keeps changes to registers.
-    ptrace::syscall(pid, None)?;
-    stopped(pid)?;
-    let begin = Registers::of(pid)?;
-    let mut code = vec![0; arch::CALL.len()];
-    memory::read(pid, begin.instruction(), &mut code)?;
-    memory::force(pid, begin.instruction(), arch::CALL)?;
-    let call = |number, arguments| call(pid, &begin, number, arguments);
+    run_to_call(pid)?;
+    let mut thread = Borrowed::new(pid)?;
+    let stack = thread.registers.stack();
     let protection = (libc::PROT_READ | libc::PROT_WRITE) as u64;
     let flags = (libc::MAP_PRIVATE | libc::MAP_ANONYMOUS) as u64;
     let nowhere = u64::MAX;
-    let page = call(
+    let page = thread.call(
         libc::SYS_mmap,
-        [0, vdso::PAGE, protection, flags, nowhere, 0],
+        &[0, vdso::PAGE, protection, flags, nowhere, 0],
     )?;
     // Let instructions that read the time-stamp counter cause a signal, which the tracer handles.
-    let [set, signal] = arch::TRAP_COUNTER;
-    let trapped = call(libc::SYS_prctl, [set, signal, 0, 0, 0, 0]);
+    let trapped = thread.call(libc::SYS_prctl, &arch::TRAP_COUNTER);
     if arch::CAN_TRAP_COUNTER {
         trapped?;
     }
     if let Some(number) = number {
-        let instructions = filter::instructions(number)?;
-        let program = begin.stack() - 128 - 16 - instructions.len() as u64;
-        let program = program & !15;
-        memory::write(pid, program + 16, &instructions)?;
-        memory::write(pid, program, &(instructions.len() as u64 / 8).to_ne_bytes())?;
-        memory::write(pid, program + 8, &(program + 16).to_ne_bytes())?;
-        let no_new_privileges = libc::PR_SET_NO_NEW_PRIVS as u64;
-        call(libc::SYS_prctl, [no_new_privileges, 1, 0, 0, 0, 0])?;
-        let set_filter = u64::from(libc::SECCOMP_SET_MODE_FILTER);
-        call(libc::SYS_seccomp, [set_filter, 0, program, 0, 0, 0])?;
+        thread.call(libc::SYS_prctl, &[libc::PR_SET_NO_NEW_PRIVS as u64, 1])?;
+        filter::install(&mut thread, number, page)?;
     }
-    memory::force(pid, begin.instruction(), &code)?;
-    begin.set(pid)?;
-    for (kind, value, at) in auxiliary(pid, begin.stack())? {
+    thread.give_back()?;
+    for (kind, value, at) in auxiliary(pid, stack)? {
         match kind {
             AT_RANDOM => {
                 let mut bytes = [0; 16];
@@ -74,31 +60,6 @@ pub(super) fn prepare(pid: Pid, rng: &mut Rng, number: Option<u64>) -> io::Resul
         }
     }
     Ok(page)
-}
-
-/// Makes a process do a system call. Its next instruction must be [`arch::CALL`].
-fn call(pid: Pid, begin: &Registers, number: i64, arguments: [u64; 6]) -> io::Result<u64> {
-    begin.calling(number, arguments).set(pid)?;
-    // Stop at the start and at the end of the call.
-    for _ in 0..2 {
-        ptrace::syscall(pid, None)?;
-        stopped(pid)?;
-    }
-    match Registers::of(pid)?.result() {
-        error @ -4095..0 => Err(io::Error::from_raw_os_error(-error as i32)),
-        result => Ok(result as u64),
-    }
-}
-
-fn stopped(pid: Pid) -> io::Result<()> {
-    loop {
-        match stops::wait_for(pid)? {
-            Stop::Call => return Ok(()),
-            // The watch interrupts processes that run for long.
-            Stop::Signal(libc::SIGSTOP) => ptrace::syscall(pid, None)?,
-            stop => return Err(io::Error::other(format!("unexpected state: {stop:?}"))),
-        }
-    }
 }
 
 /// Returns the auxiliary vector, which follows arguments and environment on the stack. Each entry

@@ -4,6 +4,7 @@
 //! changes something. Its registers then repeat. The loop of a thread that computes something
 //! changes them each time.
 
+use std::collections::BTreeMap;
 use std::io;
 use std::time::Duration;
 
@@ -106,6 +107,8 @@ fn activity(tid: Pid, steps: usize) -> io::Result<Activity> {
         return Ok(Activity::Computes);
     };
     let mut seen = vec![begin];
+    // The indices in `seen` for each instruction.
+    let mut places: BTreeMap<u64, Vec<usize>> = BTreeMap::from([(begin.instruction(), vec![0])]);
     // The number of instructions in the loop, if the thread was in the same state before.
     let mut length = None;
     let worked = || effort::of_this_thread() + effort::of_thread(tid);
@@ -121,11 +124,13 @@ fn activity(tid: Pid, steps: usize) -> io::Result<Activity> {
             stop => return Ok(Activity::Stopped(stop)),
         }
         let now = Registers::of(tid)?;
+        let visits = places.entry(now.instruction()).or_default();
         let is_same = |length: &usize| seen[seen.len() - length].equals(&now);
         length = length.filter(is_same).or_else(|| {
-            let before = seen.iter().rev().position(|before| before.equals(&now));
-            before.map(|index| index + 1)
+            let mut before = visits.iter().rev().map(|index| seen.len() - index);
+            before.find(is_same)
         });
+        visits.push(seen.len());
         seen.push(now);
         // A loop may count in memory alone, and change only flags. These never repeat three times.
         if let Some(length) = length

@@ -3,6 +3,7 @@
 
 mod arch;
 mod blocked;
+mod borrowed;
 mod calls;
 mod effort;
 mod events;
@@ -11,6 +12,7 @@ mod image;
 mod loops;
 mod memory;
 mod pipes;
+mod real_time_signals;
 mod rng;
 mod signals;
 mod start;
@@ -32,7 +34,7 @@ use nix::sys::ptrace;
 use nix::unistd::{Pid, getpgid};
 
 use crate::{Error, Turn};
-use calls::Timers;
+use calls::{Timers, WrittenFiles};
 use effort::Effort;
 use pipes::{Input, Output};
 use rng::Rng;
@@ -57,6 +59,7 @@ pub(crate) struct Tracer {
     tasks: Vec<Task>,
     processes: Vec<Process>,
     timers: Timers,
+    written: WrittenFiles,
     /// Threads that stopped before the event of their parents arrived.
     early: Vec<Pid>,
     /// Stops of blocked threads that arrived while others ran. They wait for their turn, so that
@@ -99,6 +102,7 @@ pub(crate) struct Tracer {
 
 impl Tracer {
     pub(crate) fn begin(&mut self, now: Duration, input: &[u8]) {
+        self.written.look(self.now);
         self.set_time(i64::try_from(now.as_nanos()).unwrap_or(i64::MAX / 4));
         self.input.add(input);
         self.effort = None;
@@ -184,6 +188,7 @@ impl Tracer {
         };
         task.state = State::Runs;
         task.computed = None;
+        task.stats = 0;
         task.look_after = LOOK_AFTER;
         self.resumed += 1;
         let (tid, process) = (task.tid, task.process);

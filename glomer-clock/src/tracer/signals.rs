@@ -4,7 +4,7 @@ use std::fs;
 use std::io;
 
 use nix::libc;
-use nix::sys::signal::Signal;
+
 use nix::unistd::Pid;
 
 use super::tasks::{For, Resume, State, Wait};
@@ -15,7 +15,8 @@ use super::{Tracer, stops};
 const HARMLESS: u64 =
     bit(libc::SIGCHLD) | bit(libc::SIGCONT) | bit(libc::SIGURG) | bit(libc::SIGWINCH);
 
-const fn bit(signal: i32) -> u64 {
+/// Returns the set of one signal.
+pub(super) const fn bit(signal: i32) -> u64 {
     1 << (signal - 1)
 }
 
@@ -103,8 +104,16 @@ impl Signals {
     }
 
     /// Returns whether the program has a handler for a signal.
-    pub(super) fn catches(&self, signal: Signal) -> bool {
-        self.caught & bit(signal as i32) != 0
+    pub(super) fn catches(&self, signal: i32) -> bool {
+        self.caught & bit(signal) != 0
+    }
+
+    pub(super) fn ignores(&self, signal: i32) -> bool {
+        self.ignored & bit(signal) != 0
+    }
+
+    pub(super) fn blocked(&self) -> u64 {
+        self.blocked
     }
 
     fn effect(&self, wait: &Wait) -> Effect {

@@ -15,7 +15,7 @@ use nix::unistd::Pid;
 use rustix::process::{PidfdFlags, PidfdGetfdFlags, pidfd_getfd, pidfd_open};
 
 use super::Tracer;
-use super::calls::{self, Timers};
+use super::calls::{self, Timers, WrittenFiles};
 use super::image;
 use super::pipes::{Input, Output};
 use super::rng::Rng;
@@ -110,6 +110,7 @@ impl Tracer {
             tasks: vec![Task::new(root, root, State::Ready(Resume::default()))],
             processes: vec![process],
             timers: Timers::default(),
+            written: WrittenFiles::default(),
             early: Vec::new(),
             late: Vec::new(),
             last: None,

@@ -27,6 +27,11 @@ pub(super) enum Stop {
 }
 
 impl Stop {
+    /// Returns the error for a stop that should not have happened.
+    pub(super) fn unexpected(self) -> io::Error {
+        io::Error::other(format!("unexpected state: {self:?}"))
+    }
+
     fn of(status: WaitStatus) -> Stop {
         let Some(signal) = status.stopping_signal() else {
             return Stop::Ended(ExitStatus::from_raw(status.as_raw()));

@@ -3,6 +3,7 @@
 use std::os::fd::OwnedFd;
 use std::time::Duration;
 
+use nix::libc::siginfo_t;
 use nix::sys::signal::Signal;
 use nix::unistd::Pid;
 use rustix::event::PollFlags;
@@ -32,6 +33,8 @@ pub(super) struct Process {
     pub(super) asked: i64,
     /// The `setitimer` timer: the time at which it expires, and its interval.
     pub(super) alarm: Option<(i64, i64)>,
+    /// Whether the process stops at calls such as `stat`.
+    pub(super) stops_at_stat: bool,
     /// Whether the process ended. Its parent may still ask for the status.
     pub(super) is_dead: bool,
 }
@@ -49,6 +52,7 @@ impl Process {
             synced: None,
             asked: 0,
             alarm: None,
+            stops_at_stat: false,
             is_dead: false,
         }
     }
@@ -61,6 +65,12 @@ pub(super) struct Task {
     pub(super) state: State,
     /// The registers at the start of a system call at whose end the thread stops.
     pub(super) begun: Option<Registers>,
+    /// The registers at the end of a system call, until the thread runs on from there.
+    pub(super) ended: Option<Registers>,
+    /// Senders and values of pending signals that the tracer has sent again.
+    pub(super) raised_again: Vec<siginfo_t>,
+    /// The number of calls such as `stat` since the thread last stopped for another reason.
+    pub(super) stats: u32,
     /// The end of a wait in the kernel, and the error that the call then returns.
     pub(super) limit: Option<(i64, i32)>,
     /// A wait that a signal interrupted and that may continue: its registers and its end.
@@ -77,6 +87,8 @@ pub(super) struct Task {
     /// The processor time that the thread had used when the watch first interrupted it. `None`
     /// after the thread stops by itself.
     pub(super) computed: Option<Duration>,
+    /// The number of pages that the thread had touched when the watch last interrupted it.
+    pub(super) pages: u64,
     /// The computing time after which the tracer looks whether the thread waits in a loop.
     pub(super) look_after: Duration,
 }
@@ -188,15 +200,28 @@ impl Task {
             process,
             state,
             begun: None,
+            ended: None,
+            raised_again: Vec::new(),
+            stats: 0,
             limit: None,
             interrupted: None,
             idles: 0,
             restarts: None,
             computed: None,
+            pages: 0,
             loops: 0,
             has_looped: false,
             look_after: LOOK_AFTER,
         }
+    }
+
+    /// Takes the sender and the value of a signal, if the tracer has sent it again.
+    pub(super) fn original(&mut self, signal: i32) -> Option<siginfo_t> {
+        let index = self
+            .raised_again
+            .iter()
+            .position(|it| it.si_signo == signal)?;
+        Some(self.raised_again.remove(index))
     }
 
     pub(super) fn is_ready(&self) -> bool {

@@ -12,14 +12,17 @@ pub(in crate::tracer) const TARGET: TargetArch = TargetArch::x86_64;
 /// The instruction for a system call.
 pub(in crate::tracer) const CALL: &[u8] = &[0x0f, 0x05];
 
+/// The offset of the blocked signals in a `ucontext_t`.
+pub(in crate::tracer) const BLOCKED_IN_CONTEXT: u64 = 296;
+
 /// The size of an event of `epoll_wait`, whose data comes last.
 pub(in crate::tracer) const EVENT_SIZE: usize = 12;
 
 /// System calls that newer processors lack.
 pub(in crate::tracer) mod old {
     pub(in crate::tracer) use nix::libc::{
-        SYS_alarm, SYS_epoll_wait, SYS_getpgrp, SYS_open, SYS_pause, SYS_poll, SYS_select,
-        SYS_signalfd, SYS_time,
+        SYS_alarm, SYS_epoll_wait, SYS_getpgrp, SYS_lstat, SYS_open, SYS_pause, SYS_poll,
+        SYS_select, SYS_signalfd, SYS_stat, SYS_time,
     };
 }
 
@@ -105,6 +108,11 @@ impl Registers {
             r9,
             ..self.0
         })
+    }
+
+    /// Sets the first argument of a function that is about to start.
+    pub(in crate::tracer) fn set_first_argument(&mut self, value: u64) {
+        self.0.rdi = value;
     }
 
     pub(in crate::tracer) fn instruction(&self) -> u64 {

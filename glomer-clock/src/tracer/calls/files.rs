@@ -22,7 +22,8 @@ impl Tracer {
     /// Returns a file of a process.
     pub(in crate::tracer) fn file(&mut self, pid: Pid, number: u64) -> Option<OwnedFd> {
         let process = self.process(pid)?;
-        pidfd_getfd(&process.handle, number as i32, PidfdGetfdFlags::empty()).ok()
+        let number = Some(number as i32).filter(|number| *number >= 0)?;
+        pidfd_getfd(&process.handle, number, PidfdGetfdFlags::empty()).ok()
     }
 
     /// Returns the signals that files report to a process. Only the process itself can see them

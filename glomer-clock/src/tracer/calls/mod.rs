@@ -3,6 +3,7 @@
 mod alarms;
 mod children;
 mod clocks;
+mod file_times;
 mod files;
 mod futex;
 mod numbers;
@@ -21,6 +22,7 @@ use super::arch::{Registers, old};
 use super::tasks::{For, Resume, State, Task, Wait};
 use super::{Tracer, memory, still_there, stops};
 
+pub(super) use file_times::WrittenFiles;
 pub(super) use numbers::{NUMBERED, number};
 pub(super) use polls::Finish;
 pub(super) use timers::Timers;
@@ -75,6 +77,10 @@ impl Tracer {
             return still_there(ptrace::cont(tid, None));
         };
         let pid = task.process;
+        task.ended = None;
+        if file_times::STATS.contains(&registers.call()) {
+            return self.stat(tid, pid, &registers);
+        }
         let restarts = task.restarts.take().filter(|restarts| {
             restarts.call == registers.call() || registers.call() == libc::SYS_restart_syscall
         });
@@ -123,6 +129,12 @@ impl Tracer {
             // The speed of the machine must not change the order of threads.
             Answer::Call if restarts.is_some() && !is_changed => {
                 return still_there(ptrace::cont(tid, None));
+            }
+            Answer::CallToExit if restarts.is_some() && !is_changed => {
+                if let Some(task) = self.task(tid) {
+                    task.begun = Some(registers);
+                }
+                return still_there(ptrace::syscall(tid, None));
             }
             Answer::Call | Answer::CallToExit if is_changed => {
                 if let Some(task) = self.task(tid) {
@@ -218,6 +230,8 @@ impl Tracer {
         }
         match call.number {
             libc::SYS_sysinfo => Ok(Answer::CallToExit),
+            old::SYS_open => Ok(self.open(call, second)),
+            libc::SYS_openat => Ok(self.open(call, third)),
             old::SYS_epoll_wait => {
                 let until = self.after_millis(call, fourth);
                 self.poll_events(call, until, None)

@@ -187,6 +187,7 @@ impl Tracer {
         let mut registers: Registers = wait.registers;
         registers.interrupt();
         registers.set(tid)?;
+        task.ended = Some(registers);
         Ok(true)
     }
 }

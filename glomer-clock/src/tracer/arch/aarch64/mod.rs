@@ -14,6 +14,9 @@ pub(in crate::tracer) const TARGET: TargetArch = TargetArch::aarch64;
 /// The instruction for a system call.
 pub(in crate::tracer) const CALL: &[u8] = &[0x01, 0x00, 0x00, 0xd4];
 
+/// The offset of the blocked signals in a `ucontext_t`.
+pub(in crate::tracer) const BLOCKED_IN_CONTEXT: u64 = 40;
+
 /// The size of an event of `epoll_wait`, whose data comes last.
 pub(in crate::tracer) const EVENT_SIZE: usize = 16;
 
@@ -30,6 +33,8 @@ pub(in crate::tracer) mod old {
     pub(in crate::tracer) const SYS_select: i64 = -8;
     pub(in crate::tracer) const SYS_signalfd: i64 = -9;
     pub(in crate::tracer) const SYS_time: i64 = -10;
+    pub(in crate::tracer) const SYS_lstat: i64 = -11;
+    pub(in crate::tracer) const SYS_stat: i64 = -12;
 }
 
 /// The register with the number of a system call. Its arguments are in the first ones, and its
@@ -116,6 +121,11 @@ impl Registers {
         registers.general.regs[..6].copy_from_slice(&arguments);
         registers.general.regs[NUMBER] = number as u64;
         registers
+    }
+
+    /// Sets the first argument of a function that is about to start.
+    pub(in crate::tracer) fn set_first_argument(&mut self, value: u64) {
+        self.general.regs[0] = value;
     }
 
     pub(in crate::tracer) fn instruction(&self) -> u64 {
