@@ -9,6 +9,7 @@ use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Cluster, ms, secs};
 use glomer_workbench::faults::Partition;
 use glomer_workbench::{Test, workloads};
+use serde_json::{Value, json};
 
 use crate::flood::{Broadcast, Flood};
 
@@ -53,6 +54,45 @@ fn a_cluster_writes_its_page() {
         states.contains("Flood { messages: {} }") && states.contains("4711"),
         "{states}"
     );
+}
+
+#[handler("doubt")]
+fn doubt(_: &Sieve) -> Result<(), Error> {
+    Err(Error::crash("perhaps"))
+}
+
+#[test]
+fn the_film_of_a_cluster_has_its_faults_and_unknown_outcomes() {
+    catch_unwind(|| {
+        let mut cluster = Cluster::<Sieve>::new(3).start();
+        cluster.call("n0", Doubt {}).unwrap_err();
+        cluster.partition(["n0"], ["n1", "n2"]);
+        cluster.pause("n1");
+        cluster.run_for(secs(1));
+        cluster.heal();
+        cluster.crash("n1");
+        cluster.run_for(secs(1));
+        cluster.restart("n1");
+        cluster.partition_one_way(["n2"], ["n0"]);
+        panic!("the test fails");
+    })
+    .unwrap_err();
+    let folder = report("the_film_of_a_cluster_has_its_faults_and_unknown_outcomes");
+    let page = fs::read_to_string(folder.join("index.html")).unwrap();
+    let (_, scene) = page
+        .split_once(r#"id="scene" type="application/json">"#)
+        .unwrap();
+    let scene: Value = serde_json::from_str(scene.split_once("</script>").unwrap().0).unwrap();
+    let second = 1_000_000_000;
+    let cuts = json!([["n0", ["n1", "n2"]], ["n1", ["n0"]], ["n2", ["n0"]]]);
+    let expected = json!([
+        {"kind": "partition", "start": 0, "stop": second, "cuts": cuts, "struck": []},
+        {"kind": "pause", "start": 0, "stop": second, "cuts": [], "struck": [["n1", "paused"]]},
+        {"kind": "kill", "start": second, "stop": 2 * second, "cuts": [], "struck": [["n1", "killed"]]},
+        {"kind": "one-way-partition", "start": 2 * second, "stop": null, "cuts": [["n0", ["n2"]]], "struck": []},
+    ]);
+    assert_eq!(scene["faults"], expected);
+    assert_eq!(scene["operations"][0][6], "info");
 }
 
 #[test]

@@ -17,7 +17,30 @@ pub struct FaultPeriod<'a> {
     pub detail: Option<&'a Edn>,
 }
 
-impl FaultPeriod<'_> {
+impl<'a> FaultPeriod<'a> {
+    /// Returns the nodes that dropped messages, each with the senders of these messages.
+    pub fn cut_links(&self) -> impl Iterator<Item = (&'a str, impl Iterator<Item = &'a str>)> {
+        self.nodes().filter_map(|(node, others)| {
+            Some((node, others.as_seq()?.iter().filter_map(Edn::name)))
+        })
+    }
+
+    /// Returns the nodes that the fault struck, each with its condition: `killed`, `paused`, …
+    pub fn struck(&self) -> impl Iterator<Item = (&'a str, &'a str)> {
+        let struck = self.nodes().filter(|(_, what)| what.as_seq().is_none());
+        struck.map(|(node, what)| (node, what.name().unwrap_or(self.kind)))
+    }
+
+    /// Returns the entry of each node in the value, which is a map or `[:isolated map]`.
+    fn nodes(&self) -> impl Iterator<Item = (&'a str, &'a Edn)> {
+        let entries = self.detail.and_then(|detail| match detail.as_seq() {
+            Some([_, map]) => map.as_map(),
+            _ => detail.as_map(),
+        });
+        let entries = entries.unwrap_or_default().iter();
+        entries.filter_map(|(node, what)| Some((node.name()?, what)))
+    }
+
     /// Returns whether the fault was active at this time.
     pub fn covers(&self, time: i64) -> bool {
         self.start <= time && self.stop.is_none_or(|stop| time <= stop)
@@ -25,13 +48,8 @@ impl FaultPeriod<'_> {
 
     /// Returns whether the fault made the node `dest` drop messages from `src`.
     pub fn cuts(&self, src: &str, dest: &str) -> bool {
-        let Some([_, Edn::Map(grudge)]) = self.detail.and_then(Edn::as_seq) else {
-            return false;
-        };
-        grudge.iter().any(|(node, others)| {
-            let mut others = others.as_seq().unwrap_or_default().iter();
-            node.name() == Some(dest) && others.any(|other| other.name() == Some(src))
-        })
+        self.cut_links()
+            .any(|(node, mut others)| node == dest && others.any(|other| other == src))
     }
 
     /// Returns whether the fault killed this node, with or without its disk.

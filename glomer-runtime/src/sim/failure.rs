@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use super::history::Operation;
 use super::journal::Journal;
+use super::outages::Outage;
 
 /// A cluster whose test fails.
 #[derive(Debug)]
@@ -21,6 +22,8 @@ pub struct FailedCluster<'a> {
     pub journal: Journal<'a>,
     /// The operations of clients.
     pub operations: &'a [Operation],
+    /// The last periods in which links or nodes did not work.
+    pub outages: Vec<Outage>,
     /// The last changes of states: their time, the index of the node, and its state as text.
     pub states: Vec<(Duration, usize, String)>,
     /// The message of the panic with its place, unless the test has replaced the panic hook.

@@ -6,6 +6,7 @@ use super::cluster::Cluster;
 use super::disk::Health;
 use super::latency::Latency;
 use super::network::{Handling, Held};
+use super::outages::OutageKind;
 
 impl<S> Cluster<S> {
     /// Partitions two groups: messages between them are dropped when they arrive. All other links
@@ -23,6 +24,8 @@ impl<S> Cluster<S> {
             self.simulation.addresses(other),
         ];
         self.simulation.network.partition(&groups);
+        self.simulation
+            .note_cut(OutageKind::Partition, [&groups[0], &groups[1]]);
         let [one, other] = groups.map(|group| self.simulation.names(&group));
         self.simulation.fault(format!("partition: {one} | {other}"));
     }
@@ -44,6 +47,7 @@ impl<S> Cluster<S> {
                 self.simulation.network.block(*src, *dest);
             }
         }
+        self.simulation.note_cut(OutageKind::OneWay, [&from, &to]);
         let (from, to) = (self.simulation.names(&from), self.simulation.names(&to));
         self.simulation
             .fault(format!("partition, one way: {from} → {to}"));
@@ -52,6 +56,7 @@ impl<S> Cluster<S> {
     /// Ends all partitions.
     pub fn heal(&mut self) {
         self.simulation.network.heal();
+        self.simulation.outages.heal(self.simulation.now);
         self.simulation.fault("heal".to_owned());
     }
 
@@ -172,6 +177,11 @@ impl<S> Cluster<S> {
     pub fn pause(&mut self, node: &str) {
         let index = self.simulation.member(node);
         self.simulation.host.pause(index);
+        if self.simulation.host.is_running(index) {
+            self.simulation
+                .outages
+                .begin(self.simulation.now, OutageKind::Paused(index));
+        }
         self.simulation.fault(format!("pause: {node}"));
     }
 
@@ -182,6 +192,9 @@ impl<S> Cluster<S> {
     pub fn resume(&mut self, node: &str) {
         let index = self.simulation.member(node);
         self.simulation.fault(format!("resume: {node}"));
+        self.simulation
+            .outages
+            .end(self.simulation.now, &OutageKind::Paused(index));
         self.simulation.host.resume(self.simulation.now, index);
         self.simulation.collect_output(index);
     }

@@ -274,9 +274,11 @@ mod journal;
 mod lanes;
 mod latency;
 mod network;
+mod outages;
 mod packet;
 mod program;
 mod recorder;
+mod search;
 mod simulation;
 mod traffic;
 mod world;
@@ -288,9 +290,9 @@ pub use builder::Builder;
 pub use changes::{ChangedFate, MessageChange};
 #[doc(hidden)]
 pub use changes::{LONGEST, up_to_a_year};
-pub use check::{check, command_for, find_seed};
 #[doc(hidden)]
-pub use check::{find_first, find_first_on, state_budget};
+pub use check::state_budget;
+pub use check::{check, command_for, find_seed};
 pub use client::Client;
 pub use clock::Clock;
 pub use cluster::Cluster;
@@ -307,7 +309,11 @@ pub use latency::Latency;
 pub use network::{
     Address, Delivery, Dropped, Fate, Handling, Held, MessageId, Network, Passage, Role,
 };
+#[doc(hidden)]
+pub use outages::{Outage, OutageKind};
 pub use program::Program;
+#[doc(hidden)]
+pub use search::{find_first, find_first_on};
 pub use traffic::{Tally, Traffic};
 #[doc(hidden)]
 pub use world::World;

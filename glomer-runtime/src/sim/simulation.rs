@@ -10,7 +10,6 @@ use serde_json::json;
 
 use super::caller::Caller;
 use super::changes::MessageChange;
-use super::check;
 use super::failure::{self, FailedCluster};
 use super::history::{Operation, Pending};
 use super::host::Host;
@@ -18,11 +17,13 @@ use super::invariant::Invariant;
 use super::journal::Journal;
 use super::latency::Latency;
 use super::network::{self, Address, Delivery, Fate, Network, Role};
+use super::outages::{OutageKind, Outages};
 use super::packet::Packet;
 use super::program::Program;
 use super::recorder::{RecordedEvent, Recorder};
 use super::traffic::Counters;
 use super::world::World;
+use super::{check, search};
 use crate::core::{Action, Outgoing, Output};
 use crate::log::{Level, Record};
 use crate::message::decode::decode_error;
@@ -99,6 +100,7 @@ pub(super) struct Simulation {
     pub(super) timeouts: VecDeque<(Duration, usize, usize)>,
     pub(super) counters: Counters,
     pub(super) recorder: Recorder,
+    pub(super) outages: Outages,
     pub(super) log: VecDeque<(Duration, Address, Record)>,
     /// The last changes of states, with the indices of their nodes.
     changed_states: VecDeque<(Duration, usize, String)>,
@@ -126,7 +128,7 @@ impl Simulation {
         let nodes = nodes.map(|(number, program)| (format!("n{number}"), program));
         let mut host = Host::new(node_seeds, nodes);
         host.set_known_seed(options.seed);
-        if failure::is_reported() && !check::searching() {
+        if failure::is_reported() && !search::searching() {
             host.follow_states(check::state_budget());
         }
         // A cluster needs errors even if its log does not keep them.
@@ -174,6 +176,7 @@ impl Simulation {
             operations: Vec::new(),
             timeouts: VecDeque::new(),
             counters: Counters::default(),
+            outages: Outages::default(),
             recorder: Recorder::new(options.record_all),
             log: VecDeque::new(),
             changed_states: VecDeque::new(),
@@ -361,6 +364,17 @@ impl Simulation {
         self.recorder.record(self.now, event);
     }
 
+    /// Notes the start of a partition between two groups.
+    pub(super) fn note_cut(
+        &mut self,
+        kind: fn([Vec<String>; 2]) -> OutageKind,
+        groups: [&[Address]; 2],
+    ) {
+        let name = |address: &Address| self.network.name(*address).to_owned();
+        let groups = groups.map(|group| group.iter().map(name).collect());
+        self.outages.begin(self.now, kind(groups));
+    }
+
     pub(super) fn fault(&mut self, text: String) {
         self.record(RecordedEvent::Fault(text));
     }
@@ -415,6 +429,7 @@ impl Simulation {
         }
         let dest = self.members[index];
         self.network.bring_up(dest);
+        self.outages.end(self.now, &OutageKind::Down(index));
         self.allow_more();
         self.inits += 1;
         self.starting.insert(self.inits, index);
@@ -435,6 +450,8 @@ impl Simulation {
     /// Notes that a node is down.
     fn bury(&mut self, index: usize) {
         self.network.take_down(self.members[index]);
+        self.outages.end(self.now, &OutageKind::Paused(index));
+        self.outages.begin(self.now, OutageKind::Down(index));
         self.starting.retain(|_, starting| *starting != index);
     }
 
@@ -643,7 +660,7 @@ impl Drop for Simulation {
         for unused in self.network.unused_changes() {
             eprintln!("warning: {unused}");
         }
-        if std::thread::panicking() && !check::searching() && self.recorder.count() > 0 {
+        if std::thread::panicking() && !search::searching() && self.recorder.count() > 0 {
             eprint!("{}{}", self.trace(TRACE), self.states());
             let nodes = self.host.names();
             let last = (0..nodes.len())
@@ -655,6 +672,7 @@ impl Drop for Simulation {
                 nodes,
                 journal: self.journal(),
                 operations: &self.operations,
+                outages: self.outages.to_vec(),
                 states: states.collect(),
                 panic: crate::panic::take_uncaught(),
             });

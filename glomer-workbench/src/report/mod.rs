@@ -88,36 +88,52 @@ pub fn write(dir: &Path, run: &ReportInput<'_>) -> io::Result<()> {
 /// # Errors
 /// If a file cannot be written, or an existing log cannot be read.
 pub fn write_within(most_messages: u64, dir: &Path, run: &ReportInput<'_>) -> io::Result<()> {
-    let faults = period::periods(run.history, run.nemesis);
+    write_files(
+        most_messages,
+        dir,
+        run,
+        &period::periods(run.history, run.nemesis),
+    )
+}
+
+/// Writes the report of a run whose faults do not follow from its history.
+pub(crate) fn write_with_faults(
+    dir: &Path,
+    run: &ReportInput<'_>,
+    faults: &[period::FaultPeriod<'_>],
+) -> io::Result<()> {
+    write_files(lamport::MOST_BYTES, dir, run, faults)
+}
+
+fn write_files(
+    most_messages: u64,
+    dir: &Path,
+    run: &ReportInput<'_>,
+    faults: &[period::FaultPeriod<'_>],
+) -> io::Result<()> {
     let operations = operations::operations(run.history);
     // The plots end a little after the last operation.
     let end = run.history.0.last().map_or(0, |op| op.time);
     let until = (plot::seconds(end) * 1.01).max(1.0);
     let messages = dir.join("messages");
     let reasons = run.results.why.reasons();
-    let diagram = lamport::diagram(
-        run.journal,
-        &faults,
-        reasons,
-        most_messages,
-        |name, part| {
-            if !messages.exists() {
-                store::make_dir(&messages)?;
-            }
-            store::write(&messages.join(name), part)
-        },
-    )?;
+    let diagram = lamport::diagram(run.journal, faults, reasons, most_messages, |name, part| {
+        if !messages.exists() {
+            store::make_dir(&messages)?;
+        }
+        store::write(&messages.join(name), part)
+    })?;
     // Without an error, the explanation has read all messages, too.
     run.journal.readable()?;
-    let latency = latency::svg(&operations, &faults, until);
-    let rate = rate::svg(&operations, &faults, until);
+    let latency = latency::svg(&operations, faults, until);
+    let rate = rate::svg(&operations, faults, until);
     store::write(&dir.join("latency.svg"), &latency)?;
     store::write(&dir.join("rate.svg"), &rate)?;
-    let film = playback::view(dir, run, &operations, &faults, &diagram)?;
+    let film = playback::view(dir, run, &operations, faults, &diagram)?;
     let shown = page::PageParts {
         film: &film,
         operations: &operations,
-        faults: &faults,
+        faults,
         diagram: &diagram,
         latency: &latency,
         rate: &rate,

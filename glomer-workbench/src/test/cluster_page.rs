@@ -6,7 +6,9 @@ use std::thread;
 use std::time::Duration;
 
 use glomer_runtime::Error;
-use glomer_runtime::sim::{EntryKind, FailedCluster, FailureReport, Fate, Operation, command_for};
+use glomer_runtime::sim::{
+    EntryKind, FailedCluster, FailureReport, Fate, Operation, OutageKind, command_for,
+};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
@@ -17,6 +19,7 @@ use crate::drivers::node_records::NodeRecords;
 use crate::edn::Edn;
 use crate::engine::journal::{EventKind, Journal};
 use crate::faults::Faults;
+use crate::faults::period::FaultPeriod;
 use crate::history::typed::TypedHistory;
 use crate::history::{History, Op, OpType, Process};
 use crate::outcome::explanation::Explanation;
@@ -111,7 +114,22 @@ fn write(failed: &FailedCluster<'_>) -> Option<PathBuf> {
         delivery: None,
         messages_per_operation: None,
     };
-    report::write(
+    let details: Vec<(&str, Edn)> = failed
+        .outages
+        .iter()
+        .map(|outage| described(&outage.kind, failed.nodes))
+        .collect();
+    let faults = failed
+        .outages
+        .iter()
+        .zip(&details)
+        .map(|(outage, (kind, detail))| FaultPeriod {
+            kind,
+            start: nanos(outage.start),
+            stop: outage.stop.map(nanos),
+            detail: Some(detail),
+        });
+    report::write_with_faults(
         &folder,
         &ReportInput {
             workload: &AnyWorkload::new(Requests),
@@ -132,9 +150,32 @@ fn write(failed: &FailedCluster<'_>) -> Option<PathBuf> {
             logs: &logs,
             files: &[],
         },
+        &faults.collect::<Vec<_>>(),
     )
     .ok()?;
     Some(folder.join("index.html"))
+}
+
+/// Returns the name and the value that the same fault has in a run of the command.
+fn described(outage: &OutageKind, nodes: &[String]) -> (&'static str, Edn) {
+    let node =
+        |node: &usize, state: &str| Edn::Map(vec![(nodes[*node].as_str().into(), Edn::kw(state))]);
+    let cut = |from: &[String], to: &[String]| -> Vec<(Edn, Edn)> {
+        let from = Edn::vector(from.iter().map(String::as_str));
+        to.iter()
+            .map(|dest| (dest.as_str().into(), from.clone()))
+            .collect()
+    };
+    let isolated = |cut| Edn::vector([Edn::kw("isolated"), Edn::Map(cut)]);
+    match outage {
+        OutageKind::OneWay([from, to]) => ("one-way-partition", isolated(cut(from, to))),
+        OutageKind::Partition([one, other]) => (
+            "partition",
+            isolated([cut(other, one), cut(one, other)].concat()),
+        ),
+        OutageKind::Down(index) => ("kill", node(index, "killed")),
+        OutageKind::Paused(index) => ("pause", node(index, "paused")),
+    }
 }
 
 fn nanos(time: Duration) -> i64 {
@@ -215,7 +256,8 @@ fn add_operation(ops: &mut Vec<Op>, process: Process, operation: &Operation) {
             reply => (OpType::Ok, reply, None),
         },
         Err(error) if error.code() == 0 => (OpType::Info, value, Some("net-timeout".into())),
-        Err(error) => (OpType::Fail, value, Some(error.to_string().into())),
+        Err(error) if error.is_definite() => (OpType::Fail, value, Some(error.to_string().into())),
+        Err(error) => (OpType::Info, value, Some(error.to_string().into())),
     };
     let mut completed = Op::new(kind, process, f, value);
     completed.time = nanos(at);

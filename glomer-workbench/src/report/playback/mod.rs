@@ -175,30 +175,15 @@ fn followed(value: &Edn) -> Option<String> {
 }
 
 fn fault<'a>(period: &FaultPeriod<'a>) -> Fault<'a> {
-    let mut cuts = Vec::new();
-    let mut struck = Vec::new();
-    let entries = match period.detail {
-        Some(Edn::Map(entries)) => Some(entries),
-        Some(detail) => match detail.as_seq() {
-            Some([_, Edn::Map(entries)]) => Some(entries),
-            _ => None,
-        },
-        None => None,
-    };
-    for (node, what) in entries.into_iter().flatten() {
-        let Some(node) = node.name() else { continue };
-        match (what.as_seq(), what.name()) {
-            (Some(others), _) => cuts.push((node, others.iter().filter_map(Edn::name).collect())),
-            (None, Some(what)) => struck.push((node, what)),
-            (None, None) => struck.push((node, period.kind)),
-        }
-    }
     Fault {
         kind: period.kind,
         start: period.start,
         stop: period.stop,
-        cuts,
-        struck,
+        cuts: period
+            .cut_links()
+            .map(|(node, others)| (node, others.collect()))
+            .collect(),
+        struck: period.struck().collect(),
     }
 }
 
