@@ -40,6 +40,15 @@ impl Edn {
             Err(_) => read(serde_json::from_str(text)?, 0),
         }
     }
+
+    /// Converts a value as [`from_json`](Edn::from_json) would read its JSON.
+    pub(crate) fn from_serde(value: &impl Serialize) -> Result<Self, serde_json::Error> {
+        match serde_json::to_value(value).and_then(PlainJson::deserialize) {
+            Ok(PlainJson(value)) => Ok(value),
+            // Only the text has the exact digits of floats and wide integers.
+            Err(_) => Edn::from_json(&serde_json::to_string(value)?),
+        }
+    }
 }
 
 /// Uses loops instead of iterators, to keep the stack frame of each level small.

@@ -4,6 +4,7 @@
 //! workload defines a notation of its own. For an enum, the function is the name of the variant in
 //! kebab-case, and the value is the content of the variant.
 
+use std::cell::Cell;
 use std::io::Cursor;
 
 use serde::Serialize;
@@ -117,11 +118,7 @@ impl<T: Serialize + DeserializeOwned> NotedOp for T {
         let Some(named) = named(self, &value) else {
             return Ok(Notation::new(PLAIN, value));
         };
-        // Serde may not find the way back from the name, for example for untagged enums.
-        let again = <T as NotedOp>::read(&named).ok();
-        let leads_back =
-            again.is_some_and(|again| outermost::name(&again) == outermost::name(self));
-        Ok(if leads_back {
+        Ok(if leads_back(self, &named) {
             named
         } else {
             Notation::new(PLAIN, value)
@@ -133,9 +130,26 @@ impl<T: Serialize + DeserializeOwned> NotedOp for T {
         let noted = Noted {
             f: &notation.f,
             value: &value,
+            variant: &Cell::new(None),
         };
         T::deserialize(noted).map_err(|error| reason(&error))
     }
+}
+
+/// Returns whether serde finds the way back from the name. It does not for untagged enums.
+fn leads_back<T: Serialize + DeserializeOwned>(op: &T, named: &Notation) -> bool {
+    let name = outermost::name(op);
+    // Most types are enums, which select their variant without the value.
+    let variant = Cell::new(None);
+    let _ = T::deserialize(Noted {
+        f: &named.f,
+        value: "",
+        variant: &variant,
+    });
+    if named.f != PLAIN && variant.get() == name {
+        return true;
+    }
+    <T as NotedOp>::read(named).is_ok_and(|again| outermost::name(&again) == name)
 }
 
 /// Returns an operation as a function and a value, if its outermost form has a name.
@@ -179,8 +193,8 @@ pub fn unknown(f: &str, known: &[&str]) -> String {
 }
 
 fn to_edn<T: Serialize>(value: &T) -> Result<Edn, String> {
-    let json = serde_json::to_string(value).and_then(|json| Edn::from_json(&json));
-    json.map(keyed)
+    Edn::from_serde(value)
+        .map(keyed)
         .map_err(|error| format!("it has no EDN form: {error}"))
 }
 
@@ -243,6 +257,8 @@ struct Noted<'a> {
     f: &'a str,
     /// The value in JSON.
     value: &'a str,
+    /// The variant that the function has selected.
+    variant: &'a Cell<Option<&'static str>>,
 }
 
 type Json = serde_json::Deserializer<IoRead<Cursor<String>>>;
@@ -286,7 +302,9 @@ impl<'de> Deserializer<'de> for Noted<'_> {
         variants: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, Error> {
-        match variants.iter().find(|variant| kebab(variant) == self.f) {
+        let variant = variants.iter().find(|variant| kebab(variant) == self.f);
+        self.variant.set(variant.copied());
+        match variant {
             Some(variant) => visitor.visit_enum(Variant {
                 variant,
                 value: self.value,
@@ -504,6 +522,10 @@ mod tests {
         assert_eq!(noted(&vec![1_u8, 2]), "op [1 2]");
         assert_eq!(noted(&u128::MAX), format!("op {}N", u128::MAX));
         assert_eq!(noted(&()), "op nil");
+        assert_eq!(
+            noted(&(0.1_f32, u64::MAX)),
+            format!("op [0.1 {}N]", u64::MAX)
+        );
         // Serde writes it as a struct with one field.
         assert_eq!(noted(&Tagged::ReadAll), r#"type "read_all""#);
         let one = Tagged::WriteOne { value: 1 };
