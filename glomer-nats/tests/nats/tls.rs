@@ -1,9 +1,8 @@
 //! Tests encrypted connections, with certificates that the test creates.
 
-use std::fs;
 use std::path::PathBuf;
+use std::process::Command;
 
-use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair};
 use tempfile::TempDir;
 
 use crate::support::{Output, PLAIN, Running, Server, until};
@@ -18,19 +17,28 @@ impl Certificates {
         let certificates = Certificates {
             folder: TempDir::new().unwrap(),
         };
-        let mut params = CertificateParams::new([]).unwrap();
-        params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
-        let authority = CertifiedIssuer::self_signed(params, KeyPair::generate().unwrap()).unwrap();
-        fs::write(certificates.path("ca.pem"), authority.pem()).unwrap();
+        certificates.create("ca", "-addext basicConstraints=critical,CA:true");
         for name in ["server", "client"] {
-            let key = KeyPair::generate().unwrap();
-            let params = CertificateParams::new(["127.0.0.1".to_owned()]).unwrap();
-            let certificate = params.signed_by(&key, &authority).unwrap();
-            let file = |kind: &str| certificates.path(&format!("{name}{kind}.pem"));
-            fs::write(file(""), certificate.pem()).unwrap();
-            fs::write(file("-key"), key.serialize_pem()).unwrap();
+            certificates.create(
+                name,
+                "-CA ca.pem -CAkey ca-key.pem -addext subjectAltName=IP:127.0.0.1",
+            );
         }
         certificates
+    }
+
+    /// Creates a key and its certificate, with these options of `openssl req`.
+    fn create(&self, name: &str, options: &str) {
+        let words = format!(
+            "req -x509 -config /dev/null -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc \
+             -subj /CN={name} -keyout {name}-key.pem -out {name}.pem {options}"
+        );
+        let output = Command::new("openssl")
+            .args(words.split(' '))
+            .current_dir(self.folder.path())
+            .output()
+            .expect("these tests need `openssl`, version 3 or later");
+        assert!(output.status.success(), "{output:?}");
     }
 
     fn path(&self, name: &str) -> PathBuf {

@@ -51,7 +51,8 @@ fn with_low_load_a_value_arrives_after_the_latency_of_one_link() {
     assert!(figures.max <= 350.0, "{figures}");
 }
 
-/// The documentation contains the current results of `cargo bench -p glomer-spread`.
+/// The documentation contains the current results of
+/// `cargo bench --manifest-path benches/Cargo.toml --bench spread`.
 #[test]
 fn the_table_in_the_documentation_has_the_measured_figures() {
     let table = include_str!("../../../docs/explanation/spread.md");

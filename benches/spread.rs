@@ -1,12 +1,12 @@
-//! Measures the cost of spreading a value for growing clusters and loads: `cargo bench -p
-//! glomer-spread`.
+//! Measures the cost of spreading a value for growing clusters and loads:
+//! `cargo bench --manifest-path benches/Cargo.toml --bench spread`.
 //!
 //! Writes the table and the plot of `docs/explanation/spread.md`. Time is virtual and the seed is
 //! fixed, so the results are the same on every machine.
 
-#[path = "../tests/spread/cost.rs"]
+#[path = "../glomer-spread/tests/spread/cost.rs"]
 mod cost;
-#[path = "../tests/spread/support.rs"]
+#[path = "../glomer-spread/tests/spread/support.rs"]
 #[allow(dead_code, reason = "the tests need more of it")]
 mod support;
 
