@@ -16,6 +16,8 @@ use super::sample::Report;
 /// If the machine has no browser and `GLOMER_REQUIRE_BROWSER` is 1.
 pub(crate) fn browser() -> Option<PathBuf> {
     let names = [
+        // It starts several times as fast as a whole browser.
+        "chromium-headless-shell",
         "chromium",
         "chromium-browser",
         "google-chrome",
@@ -51,6 +53,8 @@ fn open(browser: &Path, file: &Path, fragment: &str) -> (Html, Vec<String>) {
             "--disable-background-networking",
             "--disable-component-update",
             "--disable-sync",
+// Pages of the browser itself.
+"--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,InitialWebUI,PreloadTopChromeWebUI",
         ])
         .args([
             "--allow-file-access-from-files",

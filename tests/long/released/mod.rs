@@ -105,7 +105,17 @@ fn released_programs_build_and_work() {
     let target = Path::new(env!("CARGO_TARGET_TMPDIR")).parent().unwrap();
     let place = target.join("tmp/released");
     create_workspace(&place);
-    let output = Command::new(env!("CARGO"))
+    let mut cargo = Command::new(env!("CARGO"));
+    // Cargo would build `ring` again, which watches the variables that Cargo has set for this test.
+    for (name, _) in std::env::vars_os() {
+        let text = name.to_string_lossy();
+        if text.starts_with("CARGO_PKG_") || text.starts_with("CARGO_MANIFEST_") {
+            cargo.env_remove(name);
+        }
+    }
+    let output = cargo
+        // The results have other lines of a node only if the node prints a backtrace.
+        .env("RUST_BACKTRACE", "1")
         .args(["test", "--offline", "--quiet", "--", "--skip", WORDS])
         .current_dir(&place)
         // Today's programs of the same names stay as they are.
