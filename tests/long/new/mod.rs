@@ -92,14 +92,33 @@ fn every_new_crate_passes_its_tests_with_the_published_packages() {
     let packages = Path::new(env!("CARGO_TARGET_TMPDIR")).join("packages");
     fs::create_dir_all(&packages).unwrap();
     let patch = packages::patch(&packages::unpacked_in(&packages));
-    // The lock and debug information of this workspace, so that Cargo can reuse dependencies.
+    // The lock, profiles and features of this workspace, so that Cargo can reuse dependencies. Without these
+    // features, .ci/fresh tests new crates.
+    let own = read(Path::new(CLONE).join("Cargo.toml"));
+    let profiles = own
+        .lines()
+        .skip_while(|line| *line != "[profile.dev]")
+        .take_while(|line| *line != "[profile.release]")
+        // The packages are built again in any case, and sooner without optimisation.
+        .filter(|line| !line.starts_with("glomer-"));
+    let profiles = profiles.collect::<Vec<&str>>().join("\n");
+    let features = format!("{CLONE}/tests/features");
     let manifest = format!(
-        "[workspace]\nresolver = \"3\"\nmembers = []\n\n{patch}\n\
-         [profile.dev]\ndebug = \"line-tables-only\"\n\n\
-         [profile.dev.package.\"*\"]\ndebug = false\n\n\
+        "[workspace]\nresolver = \"3\"\nmembers = [\"shared\"]\n\n{patch}\n{profiles}\n\
          [profile.release]\nopt-level = 0\n"
     );
-    fs::write(place.path().join("Cargo.toml"), manifest).unwrap();
+    let shared = format!(
+        "[package]\nname = \"shared\"\nedition = \"2024\"\n\n\
+         [dependencies]\nglomer-features = {{ path = {features:?} }}\n"
+    );
+    fs::create_dir_all(place.path().join("shared/src")).unwrap();
+    for (file, text) in [
+        ("Cargo.toml", manifest.as_str()),
+        ("shared/Cargo.toml", &shared),
+        ("shared/src/lib.rs", "\n"),
+    ] {
+        fs::write(place.path().join(file), text).unwrap();
+    }
     fs::copy(
         Path::new(CLONE).join("Cargo.lock"),
         place.path().join("Cargo.lock"),
