@@ -52,6 +52,16 @@ fn written_files_have_virtual_time_stamps() {
 }
 
 #[test]
+fn a_short_computation_is_never_preempted() {
+    assert_eq!(output("computes"), "done\n");
+}
+
+#[test]
+fn a_thread_that_wakes_itself_lets_the_time_advance() {
+    assert_eq!(output("wakes_itself"), "done\n");
+}
+
+#[test]
 fn timers_expire_in_virtual_time() {
     assert_eq!(
         output("timers"),

@@ -104,7 +104,13 @@ fn assert_repeats(place: &Place, node: &Path) {
         assert_eq!(code, Some(0), "{printed}");
         kept.push(files.map(|file| place.kept(file)));
     }
-    assert_eq!(kept[0], kept[1]);
+    for (file, (first, second)) in files.iter().zip(kept[0].iter().zip(&kept[1])) {
+        let lines = first
+            .lines()
+            .zip(second.lines())
+            .find(|(one, other)| one != other);
+        assert!(first == second, "{file} differs: {lines:?}");
+    }
     assert!(kept[0][0].matches(":type :ok").count() > 150);
     assert_eq!(place.results()["clock"]["time"], "virtual");
 }

@@ -20,6 +20,9 @@ use super::{Tracer, effort, filter, image, memory, still_there, vdso};
 /// The computing time after which a thread is preempted if others could run.
 const PREEMPT_AFTER: Duration = Duration::from_millis(200);
 
+/// The same while the run still repeats. On a slow machine, a thread of .NET computes for longer than 200 ms.
+const FIRST_PREEMPT_AFTER: Duration = Duration::from_secs(1);
+
 impl Tracer {
     pub(super) fn see_to(&mut self, tid: Pid, stop: Stop) -> io::Result<()> {
         match stop {
@@ -273,6 +276,10 @@ impl Tracer {
     /// Handles a thread that the watch interrupted because it ran for long.
     fn was_found_running(&mut self, tid: Pid) -> io::Result<()> {
         self.is_slow = true;
+        let limit = match self.unrepeatable {
+            None => FIRST_PREEMPT_AFTER,
+            Some(_) => PREEMPT_AFTER,
+        };
         let Ok(registers) = Registers::of(tid) else {
             return Ok(());
         };
@@ -307,11 +314,11 @@ impl Tracer {
             task.look_after *= 4;
             return self.look_for_loop(tid, is_first_look);
         }
-        if computed >= PREEMPT_AFTER && others_wait {
+        if computed >= limit && others_wait {
             task.state = State::Ready(Resume::default());
             self.last = None;
             self.is_unrepeatable(&format!(
-                "a thread computed for {PREEMPT_AFTER:?} while others could run, and was preempted"
+                "a thread computed for {limit:?} while others could run, and was preempted"
             ));
             return Ok(());
         }

@@ -71,6 +71,8 @@ pub(super) struct Task {
     pub(super) raised_again: Vec<siginfo_t>,
     /// The number of calls such as `stat` since the thread last stopped for another reason.
     pub(super) stats: u32,
+    /// How often files have woken the thread in this turn, while another thread paused.
+    pub(super) wakes: u32,
     /// The end of a wait in the kernel, and the error that the call then returns.
     pub(super) limit: Option<(i64, i32)>,
     /// A wait that a signal interrupted and that may continue: its registers and its end.
@@ -203,6 +205,7 @@ impl Task {
             ended: None,
             raised_again: Vec::new(),
             stats: 0,
+            wakes: 0,
             limit: None,
             interrupted: None,
             idles: 0,

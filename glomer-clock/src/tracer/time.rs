@@ -47,6 +47,9 @@ impl Tracer {
         for process in &mut self.processes {
             process.asked = 0;
         }
+        for task in &mut self.tasks {
+            task.wakes = 0;
+        }
     }
 
     /// Learns how far the clock of a process has advanced.

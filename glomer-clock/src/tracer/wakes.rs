@@ -9,8 +9,12 @@ use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::io::Errno;
 use rustix::process::{Signal, pidfd_send_signal};
 
-use super::tasks::{Children, For, Resume, State, Wait};
+use super::tasks::{Children, For, Resume, State, Task, Wait};
 use super::{Tracer, memory};
+
+/// How often files wake a thread in a turn while another thread pauses. After that, the thread probably wakes
+/// itself and waits for the other one, as in Erlang. It continues in the next turn.
+const WAKES: u32 = 100;
 
 /// The reason why a wait ends.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -62,11 +66,17 @@ impl Tracer {
     pub(super) fn wake_readers(&mut self) -> io::Result<bool> {
         let mut files = Vec::new();
         let mut of = Vec::new();
+        let pauses = self
+            .tasks
+            .iter()
+            .filter_map(Task::wait)
+            .any(|wait| matches!(wait.what, For::Pause));
         for (index, task) in self.tasks.iter().enumerate() {
             if let Some(Wait {
                 what: For::Files(waited),
                 ..
             }) = task.wait()
+                && (task.wakes < WAKES || !pauses)
             {
                 for waited in &waited.files {
                     files.push(PollFd::new(&waited.file, waited.events));
@@ -86,6 +96,7 @@ impl Tracer {
         ready.dedup();
         let mut any = false;
         for index in ready {
+            self.tasks[index].wakes += u32::from(pauses);
             any |= self.end_wait(index, WaitEnd::Happened)?;
         }
         Ok(any)

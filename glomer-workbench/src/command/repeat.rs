@@ -51,7 +51,7 @@ impl Job<'_> {
             *unrepeatable = Some(format!(
                 "a second run with this seed was different, so the nodes are not deterministic; \
                  look for iteration over a HashMap or HashSet, threads, and the clock of the \
-                 machine. {difference}"
+                 machine, or for std::random_device and the numbers of child processes. {difference}"
             ));
             attempt.results = results::check_run(&attempt.run, &attempt.expected);
         }
