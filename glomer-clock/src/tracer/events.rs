@@ -207,6 +207,7 @@ impl Tracer {
         let ran = task.runs();
         task.state = State::Ready(Resume::default());
         let end = Registers::of(tid).ok();
+        // The kernel marks interrupted calls with such results.
         task.ended = end.filter(|end| end.result() <= -512);
         let (Some(end), Some(begun)) = (end, begun) else {
             // The thread was killed, or nobody needs the result.
@@ -217,8 +218,10 @@ impl Tracer {
         }
         let (arguments, result) = (begun.arguments(), end.result());
         match begun.call() {
-            libc::SYS_openat | old::SYS_open if result > -512 => {
-                self.has_opened(tid, result)?;
+            libc::SYS_openat | old::SYS_open => {
+                if result >= 0 {
+                    self.has_opened(tid, result)?;
+                }
                 // Time stamps must not change the order of threads.
                 if ran && end.with_arguments_of(&begun).is_none() {
                     self.set(tid, State::Runs);

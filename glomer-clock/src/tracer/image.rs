@@ -3,7 +3,6 @@
 use std::io;
 
 use nix::libc;
-
 use nix::unistd::Pid;
 
 use super::arch;

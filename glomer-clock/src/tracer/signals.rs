@@ -4,7 +4,6 @@ use std::fs;
 use std::io;
 
 use nix::libc;
-
 use nix::unistd::Pid;
 
 use super::tasks::{For, Resume, State, Wait};

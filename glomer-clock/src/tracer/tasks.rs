@@ -65,7 +65,7 @@ pub(super) struct Task {
     pub(super) state: State,
     /// The registers at the start of a system call at whose end the thread stops.
     pub(super) begun: Option<Registers>,
-    /// The registers at the end of a system call, until the thread runs on from there.
+    /// The registers at the end of a system call that a signal interrupted.
     pub(super) ended: Option<Registers>,
     /// Senders and values of pending signals that the tracer has sent again.
     pub(super) raised_again: Vec<siginfo_t>,
