@@ -47,7 +47,7 @@ fn handlers_get_real_time_signals() {
 fn written_files_have_virtual_time_stamps() {
     assert_eq!(
         output("file_times"),
-        "new 0 0 0\nlater 3 3 3\nwritten 2 2 2\nset 60 60 60\nremoved\n"
+        "new 0 0 0\nlater 3 3 3\nwritten 2 2 2\nset 60 60 60\nahead -60 -60 -60\nremoved\n"
     );
 }
 

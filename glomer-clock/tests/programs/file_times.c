@@ -38,6 +38,9 @@ int main(void) {
     struct timespec set[2] = {{time(NULL) - 60}, {time(NULL) - 60}};
     futimens(file, set);
     age("set", file);
+    set[1].tv_sec += 120;
+    futimens(file, set);
+    age("ahead", file);
 
     pthread_t thread;
     struct stat about;

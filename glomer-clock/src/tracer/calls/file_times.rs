@@ -6,6 +6,7 @@ use std::collections::VecDeque;
 use std::fs::{File, Metadata};
 use std::io;
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
+use std::time::UNIX_EPOCH;
 
 use nix::libc;
 use nix::sys::ptrace;
@@ -147,9 +148,12 @@ impl WrittenFiles {
         );
         let time = memory::time(vdso::shows(0, file.changed), 1);
         let today = (vdso::shows(0, now) / 1_000_000_000) as u64;
+        // The real time is years ahead. The program itself has set a time stamp that is nearer to its own
+        // time, or in the real future.
+        let real = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
+        let of_kernel = today.midpoint(real)..=real;
         for stamp in stamps.step_by(time.len()) {
-            // The real time is years ahead. The program has set an earlier time stamp itself.
-            if word(stamp)? > today {
+            if of_kernel.contains(&word(stamp)?) {
                 memory::write(pid, at + stamp, &time)?;
             }
         }
