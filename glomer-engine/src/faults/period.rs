@@ -48,8 +48,11 @@ impl<'a> FaultPeriod<'a> {
 
     /// Returns whether the fault made the node `dest` drop messages from `src`.
     pub fn cuts(&self, src: &str, dest: &str) -> bool {
-        self.cut_links()
-            .any(|(node, mut others)| node == dest && others.any(|other| other == src))
+        let is_partition = self.detail.and_then(Edn::as_seq).is_some();
+        is_partition
+            && self
+                .cut_links()
+                .any(|(node, mut others)| node == dest && others.any(|other| other == src))
     }
 
     /// Returns whether the fault killed this node, with or without its disk.
