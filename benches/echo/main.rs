@@ -13,6 +13,9 @@
 //! The programs take turns over several rounds, each of which starts with another program. So
 //! changes of the machine's speed affect all of them. The table shows the median of each. Criterion
 //! and divan cannot do this with processes, and cannot count lost messages.
+//!
+//! The environment variable `ECHO_BASELINE` adds a program by its absolute path, such as `echo-glomer`
+//! of an earlier commit.
 
 mod child;
 mod load;
@@ -130,11 +133,20 @@ fn main() -> ExitCode {
         .filter(|argument| !argument.starts_with('-'))
         .collect();
     let is_picked = |name: &str| picked.is_empty() || picked.iter().any(|it| name.contains(it));
+    let baseline = std::env::var("ECHO_BASELINE")
+        .ok()
+        .map(|program| Contestant {
+            name: "baseline",
+            program: program.leak(),
+            ..CONTESTANTS[1]
+        });
     let mut measured: Vec<(&Contestant, Measured)> = CONTESTANTS
         .iter()
         .enumerate()
         .filter(|(place, contestant)| *place == 0 || is_picked(contestant.name))
-        .map(|(_, contestant)| (contestant, Measured::default()))
+        .map(|(_, contestant)| contestant)
+        .chain(&baseline)
+        .map(|contestant| (contestant, Measured::default()))
         .collect();
     let directory = Path::new(env!("CARGO_TARGET_TMPDIR"));
     for round in 1..=rounds {
