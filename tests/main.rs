@@ -4,6 +4,7 @@ mod always;
 mod clock;
 mod cluster;
 mod disk;
+mod explained;
 mod failing;
 #[allow(dead_code, reason = "the program also has a `main`")]
 #[path = "nodes/flood.rs"]

@@ -1,5 +1,7 @@
 //! In virtual time, nodes run the same way in the process of the test and as processes.
 
+use std::fs::{self, Permissions};
+use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::process::Command;
 use std::sync::atomic::AtomicBool;
@@ -88,4 +90,39 @@ fn the_printed_line_replays_a_run_of_the_command() {
         .run::<State>();
     let reason = tests.refused().unwrap().reasons().next().unwrap();
     assert_eq!(format!("{}.", reason.headline()), why);
+}
+
+/// A program for `--always`.
+const WANTS_NO_VALUES: &str = "#!/bin/sh
+while read -r state; do case $state in *'{}'*) echo ;; *) echo 'a value' ;; esac; done";
+
+/// Returns the line of Rust that the command prints for a failing run with these options.
+fn printed_line(place: &Place, options: &str) -> Option<String> {
+    let options = format!("--time-limit 5 --seed 1 --nemesis-interval 1 {options}");
+    place.test(Path::new(env!("CARGO_BIN_EXE_flood")), &options);
+    let (code, text) = place.glomer(&["shrink"]);
+    assert!(
+        code == Some(1) && text.contains("To repeat this run"),
+        "{text}"
+    );
+    let line = text.lines().find(|line| line.contains("Test::new"));
+    line.map(str::to_owned)
+}
+
+#[test]
+fn the_printed_line_has_the_checks_and_the_network_of_the_run() {
+    let place = Place::new();
+    let line = printed_line(&place, "--p-loss 0.9 --availability 0.5").unwrap();
+    assert!(
+        line.contains(r#".p_loss(0.9).availability("0.5".parse().unwrap())."#),
+        "{line}"
+    );
+    // The schedule has this probability, which applies only during the fault.
+    let line = printed_line(&place, "--p-loss 0.9 --nemesis loss").unwrap();
+    assert!(!line.contains("p_loss"), "{line}");
+    // No test can ask this program.
+    let check = place.0.path().join("check.sh");
+    fs::write(&check, WANTS_NO_VALUES).unwrap();
+    fs::set_permissions(&check, Permissions::from_mode(0o755)).unwrap();
+    assert_eq!(printed_line(&place, "--always ./check.sh"), None);
 }

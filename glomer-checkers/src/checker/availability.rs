@@ -1,5 +1,6 @@
 //! Checks how many of the clients' operations succeeded.
 
+use std::fmt;
 use std::str::FromStr;
 
 use crate::edn::Edn;
@@ -16,6 +17,16 @@ pub enum Availability {
     Total,
     /// At least this fraction, from 0 to 1.
     Fraction(f64),
+}
+
+/// Shows the value as `--availability` takes it.
+impl fmt::Display for Availability {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Total => f.write_str("total"),
+            Self::Fraction(fraction) => write!(f, "{fraction}"),
+        }
+    }
 }
 
 impl FromStr for Availability {

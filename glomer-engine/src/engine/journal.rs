@@ -13,6 +13,7 @@ use std::sync::{Arc, OnceLock};
 
 use glomer_runtime::driver::is_client;
 use glomer_runtime::sim::Dropped;
+use serde::{Deserialize, Serialize};
 
 use crate::sorting::Arrange;
 use crate::verdict::Verdict;
@@ -56,7 +57,7 @@ pub struct Counts {
 }
 
 /// A request without a reply, to which the node wrote something else.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct MissingReply {
     /// Type of the request.
     pub request: String,
@@ -223,7 +224,7 @@ impl Journal {
     }
 
     /// Adds a request, unless there is one of its type. Returns whether it was added.
-    pub(super) fn add_missing_reply(&mut self, reply: MissingReply) -> bool {
+    pub fn add_missing_reply(&mut self, reply: MissingReply) -> bool {
         let known = self.missing_replies.iter();
         let is_new = known.clone().all(|known| known.request != reply.request);
         if is_new {

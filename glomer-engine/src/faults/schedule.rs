@@ -332,12 +332,22 @@ impl Schedule {
     /// Returns the value of an option, in its long form, of the command that created the schedule.
     #[doc(hidden)]
     pub fn recorded(&self, option: &str) -> Option<&str> {
-        let mut words = self.arguments.iter().take_while(|word| *word != "--");
-        let value = words.find_map(|word| {
-            let rest = word.strip_prefix(option)?;
-            (rest.is_empty() || rest.starts_with('=')).then(|| rest.strip_prefix('='))
-        })?;
-        value.or_else(|| words.next().map(String::as_str))
+        let words = self.arguments.split(|word| word == "--").next()?;
+        // The last value of a repeated option counts.
+        words.iter().enumerate().rev().find_map(|(place, word)| {
+            match word.strip_prefix(option)? {
+                "" => words.get(place + 1).map(String::as_str),
+                rest => rest.strip_prefix('='),
+            }
+        })
+    }
+
+    /// Returns whether the arguments are a whole command. A schedule of a test may have options alone.
+    #[doc(hidden)]
+    pub fn has_command(&self) -> bool {
+        self.arguments
+            .first()
+            .is_some_and(|word| !word.starts_with('-'))
     }
 
     /// Adds the operations that clients invoked in these entries of a history.

@@ -67,6 +67,15 @@ impl Latency {
         self.mean
     }
 
+    /// Returns the name of the distribution: `constant`, `uniform` or `exponential`.
+    pub const fn shape(&self) -> &'static str {
+        match self.shape {
+            Shape::Constant => "constant",
+            Shape::Uniform => "uniform",
+            Shape::Exponential => "exponential",
+        }
+    }
+
     /// Multiplies the distribution by a factor.
     pub(super) fn times(self, factor: f64) -> Latency {
         Latency {
@@ -114,12 +123,7 @@ impl Default for Latency {
 
 impl fmt::Display for Latency {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let shape = match self.shape {
-            Shape::Constant => "constant",
-            Shape::Uniform => "uniform",
-            Shape::Exponential => "exponential",
-        };
-        write!(f, "{shape} {:?}", self.mean)
+        write!(f, "{} {:?}", self.shape(), self.mean)
     }
 }
 

@@ -9,7 +9,6 @@ use std::sync::atomic::AtomicBool;
 
 use super::live_page;
 use super::options::TestOptions;
-use super::run_summary::RunSummary;
 use crate::drivers::disks::Disks;
 use crate::drivers::progress::Progress;
 use crate::drivers::run::Run;
@@ -18,8 +17,10 @@ use crate::drivers::{NodeKind, node_names, processes};
 use crate::engine::problem::ProblemKind;
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
-use crate::outcome::results::{Ending, failures};
+use crate::outcome::case::Case;
+use crate::outcome::results::Ending;
 use crate::outcome::tested::Tested;
+use crate::report::summary::RunSummary;
 use crate::workloads::Workloads;
 
 /// The common parts of all runs of a command.
@@ -241,6 +242,35 @@ impl Attempt {
         }
     }
 
+    /// Returns the settings of the run.
+    pub(super) fn case(&self) -> Case<'_> {
+        Case {
+            turn_latency: self.options.turn_latency(self.seed),
+            ..self.tested.case()
+        }
+    }
+
+    /// Returns the settings and the program as names and values, for the page.
+    pub(super) fn described(&self) -> Vec<(String, String)> {
+        let options = &self.options;
+        let mut shown = self.case().described();
+        if options.is_given("--concurrency")
+            && self.plan.schedule.is_none()
+            && let Some((_, clients)) = shown.iter_mut().find(|(name, _)| name == "concurrency")
+        {
+            *clients = options.concurrency.to_string();
+        }
+        let program = [options.program.to_args(), options.args.clone()].concat();
+        if !program.is_empty() {
+            shown.insert(1, ("program".to_owned(), program.join(" ")));
+        }
+        if !options.what_if.is_empty() {
+            let changes: Vec<String> = options.what_if.iter().map(ToString::to_string).collect();
+            shown.push(("what-if".to_owned(), changes.join(", ")));
+        }
+        shown
+    }
+
     /// Describes the options that the seed drew.
     pub(super) fn drawn(&self) -> String {
         if self.options.swarm {
@@ -250,18 +280,5 @@ impl Attempt {
         } else {
             String::new()
         }
-    }
-
-    /// Describes the most important failure of the run. Runs that fail in the same way have the
-    /// same text.
-    pub(super) fn main_failure(&self) -> String {
-        if let Some(problem) = &self.run.problem {
-            return problem.name().to_owned();
-        }
-        let verdicts = self.results.checked.by_importance();
-        let mut failures = failures(verdicts, self.results.validity).into_iter();
-        failures
-            .next()
-            .map_or_else(|| "valid".to_owned(), |(text, _)| text)
     }
 }

@@ -72,9 +72,10 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     print(&brief(&attempt))?;
     let paint = Paint::of_stdout();
     let why = &attempt.results.why;
-    if let Some(problem) = &attempt.run.problem {
-        print(&problem.to_string())?;
-    } else if !why.is_empty() {
+    if let Some(problems) = attempt.problems() {
+        print(&problems)?;
+    }
+    if attempt.run.problem.is_none() && !why.is_empty() {
         print(&format!("{}\n", paint.why(&why.brief())))?;
         if attempt.run.journal.since(0).nth(SHORT).is_none()
             && let Some(diagram) = diagram_within(layout::width(), &attempt.run, &why.messages())

@@ -129,7 +129,7 @@ fn write(
     };
     let mut attempt = Attempt::of(plan, run, options);
     attempt.set_validity(Validity::Unknown);
-    let shown = attempt.options.described(&attempt.expected);
+    let shown = attempt.described();
     // A reader never sees a part of a page.
     let place = dir.join(NEXT);
     store::make_dir(&place)?;

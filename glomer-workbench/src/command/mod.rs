@@ -16,7 +16,7 @@ mod other_workload;
 pub mod program;
 mod recorded_messages;
 mod repeat;
-mod run_summary;
+
 mod saving;
 mod scratch;
 mod search;

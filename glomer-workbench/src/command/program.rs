@@ -33,9 +33,12 @@ struct BuildMessage {
     executable: Option<PathBuf>,
 }
 
+/// Name of the group of [`ProgramOptions`].
+pub(super) const GROUP: &str = "Program";
+
 /// The options that select the program.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, clap::Args)]
-#[group(id = "Program", required = true, multiple = true)]
+#[group(id = GROUP, required = true, multiple = true)]
 pub struct ProgramOptions {
     /// Path to the program that runs a node
     ///
@@ -81,12 +84,20 @@ impl ProgramOptions {
         }
     }
 
+    /// Returns whether the options name no program.
+    pub(super) fn is_empty(&self) -> bool {
+        *self == ProgramOptions::default()
+    }
+
     /// Finds the program, or builds it.
     ///
     /// # Errors
     /// If the program does not exist, is not executable, or cannot be built.
     pub fn find(&self) -> io::Result<PathBuf> {
         match (&self.bin, &self.package) {
+            _ if self.is_empty() => Err(io::Error::other(
+                "the run does not name a program, since a test stored it",
+            )),
             (Some(path), None) => executable(path),
             (Some(path), Some(package)) if path.exists() || path.components().count() > 1 => {
                 let path = path.display();

@@ -1,7 +1,7 @@
 //! Writes the files of a run, and the command that repeats it.
 
 use std::fs;
-use std::io::{self, Write};
+use std::io;
 use std::path::Path;
 
 use glomer_runtime::driver::NodeName;
@@ -10,17 +10,17 @@ use jiff::Zoned;
 use super::attempt::{Attempt, Job, Original};
 use super::layout;
 use super::options::{ClockKind, GivenArguments, TURN_LATENCY, TestOptions};
-use super::run_summary::RunSummary;
 use super::smallest::Smallest;
 use super::this_program::{shell_command, this_program};
 use crate::drivers::disks::Disks;
 use crate::drivers::logs::{LOG, TIMES};
 use crate::drivers::{NodeKind, node_names, spool, states};
-use crate::edn::Edn;
+use crate::report::summary::RunSummary;
+
 use crate::faults::MessageChange;
-use crate::history::Op;
+
 use crate::outcome::diagram::diagram_within;
-use crate::outcome::results;
+
 use crate::report::store::{RunDir, SCHEDULE, SMALLEST};
 use crate::report::{self, compare};
 
@@ -94,7 +94,9 @@ impl Job<'_> {
         );
         if let NodeKind::Processes(launch) = self.nodes
             && is_built_by_cargo(&launch.program)
-            && let Some(test) = attempt.options.as_test(&file.canonicalize()?)
+            // A test cannot run the program of `--always`, and would pass.
+&& attempt.options.always.is_none()
+&& let Some(test) = attempt.case().as_test(&file.canonicalize()?)
         {
             text += &format!("\nTo repeat it in `cargo test`:\n  {test}");
         }
@@ -269,40 +271,14 @@ impl Attempt {
     /// # Errors
     /// If a file cannot be written.
     pub(super) fn save(&self, dir: &RunDir, replay: &str) -> io::Result<Option<String>> {
-        let (run, results) = (&self.run, &self.results);
-        let json = results::json(&results.map).map_err(io::Error::other)?;
-        let arguments = self.arguments();
-        let summary = RunSummary::of(self, &arguments);
-        let files = [
-            ("results.edn", results.map.pretty(Edn::RESULTS_WIDTH)),
-            (results::FILE, json),
-        ];
-        for (name, contents) in &files {
-            dir.write(name, contents)?;
-        }
-        let stored = self.stored_arguments(arguments);
-        dir.write_with(SCHEDULE, |file| run.schedule.write_json(&stored, file))?;
-        let spooled = spool::FILES.map(|name| dir.logs().join(name));
-        if spooled.iter().all(|file| file.exists()) {
-            for (file, name) in spooled.iter().zip(spool::FILES) {
-                fs::rename(file, dir.path().join(name))?;
-            }
-        } else {
-            let [edn, jsonl] = spool::FILES;
-            let mut entries = run.history.0.iter().map(Op::to_edn);
-            dir.write_with(edn, |file| {
-                entries.try_for_each(|entry| writeln!(file, "{entry}"))
-            })?;
-            let mut entries = run.history.0.iter().map(Op::to_edn);
-            dir.write_with(jsonl, |file| {
-                entries.try_for_each(|entry| {
-                    serde_json::to_writer(&mut *file, &entry)?;
-                    writeln!(file)
-                })
-            })?;
-        }
-        summary.write(dir)?;
-        let options = self.options.described(&self.expected);
+        let (arguments, options) = (self.arguments(), self.described());
+        let mut given = options.clone();
+        given.retain(|(name, _)| {
+            let flag = format!("--{name}");
+            arguments.names().any(|given| given.starts_with(&flag))
+        });
+        self.export(dir, &self.stored_arguments(arguments))?;
+        RunSummary::of(self, given).write(dir)?;
         self.write_report(dir.path(), "", &options, replay)?;
         let original = self.original.as_ref();
         original

@@ -19,11 +19,11 @@ use self::guard::Guard;
 use self::rerun::WhatIfForm;
 use super::explain;
 use super::live_page;
-use super::run_summary::RunSummary;
 use crate::drivers::terminal::print;
 use crate::report;
 use crate::report::compare::{self, ComparedRun};
 use crate::report::store::NAME;
+use crate::report::summary::RunSummary;
 use crate::verdict::{counted, without_numbers};
 use crate::workloads::Workloads;
 

@@ -8,8 +8,9 @@ use std::sync::Arc;
 use super::attempt::Job;
 use super::layout::print;
 use super::options::{ClockKind, TestOptions};
-use super::run_summary::RunSummary;
+use super::program::{self, ProgramOptions};
 use super::scratch::Scratch;
+use super::stored_run;
 use super::test;
 use crate::drivers::NodeKind;
 use crate::drivers::process::{Launch, cores};
@@ -18,14 +19,25 @@ use crate::drivers::virtual_processes::DetectedClock;
 use crate::faults::schedule::Schedule;
 use crate::outcome::results::Ending;
 use crate::report::store::SCHEDULE;
+use crate::report::summary::RunSummary;
 use crate::workloads::Workloads;
+
+const OTHER_PROGRAM: &str = "To name the program of the nodes, add --bin, --package or --example.";
 
 /// The options of `glomer shrink`.
 #[derive(Clone, Debug, clap::Args)]
+#[command(
+    after_help = "Without --bin, --package and --example, nodes run the program of the stored run."
+)]
+#[command(mut_group(program::GROUP, |group| group.required(false)))]
 pub struct Args {
     /// Directory of the failed run, in real or in virtual time
     #[arg(value_name = "DIR", default_value = "store/latest")]
     pub dir: PathBuf,
+
+    /// The program of the nodes, instead of the one that the run names.
+    #[command(flatten)]
+    pub program: ProgramOptions,
 
     /// Do not show progress
     #[arg(short, long)]
@@ -46,22 +58,29 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
             dir.display()
         )));
     }
-    let words = &schedule.arguments;
-    if words.is_empty() {
-        return Err(io::Error::other(
-            "schedule.json has no \"arguments\", which are the command that created it",
-        ));
-    }
-    let options = TestOptions {
+    let mut options = TestOptions {
         clock: ClockKind::Virtual,
         no_shrink: false,
-        ..test::options(words, workloads)?
+        ..stored_run::options_of(&schedule, &dir.join(SCHEDULE), workloads)?
     };
+    if !args.program.is_empty() {
+        options.program = args.program.clone();
+        options
+            .arguments
+            .remove(&["--bin", "--package", "--example"]);
+        for option in args.program.to_args().chunks_exact(2) {
+            options.arguments.add(&option[0], &option[1]);
+        }
+    }
     options
         .fit(workloads, Some(&schedule))
         .map_err(io::Error::other)?;
+    let advise = |error: io::Error| match args.program.is_empty() {
+        true => io::Error::other(format!("{error}\n{OTHER_PROGRAM}")),
+        false => error,
+    };
     let launch = Launch {
-        program: options.program.find()?,
+        program: options.program.find().map_err(advise)?,
         args: options.args.clone(),
     };
     let interrupt = test::interrupt()?;

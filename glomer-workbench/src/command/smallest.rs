@@ -86,7 +86,7 @@ impl Job<'_> {
         };
         progress.set_activity("looking for a message that caused the failure");
         if let Some(saving) = replays.saving_change(&found)? {
-            saving.explain(&mut found.outcome.results);
+            saving.with_option().explain(&mut found.outcome.results);
         }
         Ok(Some(Smallest {
             size: found.to_string(),

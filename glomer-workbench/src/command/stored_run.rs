@@ -10,8 +10,8 @@ use glomer_checkers::input::history_in;
 use hdrhistogram::Histogram;
 
 use super::attempt::Attempt;
+use super::options::TestOptions;
 use super::recorded_messages::{self, RecordedMessages};
-use super::run_summary::RunSummary;
 use super::test;
 use crate::drivers::logs::LOG;
 use crate::drivers::node_errors::NodeErrors;
@@ -19,6 +19,7 @@ use crate::drivers::node_names;
 use crate::drivers::run::{Run, Timing};
 use crate::edn::Edn;
 use crate::engine::problem::Problem;
+use crate::faults;
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
 use crate::history::History;
@@ -27,13 +28,15 @@ use crate::outcome::what_if;
 use crate::report::store::NODE_LOGS;
 use crate::report::store::SCHEDULE;
 use crate::report::stored;
+use crate::report::summary::RunSummary;
+use crate::verdict::Validity;
 use crate::workloads::Workloads;
 
 /// A stored run, and what its page says of its options.
 pub(super) struct StoredRun {
     pub(super) attempt: Attempt,
     pub(super) options: Vec<(String, String)>,
-    /// The command that repeats the run; empty if another tool recorded it.
+    /// The command that repeats the run; empty if it is not known.
     pub(super) replay: String,
 }
 
@@ -46,43 +49,74 @@ const MEASURED: [&str; 3] = ["net", "lateness", "clock"];
 /// If a file is missing or damaged, or the command lacks the workload. The error names the file.
 pub(super) fn read(dir: &Path, workloads: &Workloads) -> io::Result<StoredRun> {
     let file = dir.join(SCHEDULE);
-    let schedule = Arc::new(Schedule::open(&file)?);
-    if schedule.arguments.is_empty() {
-        let text = format!(
-            "{}: \"arguments\" is missing, the command that created the run",
-            file.display()
-        );
-        return Err(io::Error::other(text));
-    }
-    let mut options = test::options(&schedule.arguments, workloads)?;
+    let schedule = Schedule::open(&file)?;
+    let mut options = options_of(&schedule, &file, workloads)?;
     options.use_recorded_delay(&schedule);
-    let plan = options.replay(workloads, &schedule);
+    let is_of_test = options.program.is_empty();
+    // A test may have faults that the command lacks. The history shows them, too.
+    let mut known = schedule.clone();
+    known.faults.retain(|it| faults::named(&it.fault).is_ok());
+    let plan = options.replay(workloads, &Arc::new(known));
     let plan = plan.map_err(io::Error::other)?;
     let recorded = recorded_results(dir)?;
     let summary = RunSummary::read(dir);
-    let run = Run {
+    let mut run = Run {
         node_errors: node_errors(dir, &plan)?,
         problem: recorded.get("problem").map(Problem::of_results),
         lacks_final_phase: summary
             .lacks_final_phase
             .unwrap_or(recorded.get("problem").is_some()),
         timing: timing(&recorded),
-        schedule: Arc::unwrap_or_clone(schedule),
+        schedule,
         ..Run::recorded(History::open(history_in(dir)?)?, stored::journal(dir)?)
     };
+    for reply in summary.missing_replies {
+        run.journal.add_missing_reply(reply);
+    }
     let mut attempt = Attempt::of(plan, run, options);
+    // The checks of a test cannot be repeated without its code.
+    for text in summary.objections {
+        attempt.object(Validity::of(&recorded).unwrap_or(Validity::False), text);
+    }
     if let Some(remedy) = summary.remedy {
         let mut changes = what_if::changes(&attempt.run).into_iter();
         if let Some(found) = changes.find(|it| it.change.to_string() == remedy) {
+            let found = if is_of_test {
+                found
+            } else {
+                found.with_option()
+            };
             found.explain(&mut attempt.results);
         }
     }
     add_recorded(&mut attempt.results, &recorded);
     Ok(StoredRun {
-        options: attempt.options.described(&attempt.expected),
-        replay: attempt.command(Some(&file)),
+        options: attempt.described(),
+        replay: match is_of_test {
+            true => summary.test_command.unwrap_or_default(),
+            false => attempt.command(Some(&file)),
+        },
         attempt,
     })
+}
+
+/// Returns the options with which the schedule in `file` was recorded.
+///
+/// # Errors
+/// If the schedule has no command, or a wrong one.
+pub(super) fn options_of(
+    schedule: &Schedule,
+    file: &Path,
+    workloads: &Workloads,
+) -> io::Result<TestOptions> {
+    if !schedule.has_command() {
+        let text = format!(
+            "{}: \"arguments\" is missing, the command that created the run",
+            file.display()
+        );
+        return Err(io::Error::other(text));
+    }
+    test::options(&schedule.arguments, workloads)
 }
 
 /// Reads the run in `dir` that another tool recorded: a history, and the messages beside it.
@@ -95,7 +129,7 @@ pub(super) fn read_recorded(
     workloads: &Workloads,
 ) -> io::Result<StoredRun> {
     let RecordedMessages { journal, nodes } = recorded_messages::read(dir)?;
-    let words = ["test", "-w", workload, "--bin", "unknown"];
+    let words = ["test", "-w", workload];
     let options = test::options(&words.map(str::to_owned), workloads)?;
     let workload = workloads.get(workload).map_err(io::Error::other)?;
     let mut plan = Plan::of(workload.clone(), 0);

@@ -14,6 +14,7 @@ use super::brief::{Paint, brief};
 use super::ending_counts::EndingCounts;
 use super::layout::{fitted, print, print_error};
 use super::options::{GivenArguments, Ignored, TestOptions, with_names};
+use super::program;
 use super::search;
 use super::seeds::Seeds;
 use crate::drivers::process::{Launch, cores};
@@ -100,7 +101,7 @@ fn schedule(options: &TestOptions, workloads: &Workloads) -> io::Result<Option<A
     Ok(schedule)
 }
 
-/// Parses the arguments of a `glomer test` command.
+/// Parses the arguments of a `glomer test` command. They need not name a program.
 ///
 /// # Errors
 /// If they belong to another command, or an option is wrong.
@@ -117,7 +118,8 @@ pub(super) fn options(words: &[String], workloads: &Workloads) -> io::Result<Tes
     let command = with_names(
         Args::augment_args(clap::Command::new("glomer test")),
         workloads,
-    );
+    )
+    .mut_group(program::GROUP, |group| group.required(false));
     let name = ["glomer test".to_owned()].into_iter();
     let parsed = command.try_get_matches_from(name.chain(given.iter().cloned()));
     let parsed = parsed.and_then(|matches| Args::from_arg_matches(&matches));

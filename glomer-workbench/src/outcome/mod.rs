@@ -10,6 +10,8 @@
 //! 3. [`Results`](results::Results) has both, and the map that the command prints.
 //! 4. [`Tested`](crate::Tested) has the results, the run and its plan.
 
+#[cfg(feature = "command")]
+pub(crate) mod case;
 pub mod diagram;
 pub mod difference;
 pub mod explanation;

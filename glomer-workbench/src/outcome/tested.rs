@@ -89,6 +89,30 @@ impl Tested {
         Ending::of(self.run.problem.as_ref(), self.validity())
     }
 
+    /// Describes the most important failure of the run. Runs that fail in the same way have the
+    /// same text.
+    #[cfg(feature = "command")]
+    pub(crate) fn main_failure(&self) -> String {
+        if let Some(problem) = &self.run.problem {
+            return problem.name().to_owned();
+        }
+        let verdicts = self.results.checked.by_importance();
+        let mut failures = super::results::failures(verdicts, self.results.validity).into_iter();
+        failures
+            .next()
+            .map_or_else(|| "valid".to_owned(), |(text, _)| text)
+    }
+
+    /// Describes the problems beside those that checkers found, if the run has any.
+    #[cfg(feature = "command")]
+    pub(crate) fn problems(&self) -> Option<String> {
+        // The objections of a test include the problem of its run.
+        match &self.objections[..] {
+            [] => self.run.problem.as_ref().map(ToString::to_string),
+            objections => Some(objections.join("\n")),
+        }
+    }
+
     /// Adds a problem, after which the verdict is at best this validity.
     pub(crate) fn object(&mut self, validity: Validity, text: String) {
         self.objections.push(text);

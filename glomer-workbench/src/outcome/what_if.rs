@@ -1,7 +1,6 @@
 //! Finds a message whose loss or delivery would make a failing run valid.
 
 use super::journal_body::JournalBody;
-#[cfg(feature = "command")]
 use super::results::Results;
 use crate::drivers::run::Run;
 use crate::engine::journal::{EventKind, NetEvent, involves_client};
@@ -16,13 +15,18 @@ pub(crate) struct SavingChange {
     pub(crate) sentence: String,
 }
 
-#[cfg(feature = "command")]
 impl SavingChange {
-    /// Adds the change to the explanation of a run of the command, with the option that tries it.
+    /// Adds the option that tries the change, for a run of the command.
+    #[cfg(feature = "command")]
+    pub(crate) fn with_option(mut self) -> SavingChange {
+        self.sentence += &format!(" Try it: --what-if {}", self.change);
+        self
+    }
+
+    /// Adds the change to the explanation of a run.
     pub(crate) fn explain(self, results: &mut Results) {
-        let SavingChange { change, sentence } = self;
-        results.explain(&format!("{sentence} Try it: --what-if {change}"));
-        results.why.remedy = Some(change);
+        results.explain(&self.sentence);
+        results.why.remedy = Some(self.change);
     }
 }
 

@@ -3,6 +3,7 @@
 
 pub mod compare;
 mod edn_view;
+mod exports;
 mod lamport;
 mod latency;
 mod of_run;
@@ -13,6 +14,7 @@ mod plot;
 mod rate;
 pub mod store;
 pub mod stored;
+pub(crate) mod summary;
 mod text;
 mod why;
 

@@ -45,11 +45,7 @@ impl Tested {
         } = self;
         let [edn, jsonl] = spool::FILES;
         let names = ["results.edn", results::FILE, edn, jsonl, SCHEDULE];
-        // The objections of a test include the problem of its run.
-        let problem = match &self.objections[..] {
-            [] => run.problem.as_ref().map(ToString::to_string),
-            objections => Some(objections.join("\n")),
-        };
+        let problem = self.problems();
         let files = names.map(|name| format!("{to_run}{name}")).into_iter();
         let files = files.filter(|file| dir.join(file).exists());
         super::write(

@@ -33,6 +33,8 @@ pub(super) fn view(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Option<Marku
             true => (playback::opening(run, shown.diagram), why.remedy.as_ref()),
             false => (None, None),
         };
+        // Its button copies the command of the run.
+        let remedy = remedy.filter(|_| !run.replay.is_empty());
         reasons.push(reason_view(reason, shown, decisive, remedy));
     }
     let problems = html! {

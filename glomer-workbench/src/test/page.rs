@@ -8,7 +8,8 @@ use glomer_runtime::sim::command_for;
 use super::Tested;
 use super::search_cache::place_of_test;
 use crate::outcome::shrink::Shrunk;
-use crate::report::store::{NODE_LOGS, SCHEDULE, SMALLEST};
+use crate::report::store::{RunDir, SMALLEST};
+use crate::report::summary::RunSummary;
 use crate::report::{self, store};
 
 const FOLDER: &str = "glomer-reports";
@@ -28,28 +29,27 @@ pub(super) fn folder() -> Option<PathBuf> {
 /// of the first. Returns `None` if that is not possible, since the text of the failure says enough.
 pub(super) fn write(whole: &Tested, smallest: Option<&Shrunk<Tested>>) -> Option<PathBuf> {
     let folder = folder()?;
-    write_run(&folder, whole, &command_for(whole.seed)).ok()?;
+    write_run(&folder, whole, Some(command_for(whole.seed))).ok()?;
     if let Some(smallest) = smallest {
         // The seed repeats the whole run, whose messages have other numbers.
-        write_run(&folder.join(SMALLEST), &smallest.outcome, "").ok()?;
+        write_run(&folder.join(SMALLEST), &smallest.outcome, None).ok()?;
         report::link_smallest(&folder, &smallest.to_string()).ok()?;
     }
     Some(folder.join("index.html"))
 }
 
-fn write_run(folder: &Path, tested: &Tested, replay: &str) -> io::Result<()> {
-    let Tested { run, plan, .. } = tested;
-    fs::create_dir_all(folder)?;
+/// Writes the same files as the command, so that `glomer explain` reads them.
+fn write_run(folder: &Path, tested: &Tested, replay: Option<String>) -> io::Result<()> {
+    let dir = RunDir::within(folder.to_owned())?;
     if let Some(records) = &tested.records {
-        records.write(&folder.join(NODE_LOGS), run.startup)?;
+        records.write(&dir.logs(), tested.run.startup)?;
     }
-    let schedule = run.schedule.to_json().map_err(io::Error::other)?;
-    store::write(&folder.join(SCHEDULE), &schedule)?;
-    let options = [
-        ("nodes", plan.setting.nodes.len().to_string()),
-        ("clients", plan.setting.concurrency.to_string()),
-        ("clock", "virtual".to_owned()),
-    ];
-    let options = options.map(|(name, value)| (name.to_owned(), value));
-    tested.write_report(folder, "", &options, replay)
+    let options = tested.case().described();
+    tested.export(&dir, &tested.case().arguments())?;
+    tested.write_report(folder, "", &options, replay.as_deref().unwrap_or_default())?;
+    let summary = RunSummary {
+        test_command: replay,
+        ..RunSummary::of(tested, options)
+    };
+    summary.write(&dir)
 }

@@ -185,7 +185,7 @@ impl Test {
         };
         let mut found = self.smallest(&replays)?;
         if let Ok(Some(saving)) = replays.saving_change(&found) {
-            found.outcome.results.explain(&saving.sentence);
+            saving.explain(&mut found.outcome.results);
         }
         Some(found)
     }

@@ -1,13 +1,12 @@
 //! The options of `glomer test`.
 
 mod arguments;
-mod as_test;
+
 mod drawn;
 mod plan;
 mod swarm;
 mod values;
 
-use std::fmt;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -19,7 +18,7 @@ use super::program::ProgramOptions;
 use crate::checker::{Availability, ConsistencyModel};
 use crate::faults::limits::{MOST_JOBS, MOST_KEYS, MOST_NODES, MOST_TXN_LENGTH};
 use crate::faults::{self, Fault, Faults, MessageChange};
-use crate::outcome::results::{Ending, Expectations};
+use crate::outcome::results::Ending;
 use crate::workloads::{Topology, Workloads};
 
 pub use self::arguments::GivenArguments;
@@ -329,61 +328,6 @@ pub type Clock = ClockKind;
 /// Former name of [`DeliveryOrder`].
 #[deprecated(note = "renamed to `DeliveryOrder`")]
 pub type Delivery = DeliveryOrder;
-
-impl TestOptions {
-    /// Returns the options that define the run, as names and values.
-    pub fn described(&self, expected: &Expectations) -> Vec<(String, String)> {
-        let plain = |value: &dyn fmt::Debug| format!("{value:?}").to_lowercase();
-        let mut options = vec![("workload", self.workload.to_string())];
-        let program = self.program.to_args();
-        let program: Vec<String> = program
-            .into_iter()
-            .chain(self.args.iter().cloned())
-            .collect();
-        options.push(("program", program.join(" ")));
-        options.push(("nodes", expected.setting.nodes.len().to_string()));
-        let concurrency = match self.is_given("--concurrency") {
-            true => self.concurrency.to_string(),
-            false => expected.setting.concurrency.to_string(),
-        };
-        options.push(("concurrency", concurrency));
-        options.push(("time-limit", format!("{} s", self.time_limit)));
-        options.push(("rate", format!("{} per s", self.rate)));
-        options.push((
-            "latency",
-            format!("{} ms {}", self.latency, plain(&self.latency_dist)),
-        ));
-        if self.latency > 0 {
-            let delivery = match self.delivery {
-                DeliveryOrder::InTurn => "in turn, as under Maelstrom",
-                DeliveryOrder::OnTime => "on time",
-            };
-            options.push(("delivery", delivery.to_owned()));
-        }
-        if let Some(turn_latency) = self.turn_latency(expected.seed) {
-            options.push(("clock", "virtual".to_owned()));
-            let most = turn_latency.as_secs_f64() * 1_000.0;
-            options.push(("turn-latency", format!("0 to {most} ms")));
-        }
-        if !self.nemesis.is_empty() {
-            let faults: Vec<&str> = self.nemesis.iter().map(|fault| fault.name()).collect();
-            options.push(("nemesis", faults.join(", ")));
-            options.push(("nemesis-interval", format!("{} s", self.nemesis_interval)));
-        }
-        for (name, p) in [("p-loss", self.p_loss), ("p-duplicate", self.p_duplicate)] {
-            options.extend(p.map(|p| (name, p.to_string())));
-        }
-        if !self.what_if.is_empty() {
-            let changes: Vec<String> = self.what_if.iter().map(ToString::to_string).collect();
-            options.push(("what-if", changes.join(", ")));
-        }
-        options.extend(expected.workload.depends_on(&expected.setting));
-        let named = options.into_iter();
-        named
-            .map(|(name, value)| (name.to_owned(), value))
-            .collect()
-    }
-}
 
 /// Returns the help text of `--nemesis`.
 fn faults_to_choose_from() -> String {

@@ -68,7 +68,7 @@ impl TestOptions {
 
     /// Uses the delay of nodes with which a schedule was recorded, unless the user set one.
     pub(in crate::command) fn use_recorded_delay(&mut self, schedule: &Schedule) {
-        if !self.is_virtual() || self.turn_latency.is_some() || schedule.arguments.is_empty() {
+        if !self.is_virtual() || self.turn_latency.is_some() || !schedule.has_command() {
             return;
         }
         let recorded = schedule.recorded(TURN_LATENCY);

@@ -8,9 +8,9 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
-use super::attempt::Attempt;
-use super::options::GivenArguments;
+use crate::engine::journal::MissingReply;
 use crate::outcome::results;
+use crate::outcome::tested::Tested;
 use crate::report::store::RunDir;
 use crate::verdict::Validity;
 use glomer_engine::version::{self, Versioned};
@@ -20,66 +20,69 @@ const SHOWN_ELSEWHERE: [&str; 5] = ["workload", "program", "nodes", "clock", "ne
 
 /// The summary of a run.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(super) struct RunSummary {
+pub(crate) struct RunSummary {
     /// Verdict of the run.
-    pub(super) verdict: Option<String>,
+    pub(crate) verdict: Option<String>,
     /// The main reason why the run is not valid, in a sentence.
-    pub(super) reason: Option<String>,
+    pub(crate) reason: Option<String>,
     /// Number of nodes.
-    pub(super) nodes: Option<usize>,
+    pub(crate) nodes: Option<usize>,
     /// The given options, with their values.
-    pub(super) options: Vec<(String, String)>,
+    pub(crate) options: Vec<(String, String)>,
     /// Names of the faults.
-    pub(super) faults: Vec<String>,
+    pub(crate) faults: Vec<String>,
     /// `real` or `virtual`.
-    pub(super) clock: Option<String>,
+    pub(crate) clock: Option<String>,
     /// Random seed of the run.
-    pub(super) seed: Option<u64>,
+    pub(crate) seed: Option<u64>,
     /// Duration of the run in seconds, by its own clock.
-    pub(super) seconds: Option<f64>,
+    pub(crate) seconds: Option<f64>,
     /// Whether the run ended before its final operations. Earlier versions did not store it.
     #[serde(default)]
-    pub(super) lacks_final_phase: Option<bool>,
+    pub(crate) lacks_final_phase: Option<bool>,
     /// A change to a message with which the run would have been valid, as for `--what-if`. Earlier
     /// versions did not store it.
     #[serde(default)]
-    pub(super) remedy: Option<String>,
+    pub(crate) remedy: Option<String>,
+    /// Requests to which nodes wrote something other than a reply.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) missing_replies: Vec<MissingReply>,
+    /// Problems that a test found beside its checkers.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) objections: Vec<String>,
+    /// The command that repeats the run of a test.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) test_command: Option<String>,
 }
 
 impl RunSummary {
     const FILE: &str = "run.json";
     const VERSION: u64 = 1;
 
-    /// Returns the summary of a run that these arguments repeat.
-    pub(super) fn of(attempt: &Attempt, arguments: &GivenArguments) -> RunSummary {
-        let (expected, options) = (&attempt.expected, &attempt.options);
-        let (run, results) = (&attempt.run, &attempt.results);
-        let is_given = |name: &str| {
-            let flag = format!("--{name}");
-            arguments.names().any(|given| given.starts_with(&flag))
-        };
-        let mut given = options.described(expected);
-        given.retain(|(name, _)| is_given(name) && !SHOWN_ELSEWHERE.contains(&name.as_str()));
-        let is_virtual = options.is_virtual();
+    /// Returns the summary of a run. `given` has the options that a list may show.
+    pub(crate) fn of(tested: &Tested, mut given: Vec<(String, String)>) -> RunSummary {
+        let (run, results, case) = (&tested.run, &tested.results, tested.case());
+        given.retain(|(name, _)| !SHOWN_ELSEWHERE.contains(&name.as_str()));
         let end = run.history.0.last().map_or(0, |op| op.time);
         RunSummary {
             verdict: Some(results.validity.to_string()),
-            reason: reason(attempt),
-            nodes: Some(expected.setting.nodes.len()),
+            reason: reason(tested),
+            nodes: Some(case.plan.setting.nodes.len()),
             options: given,
-            faults: (options.nemesis.iter())
-                .map(|fault| fault.name().to_owned())
-                .collect(),
-            clock: Some(if is_virtual { "virtual" } else { "real" }.to_owned()),
-            seed: Some(expected.seed),
+            faults: case.faults().into_iter().map(str::to_owned).collect(),
+            clock: Some(case.turn_latency.map_or("real", |_| "virtual").to_owned()),
+            seed: Some(tested.seed),
             seconds: Some(end as f64 / 1e9),
             lacks_final_phase: Some(run.lacks_final_phase),
             remedy: results.why.remedy.as_ref().map(ToString::to_string),
+            missing_replies: run.journal.missing_replies().to_vec(),
+            objections: tested.objections.clone(),
+            test_command: None,
         }
     }
 
     /// Returns the summary of a run that has not ended.
-    pub(super) fn running() -> RunSummary {
+    pub(crate) fn running() -> RunSummary {
         RunSummary {
             verdict: Some("running".to_owned()),
             ..RunSummary::default()
@@ -90,7 +93,7 @@ impl RunSummary {
     ///
     /// # Errors
     /// If the file cannot be written.
-    pub(super) fn write(&self, dir: &RunDir) -> io::Result<()> {
+    pub(crate) fn write(&self, dir: &RunDir) -> io::Result<()> {
         let versioned = Versioned {
             version: Self::VERSION,
             object: self,
@@ -101,7 +104,7 @@ impl RunSummary {
 
     /// Reads the summary of the run in `dir`. If `run.json` cannot be read, the verdict comes from
     /// the results, and the reason has the error.
-    pub(super) fn read(dir: &Path) -> RunSummary {
+    pub(crate) fn read(dir: &Path) -> RunSummary {
         let summary = read(dir, Self::FILE, |json| {
             version::check(json, Self::VERSION)?;
             serde_json::from_str(json)
@@ -139,17 +142,16 @@ fn read<T>(
 }
 
 /// Returns the main reason why a run is not valid, in a sentence.
-fn reason(attempt: &Attempt) -> Option<String> {
-    if let Some(problem) = &attempt.run.problem {
-        let problem = problem.to_string();
+fn reason(tested: &Tested) -> Option<String> {
+    if let Some(problem) = tested.problems() {
         return problem.lines().next().map(str::to_owned);
     }
-    if attempt.results.validity == Validity::True {
+    if tested.validity() == Validity::True {
         return None;
     }
-    let reason = attempt.results.why.reasons().first();
+    let reason = tested.reasons().next();
     Some(reason.map_or_else(
-        || attempt.main_failure(),
+        || tested.main_failure(),
         |reason| reason.headline().to_owned(),
     ))
 }
