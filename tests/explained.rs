@@ -85,7 +85,10 @@ struct Moody {
 #[handler("generate", reply = "id")]
 fn generate(node: &mut Moody) -> u64 {
     node.requests += 1;
-    assert!(node.requests.is_multiple_of(2), "an odd request");
+    assert!(
+        node.requests.is_multiple_of(2),
+        "an odd request\nin two lines"
+    );
     node.requests
 }
 

@@ -40,8 +40,8 @@ pub(super) struct StoredRun {
     pub(super) replay: String,
 }
 
-/// Figures of the original run that do not follow from its files.
-const MEASURED: [&str; 3] = ["net", "lateness", "clock"];
+/// Figures of the original run that do not follow from its files. Logs may lack errors of nodes.
+const MEASURED: [&str; 4] = ["net", "lateness", "clock", "node-errors"];
 
 /// Reads the run in `dir`, which any version of Glomer wrote, and checks it with today's checkers.
 ///
