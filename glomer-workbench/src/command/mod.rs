@@ -16,7 +16,6 @@ mod other_workload;
 pub mod program;
 mod recorded_messages;
 mod repeat;
-
 mod saving;
 mod scratch;
 mod search;

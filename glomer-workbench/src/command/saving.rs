@@ -15,13 +15,10 @@ use super::this_program::{shell_command, this_program};
 use crate::drivers::disks::Disks;
 use crate::drivers::logs::{LOG, TIMES};
 use crate::drivers::{NodeKind, node_names, spool, states};
-use crate::report::summary::RunSummary;
-
 use crate::faults::MessageChange;
-
 use crate::outcome::diagram::diagram_within;
-
 use crate::report::store::{RunDir, SCHEDULE, SMALLEST};
+use crate::report::summary::RunSummary;
 use crate::report::{self, compare};
 
 impl Job<'_> {
@@ -92,11 +89,11 @@ impl Job<'_> {
             "\n\nReport: {}\nTo repeat this run:\n  {replay}",
             page.display()
         );
+        // A test cannot run the program of `--always`, and would pass.
         if let NodeKind::Processes(launch) = self.nodes
             && is_built_by_cargo(&launch.program)
-            // A test cannot run the program of `--always`, and would pass.
-&& attempt.options.always.is_none()
-&& let Some(test) = attempt.case().as_test(&file.canonicalize()?)
+            && attempt.options.always.is_none()
+            && let Some(test) = attempt.case().as_test(&file.canonicalize()?)
         {
             text += &format!("\nTo repeat it in `cargo test`:\n  {test}");
         }

@@ -1,7 +1,6 @@
 //! The options of `glomer test`.
 
 mod arguments;
-
 mod drawn;
 mod plan;
 mod swarm;
