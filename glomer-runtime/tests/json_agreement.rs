@@ -414,3 +414,50 @@ fn sent_values_come_back_unchanged() {
     let mut cluster = Cluster::<State>::new(1).start();
     on_bodies(1000, |fields, _| all_come_back(&mut cluster, fields));
 }
+
+#[handler("verbatim", reply = "text")]
+fn verbatim(_: &State, a: Box<RawValue>) -> String {
+    Box::<str>::from(a).into()
+}
+
+#[test]
+fn a_field_keeps_its_exact_text_in_every_spelling() {
+    let mut node = node();
+    let numbers = ["0", "12", "-3", "1.50", "1e3", "18446744073709551616"];
+    let others = [
+        r#""""#,
+        r#""é,}""#,
+        r#""a\"b""#,
+        r#""\\""#,
+        "[1, 2]",
+        "null",
+    ];
+    for value in numbers.into_iter().chain(others) {
+        for name in [r#""a":"#, "\"a\":\t ", r#""a" : "#, r#""\u0061":"#] {
+            for (end, place) in [("", 0), ("", 1), (" ", 0), (" ", 1)] {
+                let field = [format!("{name}{value}{end}")];
+                let reply = ask(&mut node, "verbatim", &field, place);
+                assert_eq!(reply["text"], value, "{field:?}");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_line_with_an_invalid_number_or_string_is_not_a_message() {
+    let mut node = node();
+    let _ = node.take_output();
+    for (value, replies) in [
+        ("7", 1),
+        ("", 0),
+        ("07", 0),
+        ("\u{c}7", 0),
+        ("\"\t\"", 0),
+        ("\"a", 0),
+    ] {
+        let line =
+            format!(r#"{{"src":"c1","body":{{"type":"verbatim","msg_id":1,"a":1,"b":{value}}}}}"#);
+        node.handle(Duration::ZERO, line.as_bytes());
+        assert_eq!(node.take_output().messages().count(), replies, "{line}");
+    }
+}

@@ -5,7 +5,6 @@ use std::borrow::Cow;
 use serde::de::value::StrDeserializer;
 use serde::de::{self, DeserializeOwned, DeserializeSeed, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, forward_to_deserialize_any};
-use serde_json::value::RawValue;
 
 use super::error::Error;
 use super::fields::Fields;
@@ -83,7 +82,7 @@ fn fault<T: DeserializeOwned>(reader: Reader<'_, '_>, error: serde_json::Error) 
     }
 }
 
-/// The name by which `serde_json` asks for a [`RawValue`].
+/// The name by which `serde_json` asks for a `RawValue`.
 const RAW_VALUE: &str = "$serde_json::private::RawValue";
 
 /// A body as serde's data model: an object. A type sees the fields of the header only if it names
@@ -177,7 +176,7 @@ impl<'de> Deserializer<'de> for Reader<'_, 'de> {
 struct Entries<'de, I> {
     fields: I,
     /// The value of the field whose name was read last.
-    value: Option<&'de RawValue>,
+    value: Option<&'de str>,
 }
 
 impl<'a, 'de: 'a, I: Iterator<Item = &'a RawField<'de>>> MapAccess<'de> for Entries<'de, I> {
@@ -201,7 +200,7 @@ impl<'a, 'de: 'a, I: Iterator<Item = &'a RawField<'de>>> MapAccess<'de> for Entr
         let Some(value) = self.value.take() else {
             return Err(de::Error::custom("a value without its name"));
         };
-        whole(value.get(), seed)
+        whole(value, seed)
     }
 }
 

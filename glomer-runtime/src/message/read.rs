@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use std::fmt;
 
 use serde::de::{self, DeserializeSeed, IgnoredAny, MapAccess, Visitor};
-use serde::{Deserialize, Deserializer, Serializer};
+use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
 
 /// One message, borrowed from its line.
@@ -21,7 +21,7 @@ impl<'a> Envelope<'a> {
     /// Reads one line, like [`read`]. After an error, do not use the contents.
     pub(crate) fn read(&mut self, line: &'a [u8]) -> Result<(), Defect> {
         self.line = std::str::from_utf8(line).map_err(Defect::Utf8)?;
-        whole(self.line, Fill(self)).map_err(Defect::Json)
+        whole(self.line, Fill(self.line, self)).map_err(Defect::Json)
     }
 
     /// Reads the receiver of the message, which a node seldom needs.
@@ -48,7 +48,8 @@ pub(crate) struct RawBody<'a> {
 #[derive(Debug)]
 pub(super) struct RawField<'a> {
     pub(super) name: Cow<'a, str>,
-    pub(super) value: &'a RawValue,
+    /// Valid JSON.
+    pub(super) value: &'a str,
     is_header: bool,
 }
 
@@ -142,11 +143,11 @@ pub(super) fn cause(error: &serde_json::Error) -> String {
 #[derive(Deserialize)]
 struct Text<'a>(#[serde(borrow)] Cow<'a, str>);
 
-/// The place to read a value into. Returning it from one function to the next would copy it several
-/// times.
-struct Fill<'t, T>(&'t mut T);
+/// The whole text, and the place to read a value into. Returning the value from one function to the next
+/// would copy it several times.
+struct Fill<'de, 't, T>(&'de str, &'t mut T);
 
-impl<'de, T> DeserializeSeed<'de> for Fill<'_, T>
+impl<'de, T> DeserializeSeed<'de> for Fill<'de, '_, T>
 where
     Self: Visitor<'de, Value = ()>,
 {
@@ -167,7 +168,7 @@ enum Part {
     Other,
 }
 
-impl<'de> Visitor<'de> for Fill<'_, Envelope<'de>> {
+impl<'de> Visitor<'de> for Fill<'de, '_, Envelope<'de>> {
     type Value = ();
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -175,7 +176,7 @@ impl<'de> Visitor<'de> for Fill<'_, Envelope<'de>> {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<(), A::Error> {
-        let Envelope { src, body, .. } = self.0;
+        let Envelope { src, body, .. } = self.1;
         let (mut has_src, mut has_body) = (false, false);
         while let Some(part) = map.next_key()? {
             match part {
@@ -184,7 +185,7 @@ impl<'de> Visitor<'de> for Fill<'_, Envelope<'de>> {
                     has_src = true;
                 }
                 Part::Body => {
-                    map.next_value_seed(Fill(&mut *body))?;
+                    map.next_value_seed(Fill(self.0, &mut *body))?;
                     has_body = true;
                 }
                 Part::Other => drop(map.next_value::<IgnoredAny>()?),
@@ -200,7 +201,7 @@ impl<'de> Visitor<'de> for Fill<'_, Envelope<'de>> {
     }
 }
 
-impl<'de> Visitor<'de> for Fill<'_, RawBody<'de>> {
+impl<'de> Visitor<'de> for Fill<'de, '_, RawBody<'de>> {
     type Value = ();
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -208,12 +209,19 @@ impl<'de> Visitor<'de> for Fill<'_, RawBody<'de>> {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<(), A::Error> {
-        let body = self.0;
+        let Fill(text, body) = self;
         body.fields.clear();
         body.fields.reserve(FEW);
         let (mut kind, mut msg_id, mut in_reply_to) = (None, None, None);
         while let Some(Text(name)) = map.next_key()? {
-            let value: &RawValue = map.next_value()?;
+            let plain = match name {
+                Cow::Borrowed(name) => plain_value(text, name),
+                Cow::Owned(_) => None,
+            };
+            let value = match plain {
+                Some(plain) => map.next_value().map(|IgnoredAny| plain)?,
+                None => map.next_value::<&RawValue>()?.get(),
+            };
             let header = match &*name {
                 "type" => Some(&mut kind),
                 "msg_id" => Some(&mut msg_id),
@@ -222,7 +230,7 @@ impl<'de> Visitor<'de> for Fill<'_, RawBody<'de>> {
             };
             let is_header = header.is_some();
             if let Some(header) = header {
-                *header = Some(value.get());
+                *header = Some(value);
             }
             body.fields.push(RawField {
                 name,
@@ -235,6 +243,20 @@ impl<'de> Visitor<'de> for Fill<'_, RawBody<'de>> {
         body.in_reply_to = integer(in_reply_to, "in_reply_to")?;
         Ok(())
     }
+}
+
+/// Returns the value after `name`, a part of `text`, if it is only digits or a string without escapes.
+/// `serde_json` must still check the value. It checks a [`RawValue`] twice, which takes a tenth of an echo.
+fn plain_value<'a>(text: &'a str, name: &str) -> Option<&'a str> {
+    let end = name.as_ptr().addr() - text.as_ptr().addr() + name.len();
+    let rest = text[end..].strip_prefix("\":")?.trim_ascii_start();
+    let bytes = rest.as_bytes();
+    if let [b'"', content @ ..] = bytes {
+        let length = memchr::memchr2(b'"', b'\\', content)?;
+        return (content[length] == b'"').then(|| &rest[..length + 2]);
+    }
+    let length = bytes.iter().position(|byte| !byte.is_ascii_digit())?;
+    matches!(bytes[length], b',' | b'}').then(|| &rest[..length])
 }
 
 /// Reads the string of a `type`.
@@ -267,7 +289,7 @@ impl<'a> RawBody<'a> {
     /// Reads the text of a body.
     pub(crate) fn of(text: &'a str) -> serde_json::Result<Self> {
         let mut body = Self::default();
-        whole(text, Fill(&mut body))?;
+        whole(text, Fill(text, &mut body))?;
         Ok(body)
     }
 
@@ -278,10 +300,16 @@ impl<'a> RawBody<'a> {
 
     /// Writes the body again, with this part of its header.
     pub(super) fn text(&self, header: Shown) -> serde_json::Result<Vec<u8>> {
-        let mut text = Vec::new();
-        let fields = self.fields(header);
-        serde_json::Serializer::new(&mut text)
-            .collect_map(fields.map(|field| (&field.name, field.value)))?;
+        let mut text = vec![b'{'];
+        for field in self.fields(header) {
+            if text.len() > 1 {
+                text.push(b',');
+            }
+            serde_json::to_writer(&mut text, &field.name)?;
+            text.push(b':');
+            text.extend_from_slice(field.value.as_bytes());
+        }
+        text.push(b'}');
         Ok(text)
     }
 
@@ -292,12 +320,12 @@ impl<'a> RawBody<'a> {
 }
 
 /// The fields of a reply, until the future of its rpc reads them. Only the future knows their types.
-pub(crate) struct KeptReply(Vec<(Box<str>, Box<RawValue>)>);
+pub(crate) struct KeptReply(Vec<(Box<str>, Box<str>)>);
 
 impl KeptReply {
     pub(crate) fn of(body: &RawBody<'_>) -> KeptReply {
         let fields = body.fields(Shown::Nothing);
-        let fields = fields.map(|field| (Box::from(&*field.name), field.value.to_owned()));
+        let fields = fields.map(|field| (Box::from(&*field.name), Box::from(field.value)));
         KeptReply(fields.collect())
     }
 
