@@ -79,8 +79,7 @@ impl Bodies {
         };
         let begin = same(body, &other);
         let (rest, others) = (&body[begin..], &other[begin..]);
-        let end = rest.bytes().rev().zip(others.bytes().rev());
-        let end = end.take_while(|(one, other)| one == other).count();
+        let end = equal_length(rest, others, |text, length| &text[text.len() - length..]);
         let end = rest[rest.len() - end..].trim_start_matches(is_word).len();
         let mut rest = &rest[..rest.len() - end];
         if rest.len() < SHORTEST {
@@ -105,9 +104,23 @@ impl Bodies {
 /// Returns the number of equal characters at the start of two texts. Words and numbers stay whole,
 /// so that a search finds them in the stored texts.
 fn same(one: &str, other: &str) -> usize {
-    let pairs = one.bytes().zip(other.bytes());
-    let same = pairs.take_while(|(one, other)| one == other).count();
+    let same = equal_length(one, other, |text, length| &text[..length]);
     one[..same].trim_end_matches(is_word).len()
+}
+
+/// Returns the greatest length at which `part`, the start or the end, of two texts is equal. This crate is not
+/// optimised, so a binary search with whole slices is much faster than a loop over bytes.
+fn equal_length(one: &str, other: &str, part: fn(&[u8], usize) -> &[u8]) -> usize {
+    let (mut least, mut most) = (0, one.len().min(other.len()));
+    while least < most {
+        let length = (least + most).div_ceil(2);
+        if part(one.as_bytes(), length) == part(other.as_bytes(), length) {
+            least = length;
+        } else {
+            most = length - 1;
+        }
+    }
+    least
 }
 
 /// Returns the places from which two texts with different starts continue in the same way. Such a
