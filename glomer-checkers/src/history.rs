@@ -19,11 +19,12 @@ mod requests;
 mod table;
 pub mod typed;
 
-use std::collections::HashMap;
 use std::fmt::{self, Write};
 use std::io;
 use std::path::Path;
 use std::str::FromStr;
+
+use rustc_hash::FxHashMap;
 
 use crate::edn::EdnError;
 
@@ -146,7 +147,7 @@ impl History {
     /// without an invocation stands for both.
     pub fn pairs(&self) -> Vec<(&Op, Option<&Op>)> {
         let mut pairs: Vec<(&Op, Option<&Op>)> = Vec::with_capacity(self.0.len() / 2);
-        let mut under_way = HashMap::new();
+        let mut under_way = FxHashMap::default();
         for op in self.client_ops() {
             if op.kind == OpType::Invoke {
                 under_way.insert(op.process, pairs.len());

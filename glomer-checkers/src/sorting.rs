@@ -1,8 +1,9 @@
-//! Sorting that is compiled once.
+//! Sorting and grouping that are compiled once.
 //!
 //! The standard library compiles its sort again for each call with a closure, and for each `collect` into
-//! a `BTreeMap` or `BTreeSet`. That would be a third of the checkers' code, and of their time to build. Use
-//! the standard library only where a benchmark needs its speed.
+//! a `BTreeMap` or `BTreeSet`. It also compiles the tree itself for each type of key and value. That would be
+//! half of the checkers' code, and of their time to build. Use a tree only where it changes while its order is
+//! needed, and the standard sort only where a benchmark needs its speed.
 
 use std::cmp::Ordering;
 
@@ -57,6 +58,33 @@ fn permute(mut order: Vec<usize>, swap: &mut dyn FnMut(usize, usize)) {
             place = from;
         }
     }
+}
+
+/// Returns the different items, in ascending order.
+pub fn distinct<T: Ord>(items: impl IntoIterator<Item = T>) -> Vec<T> {
+    let mut items: Vec<T> = items.into_iter().collect();
+    items.arrange();
+    items.dedup();
+    items
+}
+
+/// Returns the entries of a map, by ascending key.
+pub fn by_key<K: Ord, V>(entries: impl IntoIterator<Item = (K, V)>) -> Vec<(K, V)> {
+    let mut entries: Vec<(K, V)> = entries.into_iter().collect();
+    entries.arrange_by(|(one, _), (other, _)| one.cmp(other));
+    entries
+}
+
+/// Returns the values of each key in their given order, by ascending key.
+pub fn grouped<K: Ord, V>(entries: impl IntoIterator<Item = (K, V)>) -> Vec<(K, Vec<V>)> {
+    let mut groups: Vec<(K, Vec<V>)> = Vec::new();
+    for (key, value) in by_key(entries) {
+        match groups.last_mut() {
+            Some((last, values)) if *last == key => values.push(value),
+            _ => groups.push((key, vec![value])),
+        }
+    }
+    groups
 }
 
 /// Collects items one by one, without the sort that `collect` uses for trees.

@@ -1,11 +1,9 @@
 //! Checks banks: transfers between accounts must preserve the total balance.
 
-use std::collections::BTreeMap;
-
 use crate::edn::Edn;
 use crate::history::Excerpt;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
-use crate::sorting::Arrange;
+use crate::sorting::{Arrange, grouped};
 use crate::verdict::{Reason, Validity, Verdict, entry};
 
 /// The meaning of an operation for a bank.
@@ -215,12 +213,10 @@ impl Bank {
 }
 
 fn most_frequent(totals: impl Iterator<Item = i128>) -> i128 {
-    let mut counts: BTreeMap<i128, usize> = BTreeMap::new();
-    for total in totals {
-        *counts.entry(total).or_default() += 1;
-    }
-    let most = counts.into_iter().max_by_key(|(_, count)| *count);
-    most.map_or(0, |(total, _)| total)
+    let mut totals: Vec<i128> = totals.collect();
+    totals.arrange();
+    let most = totals.chunk_by(i128::eq).max_by_key(|same| same.len());
+    most.map_or(0, |same| same[0])
 }
 
 fn number(value: i128) -> Edn {
@@ -237,10 +233,7 @@ fn shown(wrong: &Wrong) -> Edn {
 
 /// Returns the errors, grouped by type.
 fn errors(wrong: &[Wrong]) -> Edn {
-    let mut kinds: BTreeMap<&str, Vec<&Wrong>> = BTreeMap::new();
-    for wrong in wrong {
-        kinds.entry(wrong.kind).or_default().push(wrong);
-    }
+    let kinds = grouped(wrong.iter().map(|wrong| (wrong.kind, wrong)));
     Edn::map(kinds.into_iter().map(|(kind, wrong)| {
         let worst = wrong.iter().max_by_key(|wrong| wrong.badness);
         let figures = Edn::map([

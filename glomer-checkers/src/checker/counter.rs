@@ -1,11 +1,11 @@
 //! Checks counters: the final value must be the sum of all additions.
 
-use std::collections::BTreeMap;
+use rustc_hash::FxHashMap;
 
 use super::final_reads;
 use crate::edn::Edn;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
-use crate::sorting::Arrange;
+use crate::sorting::{Arrange, by_key};
 use crate::verdict::{Reason, Validity, Verdict, entry, listed};
 
 /// The maximum number of ranges of acceptable sums. Clients usually add small numbers, so that the
@@ -385,18 +385,19 @@ fn come_to<Op, Output>(
     may_be: impl Fn(&Operation<Op, Output>) -> bool,
 ) -> Option<(String, Vec<usize>)> {
     let added = || added.iter().filter(|(operation, _)| may_be(operation));
-    let mut sums: BTreeMap<&str, i128> = BTreeMap::new();
+    let mut sums: FxHashMap<&str, i128> = FxHashMap::default();
     for (operation, delta) in added() {
         if let Some(node) = history.node(operation.process) {
             *sums.entry(node).or_default() += delta;
         }
     }
-    let all: Vec<&str> = sums.keys().copied().collect();
+    let sums = by_key(sums);
+    let all: Vec<&str> = sums.iter().map(|(node, _)| *node).collect();
     let of_nodes = |nodes: &[&str]| {
         let text = format!("the sum of all additions by {}", listed(nodes));
         Some((text, Vec::new()))
     };
-    if !all.is_empty() && sums.values().sum::<i128>() == wanted {
+    if !all.is_empty() && sums.iter().map(|(_, sum)| sum).sum::<i128>() == wanted {
         return of_nodes(&all);
     }
     let same: Vec<_> = added().filter(|(_, delta)| *delta == wanted).collect();
@@ -416,7 +417,6 @@ fn come_to<Op, Output>(
         let operations = same.iter().map(|(operation, _)| operation.invoked.index);
         return Some((text, operations.collect()));
     }
-    let sums: Vec<(&str, i128)> = sums.into_iter().collect();
     let chosen = |subset: u32| {
         let sums = sums.iter().enumerate();
         sums.filter(move |(place, _)| subset >> place & 1 == 1)

@@ -1,9 +1,7 @@
 //! Runs whose final phase showed nothing.
 
-use std::collections::BTreeSet;
-
 use crate::history::typed::TypedHistory;
-use crate::sorting::tree;
+use crate::sorting::distinct;
 use crate::verdict::{Reason, listed};
 
 /// Maximum number of nodes that the reason names.
@@ -12,17 +10,17 @@ const MAX_NAMED: usize = 8;
 /// Returns the reason for a history whose final reads all failed. Such a history does not show what
 /// the nodes hold in the end.
 pub(super) fn all_failed<Op, Output>(history: &TypedHistory<Op, Output>) -> Option<Reason> {
-    let mut asked = BTreeSet::new();
+    let mut asked = Vec::new();
     for read in history.iter().filter(|operation| operation.is_final) {
         if read.output().is_some() {
             return None;
         }
-        asked.insert(read.process);
+        asked.push(read.process);
     }
     if asked.is_empty() {
         return None;
     }
-    let nodes: BTreeSet<String> = tree(asked.iter().map(|process| history.who(*process)));
+    let nodes = distinct(asked.iter().map(|process| history.who(*process)));
     let mut named: Vec<&str> = nodes.iter().map(String::as_str).collect();
     let others = named.split_off(named.len().min(MAX_NAMED)).len();
     let others = format!("{others} others");

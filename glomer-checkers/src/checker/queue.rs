@@ -1,7 +1,8 @@
 //! Checks queues: every element that is enqueued must be dequeued, once.
 
-use std::collections::HashMap;
 use std::hash::Hash;
+
+use rustc_hash::FxHashMap;
 
 use crate::edn::Edn;
 use crate::history::Excerpt;
@@ -110,23 +111,24 @@ pub fn queue<'h, Op, Output, E>(
 where
     E: Clone + Eq + Hash + Into<Edn>,
 {
-    let mut elements: HashMap<E, Element> = HashMap::new();
+    let mut elements: FxHashMap<E, Element> = FxHashMap::default();
     // The number of elements that indeterminate operations may have dequeued.
     let (mut taken, mut unknown_drain) = (0, false);
     let mut emptied: Option<Moment> = None;
     let mut last_in: Option<Moment> = None;
-    let of = |elements: &mut HashMap<E, Element>, element: E, see: &mut dyn FnMut(&mut Element)| {
-        let value = element.clone();
-        see(elements.entry(element).or_insert_with(|| Element {
-            value: value.into(),
-            attempts: 0,
-            acknowledged: 0,
-            first: None,
-            known: None,
-            out: Vec::new(),
-            failed: None,
-        }));
-    };
+    let of =
+        |elements: &mut FxHashMap<E, Element>, element: E, see: &mut dyn FnMut(&mut Element)| {
+            let value = element.clone();
+            see(elements.entry(element).or_insert_with(|| Element {
+                value: value.into(),
+                attempts: 0,
+                acknowledged: 0,
+                first: None,
+                known: None,
+                out: Vec::new(),
+                failed: None,
+            }));
+        };
     for operation in history {
         let Some(what) = what(operation) else {
             continue;

@@ -13,7 +13,6 @@
 mod element;
 mod watched;
 
-use std::collections::BTreeMap;
 use std::hash::Hash;
 
 use self::element::{Durability, Element, Known, MadeUp};
@@ -241,7 +240,7 @@ fn verdict<Op, Output, E: Clone + Into<Edn> + Ord>(
         reasons = vec![reason];
     }
     let verdict = reasons.into_iter().fold(verdict, Verdict::because);
-    let first = duplicated.first_key_value();
+    let first = duplicated.first();
     let warning = first.map(|(element, times)| {
         format!(
             "reads returned {} elements more than once, such as {}, {times} times in one \
@@ -278,7 +277,7 @@ fn edn(element: &(impl Clone + Into<Edn>)) -> Edn {
 
 fn results<E: Clone + Into<Edn>>(
     elements: &[Element<'_, E>],
-    duplicated: &BTreeMap<&E, usize>,
+    duplicated: &[(&E, usize)],
 ) -> Verdict {
     let outcomes: Vec<(&Element<'_, E>, Durability)> = elements
         .iter()

@@ -1,11 +1,12 @@
 //! Counts the outcomes of operations, in total and by function.
 
-use std::collections::BTreeMap;
+use rustc_hash::FxHashMap;
 
 use crate::edn::Edn;
 use crate::history::{History, OpType};
 
 use super::{Validity, Verdict};
+use crate::sorting::by_key;
 use crate::verdict::Reason;
 
 #[derive(Default)]
@@ -69,12 +70,13 @@ const MAY_NEVER_SUCCEED: [&str; 2] = ["crash", "debug-topic-partitions"];
 /// ```
 pub fn stats(history: &History) -> Verdict {
     let mut all = Counts::default();
-    let mut by_f: BTreeMap<&str, Counts> = BTreeMap::new();
+    let mut by_f: FxHashMap<&str, Counts> = FxHashMap::default();
     for op in history.client_ops().filter(|op| op.kind != OpType::Invoke) {
         all.add(op.kind);
         by_f.entry(&op.f).or_default().add(op.kind);
     }
-    let never: Vec<(&&str, &Counts)> = by_f
+    let by_f = by_key(by_f);
+    let never: Vec<&(&str, Counts)> = by_f
         .iter()
         .filter(|(f, counts)| counts.ok == 0 && !MAY_NEVER_SUCCEED.contains(f))
         .collect();

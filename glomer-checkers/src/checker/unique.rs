@@ -1,7 +1,5 @@
 //! Checks identifiers: each operation must get a different one.
 
-use std::collections::BTreeMap;
-
 use crate::edn::Edn;
 use crate::history::Excerpt;
 use crate::history::typed::{Moment, Operation, TypedHistory};
@@ -47,16 +45,15 @@ pub fn unique<Op, Output>(history: &TypedHistory<Op, Output>) -> Verdict
 where
     Output: Clone + Into<Edn> + Ord,
 {
-    let mut acknowledged = 0_usize;
-    let mut ids: BTreeMap<&Output, usize> = BTreeMap::new();
-    for id in history.iter().filter_map(|op| op.output()) {
-        acknowledged += 1;
-        *ids.entry(id).or_default() += 1;
-    }
+    let mut ids: Vec<&Output> = history.iter().filter_map(|op| op.output()).collect();
+    ids.arrange();
+    let acknowledged = ids.len();
     let end = |id: Option<&&Output>| Edn::from(id.copied().cloned());
-    let range = Edn::vector([end(ids.keys().next()), end(ids.keys().next_back())]);
+    let range = Edn::vector([end(ids.first()), end(ids.last())]);
+    let repeated = ids.chunk_by(|one, other| one == other);
+    let repeated = repeated.filter(|same| same.len() > 1);
     let mut duplicated: Vec<(&Output, usize)> =
-        ids.into_iter().filter(|(_, count)| *count > 1).collect();
+        repeated.map(|same| (same[0], same.len())).collect();
     let duplicated_count = duplicated.len();
     // Show the most frequent values, and of equally frequent ones the greatest, sorted by value.
     duplicated.arrange_by_key(|(_, count)| *count);
@@ -71,6 +68,9 @@ where
         .figure("duplicated-count", duplicated_count)
         .figure("duplicated", Edn::Map(shown.collect()))
         .figure("range", range);
+    if duplicated_count == 0 {
+        return verdict;
+    }
     let reason = again(history).map(|reason| reason.and_others(duplicated_count - 1, "id"));
     reason.into_iter().fold(verdict, Verdict::because)
 }
@@ -83,12 +83,10 @@ fn again<Op, Output: Clone + Into<Edn> + Ord>(
         .iter()
         .filter_map(|operation| Some((operation.completed?, operation, operation.output()?)))
         .collect();
-    ends.arrange_by_key(|(at, ..)| *at);
-    let mut first: BTreeMap<&Output, (Moment, &Operation<Op, Output>)> = BTreeMap::new();
-    let (id, earlier, later) = ends.into_iter().find_map(|(at, operation, id)| {
-        let earlier = first.insert(id, (at, operation))?;
-        Some((id, earlier, (at, operation)))
-    })?;
+    ends.arrange_by_key(|(at, _, id)| (*id, *at));
+    let repeated = ends.windows(2).filter(|pair| pair[0].2 == pair[1].2);
+    let first = repeated.min_by_key(|pair| pair[1].0)?;
+    let (id, [earlier, later]) = (first[1].2, [first[0], first[1]].map(|(at, op, _)| (at, op)));
     let id: Edn = id.clone().into();
     let shown = |(at, operation): (Moment, &Operation<Op, Output>)| {
         let (who, index) = (history.who(operation.process), operation.invoked.index);

@@ -1,6 +1,6 @@
 //! Collects the entries of a history, and puts them in order.
 
-use std::collections::{HashMap, HashSet};
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::HistoryError;
 use super::clock::Clock;
@@ -25,7 +25,7 @@ pub(super) struct Collector {
     /// The first entry whose time is before that of the entry before it.
     first_back: Option<usize>,
     /// The names of clients, with the numbers of their processes until the end of the file.
-    names: HashMap<String, u64>,
+    names: FxHashMap<String, u64>,
 }
 
 /// A history, and what its reader should know about the file.
@@ -40,7 +40,7 @@ impl Collector {
             has_indices: false,
             has_times: true,
             first_back: None,
-            names: HashMap::new(),
+            names: FxHashMap::default(),
         }
     }
 
@@ -170,7 +170,7 @@ fn id(op: &Op) -> Edn {
 
 /// Checks that each process has one operation at a time.
 fn check_processes(ops: &[Op]) -> Result<(), HistoryError> {
-    let mut under_way = HashSet::new();
+    let mut under_way = FxHashSet::default();
     for (position, op) in ops.iter().enumerate() {
         let Process::Client(number) = op.process else {
             continue;
@@ -193,7 +193,7 @@ fn check_processes(ops: &[Op]) -> Result<(), HistoryError> {
 
 /// Assigns processes to entries that have none. Each operation in flight gets a process of its own.
 fn find_processes(ops: &mut [Op]) -> Result<(), HistoryError> {
-    let mut under_way: HashSet<u64> = HashSet::new();
+    let mut under_way: FxHashSet<u64> = FxHashSet::default();
     let mut open: Vec<(u64, usize)> = Vec::new();
     for position in 0..ops.len() {
         let (before, rest) = ops.split_at_mut(position);

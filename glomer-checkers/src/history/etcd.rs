@@ -3,10 +3,10 @@
 //! Each line is an operation of Porcupine, with the times of its call and its return. A request may
 //! access several keys. This module turns each access into an operation on a register of its own.
 
-use std::collections::{BTreeSet, HashMap};
+use rustc_hash::FxHashMap;
 
 use crate::edn::Edn;
-use crate::sorting::Arrange;
+use crate::sorting::{Arrange, distinct};
 
 use super::entry::{Op, OpType, Process};
 
@@ -47,7 +47,7 @@ impl Access {
 /// Returns the position and the error of an operation with another form.
 pub(super) fn history(operations: &[Edn]) -> Result<Vec<Op>, (usize, String)> {
     // The keys that lose their values when a lease is revoked.
-    let mut leased: HashMap<i64, BTreeSet<Edn>> = HashMap::new();
+    let mut leased: FxHashMap<i64, Vec<Edn>> = FxHashMap::default();
     for put in operations
         .iter()
         .flat_map(|operation| of(operation, true))
@@ -62,7 +62,7 @@ pub(super) fn history(operations: &[Edn]) -> Result<Vec<Op>, (usize, String)> {
     }
     let mut next = OTHERS;
     let mut events: Vec<(i64, bool, u64, OpType, Access)> = Vec::new();
-    let mut keys = BTreeSet::new();
+    let mut keys = Vec::new();
     for (position, operation) in operations.iter().enumerate() {
         let number = |key| {
             let number = operation.get(key).and_then(Edn::as_int);
@@ -88,7 +88,7 @@ pub(super) fn history(operations: &[Edn]) -> Result<Vec<Op>, (usize, String)> {
         // A later put without the lease detaches the key, which then keeps its value.
         let revoked = revoked.into_iter().map(|access| (access, false));
         for (access, is_known) in done.chain(revoked) {
-            keys.insert(access.key.clone());
+            keys.push(access.key.clone());
             let process = if is_known && std::mem::take(&mut is_first) {
                 client
             } else {
@@ -107,7 +107,7 @@ pub(super) fn history(operations: &[Edn]) -> Result<Vec<Op>, (usize, String)> {
         }
     }
     events.arrange_by_key(|(time, is_end, ..)| (*time, *is_end));
-    let absent = keys.into_iter().flat_map(|key| {
+    let absent = distinct(keys).into_iter().flat_map(|key| {
         next += 1;
         let process = next;
         [OpType::Invoke, OpType::Ok].map(|kind| {
@@ -229,13 +229,15 @@ fn known_accesses(operation: &Edn, output: &Edn) -> Vec<Access> {
 }
 
 /// Returns the writes by which a revoked lease deletes its keys.
-fn revoked(operation: &Edn, leased: &HashMap<i64, BTreeSet<Edn>>) -> Vec<Access> {
+fn revoked(operation: &Edn, leased: &FxHashMap<i64, Vec<Edn>>) -> Vec<Access> {
     let input = operation.get("Input");
     let revoke = input.and_then(|input| input.get("LeaseRevoke")?.get("LeaseID")?.as_int());
     let keys = revoke
         .and_then(|lease| leased.get(&lease))
         .into_iter()
         .flatten();
-    keys.map(|key| Access::write(key, Edn::kw(ABSENT)))
+    distinct(keys)
+        .into_iter()
+        .map(|key| Access::write(key, Edn::kw(ABSENT)))
         .collect()
 }

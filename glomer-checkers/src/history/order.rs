@@ -4,7 +4,7 @@
 //! operation that ends at the moment at which another one starts may have overlapped it. The list
 //! then has the start first, since the checkers may only rely on what is certain.
 
-use std::collections::{HashMap, HashSet};
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::entry::{Op, OpType, Process};
 use crate::edn::Edn;
@@ -55,9 +55,9 @@ pub(super) fn in_order(mut operations: Vec<Whole>, others: Vec<(i64, Op)>) -> Ve
 
     let last = operations.iter().map(Whole::process).max();
     let mut next = last.map_or(0, |last| last + 1);
-    let mut free: HashMap<u64, Vec<u64>> = HashMap::new();
+    let mut free: FxHashMap<u64, Vec<u64>> = FxHashMap::default();
     let mut processes = vec![0; operations.len()];
-    let mut spread = HashSet::new();
+    let mut spread = FxHashSet::default();
     for &(_, is_end, number) in &events {
         let client = operations[number].process();
         let free = free.entry(client).or_insert_with(|| vec![client]);
@@ -120,9 +120,9 @@ impl Op {
 
 /// Returns the clients that have several requests at once. `operations` are in the order of their
 /// starts.
-fn concurrent_clients(operations: &[Whole]) -> HashSet<u64> {
-    let mut ends: HashMap<u64, i64> = HashMap::new();
-    let mut concurrent = HashSet::new();
+fn concurrent_clients(operations: &[Whole]) -> FxHashSet<u64> {
+    let mut ends: FxHashMap<u64, i64> = FxHashMap::default();
+    let mut concurrent = FxHashSet::default();
     for operation in operations {
         let end = ends.entry(operation.process()).or_insert(i64::MIN);
         if operation.start < *end {

@@ -1,6 +1,6 @@
 //! Reads people's own logs: whole operations, one an entry, or their starts and ends.
 
-use std::collections::HashMap;
+use rustc_hash::FxHashMap;
 
 use super::HistoryError;
 use super::clock::Clock;
@@ -43,7 +43,7 @@ pub(super) struct Requests {
     form: Form,
     clock: Clock,
     /// The processes of clients, unless these are numbers.
-    clients: HashMap<Edn, u64>,
+    clients: FxHashMap<Edn, u64>,
     /// Whether the first client has a number, which then is its process.
     has_numbers: Option<bool>,
     /// The entries so far: for starts and ends, each with its identifier.
@@ -71,7 +71,7 @@ impl Requests {
             fields,
             form,
             clock: Clock::with_dates(),
-            clients: HashMap::new(),
+            clients: FxHashMap::default(),
             has_numbers: None,
             ops: Vec::new(),
             whole: Vec::new(),
@@ -363,7 +363,7 @@ pub(super) fn paired(entries: Vec<(Op, Edn)>, by_time: bool) -> Result<Paired, H
     let use_ids = ids_fit(&entries);
     let mut whole: Vec<Whole> = Vec::with_capacity(entries.len() / 2);
     let mut others = Vec::new();
-    let mut open: HashMap<(Process, Edn), usize> = HashMap::new();
+    let mut open: FxHashMap<(Process, Edn), usize> = FxHashMap::default();
     for (position, (mut op, id)) in entries.into_iter().enumerate() {
         let at = if by_time { op.time } else { position as i64 };
         if op.process == Process::Nemesis {
@@ -430,7 +430,7 @@ fn who(op: &Op) -> String {
 
 /// Returns whether each end has the identifier of one start before it.
 pub(super) fn ids_fit(entries: &[(Op, Edn)]) -> bool {
-    let mut open: HashMap<&Edn, ()> = HashMap::new();
+    let mut open: FxHashMap<&Edn, ()> = FxHashMap::default();
     entries.iter().all(|(op, id)| {
         if op.process == Process::Nemesis {
             return true;

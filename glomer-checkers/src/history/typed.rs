@@ -1,13 +1,14 @@
 //! Typed histories, which checkers read: whole operations in the types of their workload.
 
-use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
+
+use rustc_hash::FxHashMap;
 
 use crate::edn::Edn;
 use crate::history::notation::{Notation, NotedOp, NotedOutput};
 use crate::history::{self, Op as Entry, OpType, Process};
-use crate::sorting::Arrange;
+use crate::sorting::{Arrange, by_key};
 
 /// The position of an invocation or a completion in a history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -226,15 +227,13 @@ impl<Op: NotedOp, Output: NotedOutput> TypedHistory<Op, Output> {
             time: Duration::from_nanos(op.time.max(0).unsigned_abs()),
         };
         let mut operations = Vec::new();
-        let mut clients = BTreeMap::new();
-        for (invocation, completion) in record.pairs() {
+        let pairs = record.pairs();
+        let clients = clients(&pairs);
+        for (invocation, completion) in pairs {
             let wrong = |error| format!("{error}, in {}", invocation.to_edn());
             let Process::Client(process) = invocation.process else {
                 continue;
             };
-            if let Some(client) = invocation.client() {
-                clients.entry(process).or_insert(client);
-            }
             let op = Op::read(&Notation {
                 f: invocation.f.clone(),
                 value: invocation.value.clone(),
@@ -262,14 +261,22 @@ impl<Op: NotedOp, Output: NotedOutput> TypedHistory<Op, Output> {
                 is_final: invocation.is_final,
             });
         }
-        let clients = clients
-            .into_iter()
-            .map(|(process, name)| (process, name.clone()));
         Ok(Self {
-            clients: clients.collect(),
+            clients,
             ..Self::of(operations)
         })
     }
+}
+
+/// Returns the client of each process that names one, by ascending process.
+fn clients(pairs: &[(&Entry, Option<&Entry>)]) -> Vec<(u64, Edn)> {
+    let mut clients: FxHashMap<u64, Edn> = FxHashMap::default();
+    for (op, _) in pairs {
+        if let (Process::Client(process), Some(client)) = (&op.process, op.client()) {
+            clients.entry(*process).or_insert_with(|| client.clone());
+        }
+    }
+    by_key(clients)
 }
 
 impl<'a, Op, Output> IntoIterator for &'a TypedHistory<Op, Output> {

@@ -1,10 +1,10 @@
 //! Guesses the object of a history, to help users who selected another one.
 
-use std::collections::BTreeSet;
+use rustc_hash::FxHashSet;
 
 use crate::edn::Edn;
 use crate::history::{History, Op, OpType, is_transaction};
-use crate::sorting::tree;
+use crate::sorting::distinct;
 use crate::verdict::{Verdict, listed};
 
 /// Adds the likely object to a verdict that is unknown because the history is of another object.
@@ -16,11 +16,9 @@ pub fn advice(name: &str, history: &History, verdict: Verdict) -> Verdict {
     if likely.is_empty() || likely.contains(&name) {
         return verdict;
     }
-    let functions: BTreeSet<&str> = tree(history.client_ops().map(|op| op.f.as_str()));
-    let functions: Vec<&str> = functions.into_iter().collect();
     Verdict::unknown(format!(
         "{error}. The history contains the operations {}: check it with `--workload {}`",
-        listed(&functions),
+        listed(&functions(history)),
         likely.join("` or `--workload ")
     ))
 }
@@ -43,14 +41,15 @@ pub fn guess(history: &History) -> Option<&'static str> {
         op.kind == OpType::Ok && op.f == "acquire" && token.unwrap_or(&op.value).as_int().is_some()
     };
     let has_tokens = || {
-        let names: BTreeSet<&Edn> = tree(history.client_ops().map(|op| &op.value));
+        let mut names = history.client_ops().map(|op| &op.value);
+        let first = names.next();
         let ends = history.client_ops().filter(|op| returns_token(op));
         // Locks may have numbers as names.
         let invoked = |value: &Edn| {
             let mut starts = history.client_ops().filter(|op| op.kind == OpType::Invoke);
             starts.any(|op| op.value == *value)
         };
-        names.len() > 1 && { ends }.any(|op| !invoked(&op.value))
+        names.any(|name| Some(name) != first) && { ends }.any(|op| !invoked(&op.value))
     };
     Some(match first {
         "mutex" if has_tokens() => "fenced-lock",
@@ -58,11 +57,17 @@ pub fn guess(history: &History) -> Option<&'static str> {
     })
 }
 
+/// Returns the different functions of the operations of clients, sorted.
+fn functions(history: &History) -> Vec<&str> {
+    let functions: FxHashSet<&str> = history.client_ops().map(|op| op.f.as_str()).collect();
+    distinct(functions)
+}
+
 /// Returns the names of the objects that fit the operations of a history.
 fn likely(history: &History) -> Vec<&'static str> {
-    let functions: BTreeSet<&str> = tree(history.client_ops().map(|op| op.f.as_str()));
+    let functions = functions(history);
     let has_only = |known: &[&str]| functions.iter().all(|f| known.contains(f));
-    let has = |f| functions.contains(f);
+    let has = |f| functions.contains(&f);
     if functions.is_empty() {
         Vec::new()
     } else if are_transactions(history) {

@@ -4,11 +4,12 @@
 //! would start and end in the same instant, and no two operations would ever overlap.
 
 use std::cmp::Reverse;
-use std::collections::{BinaryHeap, HashMap};
+use std::collections::BinaryHeap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use glomer_runtime::Rng;
+use rustc_hash::FxHashMap;
 
 use crate::engine::wire;
 
@@ -39,7 +40,7 @@ impl ArrivedMessage {
 pub(crate) struct DelayedDeliveries {
     seed: u64,
     most: Duration,
-    links: HashMap<(Arc<str>, usize), LinkDelays>,
+    links: FxHashMap<(Arc<str>, usize), LinkDelays>,
     /// Slots of `deliveries`, ordered by the time at which the message is due and then by arrival.
     waiting: BinaryHeap<Reverse<(Duration, u64, usize)>>,
     deliveries: Vec<Option<ArrivedMessage>>,
@@ -59,7 +60,7 @@ impl DelayedDeliveries {
         DelayedDeliveries {
             seed,
             most,
-            links: HashMap::new(),
+            links: FxHashMap::default(),
             waiting: BinaryHeap::new(),
             deliveries: Vec::new(),
             free: Vec::new(),

@@ -1,6 +1,5 @@
 //! Glomer nodes in this process, in virtual time.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use glomer_runtime::log::Level;
@@ -17,6 +16,7 @@ use super::virtual_time::{VirtualNodes, drive};
 use crate::engine::Engine;
 use crate::engine::problem::{Problem, ProblemKind};
 use crate::faults::plan::Plan;
+use crate::sorting::{Arrange, distinct};
 
 /// Runs a plan with nodes in this process. Before a node handles a message, it waits for a random
 /// time of up to `turn_latency`. `program` returns the program of the node with a given number.
@@ -54,7 +54,7 @@ pub fn run_with(
         records,
         errors: vec![NodeErrors::default(); plan.setting.nodes.len()],
         host,
-        turns: BTreeMap::new(),
+        turns: Vec::new(),
         stopped: Vec::new(),
         output: Output::default(),
         invariants,
@@ -82,8 +82,8 @@ pub fn run_with(
 struct InProcess<'a> {
     records: Option<&'a mut NodeRecords>,
     host: Host,
-    /// The nodes that have a turn in the next round, with the messages delivered to them.
-    turns: BTreeMap<usize, Vec<Vec<u8>>>,
+    /// The nodes that have a turn in the next round, once for each delivered message or other cause.
+    turns: Vec<(usize, Option<Vec<u8>>)>,
     /// The nodes whose disks failed in the last round.
     stopped: Vec<usize>,
     /// Errors that each node reported.
@@ -102,7 +102,7 @@ impl VirtualNodes for InProcess<'_> {
 
     fn kill(&mut self, node: usize) {
         self.host.kill(node);
-        self.turns.remove(&node);
+        self.turns.retain(|(other, _)| *other != node);
     }
 
     fn wipe(&mut self, node: usize) -> Result<(), ProblemKind> {
@@ -116,17 +116,17 @@ impl VirtualNodes for InProcess<'_> {
 
     fn resume(&mut self, now: Duration, node: usize) {
         self.host.resume(now, node);
-        self.turns.entry(node).or_default();
+        self.turns.push((node, None));
     }
 
     fn skew(&mut self, now: Duration, node: usize, rate: f64) {
         self.host.skew(now, node, rate);
-        self.turns.entry(node).or_default();
+        self.turns.push((node, None));
     }
 
     fn leap(&mut self, now: Duration, node: usize, ahead: Duration) {
         self.host.leap(now, node, ahead);
-        self.turns.entry(node).or_default();
+        self.turns.push((node, None));
     }
 
     fn set_disk_health(&mut self, node: usize, health: Health) {
@@ -145,7 +145,7 @@ impl VirtualNodes for InProcess<'_> {
         let mut line = Vec::new();
         delivery.write(&mut line, dest);
         line.pop();
-        self.turns.entry(delivery.node).or_default().push(line);
+        self.turns.push((delivery.node, Some(line)));
     }
 
     fn deadline(&self) -> Option<Duration> {
@@ -158,21 +158,24 @@ impl VirtualNodes for InProcess<'_> {
         sent: &mut dyn FnMut(usize, &[u8]),
     ) -> Result<Vec<usize>, Box<Problem>> {
         // The same order as in each turn of a `Node`.
-        let mut turns = std::mem::take(&mut self.turns);
-        for (node, lines) in &turns {
-            for line in lines {
-                self.host.deliver(now, *node, line);
+        self.turns.arrange_by_key(|(node, _)| *node);
+        let mut nodes: Vec<usize> = Vec::new();
+        for (node, line) in self.turns.drain(..) {
+            nodes.push(node);
+            if let Some(line) = line {
+                self.host.deliver(now, node, &line);
             }
         }
         for node in self.host.due(now) {
             self.host.tick(now, node);
-            turns.entry(node).or_default();
+            nodes.push(node);
         }
-        for node in turns.keys() {
+        let nodes = distinct(nodes);
+        for node in &nodes {
             self.forward_output(now, *node, sent);
             self.check_invariants(now, *node)?;
         }
-        Ok(turns.into_keys().collect())
+        Ok(nodes)
     }
 
     fn log(&mut self, line: &str) {

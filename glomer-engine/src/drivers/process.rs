@@ -13,7 +13,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 use std::time::Duration;
 
-use memchr::{memchr, memrchr};
+use memchr::{memchr, memchr_iter};
 use mio::unix::pipe::{Receiver, Sender};
 use mio::{Interest, Registry, Token};
 use nix::errno::Errno;
@@ -186,7 +186,10 @@ impl NodeProcess {
 
     /// Reads some of the node's output, and hands over its lines without line breaks.
     pub fn read_lines(&mut self, buffer: &mut Vec<u8>, mut line: impl FnMut(&[u8])) -> ReadState {
-        buffer.resize(READ_AT_ONCE, 0);
+        if buffer.len() < READ_AT_ONCE {
+            // The system provides zeroed memory only when it is used.
+            *buffer = vec![0; READ_AT_ONCE];
+        }
         let mut total = 0;
         while total < READ_AT_ONCE {
             let count = match self.stdout.read(buffer) {
@@ -210,11 +213,12 @@ impl NodeProcess {
                 line(&std::mem::take(&mut self.unfinished));
                 rest = &rest[end + 1..];
             }
-            if let Some(end) = memrchr(b'\n', rest) {
-                rest[..end].split(|byte| *byte == b'\n').for_each(&mut line);
-                rest = &rest[end + 1..];
+            let mut start = 0;
+            for end in memchr_iter(b'\n', rest) {
+                line(&rest[start..end]);
+                start = end + 1;
             }
-            self.unfinished.extend_from_slice(rest);
+            self.unfinished.extend_from_slice(&rest[start..]);
             // A read that does not fill the buffer has emptied the pipe.
             if count < buffer.len() {
                 return ReadState::Waiting;

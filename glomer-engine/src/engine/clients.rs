@@ -1,11 +1,12 @@
 //! The clients on the network: their names, the numbers of their messages, and the requests in
 //! flight.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::BTreeSet;
 use std::fmt;
 use std::time::Duration;
 
 use glomer_runtime::sim::{Address, Network, Role};
+use rustc_hash::{FxHashMap, FxHashSet};
 use serde_json::Value;
 
 use crate::edn::Edn;
@@ -26,9 +27,9 @@ struct OpenClient {
     owner: Owner,
     last_id: u64,
     /// Requests in flight, by their `msg_id`.
-    waiting: BTreeMap<u64, PendingRequest>,
+    waiting: FxHashMap<u64, PendingRequest>,
     /// Requests without a reply for which the client no longer waits. Their replies may be late.
-    given_up: BTreeSet<u64>,
+    given_up: FxHashSet<u64>,
     /// What the client received instead of the reply to its last request that expired.
     mismatch: Option<Mismatch>,
 }
@@ -80,7 +81,7 @@ impl fmt::Display for Mismatch {
 #[derive(Default)]
 pub struct Clients {
     opened: u64,
-    open: HashMap<Address, OpenClient>,
+    open: FxHashMap<Address, OpenClient>,
     deadlines: BTreeSet<(Duration, Address, u64)>,
 }
 
@@ -101,8 +102,8 @@ impl Clients {
         let client = OpenClient {
             owner,
             last_id: 0,
-            waiting: BTreeMap::new(),
-            given_up: BTreeSet::new(),
+            waiting: FxHashMap::default(),
+            given_up: FxHashSet::default(),
             mismatch: None,
         };
         self.open.insert(address, client);

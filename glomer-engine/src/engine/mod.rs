@@ -27,7 +27,7 @@ pub use faults::Links;
 pub use output::{Action, Hits, Status};
 pub use unread::Warn;
 
-use std::collections::{BTreeSet, HashMap, VecDeque};
+use std::collections::{BTreeSet, VecDeque};
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
@@ -35,6 +35,7 @@ use std::time::Duration;
 use glomer_runtime::Rng;
 use glomer_runtime::sim::service::{self, Service};
 use glomer_runtime::sim::{Address, Held, Network, Role};
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use self::clients::Clients;
 use self::journal::Journal;
@@ -132,9 +133,9 @@ pub struct Engine {
     unready: BTreeSet<usize>,
     /// Type of the last request that set up each node.
     set_up_with: Vec<String>,
-    services: HashMap<Address, Box<dyn Service>>,
+    services: FxHashMap<Address, Box<dyn Service>>,
     /// Random numbers of each service, for each client of the service.
-    service_rngs: HashMap<(Address, Address), Rng>,
+    service_rngs: FxHashMap<(Address, Address), Rng>,
     service_seed: u64,
 
     workload: Box<dyn WorkloadRun>,
@@ -176,7 +177,7 @@ pub struct Engine {
     /// Nodes that sent a message with the name of another node as its `src`.
     wrong_src: BTreeSet<usize>,
     /// Deviations from JSON in the lines of each node, which Maelstrom accepts.
-    deviations: BTreeSet<(usize, wire::Deviation)>,
+    deviations: FxHashSet<(usize, wire::Deviation)>,
     unread_nodes: UnreadNodes,
     /// Messages that a fault loses, delays or holds. The end of the fault releases them.
     single_messages: Vec<Held>,
@@ -239,7 +240,7 @@ impl Engine {
             unready: BTreeSet::new(),
             set_up_with: vec![String::new(); count],
             services,
-            service_rngs: HashMap::new(),
+            service_rngs: FxHashMap::default(),
             service_seed,
             workload: plan.workload.start(&plan.setting),
             threads: Threads::new(concurrency),
@@ -267,7 +268,7 @@ impl Engine {
             warnings: Vec::new(),
             malformed_replies: 0,
             wrong_src: BTreeSet::new(),
-            deviations: BTreeSet::new(),
+            deviations: FxHashSet::default(),
             unread_nodes: UnreadNodes::default(),
             single_messages: Vec::new(),
             status: Status::default(),

@@ -1,7 +1,6 @@
 //! Problems that end a run, and their explanations.
 
 #[cfg(feature = "command")]
-use std::collections::BTreeMap;
 use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -239,12 +238,13 @@ impl Problem {
     /// Explains a missing reply to `init` by the unfinished line of the node, unless the node wrote
     /// another message. `lines` has the unfinished lines of all nodes by name.
     #[cfg(feature = "command")]
-    pub(crate) fn add_unfinished(&mut self, mut lines: BTreeMap<String, NonReply>) {
+    pub(crate) fn add_unfinished(&mut self, lines: Vec<(String, NonReply)>) {
         if let ProblemKind::NoInit { instead, .. } = &mut self.kind
             && instead.is_none()
             && let Some(node) = &self.node
         {
-            *instead = lines.remove(node);
+            let own = lines.into_iter().find(|(name, _)| name == node);
+            *instead = own.map(|(_, line)| line);
         }
     }
 

@@ -3,10 +3,11 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::fmt;
+use std::io::Write;
 
 use crate::sorting::tree;
 
-use serde::de::{MapAccess, Visitor};
+use serde::de::{IgnoredAny, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
 
@@ -90,6 +91,32 @@ fn cut(text: &str, most: usize) -> String {
 /// `body`, where `body` is a map. It may also have an integer `id`, but no other field.
 pub fn parse(line: &[u8]) -> Result<WrittenMessage<'_>, LineError> {
     let line = std::str::from_utf8(line).map_err(|error| LineError::NotJson(error.to_string()))?;
+    usual(line).map_or_else(|| any(line), Ok)
+}
+
+/// Reads a message in the form that most libraries write, with a single pass over its body.
+fn usual(line: &str) -> Option<WrittenMessage<'_>> {
+    let (src, rest) = plain_name(line.strip_prefix(r#"{"src":""#)?)?;
+    let (dest, rest) = plain_name(rest.strip_prefix(r#"","dest":""#)?)?;
+    let body = rest.strip_prefix(r#"","body":"#)?.strip_suffix('}')?;
+    let is_map = body.starts_with('{') && body.ends_with('}');
+    (is_map && serde_json::from_str::<IgnoredAny>(body).is_ok()).then_some(WrittenMessage {
+        src: Cow::Borrowed(src),
+        dest: Cow::Borrowed(dest),
+        body,
+    })
+}
+
+/// Splits a text before its first byte that ends a string of JSON or needs a closer look.
+fn plain_name(text: &str) -> Option<(&str, &str)> {
+    let end = text
+        .bytes()
+        .position(|byte| matches!(byte, b'"' | b'\\' | ..b' '))?;
+    Some(text.split_at(end))
+}
+
+/// Reads a message in any form, or finds out what is wrong with it.
+fn any(line: &str) -> Result<WrittenMessage<'_>, LineError> {
     if line.trim().is_empty() {
         return Err(LineError::Empty);
     }
@@ -130,7 +157,7 @@ pub fn parse(line: &[u8]) -> Result<WrittenMessage<'_>, LineError> {
 }
 
 /// A deviation from JSON that Maelstrom accepts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Deviation {
     /// The message is followed by more text.
     Trailing,
@@ -211,8 +238,8 @@ fn is_empty(value: &RawValue) -> bool {
 /// Returns whether a line may have half of a surrogate pair, which is valid JSON but not valid
 /// text.
 pub(crate) fn may_have_half_pairs(line: &[u8]) -> bool {
-    let mut escapes = memchr::memmem::find_iter(line, b"\\u");
-    escapes.any(|place| matches!(line.get(place + 2), Some(b'd' | b'D')))
+    let mut escapes = memchr::memchr_iter(b'\\', line);
+    escapes.any(|place| matches!(line[place..], [_, b'u', b'd' | b'D', ..]))
 }
 
 /// Replaces each half of a surrogate pair by a character of its own from a private plane, so that
@@ -279,8 +306,9 @@ fn is_integer(number: &str) -> bool {
 ///
 /// Names of nodes, clients and services need no escapes.
 pub fn write(out: &mut Vec<u8>, id: u64, src: &str, dest: &str, body: &str) {
-    out.extend_from_slice(b"{\"id\":");
-    out.extend_from_slice(id.to_string().as_bytes());
+    out.reserve(body.len() + 64);
+    // Writing to a vector cannot fail.
+    let _ = write!(out, "{{\"id\":{id}");
     for (key, name) in [(",\"src\":\"", src), ("\",\"dest\":\"", dest)] {
         out.extend_from_slice(key.as_bytes());
         out.extend_from_slice(name.as_bytes());
@@ -308,6 +336,31 @@ mod tests {
         let message = parse(&line).unwrap();
         assert_eq!((&*message.src, &*message.dest), ("n1", "c2"));
         assert_eq!(message.body, r#"{"type":"read_ok","value":"\n"}"#);
+    }
+
+    #[test]
+    fn the_usual_form_is_read_like_any_other() {
+        let line = r#"{"src":"n1","dest":"lin-kv","body":{"a":["}",1e3],"b":{}}}"#;
+        assert!(usual(line).is_some());
+        let parts = [
+            "",
+            " ",
+            "\"",
+            "\\",
+            "\\n",
+            "\t",
+            "{",
+            "}",
+            "é",
+            r#"},"id":{"#,
+        ];
+        for place in 0..line.len() {
+            for (part, removed) in parts.iter().flat_map(|part| [(part, 0), (part, 1)]) {
+                let line = format!("{}{part}{}", &line[..place], &line[place + removed..]);
+                let [read, expected] = [parse(line.as_bytes()), any(&line)];
+                assert_eq!(format!("{read:?}"), format!("{expected:?}"), "{line}");
+            }
+        }
     }
 
     #[test]

@@ -80,38 +80,30 @@ pub fn minority_third(nodes: usize) -> usize {
 /// Returns the partition between the first `at` nodes and the rest.
 fn split(order: &[usize], at: usize) -> Grudge {
     let (left, right) = order.split_at(at.min(order.len()));
-    let against = |side: &[usize], other: &[usize]| -> Grudge {
-        side.iter()
-            .map(|node| (*node, other.iter().copied().collect()))
-            .collect()
-    };
-    let mut grudge = against(left, right);
-    grudge.append(&mut against(right, left));
+    let sides = [(left, right), (right, left)];
+    let mut grudge = Grudge::new();
+    for (side, other) in sides {
+        let other: BTreeSet<usize> = tree(other.iter().copied());
+        grudge.extend(side.iter().map(|node| (*node, other.clone())));
+    }
     grudge
 }
 
 /// Arranges the nodes in a ring, in which each node hears the majority around it.
 fn exact_ring(order: &[usize]) -> Grudge {
     let (nodes, seen) = (order.len(), majority(order.len()));
-    (0..nodes)
-        .map(|start| {
-            let window: Vec<usize> = order
-                .iter()
-                .copied()
-                .cycle()
-                .skip(start)
-                .take(seen)
-                .collect();
-            let hears: BTreeSet<usize> = tree(window.iter().copied());
-            let drops = (0..nodes).filter(|node| !hears.contains(node)).collect();
-            (window[window.len() / 2], drops)
-        })
-        .collect()
+    tree((0..nodes).map(|start| {
+        let window = order.iter().copied().cycle().skip(start).take(seen);
+        let window: Vec<usize> = window.collect();
+        let hears: BTreeSet<usize> = tree(window.iter().copied());
+        let drops = tree((0..nodes).filter(|node| !hears.contains(node)));
+        (window[window.len() / 2], drops)
+    }))
 }
 
 /// Links the nodes that have the fewest links, until each reaches a majority.
 fn stochastic_ring(nodes: usize, rng: &Rng) -> Grudge {
-    let mut links: Vec<BTreeSet<usize>> = (0..nodes).map(|node| BTreeSet::from([node])).collect();
+    let mut links: Vec<BTreeSet<usize>> = (0..nodes).map(|node| tree([node])).collect();
     loop {
         let mut order: Vec<usize> = (0..nodes).collect();
         rng.shuffle(&mut order);
@@ -124,12 +116,8 @@ fn stochastic_ring(nodes: usize, rng: &Rng) -> Grudge {
         links[loneliest].insert(partner);
         links[partner].insert(loneliest);
     }
-    let drops = |node: usize| {
-        (0..nodes)
-            .filter(|other| !links[node].contains(other))
-            .collect()
-    };
-    (0..nodes).map(|node| (node, drops(node))).collect()
+    let drops = |node: usize| tree((0..nodes).filter(|other| !links[node].contains(other)));
+    tree((0..nodes).map(|node| (node, drops(node))))
 }
 
 #[cfg(test)]

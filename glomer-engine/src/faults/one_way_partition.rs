@@ -30,7 +30,7 @@ impl Fault for OneWayPartition {
         let chosen: BTreeSet<usize> = tree(target.draw(nodes.len(), rng));
         let rest: BTreeSet<usize> = tree((0..nodes.len()).filter(|n| !chosen.contains(n)));
         let (who, from) = if deaf { (chosen, rest) } else { (rest, chosen) };
-        let grudge: Grudge = who.into_iter().map(|node| (node, from.clone())).collect();
+        let grudge: Grudge = tree(who.into_iter().map(|node| (node, from.clone())));
         let way = Edn::kw(if deaf { "deaf" } else { "mute" });
         Strike {
             value: Edn::vector([way, target.value()]),

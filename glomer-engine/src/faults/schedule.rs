@@ -53,7 +53,7 @@ use super::limits::{self, MOST_FILE_BYTES, MOST_SLOW};
 use super::schedule_check::NodeIndices;
 use crate::edn::Edn;
 use crate::history::{Op, OpType, Process};
-use crate::sorting::{Arrange, tree};
+use crate::sorting::{Arrange, distinct, tree};
 use crate::verdict::counted;
 use crate::version;
 use crate::workloads::{AnyWorkload, Notation};
@@ -214,9 +214,9 @@ impl NamedEffect {
             Effect::Partition(grudge) => {
                 let grudge = grudge.iter().map(|(node, others)| {
                     let others = others.iter().map(|other| name(*other));
-                    (name(*node), others.collect())
+                    (name(*node), tree(others))
                 });
-                NamedEffect::Partition(grudge.collect())
+                NamedEffect::Partition(tree(grudge))
             }
             Effect::Heal => NamedEffect::Heal,
             Effect::Kill(node) => NamedEffect::Kill(name(*node)),
@@ -251,9 +251,8 @@ impl NamedEffect {
             NamedEffect::Partition(grudge) => {
                 let mut numbers = BTreeMap::new();
                 for (node, others) in grudge {
-                    let others: Result<BTreeSet<usize>, String> =
-                        others.iter().map(number).collect();
-                    numbers.insert(number(node)?, others?);
+                    let others: Result<Vec<usize>, String> = others.iter().map(number).collect();
+                    numbers.insert(number(node)?, tree(others?));
                 }
                 Effect::Partition(numbers)
             }
@@ -437,8 +436,7 @@ impl Schedule {
     /// Returns the threads that have operations.
     #[doc(hidden)]
     pub fn used_threads(&self) -> Vec<usize> {
-        let threads: BTreeSet<usize> = tree(self.operations.iter().map(|op| op.thread));
-        threads.into_iter().collect()
+        distinct(self.operations.iter().map(|op| op.thread))
     }
 
     /// Returns the schedule without the operations of some threads. The range selects among the
@@ -535,6 +533,8 @@ impl Schedule {
     ///
     /// # Errors
     /// If a number is not finite.
+    // Only its callers compile it. They are not optimised, which takes a fraction of the time.
+    #[inline]
     pub fn to_json(&self) -> serde_json::Result<String> {
         let mut text = Vec::new();
         self.write_json(&self.arguments, &mut text)
@@ -598,6 +598,8 @@ impl Schedule {
     /// # Errors
     /// If the JSON is not a schedule, a newer version of Glomer wrote it in a newer format, or a
     /// name or a number is invalid. The error names the line.
+    // See `to_json`.
+    #[inline]
     pub fn from_json(text: &str) -> serde_json::Result<Schedule> {
         // Check the version first, since a newer format may have unknown fields.
         version::check(text, VERSION)?;

@@ -41,6 +41,7 @@ impl ScheduleError {
     }
 
     /// Returns the error of a reader, with the line in the text of the schedule.
+    #[inline]
     pub(super) fn in_text(&self, text: &str) -> serde_json::Error {
         let Some(part) = self.part(text) else {
             return serde_json::Error::custom(self);
@@ -59,6 +60,7 @@ impl ScheduleError {
     }
 
     /// Returns the wrong part of the text.
+    #[inline]
     fn part<'a>(&self, text: &'a str) -> Option<&'a str> {
         let parts: BTreeMap<String, &'a RawValue> = serde_json::from_str(text).ok()?;
         let part = parts.get(self.key)?.get();

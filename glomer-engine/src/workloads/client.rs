@@ -1,7 +1,6 @@
 //! The client that `Workload::perform` sends requests with, and the state of its operation.
 
 use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::future::{Future, pending};
 use std::pin::Pin;
@@ -9,6 +8,7 @@ use std::rc::Rc;
 use std::task::{Context, Poll, Waker};
 
 use glomer_runtime::{Error, Message, client};
+use rustc_hash::{FxHashMap, FxHashSet};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -50,8 +50,8 @@ impl fmt::Debug for Client {
 struct Mailbox {
     outgoing: Vec<ClientRequest>,
     /// Requests whose replies the operation waits for.
-    waiting: BTreeSet<u64>,
-    replies: BTreeMap<u64, Result<ReceivedReply, RequestError>>,
+    waiting: FxHashSet<u64>,
+    replies: FxHashMap<u64, Result<ReceivedReply, RequestError>>,
     /// Number of requests sent.
     sent: u64,
     /// The last reply, if it was an error: the error that `perform` gets, and its cause.

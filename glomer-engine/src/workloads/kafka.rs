@@ -22,6 +22,7 @@ use crate::checker;
 use crate::edn::Edn;
 use crate::history::typed::{Operation, Outcome};
 use crate::objects::{self, LogsOp as Op, LogsOutput as Output};
+use crate::sorting::tree;
 use crate::verdict::Verdict;
 
 const SEND_OK: ReplyForm = ReplyForm {
@@ -126,7 +127,7 @@ impl Workload for Kafka {
                 from_beginning: true,
                 ..
             } => {
-                consumer.next = assigned(keys).map(|key| (key, 0)).collect();
+                consumer.next = tree(assigned(keys).map(|key| (key, 0)));
                 Ok(keys.clone())
             }
             Op::Assign { keys, .. } => return consumer.assign(client, keys).await,
@@ -411,7 +412,7 @@ fn sent_offset(value: &Edn) -> Offsets {
         let offset = pair.as_seq()?.first()?.as_int()?;
         (f.name() == Some("send")).then_some((key_of(key)?, offset.max(0)))
     };
-    sent().into_iter().collect()
+    tree(sent())
 }
 
 /// Returns the highest offset of each key in a completed poll; -1 for a key without messages.
@@ -420,14 +421,11 @@ fn polled_offsets(value: &Edn) -> Offsets {
         Some([f, messages]) if f.name() == Some("poll") => messages.as_map().unwrap_or(&[]),
         _ => &[],
     };
-    messages
-        .iter()
-        .filter_map(|(key, pairs)| {
-            let pairs = pairs.as_seq().unwrap_or(&[]).iter();
-            let offsets = pairs.filter_map(|pair| pair.as_seq()?.first()?.as_int());
-            Some((key_of(key)?, offsets.fold(-1, i64::max)))
-        })
-        .collect()
+    tree(messages.iter().filter_map(|(key, pairs)| {
+        let pairs = pairs.as_seq().unwrap_or(&[]).iter();
+        let offsets = pairs.filter_map(|pair| pair.as_seq()?.first()?.as_int());
+        Some((key_of(key)?, offsets.fold(-1, i64::max)))
+    }))
 }
 
 /// Sends a message, and returns the operation with its offset: `[[:send key [offset message]]]`.
@@ -461,7 +459,7 @@ impl Consumer {
             own.or_else(|| committed.get(key)?.as_int()).unwrap_or(0)
         };
         let next = assigned(keys).map(|key| (start(&key), key));
-        self.next = next.map(|(offset, key)| (key, offset)).collect();
+        self.next = tree(next.map(|(offset, key)| (key, offset)));
         Ok(Output {
             committed: Some(committed),
             ..keys.clone().into()
@@ -480,7 +478,7 @@ impl Consumer {
             let next = self.next.entry(key.to_owned()).or_insert(0);
             *next = (*next).max(highest.unwrap_or(-1).saturating_add(1));
             if let Some(highest) = highest {
-                commit.insert(key, highest.max(0));
+                commit.insert(key.to_owned(), highest.max(0));
             }
         }
         if !commit.is_empty() {

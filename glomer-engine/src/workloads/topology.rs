@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use crate::sorting;
+
 /// The neighbours of each node.
 pub type Neighbours = BTreeMap<String, Vec<String>>;
 
@@ -36,13 +38,11 @@ impl Topology {
             Topology::Line if count < 2 => 0,
             _ => count,
         };
-        (0..listed)
-            .map(|node| {
-                let neighbours = self.of(node, count);
-                let names = neighbours.into_iter().map(|other| nodes[other].clone());
-                (nodes[node].clone(), names.collect())
-            })
-            .collect()
+        sorting::tree((0..listed).map(|node| {
+            let neighbours = self.of(node, count);
+            let names = neighbours.into_iter().map(|other| nodes[other].clone());
+            (nodes[node].clone(), names.collect())
+        }))
     }
 
     fn of(self, node: usize, count: usize) -> Vec<usize> {

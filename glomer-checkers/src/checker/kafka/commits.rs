@@ -4,10 +4,11 @@
 //! the committed offset, so an offset that nobody committed makes it skip messages. An offset that
 //! is too low only makes it poll messages again.
 
-use std::collections::{BTreeMap, HashMap};
+use rustc_hash::FxHashMap;
 
 use crate::edn::Edn;
 use crate::history::OpType;
+use crate::sorting::by_key;
 
 use super::readers::NodeOf;
 use super::transaction::{Assignment, Event, EventKind, Id, LogFunction, Names, transactions};
@@ -17,7 +18,7 @@ const FORGOTTEN: usize = 3;
 
 /// Offsets of each key, with the index in the history from which on they were possible.
 #[derive(Default)]
-struct Offsets(HashMap<Id, Vec<(usize, i64)>>);
+struct Offsets(FxHashMap<Id, Vec<(usize, i64)>>);
 
 impl Offsets {
     fn note(&mut self, key: Id, from: usize, offset: i64) {
@@ -41,7 +42,7 @@ pub(super) fn made_up(events: &[Event<'_>], names: &Names<'_>) -> Vec<Edn> {
     // A poll without a result may have committed any offset. So may a later poll of a message whose
     // send had no result.
     let mut open_poll = usize::MAX;
-    let mut open_sends: HashMap<Id, usize> = HashMap::new();
+    let mut open_sends: FxHashMap<Id, usize> = FxHashMap::default();
     for (event, transaction) in transactions(events) {
         let from = event.invoked.index;
         if event.end != OpType::Ok && event.f != LogFunction::Send {
@@ -94,9 +95,9 @@ pub(super) fn made_up(events: &[Event<'_>], names: &Names<'_>) -> Vec<Edn> {
 /// Returns a warning for each node that acknowledged commits, and never returned one.
 pub(super) fn forgotten(events: &[Event<'_>], node: NodeOf<'_>) -> Vec<String> {
     // The smallest offset that clients committed to each node, by key.
-    let mut committed: HashMap<(&str, Id), i64> = HashMap::new();
+    let mut committed: FxHashMap<(&str, Id), i64> = FxHashMap::default();
     // How often each node returned a committed offset, and how often it did not.
-    let mut counts: BTreeMap<&str, (usize, usize)> = BTreeMap::new();
+    let mut counts: FxHashMap<&str, (usize, usize)> = FxHashMap::default();
     for event in events.iter().filter(|event| event.end == OpType::Ok) {
         let Some(node) = node(event.process) else {
             continue;
@@ -131,7 +132,7 @@ pub(super) fn forgotten(events: &[Event<'_>], node: NodeOf<'_>) -> Vec<String> {
             }
         }
     }
-    let nodes = counts.into_iter();
+    let nodes = by_key(counts).into_iter();
     let nodes =
         nodes.filter(|(_, (remembered, forgotten))| *remembered == 0 && *forgotten >= FORGOTTEN);
     let warnings = nodes.map(|(node, _)| {

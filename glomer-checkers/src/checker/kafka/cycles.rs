@@ -4,12 +4,12 @@
 //! began after it ended. For each strongly connected component, the results show one cycle, if
 //! possible without edges of the second kind. The crate `adya` does the graph search.
 
-use std::collections::HashMap;
 use std::time::{Duration, Instant};
 
 use adya::graph::{
     CycleSpec, Graph, GraphBuilder, REALTIME, RwMode, Search, Step, WR, any_cycle, find_cycle,
 };
+use rustc_hash::FxHashMap;
 
 use crate::edn::Edn;
 use crate::history::OpType;
@@ -36,7 +36,7 @@ pub(super) fn find(events: &[Event<'_>], facts: &Facts, names: &Names<'_>) -> Cy
     let mut edges = GraphBuilder::default();
     let mut empty = true;
     // The message behind each edge.
-    let mut messages: HashMap<(u32, u32), KeyValue> = HashMap::new();
+    let mut messages: FxHashMap<(u32, u32), KeyValue> = FxHashMap::default();
     for (message, pollers) in &facts.pollers {
         if let Some(&sender) = facts.sender.get(message) {
             for &poller in pollers.iter().filter(|&&poller| poller != sender) {
@@ -92,7 +92,7 @@ fn show(
     kind: &str,
     events: &[Event<'_>],
     names: &Names<'_>,
-    messages: &HashMap<(u32, u32), KeyValue>,
+    messages: &FxHashMap<(u32, u32), KeyValue>,
 ) -> Edn {
     let op = |step: &Step| events[step.from as usize].shown();
     let ops = cycle.iter().chain(cycle.first()).map(op);
@@ -136,7 +136,7 @@ fn realtime(events: &[Event<'_>]) -> Vec<(usize, usize)> {
     let mut edges = Vec::new();
     // The ended transactions that do not precede another ended one.
     let mut frontier: Vec<usize> = Vec::new();
-    let mut before: HashMap<usize, Vec<usize>> = HashMap::new();
+    let mut before: FxHashMap<usize, Vec<usize>> = FxHashMap::default();
     for (_, ended, place) in moments {
         if ended {
             if let Some(before) = before.remove(&place) {

@@ -1,6 +1,6 @@
 //! Collects the senders and pollers of each message.
 
-use std::collections::{HashMap, HashSet};
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::history::OpType;
 
@@ -13,14 +13,14 @@ pub(super) type KeyValue = (Id, Id);
 #[derive(Default)]
 pub(super) struct Facts {
     /// The event that tried to send each message: the last one, if there are several.
-    pub(super) sender: HashMap<KeyValue, usize>,
+    pub(super) sender: FxHashMap<KeyValue, usize>,
     /// All events that polled each message, regardless of the outcome, in the order in which they
     /// ended.
-    pub(super) pollers: HashMap<KeyValue, Vec<usize>>,
+    pub(super) pollers: FxHashMap<KeyValue, Vec<usize>>,
     /// The messages that successful polls returned.
-    polled: HashSet<KeyValue>,
+    polled: FxHashSet<KeyValue>,
     /// The messages whose send failed.
-    pub(super) failed: HashSet<KeyValue>,
+    pub(super) failed: FxHashSet<KeyValue>,
 }
 
 impl Facts {

@@ -1,7 +1,7 @@
 //! Compares the order of polls and sends with the logs, and finds skipped messages and steps
 //! backwards.
 
-use std::collections::HashMap;
+use rustc_hash::FxHashMap;
 
 use crate::edn::Edn;
 use crate::history::OpType;
@@ -103,7 +103,7 @@ impl Side {
     }
 }
 
-type Logs<'l> = HashMap<Id, &'l Log>;
+type Logs<'l> = FxHashMap<Id, &'l Log>;
 
 /// Compares each message with the previous one in the same transaction. Ignores keys that were
 /// reassigned during the poll.
@@ -137,7 +137,7 @@ pub(super) fn internal(
 /// - Failed sends are ignored.
 pub(super) fn external(side: Side, events: &[Event<'_>], logs: &Logs<'_>) -> Gaps {
     let mut processes: Vec<Vec<usize>> = Vec::new();
-    let mut numbers = HashMap::new();
+    let mut numbers = FxHashMap::default();
     for (place, event) in events.iter().enumerate() {
         let number = *numbers.entry(event.process).or_insert_with(|| {
             processes.push(Vec::new());
@@ -148,7 +148,7 @@ pub(super) fn external(side: Side, events: &[Event<'_>], logs: &Logs<'_>) -> Gap
     let mut gaps = Gaps::default();
     for places in &processes {
         // The last transaction with each key, and its last message of the key.
-        let mut last: HashMap<Id, (usize, Option<Id>)> = HashMap::new();
+        let mut last: FxHashMap<Id, (usize, Option<Id>)> = FxHashMap::default();
         for &place in places {
             let event = &events[place];
             let counts = match side {

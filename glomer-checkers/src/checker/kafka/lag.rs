@@ -1,8 +1,10 @@
 //! Computes the lag of polls: the minimum time for which a later message had been in the log when a
 //! poll began that did not return it.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
 use std::time::Duration;
+
+use rustc_hash::FxHashMap;
 
 use crate::edn::Edn;
 use crate::history::OpType;
@@ -10,14 +12,14 @@ use crate::history::OpType;
 use super::transaction::{Event, EventKind, Id, LogFunction, Names};
 
 /// For each key, the offsets that were known to exist, with the times from which on. Both increase.
-type Known = HashMap<Id, Vec<(i64, Duration)>>;
+type Known = FxHashMap<Id, Vec<(i64, Duration)>>;
 
 /// The position of a process in the keys that it follows.
 #[derive(Default)]
 struct Positions {
     /// For each key, the order in which the process started with it, and the offset that it has
     /// reached.
-    offsets: HashMap<Id, (usize, i64)>,
+    offsets: FxHashMap<Id, (usize, i64)>,
     /// The keys with known later messages, and the time since when. The longest lag comes first.
     behind: BTreeSet<(Duration, usize, Id)>,
     first: Option<Id>,
@@ -50,7 +52,7 @@ impl Positions {
 /// Returns the greatest lag of all polls in the form of Jepsen, with times in seconds.
 pub(super) fn worst(events: &[Event<'_>], names: &Names<'_>) -> Edn {
     let known = known(events);
-    let mut positions: HashMap<u64, Positions> = HashMap::new();
+    let mut positions: FxHashMap<u64, Positions> = FxHashMap::default();
     let mut worst: Option<(Duration, Duration, u64, Id)> = None;
     for event in events.iter().filter(|event| event.end == OpType::Ok) {
         let position = positions.entry(event.process).or_default();
@@ -95,7 +97,7 @@ pub(super) fn worst(events: &[Event<'_>], names: &Names<'_>) -> Edn {
 }
 
 fn known(events: &[Event<'_>]) -> Known {
-    let mut known = Known::new();
+    let mut known = Known::default();
     for event in events {
         if !matches!(event.end, OpType::Ok | OpType::Info) {
             continue;

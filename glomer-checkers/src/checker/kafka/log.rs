@@ -1,9 +1,11 @@
 //! Reconstructs the log of each key from offsets.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
+
+use rustc_hash::FxHashMap;
 
 use crate::edn::Edn;
-use crate::sorting::Arrange;
+use crate::sorting::{Arrange, grouped};
 
 use super::facts::Facts;
 use super::transaction::{Event, Id, Message, Names, transactions};
@@ -18,7 +20,7 @@ pub(super) struct Log {
     /// One message for each index.
     pub(super) by_index: Vec<Id>,
     /// The index of each message, the last one if it occurs several times.
-    pub(super) by_value: HashMap<Id, usize>,
+    pub(super) by_value: FxHashMap<Id, usize>,
 }
 
 /// Returns the logs of all keys, sorted by key.
@@ -26,7 +28,7 @@ pub(super) struct Log {
 /// Every poll counts, because pollers must never see uncommitted messages. A send counts only if
 /// its effect must be visible. A log starts at offset 0. Smaller offsets are ignored.
 pub(super) fn logs(events: &[Event<'_>], facts: &Facts, names: &Names<'_>) -> Vec<(Id, Log)> {
-    let mut places: HashMap<Id, usize> = HashMap::new();
+    let mut places: FxHashMap<Id, usize> = FxHashMap::default();
     let mut logs: Vec<(Id, Log)> = Vec::new();
     let mut note = |key: Id, message: &Message| {
         let Some(offset) = message.offset.filter(|offset| *offset >= 0) else {
@@ -106,13 +108,18 @@ pub(super) fn inconsistent(logs: &[(Id, Log)], names: &Names<'_>) -> Vec<(usize,
 pub(super) fn duplicates(logs: &[(Id, Log)], names: &Names<'_>) -> Vec<(usize, Edn)> {
     let mut found = Vec::new();
     for (key, log) in logs {
-        let mut offsets: BTreeMap<Id, Vec<i64>> = BTreeMap::new();
+        // Most logs have each message once.
+        let mut all = log.offsets.values();
+        if log.by_value.len() == log.offsets.len() && all.all(|values| values.len() == 1) {
+            continue;
+        }
+        let mut offsets: Vec<(Id, i64)> = Vec::new();
         for (offset, values) in &log.offsets {
             for value in values {
-                offsets.entry(*value).or_default().push(*offset);
+                offsets.push((*value, *offset));
             }
         }
-        for (value, offsets) in offsets {
+        for (value, offsets) in grouped(offsets) {
             if offsets.len() > 1 {
                 let error = Edn::map([
                     ("key", names.edn(*key)),

@@ -1,10 +1,11 @@
 //! Compares sent and polled messages.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::time::Duration;
 
+use rustc_hash::{FxHashMap, FxHashSet};
+
 use crate::edn::Edn;
-use crate::sorting::Arrange;
+use crate::sorting::{Arrange, distinct, grouped};
 
 use super::facts::Facts;
 use super::log::Log;
@@ -47,7 +48,7 @@ pub(super) fn failed_but_polled(
 pub(super) fn own_polled(events: &[Event<'_>], names: &Names<'_>) -> Vec<Edn> {
     let mut found = Vec::new();
     for (event, transaction) in transactions(events) {
-        let polled: HashSet<(Id, Id)> = transaction
+        let polled: FxHashSet<(Id, Id)> = transaction
             .polls
             .iter()
             .flat_map(|(key, messages)| messages.iter().map(|message| (*key, message.value)))
@@ -101,8 +102,8 @@ pub(super) fn lost(
     for (key, log) in logs {
         // A message at several offsets was certainly polled if the polls reached its first offset.
         // It is lost only if they passed its last one.
-        let mut first: HashMap<Id, usize> = HashMap::new();
-        let mut last: HashMap<Id, usize> = HashMap::new();
+        let mut first: FxHashMap<Id, usize> = FxHashMap::default();
+        let mut last: FxHashMap<Id, usize> = FxHashMap::default();
         for (index, values) in log.offsets.values().enumerate() {
             for value in values {
                 first.entry(*value).or_insert(index);
@@ -156,15 +157,15 @@ pub(super) fn lost(
 /// transaction uses their key. The cause is that Jepsen's `merge` keeps such a key whole until the
 /// next transaction.
 pub(super) fn unseen(events: &[Event<'_>], names: &Names<'_>) -> Option<Edn> {
-    let mut sent: BTreeMap<&Edn, BTreeSet<&Edn>> = BTreeMap::new();
-    let mut polled: HashSet<(Id, Id)> = HashSet::new();
+    let mut sent: Vec<(&Edn, &Edn)> = Vec::new();
+    let mut polled: FxHashSet<(Id, Id)> = FxHashSet::default();
     for (_, transaction) in ok_transactions(events) {
         for (key, messages) in &transaction.polls {
             polled.extend(messages.iter().map(|message| (*key, message.value)));
         }
     }
     let mut time = Duration::ZERO;
-    let mut touched: HashSet<Id> = HashSet::new();
+    let mut touched: FxHashSet<Id> = FxHashSet::default();
     let mut first_polled: Vec<&(Id, Vec<Message>)> = Vec::new();
     for (event, transaction) in ok_transactions(events) {
         time = event.at().time;
@@ -174,28 +175,27 @@ pub(super) fn unseen(events: &[Event<'_>], names: &Names<'_>) -> Option<Edn> {
         for (key, messages) in &transaction.sends {
             for message in messages {
                 if !polled.contains(&(*key, message.value)) {
-                    let unseen = sent.entry(names.value(*key)).or_default();
-                    unseen.insert(names.value(message.value));
+                    sent.push((names.value(*key), names.value(message.value)));
                 }
             }
         }
     }
     for (key, messages) in first_polled {
         for message in messages {
-            let unseen = sent.entry(names.value(*key)).or_default();
-            unseen.insert(names.value(message.value));
+            sent.push((names.value(*key), names.value(message.value)));
         }
     }
     if sent.is_empty() {
         return None;
     }
-    let by_key = |show: fn(&BTreeSet<&Edn>) -> Edn| {
+    let sent = grouped(distinct(sent));
+    let by_key = |show: fn(&[&Edn]) -> Edn| {
         let entries = sent
             .iter()
             .map(|(key, messages)| ((*key).clone(), show(messages)));
         Edn::Map(entries.collect())
     };
-    let some = |messages: &BTreeSet<&Edn>| {
+    let some = |messages: &[&Edn]| {
         Edn::list(
             messages
                 .iter()

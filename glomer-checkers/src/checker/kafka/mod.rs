@@ -45,7 +45,9 @@ mod readers;
 mod transaction;
 mod why;
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
+
+use rustc_hash::FxHashMap;
 
 use crate::edn::Edn;
 use crate::history::OpType;
@@ -142,7 +144,7 @@ fn errors(
     names: &Names<'_>,
 ) -> Result<BTreeMap<&'static str, Edn>, String> {
     let logs = log::logs(events, facts, names);
-    let by_key: HashMap<Id, &Log> = logs.iter().map(|(key, log)| (*key, log)).collect();
+    let by_key: FxHashMap<Id, &Log> = logs.iter().map(|(key, log)| (*key, log)).collect();
     let nowhere = facts.polled_keys().filter(|key| !by_key.contains_key(key));
     if let Some(key) = nowhere.min_by_key(|key| names.value(*key)) {
         return Err(format!(

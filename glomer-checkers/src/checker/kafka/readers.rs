@@ -4,10 +4,11 @@
 //! itself: a client that polls its keys from offset 0. In runs of the workbench and of Maelstrom,
 //! every client ends as one.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::edn::Edn;
 use crate::history::OpType;
+use crate::sorting::grouped;
 use crate::verdict::counted;
 
 use super::facts::{Facts, KeyValue};
@@ -23,16 +24,16 @@ pub(super) type NodeOf<'n> = &'n dyn Fn(u64) -> Option<&'n str>;
 struct Reader<'n> {
     process: u64,
     node: Option<&'n str>,
-    keys: HashSet<Id>,
+    keys: FxHashSet<Id>,
     /// The index in the history at which it began.
     began: usize,
     /// The index of the end of its last poll.
     ended: usize,
     /// The event of its last successful poll.
     last_poll: Option<usize>,
-    seen: HashSet<KeyValue>,
+    seen: FxHashSet<KeyValue>,
     /// The greatest polled offset of each key.
-    reached: HashMap<Id, i64>,
+    reached: FxHashMap<Id, i64>,
     polls_without_news: usize,
 }
 
@@ -68,23 +69,22 @@ impl FinalReads {
     ) -> FinalReads {
         let readers = readers(events, node);
         // When a reader loses its connection, another one of the node may replace it.
-        let mut last_began: HashMap<(Option<&str>, Id), usize> = HashMap::new();
-        let mut by_node: BTreeMap<(Option<&str>, u64), Vec<&Reader<'_>>> = BTreeMap::new();
+        let mut last_began: FxHashMap<(Option<&str>, Id), usize> = FxHashMap::default();
+        let mut by_node: Vec<((Option<&str>, u64), &Reader<'_>)> = Vec::new();
         for reader in &readers {
             for key in &reader.keys {
                 let last = last_began.entry((reader.node, *key)).or_default();
                 *last = reader.began.max(*last);
             }
             let process = reader.node.map_or(reader.process, |_| 0);
-            let of_node = by_node.entry((reader.node, process)).or_default();
-            of_node.push(reader);
+            by_node.push(((reader.node, process), reader));
         }
         let is_last = |reader: &Reader<'_>, key| last_began[&(reader.node, key)] <= reader.ended;
 
         let mut found = FinalReads::default();
         let (mut is_unseen, mut is_decided) = (false, false);
         let acknowledged: Vec<(usize, KeyValue, Option<i64>)> = acknowledged(events).collect();
-        for ((node, process), readers) in by_node {
+        for ((node, process), readers) in grouped(by_node) {
             let mut unanswered = 0;
             for (writer, message, offset) in &acknowledged {
                 let end = events[*writer].at().index;
@@ -152,7 +152,7 @@ fn acknowledged(events: &[Event<'_>]) -> impl Iterator<Item = (usize, KeyValue, 
 /// Returns the readers, in the order in which they began.
 fn readers<'n>(events: &[Event<'_>], node: NodeOf<'n>) -> Vec<Reader<'n>> {
     let mut readers: Vec<Reader<'n>> = Vec::new();
-    let mut current: HashMap<u64, usize> = HashMap::new();
+    let mut current: FxHashMap<u64, usize> = FxHashMap::default();
     for (place, event) in events.iter().enumerate() {
         let transaction = match &event.what {
             EventKind::Assign(assigned) => {
@@ -166,8 +166,8 @@ fn readers<'n>(events: &[Event<'_>], node: NodeOf<'n>) -> Vec<Reader<'n>> {
                         began: event.invoked.index,
                         ended: event.at().index,
                         last_poll: None,
-                        seen: HashSet::new(),
-                        reached: HashMap::new(),
+                        seen: FxHashSet::default(),
+                        reached: FxHashMap::default(),
                         polls_without_news: 0,
                     });
                 }

@@ -1,6 +1,6 @@
 //! Reads the operations of a history of logs.
 
-use std::collections::HashMap;
+use rustc_hash::FxHashMap;
 
 use crate::edn::Edn;
 use crate::history::OpType;
@@ -14,7 +14,7 @@ pub(super) type Id = u32;
 /// The keys and messages behind the numbers.
 #[derive(Default)]
 pub(super) struct Names<'a> {
-    ids: HashMap<&'a Edn, Id>,
+    ids: FxHashMap<&'a Edn, Id>,
     values: Vec<&'a Edn>,
 }
 

@@ -1,6 +1,8 @@
 //! Describes the first case of each type of error in logs.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
+
+use rustc_hash::FxHashMap;
 
 use crate::edn::Edn;
 use crate::history::{Excerpt, OpType};
@@ -77,7 +79,7 @@ pub(super) fn reasons(
 
 struct Words<'a> {
     events: &'a [Event<'a>],
-    by_end: HashMap<usize, &'a Event<'a>>,
+    by_end: FxHashMap<usize, &'a Event<'a>>,
     names: &'a Names<'a>,
     who: &'a dyn Fn(u64) -> String,
     /// Whether Maelstrom's checker finds none of the errors.

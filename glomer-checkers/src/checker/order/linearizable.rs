@@ -1,11 +1,11 @@
 //! Checks linearizability: each operation must take effect at one moment, its linearization point,
 //! between its invocation and its completion.
 
-use std::collections::BTreeMap;
 use std::fmt::Debug;
 
 use crate::edn::Edn;
 use crate::history::typed::{Operation, Outcome, TypedHistory};
+use crate::sorting::grouped;
 use crate::verdict::{Reason, Validity, Verdict, merge_validity};
 
 use super::search::{Call, Ending, Found, MAX_HELD, search, search_long};
@@ -131,18 +131,17 @@ pub(crate) fn search_each<'h, M: Model>(
     model: &'h M,
     one: bool,
 ) -> Vec<Searched<'h, M>> {
-    let mut objects: BTreeMap<M::Key, Operations<'h, M>> = BTreeMap::new();
-    for operation in history {
-        let operations = objects.entry(model.key(&operation.op)).or_default();
-        if operation.outcome != Outcome::Fail || model.shown(operation).is_some() {
-            operations.push(operation);
-        }
-    }
+    let objects = grouped(
+        history
+            .iter()
+            .map(|operation| (model.key(&operation.op), operation)),
+    );
     let mut open = Vec::new();
     let searched = objects
         .into_iter()
         .enumerate()
-        .map(|(place, (key, operations))| {
+        .map(|(place, (key, mut operations))| {
+            operations.retain(|it| it.outcome != Outcome::Fail || model.shown(it).is_some());
             let mut space = Space::new(model, model.initial(&key));
             let calls: Vec<Call> = operations
                 .iter()

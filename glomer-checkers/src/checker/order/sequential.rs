@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::rc::Rc;
 
-use rustc_hash::{FxHashSet, FxHasher};
+use rustc_hash::{FxHashMap, FxHashSet, FxHasher};
 
 use crate::history::typed::{Operation, Outcome, TypedHistory};
 use crate::verdict::{Reason, Validity, Verdict};
@@ -74,7 +74,7 @@ pub fn sequentially_consistent<M: Model>(
         unknown: Vec::new(),
     };
     let mut objects: BTreeMap<M::Key, usize> = BTreeMap::new();
-    let mut processes: BTreeMap<u64, usize> = BTreeMap::new();
+    let mut processes: FxHashMap<u64, usize> = FxHashMap::default();
     for operation in history {
         if operation.outcome == Outcome::Fail {
             continue;

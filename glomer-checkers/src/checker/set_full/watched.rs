@@ -11,12 +11,13 @@ use rustc_hash::FxHashMap;
 
 use super::element::{Element, Known, MadeUp};
 use crate::history::typed::Moment;
+use crate::sorting::by_key;
 
 /// What a run showed of a set.
 pub(super) struct Finished<'w, K> {
     pub(super) elements: Vec<Element<'w, K>>,
-    /// The highest count of an element in one read, if above 1.
-    pub(super) duplicated: BTreeMap<&'w K, usize>,
+    /// The highest count of an element in one read, if above 1, by ascending element.
+    pub(super) duplicated: Vec<(&'w K, usize)>,
     pub(super) made_up: Option<MadeUp<'w, K>>,
 }
 
@@ -241,7 +242,7 @@ impl<K: Clone + Eq + Hash> Watched<K> {
         let duplicated = duplicated.filter(|(element, _)| self.places.contains_key(*element));
         Finished {
             elements: elements.collect(),
-            duplicated: (duplicated.map(|(element, times)| (element, *times))).collect(),
+            duplicated: by_key(duplicated.map(|(element, times)| (element, *times))),
             made_up,
         }
     }

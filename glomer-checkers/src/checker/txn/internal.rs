@@ -7,7 +7,7 @@
 //! Elle also ignores all such errors under levels weaker than read atomic. But transactions run in
 //! order at every level, so some results are always impossible: see [`impossible`].
 
-use std::collections::HashMap;
+use rustc_hash::FxHashMap;
 
 use crate::edn::Edn;
 use crate::history::Excerpt;
@@ -115,7 +115,7 @@ fn case(ok: &Entry, mop: &Mop, write: &str, expected: Edn) -> Edn {
 }
 
 fn register(ok: &Entry, counts: impl Fn(&Edn) -> bool) -> Option<(&Mop, Edn)> {
-    let mut state: HashMap<&Edn, &Edn> = HashMap::new();
+    let mut state: FxHashMap<&Edn, &Edn> = FxHashMap::default();
     for mop in &ok.mops {
         let before = state.insert(&mop.key, &mop.value);
         if !mop.is_write
@@ -138,7 +138,7 @@ struct Expected {
 
 fn list(ok: &Entry) -> Option<(&Mop, Edn)> {
     // `None` after a read of null.
-    let mut state: HashMap<&Edn, Option<Expected>> = HashMap::new();
+    let mut state: FxHashMap<&Edn, Option<Expected>> = FxHashMap::default();
     for mop in &ok.mops {
         let Mop { key, value, .. } = mop;
         if mop.is_write {

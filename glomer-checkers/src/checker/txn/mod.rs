@@ -31,15 +31,16 @@ mod transactions;
 mod txn_history;
 mod why;
 
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use adya::history::{Interner, ReadValue, Scalar};
+use rustc_hash::FxHashSet;
 
 use crate::edn::Edn;
 use crate::history::typed::{Outcome, TypedHistory};
 use crate::history::{Excerpt, History, OpType, Process};
-use crate::sorting::{Arrange, tree};
+use crate::sorting::{Arrange, distinct, tree};
 use crate::verdict::{counted, entry, entry_index};
 
 use super::{ConsistencyModel, Validity, Verdict};
@@ -224,7 +225,7 @@ where
     if let Some(first) = after_null.first() {
         let first = own(&txns, first);
         findings.rule_out("read-atomic", "internal", after_null.into_iter(), first);
-        findings.accepted_by_elle.insert("internal");
+        findings.accepted_by_elle.push("internal");
     }
     let lacks_dependencies = findings.anomalies.keys().eq([EMPTY]);
     let is_accepted = findings.register_validity() != Validity::False || lacks_dependencies;
@@ -503,7 +504,7 @@ struct Findings {
     /// Whether any anomaly violates an isolation level.
     found_by_isolation: bool,
     /// The anomalies that Elle accepts.
-    accepted_by_elle: BTreeSet<&'static str>,
+    accepted_by_elle: Vec<&'static str>,
 }
 
 impl Default for Findings {
@@ -516,7 +517,7 @@ impl Default for Findings {
             cases: Vec::new(),
             unchecked: Vec::new(),
             found_by_isolation: false,
-            accepted_by_elle: BTreeSet::new(),
+            accepted_by_elle: Vec::new(),
         }
     }
 }
@@ -529,7 +530,7 @@ impl Findings {
             others.any(|other| adya::model::implied_models(&[other.name()]).contains(model.name()))
         };
         let names = models.iter().filter(|model| !is_implied(model));
-        let names: BTreeSet<&str> = tree(names.map(|model| model.name()));
+        let names = distinct(names.map(|model| model.name()));
         let mut findings = Self::default();
         for name in names {
             match Guarantee::named(name) {
@@ -572,8 +573,7 @@ impl Findings {
         let cases = cases(txns, &report.anomalies, &found, &prohibited);
         let kinds: BTreeSet<String> = tree(found.keys().cloned());
         let (not, also_not) = if kinds == before {
-            let also_not = report.also_not.into_iter().collect();
-            (report.not.into_iter().collect(), also_not)
+            (tree(report.not), tree(report.also_not))
         } else {
             let kinds: Vec<&str> = kinds.iter().map(String::as_str).collect();
             adya::model::boundary(&kinds)
@@ -589,10 +589,11 @@ impl Findings {
         }
         Self {
             valid,
-            anomalies: found
-                .into_iter()
-                .map(|(kind, cases)| (kind, Edn::List(cases)))
-                .collect(),
+            anomalies: tree(
+                found
+                    .into_iter()
+                    .map(|(kind, cases)| (kind, Edn::List(cases))),
+            ),
             not,
             also_not,
             cases,
@@ -709,7 +710,7 @@ impl Findings {
         let (wrote, value_key) = match txns.write {
             "append" => ("appended", "element"),
             _ => {
-                self.accepted_by_elle.insert("unwritten-read");
+                self.accepted_by_elle.push("unwritten-read");
                 ("wrote", "value")
             }
         };
@@ -736,7 +737,7 @@ impl Findings {
             let first = Evidence::Text(first.text.clone(), first.ends.clone());
             let cases = stale.iter().map(|read| read.case.clone());
             self.rule_out(model, kind, cases, first);
-            self.accepted_by_elle.insert(kind);
+            self.accepted_by_elle.push(kind);
         }
     }
 
@@ -753,7 +754,7 @@ impl Findings {
             if let Some(first) = cases.clone().next() {
                 let first = Evidence::Text(first.text.clone(), vec![first.end]);
                 self.forbid(kind, cases.map(|it| it.case.clone()), first);
-                self.accepted_by_elle.insert(kind);
+                self.accepted_by_elle.push(kind);
             }
         }
     }
@@ -774,7 +775,7 @@ impl Findings {
         });
         self.forbid(kind, cases, Evidence::Text(text, vec![end]));
         if is_accepted {
-            self.accepted_by_elle.insert(kind);
+            self.accepted_by_elle.push(kind);
         }
     }
 
@@ -784,7 +785,7 @@ impl Findings {
         self.valid = Validity::False;
         self.also_not = adya::model::stronger_models(&[weakest]);
         self.also_not.remove(weakest);
-        self.not = BTreeSet::from([weakest.to_owned()]);
+        self.not = tree([weakest.to_owned()]);
         let cases: Vec<Edn> = cases.collect();
         let first = Case {
             kind: kind.to_owned(),
@@ -811,7 +812,7 @@ impl Findings {
             .filter(|case| self.anomalies.contains_key(&case.kind));
         let reasons = shown.map(|case| {
             let reason = why::reason(case, txns, who);
-            match self.accepted_by_elle.contains(case.kind.as_str()) {
+            match self.accepted_by_elle.contains(&case.kind.as_str()) {
                 true => reason.conclude("Maelstrom accepts this."),
                 false => reason,
             }
@@ -940,7 +941,7 @@ fn own(txns: &TxnHistory<'_>, case: &Edn) -> Evidence {
 
 /// Returns models by the names that Elle prints.
 fn names(models: &BTreeSet<String>) -> Edn {
-    let names: BTreeSet<Edn> = tree(
+    let names = distinct(
         models
             .iter()
             .map(|name| match name.as_str() {
@@ -951,7 +952,7 @@ fn names(models: &BTreeSet<String>) -> Edn {
             })
             .map(Edn::kw),
     );
-    Edn::Set(names.into_iter().collect())
+    Edn::Set(names)
 }
 
 /// Returns an anomaly in the form of Elle.
@@ -1020,7 +1021,7 @@ const DETAILS: [&str; 9] = [
 /// own. If a client read such a value, the checker reports it before.
 fn read(txns: &TxnHistory<'_>, workload: adya::Workload) -> adya::History {
     let ambiguous = match workload {
-        adya::Workload::ListAppend => HashSet::new(),
+        adya::Workload::ListAppend => FxHashSet::default(),
         adya::Workload::RwRegister => txns.written_twice(),
     };
     let mut interner = Interner::default();
@@ -1049,7 +1050,7 @@ fn micro_operation(
     mop: &Mop,
     workload: adya::Workload,
     entry: &Entry,
-    ambiguous: &HashSet<(&Edn, &Edn)>,
+    ambiguous: &FxHashSet<(&Edn, &Edn)>,
     interner: &mut Interner,
 ) -> adya::history::Mop {
     let mut id = |value: &Edn| {

@@ -4,7 +4,7 @@
 //! transaction reads one and writes the other. So it accepts that acknowledged writes get lost. Here,
 //! times give the order: a write that ended before the start of another one came first.
 
-use std::collections::HashMap;
+use rustc_hash::FxHashMap;
 
 use crate::edn::Edn;
 use crate::history::Excerpt;
@@ -37,17 +37,17 @@ pub(super) fn stale_reads(txns: &TxnHistory<'_>) -> Vec<StaleRead> {
     let mut results: Vec<(&Entry, &Entry)> = txns.results().collect();
     results.arrange_by_key(|(_, ok)| ok.at);
     // The ends of all writes. One with an unknown outcome may take effect at any time.
-    let mut ends: HashMap<(&Edn, &Edn), usize> = HashMap::new();
+    let mut ends: FxHashMap<(&Edn, &Edn), usize> = FxHashMap::default();
     for transaction in txns.transactions() {
         let writes = transaction.invocation.writes();
         ends.extend(writes.map(|write| (write, usize::MAX)));
     }
     // For each register, the writes in the order of their ends. Each stands for the one among those
     // before it that started last.
-    let mut latest: HashMap<&Edn, Vec<(usize, Write<'_>)>> = HashMap::new();
+    let mut latest: FxHashMap<&Edn, Vec<(usize, Write<'_>)>> = FxHashMap::default();
     for (request, ok) in &results {
         ends.extend(ok.writes().map(|write| (write, ok.at.index)));
-        let last: HashMap<&Edn, &Edn> = ok.writes().collect();
+        let last: FxHashMap<&Edn, &Edn> = ok.writes().collect();
         for (key, value) in last {
             let (start, end) = (request.at.index, ok.at.index);
             let write = Write { start, end, value };

@@ -13,9 +13,10 @@
 //! exists unless they form a cycle. A read of a register shows less: a cycle still proves a
 //! violation, but some violations leave none.
 
-use std::collections::HashMap;
 use std::ops::Range;
 use std::rc::Rc;
+
+use rustc_hash::FxHashMap;
 
 use crate::edn::Edn;
 use crate::history::typed::Moment;
@@ -196,7 +197,7 @@ impl<'a> Accesses<'a> {
                 list => list.as_seq().unwrap_or_default(),
             }
         };
-        let mut was_seen: HashMap<(&Edn, &Edn), bool> = HashMap::new();
+        let mut was_seen: FxHashMap<(&Edn, &Edn), bool> = FxHashMap::default();
         let unknown = txns
             .transactions()
             .iter()
@@ -231,8 +232,8 @@ impl<'a> Accesses<'a> {
             are_registers,
         };
         let mut all: Vec<Access> = Vec::new();
-        let mut keys: HashMap<&Edn, u32> = HashMap::new();
-        let mut writers: HashMap<(&Edn, &Edn), u32> = HashMap::new();
+        let mut keys: FxHashMap<&Edn, u32> = FxHashMap::default();
+        let mut writers: FxHashMap<(&Edn, &Edn), u32> = FxHashMap::default();
         let mut writes: Vec<Vec<u32>> = Vec::new();
         for transaction in transactions {
             let done = match &transaction.completion {
@@ -324,7 +325,7 @@ impl<'a> Accesses<'a> {
         };
         let is_seen = |access: &Access| view.is_none_or(|process| process == access.process);
         // The writes to a register that are known to follow others.
-        let mut later: HashMap<u32, Vec<u32>> = HashMap::new();
+        let mut later: FxHashMap<u32, Vec<u32>> = FxHashMap::default();
         let mut before = 0;
         for own in self.all.chunk_by(|one, other| one.process == other.process) {
             let places = before..before + own.len() as u32;
@@ -414,9 +415,9 @@ impl<'a> Accesses<'a> {
         guarantee: Guarantee,
         is_own: bool,
         places: Range<u32>,
-        later: &mut HashMap<u32, Vec<u32>>,
+        later: &mut FxHashMap<u32, Vec<u32>>,
     ) {
-        let mut known: HashMap<u32, u32> = HashMap::new();
+        let mut known: FxHashMap<u32, u32> = FxHashMap::default();
         for place in places {
             let access = &self.all[place as usize];
             let Some(before) = known.insert(access.key, place) else {
@@ -494,7 +495,7 @@ impl<'a> Accesses<'a> {
         edges: &mut Edges,
         reads: &[u32],
         writes: &[u32],
-        later: &HashMap<u32, Vec<u32>>,
+        later: &FxHashMap<u32, Vec<u32>>,
     ) {
         // This node precedes all writes.
         let begin = edges.node();

@@ -5,8 +5,9 @@
 //! write that made another one intermediate. It stops with an assertion if a list contains an
 //! element that no completion wrote. For the other cases, this module creates a warning.
 
-use std::collections::{HashMap, HashSet};
 use std::iter;
+
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::edn::Edn;
 use crate::history::{Excerpt, OpType};
@@ -63,7 +64,7 @@ impl<'a> TxnHistory<'a> {
     }
 
     /// Returns the writes in all completions, also in those of failed transactions.
-    fn completed_writes(&self) -> HashSet<WrittenValue<'a>> {
+    fn completed_writes(&self) -> FxHashSet<WrittenValue<'a>> {
         let completions = self
             .transactions
             .iter()
@@ -75,10 +76,10 @@ impl<'a> TxnHistory<'a> {
     /// (`intermediate-write-indices` and `g1b-cases` use both): reads of a write that the same
     /// transaction was asked to overwrite, although its result does not show that.
     pub(super) fn intermediate_reads(&self) -> Vec<Edn> {
-        let mut requested: HashMap<WrittenValue<'a>, &'a Entry> = HashMap::new();
-        let mut returned: HashSet<WrittenValue<'a>> = HashSet::new();
+        let mut requested: FxHashMap<WrittenValue<'a>, &'a Entry> = FxHashMap::default();
+        let mut returned: FxHashSet<WrittenValue<'a>> = FxHashSet::default();
         for &at in &self.entries {
-            let mut last: HashMap<&Edn, &Edn> = HashMap::new();
+            let mut last: FxHashMap<&Edn, &Edn> = FxHashMap::default();
             for (key, value) in at.writes() {
                 if let Some(intermediate) = last.insert(key, value) {
                     match at.kind {
@@ -118,7 +119,7 @@ impl<'a> TxnHistory<'a> {
     pub(super) fn aborted_reads(&self) -> Vec<(Sentence, Edn)> {
         let entries = self.entries.iter().copied();
         let failed = entries.filter(|entry| entry.kind == OpType::Fail);
-        let failed: HashMap<WrittenValue<'a>, &Entry> = failed
+        let failed: FxHashMap<WrittenValue<'a>, &Entry> = failed
             .flat_map(|entry| entry.writes().map(move |write| (write, entry)))
             .collect();
         if failed.is_empty() {
@@ -152,7 +153,7 @@ impl<'a> TxnHistory<'a> {
     /// Returns reads of lists that contain an element more than once.
     pub(super) fn duplicates(&self) -> Vec<(Sentence, Edn)> {
         self.reads(|ok, mop, read| {
-            let mut once = HashSet::new();
+            let mut once = FxHashSet::default();
             let twice = read.iter().find(|element| !once.insert(*element))?;
             let reader = ok.at.index;
             let sentence = Sentence {
@@ -193,9 +194,9 @@ impl<'a> TxnHistory<'a> {
     /// appended it (the assertion in `dirty-update-cases`), or an element that clients asked to
     /// append twice (`verify-unique-appends`).
     pub(super) fn confused_lists(&self) -> Option<String> {
-        let mut appends: HashMap<&Edn, Vec<&Edn>> = HashMap::new();
-        let mut requested: HashSet<WrittenValue<'a>> = HashSet::new();
-        let mut longest: HashMap<&Edn, &[Edn]> = HashMap::new();
+        let mut appends: FxHashMap<&Edn, Vec<&Edn>> = FxHashMap::default();
+        let mut requested: FxHashSet<WrittenValue<'a>> = FxHashSet::default();
+        let mut longest: FxHashMap<&Edn, &[Edn]> = FxHashMap::default();
         for &at in &self.entries {
             for Mop {
                 is_write,
@@ -243,7 +244,7 @@ impl<'a> TxnHistory<'a> {
     }
 
     /// Returns the requested writes of transactions that the end of the run interrupted.
-    fn unfinished(&self) -> HashSet<WrittenValue<'a>> {
+    fn unfinished(&self) -> FxHashSet<WrittenValue<'a>> {
         let unfinished = self
             .transactions
             .iter()
@@ -269,9 +270,9 @@ impl<'a> TxnHistory<'a> {
             }
         }
         let written_twice = self.written_twice();
-        let mut read = HashSet::new();
+        let mut read = FxHashSet::default();
         for ok in self.oks() {
-            let mut touched = HashSet::new();
+            let mut touched = FxHashSet::default();
             for mop in &ok.mops {
                 if touched.insert(&mop.key) && !mop.is_write {
                     read.insert((&mop.key, &mop.value));
@@ -288,11 +289,11 @@ impl<'a> TxnHistory<'a> {
 
     /// Returns the final writes that several transactions share, according to the results. Null
     /// looks like a key that was never written, so one transaction that writes null suffices.
-    pub(super) fn written_twice(&self) -> HashSet<WrittenValue<'a>> {
-        let mut once = HashSet::new();
-        let mut twice = HashSet::new();
+    pub(super) fn written_twice(&self) -> FxHashSet<WrittenValue<'a>> {
+        let mut once = FxHashSet::default();
+        let mut twice = FxHashSet::default();
         for ok in self.oks() {
-            let last: HashMap<&Edn, &Edn> = ok.writes().collect();
+            let last: FxHashMap<&Edn, &Edn> = ok.writes().collect();
             for write in last {
                 if write.1.is_nil() || !once.insert(write) {
                     twice.insert(write);
@@ -385,7 +386,7 @@ impl<'a> TxnHistory<'a> {
     /// micro-operation and value. Includes only the first value of each micro-operation.
     pub(super) fn unwritten_reads(&self) -> Vec<(&'a Entry, &'a Mop, &'a Edn)> {
         let written = self.entries.iter().flat_map(|entry| entry.writes());
-        let written: HashSet<WrittenValue<'a>> = written.collect();
+        let written: FxHashSet<WrittenValue<'a>> = written.collect();
         let mut unwritten = Vec::new();
         for ok in self.oks() {
             for mop in ok.reads() {
@@ -402,7 +403,7 @@ impl<'a> TxnHistory<'a> {
     /// the register had null or another such value before.
     pub(super) fn made_up_reads(&self) -> Vec<(&'a Entry, &'a Mop, &'a Edn)> {
         let mut unwritten = self.unwritten_reads();
-        let mut initial: HashMap<&Edn, &Edn> = HashMap::new();
+        let mut initial: FxHashMap<&Edn, &Edn> = FxHashMap::default();
         for (_, mop, value) in &unwritten {
             initial.entry(&mop.key).or_insert(value);
         }

@@ -1,6 +1,6 @@
 //! Describes anomalies: the transactions, and the reasons for their order.
 
-use std::collections::HashMap;
+use rustc_hash::FxHashMap;
 
 use crate::edn::Edn;
 use crate::history::{Excerpt, OpType};
@@ -110,7 +110,7 @@ pub(super) fn reason(case: &Case, txns: &TxnHistory<'_>, who: &dyn Fn(u64) -> St
 /// The names of transactions in a description.
 struct Names<'a> {
     txns: &'a TxnHistory<'a>,
-    by_end: HashMap<usize, &'a Transaction>,
+    by_end: FxHashMap<usize, &'a Transaction>,
     who: &'a dyn Fn(u64) -> String,
 }
 

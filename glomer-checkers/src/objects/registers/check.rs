@@ -26,7 +26,7 @@
 //!
 //! Keys that only these rules rule out have a reason that says so.
 
-use std::collections::HashSet;
+use rustc_hash::FxHashSet;
 
 use super::model::{Registers, Value};
 use super::texts::with_texts_as_written;
@@ -92,7 +92,7 @@ fn is_blank(value: &Edn) -> bool {
 
 /// Returns the first value that a read returned although no operation wrote it.
 fn first_unwritten(history: &TypedHistory<Op, KeyedOutput>) -> Option<Edn> {
-    let mut written = HashSet::new();
+    let mut written = FxHashSet::default();
     for operation in history {
         if let Function::Write(value) | Function::Cas(_, value) = &operation.op.f {
             written.insert((&operation.op.key, value));

@@ -1,6 +1,6 @@
 //! Finds reads that return numbers as texts, as many stores do, or texts as numbers.
 
-use std::collections::{HashMap, HashSet};
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::{Function, KeyedOp, KeyedOutput};
 use crate::edn::Edn;
@@ -12,7 +12,7 @@ pub(super) fn with_texts_as_written(
     history: &TypedHistory<KeyedOp, KeyedOutput>,
     initial: &Edn,
 ) -> Option<(TypedHistory<KeyedOp, KeyedOutput>, String)> {
-    let mut written: HashSet<&Edn> = HashSet::from([initial]);
+    let mut written: FxHashSet<&Edn> = FxHashSet::from_iter([initial]);
     for operation in history {
         match &operation.op.f {
             Function::Write(value) => drop(written.insert(value)),
@@ -22,7 +22,7 @@ pub(super) fn with_texts_as_written(
             Function::Read | Function::Get => {}
         }
     }
-    let by_text: HashMap<String, &Edn> =
+    let by_text: FxHashMap<String, &Edn> =
         written.iter().map(|value| (text(value), *value)).collect();
     let mut first = None;
     let operations = history.iter().map(|operation| {

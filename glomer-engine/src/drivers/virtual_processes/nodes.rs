@@ -1,6 +1,6 @@
 //! The processes of a run, and their turns.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::io;
 use std::os::fd::AsFd;
 use std::sync::atomic::Ordering;
@@ -29,6 +29,7 @@ use crate::drivers::virtual_time::VirtualNodes;
 use crate::engine::Engine;
 use crate::engine::problem::{FirstTurnFailure, NonReply, Problem, ProblemKind};
 use crate::engine::wire;
+use crate::sorting::Arrange;
 use crate::workloads::text::excerpt;
 
 /// Timeout of a turn, in real time.
@@ -177,7 +178,7 @@ impl VirtualNodes for ProcessNodes<'_> {
         // another sends in it.
         let due = self.due.range(..=(now, usize::MAX));
         let mut due: Vec<usize> = due.map(|(_, node)| *node).collect();
-        due.sort_unstable();
+        due.arrange();
         for node in &due {
             self.take_strays(*node, sent);
             let slot = &mut self.slots[*node];
@@ -381,7 +382,7 @@ impl ProcessNodes<'_> {
                 ReadState::Waiting => {}
             }
             let began = *began.get_or_insert_with(Instant::now);
-            if !process.has_read_all() {
+            if may_lack_protocol && !process.has_read_all() {
                 silent = None;
             }
             let silent = *silent.get_or_insert_with(Instant::now);
@@ -415,7 +416,7 @@ impl ProcessNodes<'_> {
     }
 
     /// Returns the unfinished lines of the nodes, by name.
-    pub(super) fn unfinished(&self) -> BTreeMap<String, NonReply> {
+    pub(super) fn unfinished(&self) -> Vec<(String, NonReply)> {
         let nodes = self.slots.iter().filter_map(|slot| {
             let written = match slot.process.as_ref()? {
                 VirtualProcess::ClockProtocol(process) => process.unfinished(),
