@@ -60,8 +60,9 @@ fn open(browser: &Path, file: &Path, fragment: &str) -> (Html, Vec<String>) {
             "--allow-file-access-from-files",
             "--enable-logging=stderr",
             "--dump-dom",
-            // This is virtual time, which skips idle periods.
-            "--virtual-time-budget=5000",
+            // This is virtual time, which skips idle periods. It outlasts the timeout of `until` in
+            // `reader.js`, whose error names the condition.
+            "--virtual-time-budget=60000",
         ])
         .arg(format!("--user-data-dir={}", profile.path().display()))
         .arg(format!("file://{}{fragment}", file.display()))
@@ -109,7 +110,9 @@ pub(crate) fn run_scripts(visits: &[(&Report, &str, &str)]) -> Option<Vec<Value>
         })
         .collect();
     let script = include_str!("reader.js");
-    let page = format!("<body><script type=module>{script}\n{scripts}</script>");
+    // Without a charset, the browser guesses one, and on a busy machine not always the same.
+    let page =
+        format!("<meta charset=utf-8><body><script type=module>{script}\n{scripts}</script>");
     fs::write(&file, page).unwrap();
     let (page, console) = open(&browser, &file, "");
     assert_eq!(console, [""; 0]);
