@@ -81,7 +81,7 @@ fn no_dependency_needs_a_newer_rust_than_rust_version() {
     let rustc = String::from_utf8(rustc.stdout).unwrap();
     let host = rustc.lines().find_map(|line| line.strip_prefix("host: "));
     let output = Command::new(super::CARGO)
-        .args(["metadata", "--format-version=1", "--offline"])
+        .args(["metadata", "--format-version=1", "--locked"])
         .args(["--filter-platform", host.unwrap()])
         .current_dir(CLONE)
         .output()

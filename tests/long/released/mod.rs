@@ -105,6 +105,11 @@ fn released_programs_build_and_work() {
     let target = Path::new(env!("CARGO_TARGET_TMPDIR")).parent().unwrap();
     let place = target.join("tmp/released");
     create_workspace(&place);
+    // Released programs have dependencies that today's crates lack. Without a network, the test goes
+    // on with those that Cargo has.
+    let mut fetch = Command::new(env!("CARGO"));
+    fetch.args(["fetch", "--quiet", "--target", "host-tuple"]);
+    succeeds(fetch.current_dir(&place));
     let mut cargo = Command::new(env!("CARGO"));
     // Cargo would build `ring` again, which watches the variables that Cargo has set for this test.
     for (name, _) in std::env::vars_os() {
