@@ -133,7 +133,7 @@ fn times() {
     let file = place.path().join("times.html");
     fs::write(
         &file,
-        format!("<body><script type=module>{script}</script>"),
+        format!("<meta charset=utf-8><body><script type=module>{script}</script>"),
     )
     .unwrap();
     let mut child = Command::new(browser)
