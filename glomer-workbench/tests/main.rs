@@ -1,6 +1,5 @@
 //! Tests of the workbench, through its public API and the `glomer` command. They are one program,
-//! because linking takes longer than compiling most of them. `mistakes` takes minutes, and belongs to
-//! the long tests.
+//! because linking takes longer than compiling most of them.
 
 mod check_command;
 mod checkers_recorded;

@@ -2,7 +2,6 @@
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod any_language;
-#[path = "../../glomer-workbench/tests/mistakes/main.rs"]
 mod mistakes;
 mod new;
 mod released;
