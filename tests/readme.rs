@@ -209,7 +209,8 @@ fn mistake(documented: &DocumentedCommand, targets: &Targets) -> Option<String> 
         };
         // The name of a crate that `glomer new` creates.
         let is_new = pair[1] == "echo" || pair[1] == "NAME";
-        (!is_new && !targets.has(kind, pair[1]))
+        let is_pattern = pair[1].contains('*');
+        (!is_new && !is_pattern && !targets.has(kind, pair[1]))
             .then(|| format!("the workspace has no {kind} {}", pair[1]))
     });
     let built = words.iter().find_map(|word| {
