@@ -1,6 +1,5 @@
 //! Problems that end a run, and their explanations.
 
-#[cfg(feature = "command")]
 use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;
