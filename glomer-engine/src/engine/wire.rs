@@ -3,7 +3,6 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::fmt;
-use std::io::Write;
 
 use crate::sorting::tree;
 
@@ -307,8 +306,8 @@ fn is_integer(number: &str) -> bool {
 /// Names of nodes, clients and services need no escapes.
 pub fn write(out: &mut Vec<u8>, id: u64, src: &str, dest: &str, body: &str) {
     out.reserve(body.len() + 64);
-    // Writing to a vector cannot fail.
-    let _ = write!(out, "{{\"id\":{id}");
+    out.extend_from_slice(b"{\"id\":");
+    out.extend_from_slice(id.to_string().as_bytes());
     for (key, name) in [(",\"src\":\"", src), ("\",\"dest\":\"", dest)] {
         out.extend_from_slice(key.as_bytes());
         out.extend_from_slice(name.as_bytes());

@@ -167,7 +167,7 @@ pub struct Passage<T> {
 /// a little earlier; see [`Delivery::InTurn`].
 pub struct Network<T> {
     endpoints: Vec<Endpoint>,
-    names: HashMap<Arc<str>, Address>,
+    names: HashMap<Arc<str>, Address, BuildHasherDefault<AddressHasher>>,
     latency: Latency,
     delivery: Delivery,
     links: HashMap<(Address, Address), Link, BuildHasherDefault<AddressHasher>>,
@@ -211,8 +211,8 @@ struct Link {
     seed: u64,
 }
 
-/// A fast hash, since every message looks up its link. Collisions are no risk, since no one chooses
-/// addresses.
+/// A fast hash, since every message looks up its ends and its link. Collisions are no risk, since no
+/// node chooses addresses or names.
 #[derive(Default)]
 struct AddressHasher(u64);
 
@@ -282,7 +282,7 @@ impl<T> Network<T> {
     pub fn new(latency: Latency, rng: Rng) -> Network<T> {
         Network {
             endpoints: Vec::new(),
-            names: HashMap::new(),
+            names: HashMap::default(),
             latency,
             delivery: Delivery::default(),
             links: HashMap::default(),

@@ -36,15 +36,15 @@ pub(super) fn warnings(history: &History, expected: &Expectations) -> Vec<String
         let Process::Client(process) = invoked.process else {
             continue;
         };
-        let node = cast.node(process);
-        let node = setting
-            .nodes
-            .iter()
-            .find(|name| Some(name.as_str()) == node);
-        let counts = invoked.f != WITHOUT_NODE && !outages.hit(invoked, completed);
-        let Some(node) = node.filter(|_| counts) else {
+        let Some(node) = cast.node(process) else {
             continue;
         };
+        // After a result of the node, only its final operations matter.
+        let spoke = all.get(node).is_some_and(|asked| asked.with_result > 0);
+        let matters = invoked.f != WITHOUT_NODE && (invoked.is_final || !spoke);
+        if !matters || outages.hit(invoked, completed) {
+            continue;
+        }
         let phases = [Some(&mut all), invoked.is_final.then_some(&mut last)];
         for asked in phases.into_iter().flatten() {
             let asked = asked.entry(node).or_default();
