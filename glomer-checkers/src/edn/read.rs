@@ -226,8 +226,12 @@ impl<'a> Reader<'a> {
         Self { text, at: 0 }
     }
 
+    #[inline]
     fn peek(&self) -> Option<char> {
-        self.text[self.at..].chars().next()
+        match self.text.as_bytes().get(self.at) {
+            Some(byte) if byte.is_ascii() => Some(char::from(*byte)),
+            _ => self.text[self.at..].chars().next(),
+        }
     }
 
     fn bump(&mut self) -> Option<char> {
@@ -537,6 +541,10 @@ impl<'a> Reader<'a> {
     /// Reads a keyword, symbol, number, `nil`, `true` or `false`.
     fn atom(&mut self) -> Result<Edn, EdnError> {
         let start = self.at;
+        let rest = self.text.as_bytes()[start..].iter();
+        self.at += rest
+            .take_while(|byte| byte.is_ascii_alphanumeric() || **byte == b':')
+            .count();
         while self.peek().is_some_and(is_constituent) {
             self.bump();
         }
@@ -545,6 +553,16 @@ impl<'a> Reader<'a> {
             let c = self.peek().unwrap_or_default();
             return Err(self.error_here(format!("`{c}` starts no EDN value")));
         }
+        // Most atoms of a history are keywords and decimal integers.
+        match text.as_bytes() {
+            [b':', _, ..] => return Ok(Edn::Keyword(text[1..].to_owned())),
+            [b'0'] | [b'1'..=b'9', ..] => {
+                if let Ok(value) = text.parse() {
+                    return Ok(Edn::Int(value));
+                }
+            }
+            _ => {}
+        }
         let unsigned = text.strip_prefix(['+', '-']).unwrap_or(text);
         Ok(match text {
             "nil" => Edn::Nil,
@@ -552,13 +570,8 @@ impl<'a> Reader<'a> {
             "false" => Edn::Bool(false),
             _ if unsigned.starts_with(|c: char| c.is_ascii_digit()) => number(text)
                 .ok_or_else(|| self.error_at(start, format!("`{text}` is not a number of EDN")))?,
-            _ => match text.strip_prefix(':') {
-                Some("") => {
-                    return Err(self.error_at(start, "`:` starts a keyword, no name follows"));
-                }
-                Some(name) => Edn::Keyword(name.to_owned()),
-                None => Edn::Symbol(text.to_owned()),
-            },
+            ":" => return Err(self.error_at(start, "`:` starts a keyword, no name follows")),
+            _ => Edn::Symbol(text.to_owned()),
         })
     }
 }
