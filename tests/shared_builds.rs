@@ -53,8 +53,6 @@ fn the_tests_of_one_package_share_the_dependencies_of_cargo_test() {
     ] {
         let of_package = dependencies("normal,build,dev", &["-p", package]);
         let others = of_package.difference(&of_all);
-        // No other crate uses the code of `glomer-features`.
-        let others = others.filter(|it| !it.starts_with("glomer-features "));
         let others: Vec<&String> = others.filter(|it| names.contains(&name(it))).collect();
         assert!(
             others.is_empty(),

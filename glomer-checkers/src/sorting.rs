@@ -2,7 +2,7 @@
 //!
 //! The standard library compiles its sort again for each call with a closure, and for each `collect` into
 //! a `BTreeMap` or `BTreeSet`. It also compiles the tree itself for each type of key and value. That would be
-//! half of the checkers' code, and of their time to build. Use a tree only where it changes while its order is
+//! much of the checkers' code, and of their time to build. Use a tree only where it changes while its order is
 //! needed, and the standard sort only where a benchmark needs its speed.
 
 use std::cmp::Ordering;
