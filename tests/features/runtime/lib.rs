@@ -1,0 +1,1 @@
+//! The part of `glomer-features` for tests that need only the runtime.
