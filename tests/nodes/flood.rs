@@ -1,31 +1,5 @@
 //! A broadcast node that sends each new value to its peers once, without retries.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use glomer_runtime::prelude::*;
-
-#[derive(Debug, Default)]
-pub(crate) struct Flood {
-    messages: BTreeSet<u64>,
-}
-
-#[handler("broadcast")]
-pub(crate) fn broadcast(node: &mut Flood, cx: &Context, message: u64) {
-    if node.messages.insert(message) {
-        for peer in cx.peers() {
-            cx.send(peer, Broadcast { message });
-        }
-    }
-}
-
-#[handler("read", reply = "messages")]
-fn read(node: &Flood) -> BTreeSet<u64> {
-    node.messages.clone()
-}
-
-#[handler("topology")]
-fn topology(_: &Flood, topology: BTreeMap<String, Vec<String>>) {}
-
 fn main() -> std::process::ExitCode {
-    glomer_runtime::run::<Flood>()
+    glomer_runtime::run::<glomer_tests::flood::Flood>()
 }

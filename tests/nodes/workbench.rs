@@ -1,7 +1,5 @@
 //! `glomer` with an additional workload.
 
 fn main() -> std::process::ExitCode {
-    glomer_workbench::Cli::new()
-        .workload(glomer_tests::locks::Locks)
-        .run()
+    glomer_workbench::Cli::new().workload(locks::Locks).run()
 }

@@ -13,7 +13,7 @@ use glomer_workbench::faults::{Effect, Fault, Kill, Needs, Partition, Strike};
 use glomer_workbench::verdict::Validity;
 use glomer_workbench::workloads::{Broadcast, GCounter, GSet, Kafka, LinKv, TxnListAppend};
 
-use glomer_tests::locks::Locks;
+use locks::Locks;
 
 use super::{node, nodes};
 

@@ -1,9 +1,7 @@
-//! Shared by the tests of the workspace: a node as a process, with pipes for input and output.
+//! Shared by the tests of the workspace: nodes and the command as processes.
 
-// The source of the example `locks`, through symbolic links. A dependency on the unpublished
-// example, or a path outside of this package, would make `cargo package --workspace` fail.
-#[path = "locks/lib.rs"]
-pub mod locks;
+pub mod flood;
+pub mod place;
 mod wire;
 
 pub use wire::Wire;
@@ -15,14 +13,18 @@ use std::process::{Child, ChildStderr, ChildStdin, ChildStdout, Command, ExitSta
 
 use serde_json::{Value, json};
 
+/// Returns the folder of the programs that Cargo has built for the running test.
+fn built() -> PathBuf {
+    let test = std::env::current_exe().unwrap();
+    test.parent().and_then(Path::parent).unwrap().to_owned()
+}
+
 /// Returns the path of an example program. `cargo test` builds all examples.
 ///
 /// # Panics
 /// If the program does not exist and cannot be built.
 pub fn example(package: &str, name: &str) -> PathBuf {
-    let test = std::env::current_exe().unwrap();
-    let built = test.parent().and_then(Path::parent).unwrap();
-    let program = built.join("examples").join(name);
+    let program = built().join("examples").join(name);
     if !program.exists() {
         let mut build = Command::new(std::env::var_os("CARGO").unwrap_or("cargo".into()));
         build.args(["build", "--package", package, "--example", name]);

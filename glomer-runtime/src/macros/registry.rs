@@ -163,6 +163,22 @@ impl Registry {
         registered.filter(|it| (it.state)().id != self.state.id)
     }
 
+    /// Returns the functions with another state type that are probably meant for this node.
+    ///
+    /// A library may have several nodes. So a state type with handlers, from outside the module of
+    /// this node's state type, counts as another node.
+    pub(crate) fn strays(&self) -> impl Iterator<Item = &'static Registration> {
+        let path = self.state.name.split('<').next().unwrap_or_default();
+        let module = path.trim_end_matches(|it| it != ':');
+        let is_node = move |state: StateType| {
+            let mut handlers = self.others().filter(|it| it.message.is_some());
+            state.name.contains("::")
+                && !state.name.starts_with(module)
+                && handlers.any(|it| (it.state)().id == state.id)
+        };
+        self.others().filter(move |it| !is_node((it.state)()))
+    }
+
     /// Explains that this node has no handler for a message: lists the types that it handles, and
     /// handlers of other nodes.
     pub(crate) fn explain_missing(&self, message: &str) -> String {

@@ -196,12 +196,12 @@ impl<S: 'static> Node<S> {
     }
 
     /// Warns of every function in this program that uses another state type, such as a handler
-    /// without a state parameter.
+    /// without a state parameter. Leaves out nodes that the program has in other modules.
     ///
     /// This is for drivers that run the only node of a process. Tests may run nodes of several
     /// state types.
     pub fn warn_of_other_states(&self) {
-        for other in self.registry.others() {
+        for other in self.registry.strays() {
             self.core.log(Level::Warn, || {
                 format!(
                     "{other}, but this node has the state type `{}`",

@@ -23,8 +23,9 @@ const PACKAGES: [&str; 8] = [
 /// Packs all packages, and unpacks them into a folder.
 pub(super) fn unpacked_in(place: &Path) -> [PathBuf; 8] {
     let packed = place.join("packed");
-    let args = "package --workspace --no-verify --offline --allow-dirty \
-                --quiet --target-dir";
+    let packages = PACKAGES.map(|name| format!("--package {name}")).join(" ");
+    let args =
+        format!("package {packages} --no-verify --offline --allow-dirty --quiet --target-dir");
     cargo(CLONE.as_ref(), &format!("{args} {}", packed.display()));
     PACKAGES.map(|name| {
         let folder = format!("{name}-{}", env!("CARGO_PKG_VERSION"));

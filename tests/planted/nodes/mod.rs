@@ -19,9 +19,9 @@ macro_rules! by_name {
             "counter-loses-adds": nodes::counter::Counter::new,
             "lock-has-two-holders": |fixed: bool| {
                 if fixed {
-                    ::glomer_tests::locks::Server::default()
+                    ::locks::Server::default()
                 } else {
-                    ::glomer_tests::locks::Server::trusting_its_clock()
+                    ::locks::Server::trusting_its_clock()
                 }
             },
             "kafka-gives-an-offset-twice": nodes::kafka::Logs::new,

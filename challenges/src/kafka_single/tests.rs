@@ -1,0 +1,43 @@
+use super::*;
+use glomer_runtime::sim::Program;
+use glomer_workbench::Test;
+use glomer_workbench::faults::Kill;
+use glomer_workbench::workloads::Kafka;
+
+use crate::faults::{forgets, network, storm};
+
+#[test]
+fn logs_keep_messages_and_offsets() {
+    storm(Kafka::default(), network())
+        .nodes(1)
+        .concurrency(4)
+        .run::<State>()
+        .assert_valid();
+}
+
+fn killed() -> Test {
+    storm(Kafka::default(), Kill.into())
+        .nodes(1)
+        .concurrency(4)
+        .tolerate_unknown()
+}
+
+#[test]
+fn logs_keep_messages_when_the_node_is_killed() {
+    killed().run::<State>().assert_valid();
+}
+
+#[test]
+fn without_a_disk_a_killed_node_loses_messages() {
+    forgets(killed().run_programs(|_| Program::of::<State>().in_memory()));
+}
+
+#[test]
+fn a_poll_can_start_at_any_offset() {
+    let cx = Context::mock("n0", ["n0"]);
+    send(&State, &cx, "k".into(), 7.into());
+    for (from, found) in [(0, 1), (1, 0), (u64::MAX, 0)] {
+        let msgs = poll(&State, &cx, [("k".to_owned(), from)].into()).unwrap();
+        assert_eq!(msgs["k"].len(), found);
+    }
+}

@@ -1,0 +1,17 @@
+//! Solutions of the Gossip Glomers challenges, one module for each node.
+//!
+//! `examples/` has a program of the same name for each module.
+
+pub mod echo;
+pub mod g_counter;
+pub mod g_set;
+pub mod kafka;
+pub mod kafka_efficient;
+pub mod kafka_single;
+pub mod lin_kv;
+pub mod pn_counter;
+pub mod txn_rw_register;
+pub mod unique_ids;
+
+#[cfg(test)]
+mod faults;

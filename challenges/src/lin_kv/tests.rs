@@ -1,0 +1,341 @@
+use super::*;
+use std::collections::BTreeMap;
+
+use glomer_runtime::sim::{self, Cluster, Latency, Program, Turn, check, ms, secs};
+use glomer_workbench::Test;
+use glomer_workbench::faults::{Faults, Kill, Partition, Pause, Wipe};
+use glomer_workbench::workloads::LinKv;
+use serde_json::json;
+
+use crate::faults::{all, network, storm};
+
+fn cluster(nodes: usize, seed: u64) -> Cluster<Raft> {
+    let latency = Latency::exponential(ms(10));
+    Cluster::new(nodes)
+        .seed(seed)
+        .latency(latency)
+        .timeout(secs(4))
+        .start()
+}
+
+/// No term has two leaders, also where no client notices the second one.
+fn one_leader(leaders: &mut BTreeMap<u64, String>, turn: &Turn<'_, Raft>) {
+    let term = turn.state.term;
+    if turn.state.leads(term) {
+        let first = leaders.entry(term).or_insert(turn.node.to_owned());
+        assert_eq!(first, turn.node, "two leaders in term {term}");
+    }
+}
+
+fn succeeded(cluster: &Cluster<Raft>) -> usize {
+    let done = |operation: &&sim::Operation| matches!(operation.result, Some(Ok(_)));
+    cluster.history().iter().filter(done).count()
+}
+
+#[test]
+fn linearizable_on_a_bad_network() {
+    for nodes in [3, 5] {
+        storm(LinKv::default(), network())
+            .always(one_leader)
+            .nodes(nodes)
+            .run::<Raft>()
+            .assert_valid();
+    }
+}
+
+#[test]
+fn linearizable_after_any_single_deviation() {
+    Test::new(LinKv::default())
+        .exhaustive(1)
+        .always(one_leader)
+        .run::<Raft>()
+        .assert_valid();
+}
+
+#[test]
+fn linearizable_when_nodes_are_paused_and_restarted() {
+    storm(LinKv::default(), all())
+        .tolerate_unknown()
+        .run::<Raft>()
+        .assert_valid();
+}
+
+/// Returns a test that kills any nodes, also all at once, while others are paused or disconnected.
+fn killed() -> Test {
+    storm(LinKv::default(), (Kill, Pause, Partition).into())
+        .always(one_leader)
+        .tolerate_unknown()
+}
+
+#[test]
+fn linearizable_when_any_nodes_are_killed() {
+    killed().run::<Raft>().assert_valid();
+}
+
+/// A node that has lost its disk must not vote as if it had never voted.
+#[test]
+fn linearizable_when_disks_are_wiped() {
+    let faults: Faults = (Kill, Wipe, Partition).into();
+    storm(LinKv::default(), faults)
+        .tolerate_unknown()
+        .run::<Raft>()
+        .assert_valid();
+}
+
+/// Writes a key, kills all nodes at once, and returns the answers afterwards.
+fn all_killed(seed: u64, program: Program) -> Vec<Result<Value, Error>> {
+    let nodes = ["n0", "n1", "n2"];
+    let mut cluster = Cluster::<Raft>::new(3)
+        .seed(seed)
+        .latency(Latency::exponential(ms(10)))
+        .disk_latency(Latency::exponential(ms(2)));
+    for node in nodes {
+        cluster = cluster.program(node, program.clone());
+    }
+    let mut cluster = cluster.start();
+    cluster.run_for(secs(2));
+    // Sometimes, write more entries than the log keeps.
+    for number in 0..if seed.is_multiple_of(10) { 2500 } else { 5 } {
+        let (key, value) = (json!(number % 10), json!(number));
+        _ = cluster.invoke("n0", Write { key, value });
+        cluster.run_for(ms(2));
+    }
+    let (key, value) = (json!("kept"), json!(seed));
+    assert_eq!(cluster.call("n1", Write { key, value }), Ok(()));
+    for node in nodes {
+        cluster.crash(node);
+    }
+    for node in nodes {
+        cluster.restart(node);
+    }
+    cluster.run_for(secs(5));
+    let read = |node| {
+        let key = json!("kept");
+        cluster.call(node, Read { key })
+    };
+    nodes.into_iter().map(read).collect()
+}
+
+#[test]
+fn values_survive_a_kill_of_all_nodes_at_once() {
+    check(0..50, |seed| {
+        let answers = all_killed(seed, Program::of::<Raft>());
+        assert_eq!(answers, vec![Ok(json!(seed)); 3]);
+    });
+}
+
+#[test]
+fn without_a_disk_a_kill_of_all_nodes_loses_values() {
+    for seed in 0..50 {
+        let answers = all_killed(seed, Program::of::<Raft>().in_memory());
+        assert!(
+            answers.iter().all(Result::is_err),
+            "seed {seed}: {answers:?}"
+        );
+    }
+}
+
+#[test]
+fn available_after_a_partition() {
+    check(0..20, |seed| {
+        let mut cluster = cluster(3, seed);
+        cluster.run_for(secs(2));
+        cluster.partition(["n0"], ["n1", "n2"]);
+        cluster.run_for(secs(5));
+        cluster.heal();
+        cluster.run_for(secs(5));
+        for node in ["n0", "n1", "n2"] {
+            let (key, value) = (json!("last"), json!(7));
+            assert_eq!(
+                cluster.call(
+                    node,
+                    Write {
+                        key: key.clone(),
+                        value
+                    }
+                ),
+                Ok(()),
+                "{node}"
+            );
+            assert_eq!(cluster.call(node, Read { key }), Ok(json!(7)), "{node}");
+        }
+    });
+}
+
+/// Writes a value to a key through this node, and asserts that it succeeds.
+fn put(cluster: &mut Cluster<Raft>, node: &str, value: u64) {
+    let (key, value) = (json!("kept"), json!(value));
+    assert_eq!(cluster.call(node, Write { key, value }), Ok(()), "{node}");
+}
+
+fn get(cluster: &mut Cluster<Raft>, node: &str) -> Result<Value, Error> {
+    let key = json!("kept");
+    cluster.call(node, Read { key })
+}
+
+#[test]
+fn a_new_cluster_begins_with_a_majority() {
+    check(0..20, |seed| {
+        for down in ["n0", "n1", "n2"] {
+            let mut cluster = cluster(3, seed);
+            cluster.crash(down);
+            cluster.run_for(secs(8));
+            let up: Vec<&str> = ["n0", "n1", "n2"]
+                .into_iter()
+                .filter(|it| *it != down)
+                .collect();
+            put(&mut cluster, up[0], seed);
+            // The node that comes later has a vote, too.
+            cluster.restart(down);
+            cluster.run_for(secs(3));
+            cluster.crash(up[0]);
+            cluster.run_for(secs(5));
+            assert_eq!(get(&mut cluster, down), Ok(json!(seed)), "{down}");
+        }
+    });
+}
+
+#[test]
+fn a_wiped_node_does_not_vote() {
+    check(0..20, |seed| {
+        let mut cluster = cluster(3, seed);
+        cluster.run_for(secs(3));
+        // n2 lacks the value. With the vote of n1, it could lead.
+        cluster.partition(["n2"], ["n0", "n1"]);
+        cluster.run_for(secs(3));
+        put(&mut cluster, "n0", seed);
+        cluster.crash("n0");
+        cluster.wipe("n1");
+        cluster.heal();
+        cluster.restart("n1");
+        cluster.run_for(secs(10));
+        for node in ["n1", "n2"] {
+            let error = get(&mut cluster, node).unwrap_err();
+            assert_ne!(error.code(), Error::key_does_not_exist("").code(), "{node}");
+        }
+        cluster.restart("n0");
+        cluster.run_for(secs(5));
+        for node in ["n0", "n1", "n2"] {
+            assert_eq!(get(&mut cluster, node), Ok(json!(seed)), "{node}");
+        }
+    });
+}
+
+#[test]
+fn nodes_with_replaced_disks_vote_after_a_restart() {
+    check(0..10, |seed| {
+        let mut cluster = cluster(3, seed);
+        cluster.run_for(secs(3));
+        put(&mut cluster, "n0", seed);
+        for node in ["n0", "n1", "n2"] {
+            cluster.wipe(node);
+            cluster.restart(node);
+            cluster.run_for(secs(5));
+        }
+        for node in ["n0", "n1", "n2"] {
+            cluster.crash(node);
+        }
+        for node in ["n0", "n1", "n2"] {
+            cluster.restart(node);
+        }
+        cluster.run_for(secs(5));
+        assert_eq!(get(&mut cluster, "n0"), Ok(json!(seed)));
+    });
+}
+
+#[test]
+fn values_survive_a_wipe_of_one_disk_after_the_other() {
+    check(0..20, |seed| {
+        let mut cluster = cluster(3, seed);
+        let key = json!("kept");
+        cluster.run_for(secs(2));
+        let value = json!(seed);
+        assert_eq!(
+            cluster.call(
+                "n0",
+                Write {
+                    key: key.clone(),
+                    value
+                }
+            ),
+            Ok(())
+        );
+        for node in ["n0", "n1", "n2", "n0", "n1", "n2"] {
+            cluster.wipe(node);
+            cluster.restart(node);
+            cluster.run_for(secs(5));
+            assert_eq!(
+                cluster.call(node, Read { key: key.clone() }),
+                Ok(json!(seed))
+            );
+        }
+    });
+}
+
+#[test]
+fn after_a_wipe_of_a_majority_reads_fail() {
+    check(0..20, |seed| {
+        let mut cluster = cluster(3, seed);
+        let key = json!("kept");
+        cluster.run_for(secs(2));
+        assert_eq!(
+            cluster.call(
+                "n0",
+                Write {
+                    key: key.clone(),
+                    value: json!(1)
+                }
+            ),
+            Ok(())
+        );
+        for node in ["n1", "n2"] {
+            cluster.wipe(node);
+            cluster.restart(node);
+        }
+        cluster.run_for(secs(10));
+        for node in ["n0", "n1", "n2"] {
+            // No remaining node can know the value.
+            let answer = cluster.call(node, Read { key: key.clone() });
+            assert!(answer.is_err(), "{node}: {answer:?}");
+        }
+    });
+}
+
+#[test]
+fn a_node_far_behind_gets_a_snapshot_instead_of_the_log() {
+    let mut cluster = cluster(3, 1);
+    cluster.run_for(secs(2));
+    cluster.pause("n2");
+    for number in 0..3000 {
+        let (key, value) = (json!(number % 10), json!(number));
+        _ = cluster.invoke("n0", Write { key, value });
+        cluster.run_for(ms(5));
+    }
+    cluster.run_for(secs(5));
+    cluster.resume("n2");
+    cluster.run_for(secs(5));
+    assert!(cluster.traffic().by_type.contains_key("install"));
+    // Now the new node is necessary for a majority.
+    cluster.crash("n1");
+    cluster.run_for(secs(5));
+    assert_eq!(cluster.call("n2", Read { key: json!(9) }), Ok(json!(2999)));
+    assert_eq!(succeeded(&cluster), 3001);
+}
+
+#[test]
+fn many_requests_share_a_message() {
+    let mut cluster = Cluster::<Raft>::new(3)
+        .seed(1)
+        .latency(Latency::constant(ms(50)))
+        .start();
+    cluster.run_for(secs(3));
+    let before = cluster.traffic();
+    for number in 0..1000 {
+        let (key, value) = (json!(number), json!(number));
+        _ = cluster.invoke("n0", Write { key, value });
+    }
+    cluster.run_for(secs(1));
+    assert_eq!(succeeded(&cluster), 1000);
+    let appends = cluster.traffic().since(&before).by_type["append"];
+    assert!(appends.messages < 40, "{appends:?}");
+}

@@ -1,0 +1,13 @@
+use super::*;
+use glomer_workbench::checker::Availability;
+use glomer_workbench::workloads::PnCounter;
+
+use crate::faults::{network, storm};
+
+#[test]
+fn all_nodes_reach_the_sum_of_the_acknowledged_additions() {
+    storm(PnCounter, network())
+        .availability(Availability::Total)
+        .run::<State>()
+        .assert_valid();
+}

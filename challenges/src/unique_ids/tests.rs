@@ -1,0 +1,27 @@
+use super::*;
+use glomer_workbench::checker::Availability;
+use glomer_workbench::workloads::UniqueIds;
+
+use crate::faults::{all, network, storm};
+
+#[test]
+fn ids_are_unique_under_all_faults() {
+    storm(UniqueIds, all())
+        .tolerate_unknown()
+        .run::<State>()
+        .assert_valid();
+}
+
+#[test]
+fn network_faults_do_not_delay_ids() {
+    storm(UniqueIds, network())
+        .availability(Availability::Total)
+        .judge(|tested| {
+            for (asked, answered) in tested.run.history.pairs() {
+                let took = answered.map(|answer| answer.time - asked.time);
+                assert!(took <= Some(2_000_000), "a reply was delayed");
+            }
+        })
+        .run::<State>()
+        .assert_valid();
+}

@@ -1,0 +1,5 @@
+//! Tests that the README and the pages of `docs/` are true.
+
+mod public_names;
+mod readme;
+mod reference;

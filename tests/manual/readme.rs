@@ -1,0 +1,418 @@
+//! Checks the README and the pages: every block of Rust in the README is a compiled file of
+//! `snippets/`, every command exists, and the test runs of the README are valid.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use glomer_workbench::command::cli::grammar;
+use glomer_workbench::workloads::Workloads;
+use serde_json::Value;
+
+#[allow(dead_code)]
+mod broadcast {
+    include!("snippets/broadcast.rs");
+
+    /// Compiled, but not run: the schedule is that of a reader.
+    mod replay {
+        use glomer_workbench::{Test, workloads};
+
+        use super::State;
+
+        include!("snippets/replay.rs");
+    }
+}
+
+pub(super) fn root() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
+}
+
+pub(super) fn read(file: impl AsRef<Path>) -> String {
+    let file = root().join(file);
+    fs::read_to_string(&file).unwrap_or_else(|error| panic!("{}: {error}", file.display()))
+}
+
+/// Returns the fenced code blocks of this language.
+fn blocks<'a>(text: &'a str, language: &str) -> Vec<&'a str> {
+    let fence = format!("```{language}\n");
+    let blocks = text.split(&*fence).skip(1);
+    blocks
+        .map(|rest| rest.split("```").next().unwrap_or_default())
+        .collect()
+}
+
+#[test]
+fn every_rust_block_of_the_readme_is_compiled() {
+    let readme = read("README.md");
+    assert_eq!(
+        blocks(&readme, "rust"),
+        [read("tests/manual/snippets/broadcast.rs")]
+    );
+}
+
+/// Returns all documents with commands: their paths and texts.
+fn documents() -> Vec<(String, String)> {
+    let mut files: Vec<String> = [
+        "README.md",
+        "CONTRIBUTING.md",
+        "SECURITY.md",
+        "benches/README.md",
+        "broadcast/README.md",
+        "challenges/README.md",
+        "glomer-workbench/src/guide.md",
+        "tests/planted/README.md",
+    ]
+    .map(str::to_owned)
+    .into();
+    for folder in [
+        "docs",
+        "docs/tutorial",
+        "docs/how-to",
+        "docs/reference",
+        "docs/explanation",
+    ] {
+        for page in fs::read_dir(root().join(folder)).unwrap() {
+            let name = page.unwrap().file_name().into_string().unwrap();
+            if name.ends_with(".md") {
+                files.push(format!("{folder}/{name}"));
+            }
+        }
+    }
+    let with_text = files.into_iter().map(|file| (read(&file), file));
+    with_text.map(|(text, file)| (file, text)).collect()
+}
+
+/// A command in a document.
+struct DocumentedCommand {
+    words: Vec<String>,
+    /// Whether the command is complete, as in a block of shell code. A sentence may name only a
+    /// part.
+    complete: bool,
+}
+
+impl DocumentedCommand {
+    fn new(command: &str, complete: bool) -> DocumentedCommand {
+        // Ignore a redirection of the output.
+        let command = command.split(" > ").next().unwrap_or(command);
+        let words = command
+            .split_whitespace()
+            .skip_while(|word| *word == "time");
+        let is_variable = |word: &&str| word.contains('=') && !word.starts_with('-');
+        let words = words.skip_while(is_variable).map(str::to_owned);
+        DocumentedCommand {
+            words: words.collect(),
+            complete,
+        }
+    }
+}
+
+/// Returns the commands of a document, from shell blocks and from sentences.
+fn commands(text: &str) -> Vec<DocumentedCommand> {
+    let mut commands = Vec::new();
+    for block in blocks(text, "sh") {
+        let block = block.replace("\\\n", " ");
+        let lines = block.lines().map(|line| match line.split_once(" #") {
+            Some((command, _)) => command,
+            None => line,
+        });
+        let lines = lines
+            .map(str::trim)
+            .filter(|line| !line.is_empty() && !line.starts_with('#'));
+        commands.extend(lines.map(|line| DocumentedCommand::new(line, true)));
+    }
+    let prose = text.split("```").step_by(2).collect::<String>();
+    let spans = prose.split('`').skip(1).step_by(2);
+    let programs = ["cargo ", "glomer ", "maelstrom "];
+    let spans = spans.filter(|span| programs.iter().any(|name| span.starts_with(name)));
+    commands.extend(spans.map(|span| DocumentedCommand::new(span, false)));
+    commands
+}
+
+/// Commands that this test does not check, and where or by whom they are run.
+const RUN_ELSEWHERE: [(&str, &str); 16] = [
+    ("cd ../echo", "tests/long/new creates such crates"),
+    ("cd ../tickets", "tests/long/new creates such crates"),
+    (
+        "cargo install --locked --path ../glomer/glomer-workbench ",
+        "the command of the README, from another folder",
+    ),
+    ("go build ", "tests/long/any_language.rs runs it"),
+    ("chmod ", "makes a file executable"),
+    (
+        "target/debug/locks ",
+        "examples/locks/tests runs this command",
+    ),
+    ("docker ", "by hand, on other systems"),
+    (
+        "cargo expand ",
+        "glomer-macros/tests/expand.rs compares the expansion",
+    ),
+    ("cargo install cargo-", "installs a third-party tool"),
+    ("cargo mutants ", "by hand, after a change to a checker"),
+    (
+        "nice cargo mutants ",
+        "by hand, after a change to a checker",
+    ),
+    ("cargo +nightly fuzz ", "by hand, with a nightly compiler"),
+    (
+        "cargo semver-checks ",
+        "by hand, before a version is published",
+    ),
+    ("chromium ", "by hand, after a visible change"),
+    ("python3 -m pip install ", ".ci/run"),
+    ("pngquant ", "by hand, after a visible change"),
+];
+
+/// The packages, with their binaries, examples, tests and benches, as `cargo metadata` lists them.
+struct Targets(Vec<Value>);
+
+impl Targets {
+    /// Includes the workspace of the benches.
+    fn of_workspace() -> Targets {
+        let packages = ["Cargo.toml", "benches/Cargo.toml"].map(|manifest| {
+            let output = Command::new(env!("CARGO"))
+                .args(["metadata", "--format-version=1", "--offline", "--no-deps"])
+                .args(["--manifest-path", manifest])
+                .current_dir(root())
+                .output()
+                .unwrap();
+            let mut metadata: Value = serde_json::from_slice(&output.stdout).unwrap();
+            let packages = metadata["packages"].as_array_mut().unwrap();
+            std::mem::take(packages)
+        });
+        Targets(packages.concat())
+    }
+
+    fn has(&self, kind: &str, name: &str) -> bool {
+        self.0.iter().any(|package| match kind {
+            "package" => package["name"] == name,
+            _ => package["targets"].as_array().unwrap().iter().any(|target| {
+                target["name"] == name && target["kind"].as_array().unwrap().contains(&kind.into())
+            }),
+        })
+    }
+}
+
+/// Returns what is wrong with a command, if anything.
+fn mistake(documented: &DocumentedCommand, targets: &Targets) -> Option<String> {
+    let words: Vec<&str> = documented.words.iter().map(String::as_str).collect();
+    let command = words.join(" ") + " ";
+    let glomer = match words[..] {
+        ["cargo", "glomer", ..] => &words[1..],
+        ["glomer" | "maelstrom" | "target/release/glomer", ..] => &words[..],
+        _ => &[],
+    };
+    let named = words.windows(2).find_map(|pair| {
+        let kind = match pair[0] {
+            "-p" | "--package" => "package",
+            "--example" => "example",
+            "--test" => "test",
+            "--bench" => "bench",
+            _ => return None,
+        };
+        // The name of a crate that `glomer new` creates.
+        let is_new = pair[1] == "echo" || pair[1] == "NAME";
+        let is_pattern = pair[1].contains('*');
+        (!is_new && !is_pattern && !targets.has(kind, pair[1]))
+            .then(|| format!("the workspace has no {kind} {}", pair[1]))
+    });
+    let built = words.iter().find_map(|word| {
+        let (kind, name) = match word.strip_prefix("target/release/")? {
+            name if name.starts_with("examples/") => ("example", &name["examples/".len()..]),
+            name => ("bin", name),
+        };
+        (name != "echo" && !targets.has(kind, name))
+            .then(|| format!("the workspace has no {kind} {name}"))
+    });
+    let words_of_glomer = glomer.iter().map(|word| match *word {
+        "WORKLOAD" => "echo",
+        word => word,
+    });
+    let parsed = grammar(&Workloads::default()).try_get_matches_from(words_of_glomer);
+    let parsed = parsed.err().filter(|error| {
+        let lacks = [
+            "MissingRequiredArgument",
+            "DisplayHelpOnMissingArgumentOrSubcommand",
+        ];
+        let kind = format!("{:?}", error.kind());
+        let is_help = kind == "DisplayHelp";
+        !glomer.is_empty() && !is_help && (documented.complete || !lacks.contains(&&*kind))
+    });
+    let parsed = parsed.map(|error| error.to_string());
+    let other = RUN_ELSEWHERE
+        .iter()
+        .any(|(other, _)| command.starts_with(other));
+    let known = other
+        || !glomer.is_empty()
+        || matches!(
+            words[..],
+            [
+                "cargo",
+                "bench"
+                    | "build"
+                    | "check"
+                    | "clippy"
+                    | "doc"
+                    | "fmt"
+                    | "package"
+                    | "publish"
+                    | "run"
+                    | "test",
+                ..
+            ] | ["cargo", "install", "--locked", "--path", "glomer-workbench"]
+                | [
+                    "cargo",
+                    "install",
+                    "--locked",
+                    "--git",
+                    "URL",
+                    "glomer-workbench"
+                ]
+                | ["cargo", "+1.91", "check", ..]
+        );
+    let unknown = (!known)
+        .then(|| "unknown command; add it to RUN_ELSEWHERE in tests/manual/readme.rs".to_owned());
+    named.or(built).or(parsed).or(unknown)
+}
+
+#[test]
+fn every_documented_command_exists() {
+    let targets = Targets::of_workspace();
+    let mut count = 0;
+    let mut mistakes = String::new();
+    for (file, text) in documents() {
+        for documented in commands(&text) {
+            count += 1;
+            if let Some(mistake) = mistake(&documented, &targets) {
+                mistakes += &format!("{file}: `{}`: {mistake}\n", documented.words.join(" "));
+            }
+        }
+    }
+    assert!(mistakes.is_empty(), "{mistakes}");
+    assert!(count > 50, "found only {count} commands");
+}
+
+/// Covers READMEs and pages at the top level.
+#[test]
+fn every_link_has_a_target() {
+    let mut count = 0;
+    for (file, text) in documents() {
+        if !file.ends_with("README.md") && file.contains('/') {
+            continue;
+        }
+        let folder = root().join(&file).parent().unwrap().to_owned();
+        let links = text.split("](").skip(1);
+        let links = links.filter_map(|rest| rest.split([')', '#']).next());
+        for link in links.filter(|link| !link.starts_with("http")) {
+            count += 1;
+            assert!(
+                folder.join(link).exists(),
+                "{file} links to {link}, which does not exist"
+            );
+        }
+    }
+    assert!(count > 20, "found only {count} links");
+}
+
+/// Runs them in virtual time, which takes seconds. One command runs a node that loses a value; all
+/// others run the node of the first command.
+#[test]
+fn the_runs_of_the_readme_end_as_it_says() {
+    let store = tempfile::tempdir().unwrap();
+    let readme = read("README.md");
+    let shown = blocks(&readme, "sh").join("");
+    let runs: Vec<&str> = shown
+        .lines()
+        .filter(|line| line.contains("glomer test"))
+        .collect();
+    assert_eq!(runs.len(), 4);
+    for run in runs {
+        let words: Vec<&str> = run.split_whitespace().collect();
+        let test = words.iter().position(|word| *word == "test").unwrap();
+        let mut args = words[test..].to_vec();
+        let is_lossy = run.contains("--bin flooding");
+        while let Some(node) = args
+            .iter()
+            .position(|word| ["--package", "--bin"].contains(word))
+        {
+            args.drain(node..node + 2);
+        }
+        if let Some(runs) = args.iter().position(|word| *word == "--runs") {
+            args[runs + 1] = "3";
+        }
+        let output = Command::new(env!("CARGO_BIN_EXE_workbench"))
+            .args(&args)
+            .arg("--bin")
+            .arg(match is_lossy {
+                true => env!("CARGO_BIN_EXE_flood"),
+                false => env!("CARGO_BIN_EXE_broadcast-node"),
+            })
+            .args(
+                ["--clock", "virtual"]
+                    .iter()
+                    .filter(|_| !run.contains("--clock")),
+            )
+            .current_dir(store.path())
+            .output()
+            .unwrap();
+        let text = [output.stdout, output.stderr].concat();
+        let text = String::from_utf8(text).unwrap();
+        assert_eq!(
+            output.status.code(),
+            Some(i32::from(is_lossy)),
+            "{run}: {text}"
+        );
+        for line in blocks(&readme, "text")[0].lines().filter(|_| is_lossy) {
+            assert!(text.contains(line), "{line}\n{text}");
+        }
+    }
+}
+
+#[test]
+fn glomer_bench_measures_three_loads() {
+    let place = tempfile::tempdir().unwrap();
+    let output = Command::new(env!("CARGO_BIN_EXE_workbench"))
+        .args([
+            "bench",
+            "--quiet",
+            "--time-limit",
+            "1",
+            "--node-count",
+            "50",
+        ])
+        .args(["--broadcast", env!("CARGO_BIN_EXE_broadcast-node")])
+        .args(["--echo", env!("CARGO_BIN_EXE_turns")])
+        .current_dir(place.path())
+        .output()
+        .unwrap();
+    let printed = String::from_utf8(output.stdout).unwrap();
+    assert!(output.status.success(), "{printed}");
+    let rows = printed.lines().filter(|line| line.contains("| valid |"));
+    assert_eq!(rows.count(), 3, "{printed}");
+}
+
+/// The code is in the example `locks`, and in the crate of `glomer new --workload own`, which
+/// `tests/long/new` creates and tests.
+#[test]
+fn the_chapter_on_protocols_matches_its_programs() {
+    let chapter = read("docs/tutorial/8-own-protocol.md");
+    let sources = [
+        "examples/locks/src/server.rs",
+        "examples/locks/src/workload.rs",
+        "examples/locks/src/command.rs",
+        "examples/locks/tests/locks.rs",
+        "glomer-workbench/src/command/new/own/workload.rs",
+    ]
+    .map(read);
+    let code = blocks(&chapter, "rust");
+    assert_eq!(code.len(), 8);
+    let failure = blocks(&chapter, "text")
+        .into_iter()
+        .find(|block| block.starts_with("Why: a write of lock"));
+    for block in code.into_iter().chain([failure.unwrap().trim_end()]) {
+        assert!(
+            sources.iter().any(|source| source.contains(block)),
+            "no program contains these lines:\n{block}"
+        );
+    }
+}

@@ -1,0 +1,191 @@
+//! Checks the pages of `docs/`: the reference of options matches the command, every block of Rust
+//! is part of a compiled program, and links have targets.
+//!
+//! After a change of options, regenerate their page:
+//! `GLOMER_WRITE_DOCS=1 cargo test -p glomer-tests --test manual`.
+
+use std::fmt::Write;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use glomer_workbench::command::cli::grammar;
+use glomer_workbench::workloads::Workloads;
+
+const OPTIONS: &str = "docs/reference/options.md";
+
+fn root() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
+}
+
+/// Returns all files with this extension in a folder and its subfolders.
+fn files(folder: &Path, extension: &str) -> Vec<PathBuf> {
+    let mut found = Vec::new();
+    for entry in fs::read_dir(folder).unwrap() {
+        let entry = entry.unwrap();
+        let path = entry.path();
+        if entry.file_type().unwrap().is_dir() {
+            if entry.file_name() != "target" {
+                found.extend(files(&path, extension));
+            }
+        } else if path.extension().is_some_and(|it| it == extension) {
+            found.push(path);
+        }
+    }
+    found.sort();
+    found
+}
+
+fn pages() -> Vec<(PathBuf, String)> {
+    let pages = files(&root().join("docs"), "md").into_iter();
+    pages
+        .map(|page| {
+            let text = fs::read_to_string(&page).unwrap();
+            (page, text)
+        })
+        .collect()
+}
+
+/// Formats a text as a cell of a Markdown table.
+fn cell(text: &str) -> String {
+    text.split_whitespace()
+        .collect::<Vec<_>>()
+        .join(" ")
+        .replace('|', "\\|")
+}
+
+/// Generates the page of options from the command.
+fn options() -> String {
+    let mut page = "# Options of `glomer`\n\n\
+        This page is generated from the command. `--help` shows the same.\n"
+        .to_owned();
+    for command in grammar(&Workloads::default()).get_subcommands() {
+        if command.is_hide_set() || command.get_name() == "help" {
+            continue;
+        }
+        let about = command.get_about().map(ToString::to_string);
+        write!(
+            page,
+            "\n## `glomer {}`\n\n{}.\n\n| option | meaning | default |\n| --- | --- | --- |\n",
+            command.get_name(),
+            about.unwrap_or_default().trim_end_matches('.')
+        )
+        .unwrap();
+        for argument in command.get_arguments().filter(|it| !it.is_hide_set()) {
+            let values: Vec<_> = argument.get_value_names().unwrap_or_default().to_vec();
+            let takes_values = argument.get_action().takes_values();
+            let value = values.first().filter(|_| takes_values);
+            let value = value.map(|value| format!(" {value}")).unwrap_or_default();
+            let name = match (argument.get_short(), argument.get_long()) {
+                (Some(short), Some(long)) => format!("`-{short}`, `--{long}{value}`"),
+                (Some(short), None) => format!("`-{short}{value}`"),
+                (None, Some(long)) => format!("`--{long}{value}`"),
+                (None, None) => format!("`{}`", value.trim()),
+            };
+            let help = argument.get_long_help().or(argument.get_help());
+            let help = help.map(ToString::to_string).unwrap_or_default();
+            // The first paragraph is a line without a period.
+            let mut meaning = cell(&help.replacen("\n\n", ". ", 1).replace(".. ", ". "));
+            let possible = argument.get_possible_values();
+            let possible = possible.iter().filter(|value| !value.is_hide_set());
+            let possible: Vec<String> = possible.map(|it| format!("`{}`", it.get_name())).collect();
+            if takes_values && !possible.is_empty() {
+                if !meaning.ends_with('.') {
+                    meaning.push('.');
+                }
+                meaning += &format!(" Values: {}.", possible.join(", "));
+            }
+            let defaults = argument.get_default_values().iter();
+            let defaults: Vec<String> = defaults
+                .filter(|_| takes_values)
+                .map(|it| format!("`{}`", it.to_string_lossy()))
+                .collect();
+            writeln!(page, "| {name} | {meaning} | {} |", defaults.join(" ")).unwrap();
+        }
+    }
+    page
+}
+
+#[test]
+fn the_page_of_options_matches_the_command() {
+    let file = root().join(OPTIONS);
+    let page = options();
+    if std::env::var_os("GLOMER_WRITE_DOCS").is_some() {
+        fs::write(&file, &page).unwrap();
+    }
+    assert!(
+        fs::read_to_string(&file).unwrap_or_default() == page,
+        "{OPTIONS} is out of date; regenerate it with GLOMER_WRITE_DOCS=1"
+    );
+}
+
+#[test]
+fn code_in_the_docs_is_part_of_a_program() {
+    let folders = [
+        "examples",
+        "challenges",
+        "broadcast",
+        "tests/manual/snippets",
+        // `tests/long/new` compiles and runs these.
+        "glomer-workbench/src/command/new",
+    ];
+    let sources = folders.map(|folder| files(&root().join(folder), "rs"));
+    let sources: Vec<String> = (sources.iter().flatten())
+        .map(|file| fs::read_to_string(file).unwrap())
+        .collect();
+    let mut count = 0;
+    let mut missing = String::new();
+    for (page, text) in pages() {
+        for block in text.split("```rust\n").skip(1) {
+            let code = block.split("```").next().unwrap();
+            count += 1;
+            if !sources.iter().any(|source| source.contains(code)) {
+                missing += &format!("{}:\n{code}\n", page.display());
+            }
+        }
+    }
+    assert!(
+        missing.is_empty(),
+        "no program contains these lines:\n{missing}"
+    );
+    assert!(count > 20, "found only {count} blocks");
+}
+
+#[test]
+fn links_in_the_docs_have_targets() {
+    let mut count = 0;
+    let mut broken = String::new();
+    for (page, text) in pages() {
+        let prose: String = text.split("```").step_by(2).collect();
+        for rest in prose.split("](").skip(1) {
+            let link = rest.split(')').next().unwrap();
+            let (file, part) = link.split_once('#').unwrap_or((link, ""));
+            if link.starts_with("http") {
+                continue;
+            }
+            count += 1;
+            let target = match file {
+                "" => page.clone(),
+                file => page.parent().unwrap().join(file),
+            };
+            let has_part = || {
+                let text = fs::read_to_string(&target).unwrap_or_default();
+                let headings = text.lines().filter(|line| line.starts_with('#'));
+                headings.map(anchor).any(|anchor| anchor == part)
+            };
+            if !target.exists() || !(part.is_empty() || has_part()) {
+                broken += &format!("{}: {link}\n", page.display());
+            }
+        }
+    }
+    assert!(broken.is_empty(), "broken links:\n{broken}");
+    assert!(count > 40, "found only {count} links");
+}
+
+/// Returns the anchor that GitHub gives a heading.
+fn anchor(heading: &str) -> String {
+    let text = heading.trim_start_matches('#').trim().to_lowercase();
+    let kept = text
+        .chars()
+        .filter(|it| it.is_alphanumeric() || " -_".contains(*it));
+    kept.collect::<String>().replace(' ', "-")
+}

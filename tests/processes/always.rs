@@ -1,0 +1,154 @@
+//! `glomer test --always`: a program of the user checks the states of nodes.
+
+use std::fs;
+use std::io::Write;
+use std::os::unix::fs::PermissionsExt;
+use std::path::PathBuf;
+use std::process::{Command, Stdio};
+
+use serde_json::Value;
+
+use glomer_tests::place::{Place, stderr, stdout};
+
+const COMMAND: &str = env!("CARGO_BIN_EXE_workbench");
+
+/// Makes the Python node write its values to its standard error.
+const SHOWS_STATE: (&str, &str) = (
+    "        held.add(",
+    "        print(json.dumps({\"state\": sorted(held)}), file=sys.stderr)\n        held.add(",
+);
+
+/// Refuses a node that has more than `most` values.
+fn checker(place: &Place, most: u32) -> PathBuf {
+    let text = format!(
+        "#!/usr/bin/env python3
+import json
+import sys
+
+for line in sys.stdin:
+    seen = json.loads(line)
+    state = seen['state']
+    wrong = state is not None and len(state) > {most}
+    print(f\"{{seen['node']}} holds {{len(state)}} values\" if wrong else '', flush=True)
+"
+    );
+    script(place, &text)
+}
+
+fn script(place: &Place, text: &str) -> PathBuf {
+    let path = place.0.path().join("check.py");
+    fs::write(&path, text).unwrap();
+    fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).unwrap();
+    path
+}
+
+#[test]
+fn a_program_checks_the_states_of_nodes() {
+    let place = Place::new();
+    let node = place.node(&[SHOWS_STATE]);
+    let options = "--time-limit 5 --rate 10 --seed 1 --always ./check.py";
+    checker(&place, 1_000);
+    let output = place.test(&node, options);
+    assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
+    let states = place.kept("node-logs/n1.states.js");
+    assert!(states.starts_with("states(\"n1\",[["), "{states}");
+
+    checker(&place, 4);
+    let output = place.test(&node, options);
+    let printed = stderr(&output);
+    assert_eq!(output.status.code(), Some(1), "{printed}");
+    let results: Value = serde_json::from_str(&place.kept("results.json")).unwrap();
+    let problem = &results["problem"];
+    assert_eq!(problem["type"], "invariant", "{results}");
+    let text = problem["text"].as_str().unwrap();
+    assert!(
+        text.contains(" holds 5 values (an invariant at ./check.py"),
+        "{text}"
+    );
+}
+
+/// The program of the documentation.
+#[test]
+fn the_program_of_the_page_finds_two_leaders() {
+    let page = include_str!("../../docs/how-to/find-a-bug.md");
+    let (_, program) = page.split_once("```python\n").unwrap();
+    let (program, _) = program.split_once("```").unwrap();
+    let place = Place::new();
+    let mut checker = Command::new(script(&place, program));
+    let checker = checker.stdin(Stdio::piped()).stdout(Stdio::piped());
+    let mut checker = checker.spawn().unwrap();
+    let states = [
+        ("n1", r#"null"#),
+        ("n1", r#"{"term": 1, "leads": true}"#),
+        ("n2", r#"{"term": 1, "leads": false}"#),
+        ("n2", r#"{"term": 1, "leads": true}"#),
+    ];
+    let mut input = checker.stdin.take().unwrap();
+    for (node, state) in states {
+        writeln!(
+            input,
+            r#"{{"time": 0.5, "node": "{node}", "state": {state}}}"#
+        )
+        .unwrap();
+    }
+    drop(input);
+    let output = checker.wait_with_output().unwrap();
+    assert_eq!(stdout(&output), "\n\n\ntwo leaders in term 1\n");
+}
+
+#[test]
+fn nodes_of_this_framework_show_their_states_to_the_program() {
+    let place = Place::new();
+    let text = "#!/usr/bin/env python3
+import json
+import sys
+
+for line in sys.stdin:
+    state = json.loads(line)['state']
+    print('a value arrived' if state and '7' in state else '', flush=True)
+";
+    script(&place, text);
+    let (code, text) = place.glomer(&[
+        "test",
+        "-w",
+        "broadcast",
+        "--bin",
+        env!("CARGO_BIN_EXE_flood"),
+        "--clock",
+        "virtual",
+        "--node-count",
+        "2",
+        "--time-limit",
+        "5",
+        "--always",
+        "./check.py",
+        "--until-failure",
+        "--runs",
+        "5",
+    ]);
+    assert_eq!(code, Some(1), "{text}");
+    assert!(text.contains("a value arrived"), "{text}");
+    assert!(text.contains(" → 1 operation, 0 faults"), "{text}");
+}
+
+#[test]
+fn a_program_that_ends_or_is_missing_is_named() {
+    let place = Place::new();
+    let node = place.node(&[SHOWS_STATE]);
+    for (text, expected) in [
+        (
+            "#!/bin/sh\nexit 3\n",
+            "check.py: the program ended: exit code 3",
+        ),
+        ("#!/bin/nothing\n", "check.py: No such file"),
+    ] {
+        script(&place, text);
+        let output = place.test(&node, "--time-limit 2 --always ./check.py");
+        let printed = stderr(&output);
+        assert_eq!(output.status.code(), Some(255), "{printed}");
+        assert!(printed.contains(expected), "{printed}");
+    }
+    let (code, text) = place.glomer(&["test", "--bin", COMMAND, "--always", "check.py"]);
+    assert_eq!(code, Some(255));
+    assert!(text.contains("--always needs virtual time"), "{text}");
+}

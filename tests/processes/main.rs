@@ -1,0 +1,17 @@
+//! Tests of nodes as real processes, alone and under the `glomer` command.
+
+mod always;
+mod clock;
+mod cluster;
+mod disk;
+mod explained;
+mod failing;
+mod life;
+mod replay;
+mod same_run;
+mod stdio;
+mod terminal;
+mod timeouts;
+mod virtual_time;
+mod what_if;
+mod why;

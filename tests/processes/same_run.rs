@@ -1,0 +1,130 @@
+//! In virtual time, nodes run the same way in the process of the test and as processes.
+
+use std::fs::{self, Permissions};
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+use std::process::Command;
+use std::sync::atomic::AtomicBool;
+use std::time::Duration;
+
+use glomer_runtime::sim::{Delivery, Latency, Program, ms, secs};
+use glomer_workbench::Test;
+use glomer_workbench::drivers::in_process;
+use glomer_workbench::drivers::process::Launch;
+use glomer_workbench::drivers::virtual_processes::{self, RunControl};
+use glomer_workbench::faults::plan::Plan;
+use glomer_workbench::faults::{Kill, Partition, Pause, Skew};
+use glomer_workbench::workloads::{self, Broadcast};
+
+use glomer_tests::flood::Flood;
+use glomer_tests::place::{Place, stdout};
+
+const COMMAND: &str = env!("CARGO_BIN_EXE_workbench");
+
+#[test]
+fn nodes_run_the_same_way_in_process_and_as_processes() {
+    let plan = Plan {
+        seed: 3,
+        interval: Some(ms(20)),
+        time_limit: secs(20),
+        latency: Latency::exponential(ms(10)),
+        faults: (Partition, Pause, Kill, Skew).into(),
+        nemesis_interval: secs(2),
+        ..Plan::new(Broadcast::default(), 3)
+    };
+    let here = in_process::run(plan.clone(), ms(2), |_| Program::of::<Flood>());
+    let logs = tempfile::tempdir().unwrap();
+    let launch = Launch {
+        program: env!("CARGO_BIN_EXE_flood").into(),
+        args: Vec::new(),
+    };
+    let control = RunControl {
+        interrupt: &AtomicBool::new(false),
+        progress: None,
+        log_stderr: false,
+    };
+    let there = virtual_processes::run(plan, ms(2), &launch, logs.path(), control).unwrap();
+    assert_eq!(there.problem, None);
+    assert!(here.hits.killed > 0 && here.hits.skewed > 0 && here.hits.dropped > 0);
+    assert_eq!(here.hits, there.hits);
+    assert_eq!(here.journal.events(), there.journal.events());
+    assert_eq!(here.history, there.history);
+}
+
+/// `glomer test` prints a line of Rust that replays the smallest run in a test.
+#[test]
+fn the_printed_line_replays_a_run_of_the_command() {
+    type State = Flood;
+    let place = Place::new();
+    let options = "--node-count 5 --nemesis partition --nemesis-interval 3 --rate 10 --time-limit 20 \
+                   --recovery-time 1 --seed 0";
+    let output = place
+        .command(Path::new(env!("CARGO_BIN_EXE_flood")), options)
+        .args(["--latency", "50"])
+        .output()
+        .unwrap();
+    let text = stdout(&output);
+    assert_eq!(output.status.code(), Some(1), "{text}");
+
+    let output = Command::new(COMMAND)
+        .args(["shrink", "store/latest"])
+        .current_dir(place.0.path())
+        .output()
+        .unwrap();
+    let text = stdout(&output);
+    let (_, why) = text.split_once("Why: ").expect(&text);
+    let why = why.lines().next().unwrap();
+    let file = place.0.path().join("store/latest/smallest/schedule.json");
+    let file = file.canonicalize().unwrap();
+    let line = format!(
+        "Test::new(workloads::Broadcast::default()).latency(Latency::constant(ms(50)))\
+         .delivery(Delivery::InTurn).turn_latency(Duration::from_secs_f64(0.002))\
+         .recovery_time(Duration::from_secs_f64(1.0))\
+         .schedule_file({file:?}).run::<State>().assert_valid();"
+    );
+    assert!(text.contains(&line), "{line}\n{text}");
+    let tests = Test::new(workloads::Broadcast::default())
+        .latency(Latency::constant(ms(50)))
+        .delivery(Delivery::InTurn)
+        .turn_latency(Duration::from_secs_f64(0.002))
+        .recovery_time(Duration::from_secs_f64(1.0))
+        .schedule_file(file)
+        .run::<State>();
+    let reason = tests.refused().unwrap().reasons().next().unwrap();
+    assert_eq!(format!("{}.", reason.headline()), why);
+}
+
+/// A program for `--always`.
+const WANTS_NO_VALUES: &str = "#!/bin/sh
+while read -r state; do case $state in *'{}'*) echo ;; *) echo 'a value' ;; esac; done";
+
+/// Returns the line of Rust that the command prints for a failing run with these options.
+fn printed_line(place: &Place, options: &str) -> Option<String> {
+    let options = format!("--time-limit 5 --seed 1 --nemesis-interval 1 {options}");
+    place.test(Path::new(env!("CARGO_BIN_EXE_flood")), &options);
+    let (code, text) = place.glomer(&["shrink"]);
+    assert!(
+        code == Some(1) && text.contains("To repeat this run"),
+        "{text}"
+    );
+    let line = text.lines().find(|line| line.contains("Test::new"));
+    line.map(str::to_owned)
+}
+
+#[test]
+fn the_printed_line_has_the_checks_and_the_network_of_the_run() {
+    let place = Place::new();
+    let line = printed_line(&place, "--p-loss 0.9 --availability 0.5").unwrap();
+    assert!(
+        line.contains(r#".p_loss(0.9).availability("0.5".parse().unwrap())."#),
+        "{line}"
+    );
+    // The schedule has this probability, which applies only during the fault.
+    let line = printed_line(&place, "--p-loss 0.9 --nemesis loss").unwrap();
+    assert!(!line.contains("p_loss"), "{line}");
+    // No test can ask this program.
+    let check = place.0.path().join("check.sh");
+    fs::write(&check, WANTS_NO_VALUES).unwrap();
+    fs::set_permissions(&check, Permissions::from_mode(0o755)).unwrap();
+    assert_eq!(printed_line(&place, "--always ./check.sh"), None);
+}

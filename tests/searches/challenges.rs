@@ -1,0 +1,91 @@
+//! The nodes of this repository pass every challenge in virtual time, with its official options
+//! and targets.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+const COMMAND: &str = env!("CARGO_BIN_EXE_workbench");
+const BROADCAST: &str = env!("CARGO_BIN_EXE_broadcast-node");
+
+fn example(name: &str) -> PathBuf {
+    glomer_tests::example("challenges", name)
+}
+
+fn assert_passes(challenge: &str, program: &Path) {
+    let place = tempfile::tempdir().unwrap();
+    let output = Command::new(COMMAND)
+        .args(["challenge", challenge, "--clock", "virtual", "--seed", "1"])
+        .arg("--bin")
+        .arg(program)
+        .current_dir(place.path())
+        .output()
+        .unwrap();
+    let printed = String::from_utf8(output.stdout).unwrap();
+    let done = format!("Challenge {challenge} is done.\n");
+    assert!(
+        output.status.success() && printed.ends_with(&done),
+        "{printed}{}",
+        String::from_utf8_lossy(&output.stderr)
+    );
+}
+
+#[test]
+fn a_solution_does_not_warn_of_the_other_nodes_of_its_library() {
+    let mut node = glomer_tests::Process::start(example("unique_ids"), &[]);
+    node.init();
+    node.receive_type("init_ok");
+    let (_, _, stderr) = node.finish();
+    assert!(!stderr.contains("warn"), "{stderr}");
+}
+
+#[test]
+fn echo() {
+    assert_passes("1", &example("echo"));
+}
+
+#[test]
+fn unique_ids() {
+    assert_passes("2", &example("unique_ids"));
+}
+
+#[test]
+fn broadcast_with_its_targets_for_messages_and_latency() {
+    for challenge in ["3a", "3b", "3c", "3d", "3e"] {
+        assert_passes(challenge, BROADCAST.as_ref());
+    }
+}
+
+#[test]
+fn counter() {
+    assert_passes("4", &example("g_counter"));
+}
+
+#[test]
+fn logs_on_one_node() {
+    assert_passes("5a", &example("kafka_single"));
+}
+
+#[test]
+fn logs_on_several_nodes() {
+    assert_passes("5b", &example("kafka"));
+}
+
+#[test]
+fn efficient_logs() {
+    assert_passes("5c", &example("kafka_efficient"));
+}
+
+#[test]
+fn transactions_on_one_node() {
+    assert_passes("6a", &example("txn_rw_register"));
+}
+
+#[test]
+fn read_uncommitted_transactions() {
+    assert_passes("6b", &example("txn_rw_register"));
+}
+
+#[test]
+fn read_committed_transactions() {
+    assert_passes("6c", &example("txn_rw_register"));
+}

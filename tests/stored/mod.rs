@@ -1,6 +1,0 @@
-//! Today's programs open all data that earlier versions stored: disks of nodes, and runs. README.md
-//! in this folder describes the data.
-
-mod nodes;
-mod runs;
-mod support;

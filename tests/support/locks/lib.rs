@@ -1,1 +1,0 @@
-../../../examples/locks/src/lib.rs

@@ -1,1 +1,0 @@
-../../../examples/locks/src/server.rs
