@@ -10,8 +10,6 @@ mod plain_json;
 mod print;
 mod read;
 
-use crate::sorting::Arrange;
-
 use std::cmp::Ordering;
 use std::hash::{Hash, Hasher};
 
@@ -256,7 +254,7 @@ fn compare_digits(a: &str, b: &str) -> Ordering {
 
 fn sorted<T: Ord>(items: &[T]) -> Vec<&T> {
     let mut items: Vec<&T> = items.iter().collect();
-    items.arrange();
+    items.sort();
     items
 }
 

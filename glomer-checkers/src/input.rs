@@ -8,8 +8,6 @@ use std::fs;
 use std::io::{self, ErrorKind, Read};
 use std::path::{Path, PathBuf};
 
-use crate::sorting::Arrange;
-
 use flate2::read::MultiGzDecoder;
 
 /// The files of a folder that may hold its history, the preferred first.
@@ -206,6 +204,6 @@ fn operations(folder: &Path) -> Vec<PathBuf> {
     });
     let files = clients.map(|client| client.path().join("operations.json"));
     let mut files: Vec<PathBuf> = files.filter(|file| file.is_file()).collect();
-    files.arrange();
+    files.sort();
     files
 }

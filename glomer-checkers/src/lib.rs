@@ -46,6 +46,4 @@ pub mod edn;
 pub mod history;
 pub mod input;
 pub mod objects;
-#[doc(hidden)]
-pub mod sorting;
 pub mod verdict;

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use crate::edn::Edn;
 use crate::history::History;
-use crate::sorting::Arrange;
 
 /// Whether a history is correct, from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -297,7 +296,7 @@ impl Reason {
     #[doc(hidden)]
     pub fn mark(&mut self, messages: impl IntoIterator<Item = u64>) {
         self.messages.extend(messages);
-        self.messages.arrange();
+        self.messages.sort();
         self.messages.dedup();
     }
 }

@@ -8,5 +8,4 @@ mod objects;
 mod order;
 mod queue;
 mod sessions;
-mod sorting;
 mod tables;

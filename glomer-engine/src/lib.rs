@@ -18,4 +18,4 @@ pub mod version;
 pub mod workloads;
 
 #[doc(hidden)]
-pub use glomer_checkers::{checker, edn, history, objects, sorting, verdict};
+pub use glomer_checkers::{checker, edn, history, objects, verdict};

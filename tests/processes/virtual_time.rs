@@ -16,12 +16,6 @@ const PROBE: &str = env!("CARGO_BIN_EXE_probe");
 /// A node that reports its state, and loses values in a partition.
 const FLOOD: &str = env!("CARGO_BIN_EXE_flood");
 
-impl Place {
-    fn results(&self) -> Value {
-        serde_json::from_str(&self.kept("results.json")).unwrap()
-    }
-}
-
 #[test]
 fn a_python_node_gives_the_same_files_for_the_same_seed() {
     let place = Place::new();

@@ -5,6 +5,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
+use serde_json::Value;
 use tempfile::TempDir;
 
 /// Returns `glomer` with an additional workload.
@@ -94,6 +95,11 @@ impl Place {
         // `latest` is a link to one of them.
         runs.filter(|run| run.as_ref().unwrap().file_type().unwrap().is_dir())
             .count()
+    }
+
+    /// Returns the results of the last run.
+    pub fn results(&self) -> Value {
+        serde_json::from_str(&self.kept("results.json")).unwrap()
     }
 
     /// Reads a file of the last run.

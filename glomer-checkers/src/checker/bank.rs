@@ -1,9 +1,9 @@
 //! Checks banks: transfers between accounts must preserve the total balance.
 
+use crate::checker::grouped::grouped;
 use crate::edn::Edn;
 use crate::history::Excerpt;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
-use crate::sorting::{Arrange, grouped};
 use crate::verdict::{Reason, Validity, Verdict, entry};
 
 /// The meaning of an operation for a bank.
@@ -194,7 +194,7 @@ impl Bank {
                 badness,
             });
         }
-        wrong.arrange_by_key(|wrong| wrong.completed);
+        wrong.sort_by_key(|wrong| wrong.completed);
         let verdict = Verdict::new(Validity::from(wrong.is_empty()))
             .figure("read-count", reads.len())
             .figure("error-count", wrong.len())
@@ -214,7 +214,7 @@ impl Bank {
 
 fn most_frequent(totals: impl Iterator<Item = i128>) -> i128 {
     let mut totals: Vec<i128> = totals.collect();
-    totals.arrange();
+    totals.sort();
     let most = totals.chunk_by(i128::eq).max_by_key(|same| same.len());
     most.map_or(0, |same| same[0])
 }

@@ -1,11 +1,10 @@
 //! Checks counters: the final value must be the sum of all additions.
 
-use rustc_hash::FxHashMap;
+use std::collections::BTreeMap;
 
 use super::final_reads;
 use crate::edn::Edn;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
-use crate::sorting::{Arrange, by_key};
 use crate::verdict::{Reason, Validity, Verdict, entry, listed};
 
 /// The maximum number of ranges of acceptable sums. Clients usually add small numbers, so that the
@@ -101,7 +100,7 @@ pub fn counter<Op, Output>(
             None => {}
         }
     }
-    reads.arrange();
+    reads.sort();
     let mut acceptable = vec![(sum, sum)];
     for delta in indeterminate {
         acceptable = with_or_without(&acceptable, delta);
@@ -206,7 +205,7 @@ pub fn counter_at_any_time<Op, Output>(
             _ => {}
         }
     }
-    changes.arrange();
+    changes.sort();
     let (mut least, mut most) = (0, 0);
     let bounds: Vec<(Moment, i128, i128)> = changes
         .into_iter()
@@ -216,7 +215,7 @@ pub fn counter_at_any_time<Op, Output>(
             (at, least, most)
         })
         .collect();
-    reads.arrange_by_key(|(_, end, _)| *end);
+    reads.sort_by_key(|(_, end, _)| *end);
     let wrong: Vec<_> = reads
         .iter()
         .filter_map(|(operation, end, sum)| {
@@ -298,7 +297,7 @@ pub(crate) fn impossible_sum<Op, Output>(
             None => {}
         }
     }
-    events.arrange_by_key(|(at, ..)| *at);
+    events.sort_by_key(|(at, ..)| *at);
     let (mut least, mut most) = (0_i128, 0_i128);
     for (at, event, operation) in events {
         match event {
@@ -385,19 +384,18 @@ fn come_to<Op, Output>(
     may_be: impl Fn(&Operation<Op, Output>) -> bool,
 ) -> Option<(String, Vec<usize>)> {
     let added = || added.iter().filter(|(operation, _)| may_be(operation));
-    let mut sums: FxHashMap<&str, i128> = FxHashMap::default();
+    let mut sums: BTreeMap<&str, i128> = BTreeMap::new();
     for (operation, delta) in added() {
         if let Some(node) = history.node(operation.process) {
             *sums.entry(node).or_default() += delta;
         }
     }
-    let sums = by_key(sums);
-    let all: Vec<&str> = sums.iter().map(|(node, _)| *node).collect();
+    let all: Vec<&str> = sums.keys().copied().collect();
     let of_nodes = |nodes: &[&str]| {
         let text = format!("the sum of all additions by {}", listed(nodes));
         Some((text, Vec::new()))
     };
-    if !all.is_empty() && sums.iter().map(|(_, sum)| sum).sum::<i128>() == wanted {
+    if !all.is_empty() && sums.values().sum::<i128>() == wanted {
         return of_nodes(&all);
     }
     let same: Vec<_> = added().filter(|(_, delta)| *delta == wanted).collect();
@@ -420,7 +418,7 @@ fn come_to<Op, Output>(
     let chosen = |subset: u32| {
         let sums = sums.iter().enumerate();
         sums.filter(move |(place, _)| subset >> place & 1 == 1)
-            .map(|(_, node)| *node)
+            .map(|(_, (node, sum))| (*node, *sum))
     };
     let found = (1_u32..1 << sums.len().min(MAX_NODES))
         .filter(|subset| chosen(*subset).map(|(_, sum)| sum).sum::<i128>() == wanted)
@@ -447,7 +445,7 @@ fn with_or_without(ranges: &[(i128, i128)], delta: i128) -> Vec<(i128, i128)> {
         .iter()
         .map(|(lower, upper)| (lower + delta, upper + delta));
     let mut all: Vec<(i128, i128)> = ranges.iter().copied().chain(shifted).collect();
-    all.arrange();
+    all.sort();
     let mut merged: Vec<(i128, i128)> = Vec::with_capacity(all.len());
     for (lower, upper) in all {
         match merged.last_mut() {

@@ -2,7 +2,6 @@
 
 use crate::edn::Edn;
 use crate::history::{History, Op, OpType};
-use crate::sorting::Arrange;
 use crate::verdict::{Verdict, entry};
 
 /// Groups indeterminate operations by the class of their `:exception`, the most frequent first.
@@ -24,7 +23,7 @@ pub fn exceptions(history: &History) -> Verdict {
             None => classes.push((class, vec![op])),
         }
     }
-    classes.arrange_by_key(|(_, ops)| std::cmp::Reverse(ops.len()));
+    classes.sort_by_key(|(_, ops)| std::cmp::Reverse(ops.len()));
     let verdict = Verdict::new(true);
     if classes.is_empty() {
         return verdict;

@@ -1,7 +1,8 @@
 //! Runs whose final phase showed nothing.
 
+use std::collections::BTreeSet;
+
 use crate::history::typed::TypedHistory;
-use crate::sorting::distinct;
 use crate::verdict::{Reason, listed};
 
 /// Maximum number of nodes that the reason names.
@@ -20,7 +21,7 @@ pub(super) fn all_failed<Op, Output>(history: &TypedHistory<Op, Output>) -> Opti
     if asked.is_empty() {
         return None;
     }
-    let nodes = distinct(asked.iter().map(|process| history.who(*process)));
+    let nodes = BTreeSet::from_iter(asked.iter().map(|process| history.who(*process)));
     let mut named: Vec<&str> = nodes.iter().map(String::as_str).collect();
     let others = named.split_off(named.len().min(MAX_NAMED)).len();
     let others = format!("{others} others");

@@ -11,6 +11,7 @@ mod consistency;
 pub mod counter;
 mod exceptions;
 mod final_reads;
+mod grouped;
 #[doc(hidden)]
 pub mod kafka;
 mod lock;

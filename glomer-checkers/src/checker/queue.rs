@@ -7,7 +7,6 @@ use rustc_hash::FxHashMap;
 use crate::edn::Edn;
 use crate::history::Excerpt;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
-use crate::sorting::Arrange;
 use crate::verdict::{Reason, Validity, Verdict};
 
 /// The maximum number of elements of each kind in results.
@@ -176,9 +175,9 @@ where
         }
     }
     let mut elements: Vec<Element> = elements.into_values().collect();
-    elements.arrange_by(|one, other| one.value.cmp(&other.value));
+    elements.sort_by(|one, other| one.value.cmp(&other.value));
     for element in &mut elements {
-        element.out.arrange();
+        element.out.sort();
     }
     let pick = |of: fn(&Element) -> usize| -> Vec<(&Element, usize)> {
         let counted = elements.iter().map(|element| (element, of(element)));

@@ -18,7 +18,6 @@ use std::hash::Hash;
 use self::element::{Durability, Element, Known, MadeUp};
 use self::watched::{Finished, Watched};
 use super::{Onlooker, final_reads};
-use crate::sorting::Arrange;
 
 use crate::edn::Edn;
 use crate::history::Excerpt;
@@ -114,7 +113,7 @@ where
             (Some(SetOp::Read(_)) | None, _) => {}
         }
     }
-    events.arrange_by_key(|(at, _)| *at);
+    events.sort_by_key(|(at, _)| *at);
     let mut set: Watched<&Element> = Watched::default();
     for (at, event) in events {
         match event {
@@ -217,7 +216,7 @@ fn verdict<Op, Output, E: Clone + Into<Edn> + Ord>(
         duplicated,
         made_up,
     } = found;
-    elements.arrange_by_key(|element| element.value);
+    elements.sort_by_key(|element| element.value);
     let mut verdict = results(&elements, &duplicated);
     let is_accepted = verdict.validity() == Validity::True && !history.is_foreign();
     if elements.iter().any(Element::is_lost) {
@@ -471,7 +470,7 @@ fn worst_stale<E: Clone + Into<Edn>>(outcomes: &[(&Element<'_, E>, Durability)])
         })
         .collect();
     // Sort by latency, longest first, then by element, greatest first.
-    stale.arrange_by_key(|(latency, _)| *latency);
+    stale.sort_by_key(|(latency, _)| *latency);
     let known = |known: Known| {
         if known.by_a_read {
             entry(known.at.index)
@@ -500,7 +499,7 @@ fn worst_stale<E: Clone + Into<Edn>>(outcomes: &[(&Element<'_, E>, Durability)])
 
 /// Returns the latencies at each of [`QUANTILES`], or `None` without latencies.
 fn quantiles(mut latencies: Vec<i64>) -> Option<Edn> {
-    latencies.arrange();
+    latencies.sort();
     let last = latencies.len().checked_sub(1)?;
     let entries = QUANTILES.map(|quantile| {
         let place = (latencies.len() as f64 * quantile).floor() as usize;

@@ -1,12 +1,13 @@
 //! Counts the outcomes of operations, in total and by function.
 
+use std::collections::BTreeMap;
+
 use rustc_hash::FxHashMap;
 
 use crate::edn::Edn;
 use crate::history::{History, OpType};
 
 use super::{Validity, Verdict};
-use crate::sorting::by_key;
 use crate::verdict::Reason;
 
 #[derive(Default)]
@@ -75,8 +76,8 @@ pub fn stats(history: &History) -> Verdict {
         all.add(op.kind);
         by_f.entry(&op.f).or_default().add(op.kind);
     }
-    let by_f = by_key(by_f);
-    let never: Vec<&(&str, Counts)> = by_f
+    let by_f = BTreeMap::from_iter(by_f);
+    let never: Vec<(&&str, &Counts)> = by_f
         .iter()
         .filter(|(f, counts)| counts.ok == 0 && !MAY_NEVER_SUCCEED.contains(f))
         .collect();

@@ -3,7 +3,6 @@
 use crate::edn::Edn;
 use crate::history::Excerpt;
 use crate::history::typed::{Moment, Operation, TypedHistory};
-use crate::sorting::Arrange;
 use crate::verdict::{Reason, Verdict};
 
 /// The maximum number of duplicates in results.
@@ -46,7 +45,7 @@ where
     Output: Clone + Into<Edn> + Ord,
 {
     let mut ids: Vec<&Output> = history.iter().filter_map(|op| op.output()).collect();
-    ids.arrange();
+    ids.sort();
     let acknowledged = ids.len();
     let end = |id: Option<&&Output>| Edn::from(id.copied().cloned());
     let range = Edn::vector([end(ids.first()), end(ids.last())]);
@@ -56,9 +55,9 @@ where
         repeated.map(|same| (same[0], same.len())).collect();
     let duplicated_count = duplicated.len();
     // Show the most frequent values, and of equally frequent ones the greatest, sorted by value.
-    duplicated.arrange_by_key(|(_, count)| *count);
+    duplicated.sort_by_key(|(_, count)| *count);
     let mut shown = duplicated.split_off(duplicated_count.saturating_sub(SHOWN));
-    shown.arrange();
+    shown.sort();
     let shown = shown
         .into_iter()
         .map(|(id, count)| (id.clone().into(), count.into()));
@@ -83,7 +82,7 @@ fn again<Op, Output: Clone + Into<Edn> + Ord>(
         .iter()
         .filter_map(|operation| Some((operation.completed?, operation, operation.output()?)))
         .collect();
-    ends.arrange_by_key(|(at, _, id)| (*id, *at));
+    ends.sort_by_key(|(at, _, id)| (*id, *at));
     let repeated = ends.windows(2).filter(|pair| pair[0].2 == pair[1].2);
     let first = repeated.min_by_key(|pair| pair[1].0)?;
     let (id, [earlier, later]) = (first[1].2, [first[0], first[1]].map(|(at, op, _)| (at, op)));

@@ -5,7 +5,6 @@ use std::fmt;
 use serde::de::{self, Deserialize, Deserializer, MapAccess, SeqAccess, Visitor};
 
 use super::Edn;
-use crate::sorting::Arrange;
 
 /// A value whose numbers are all integers of at most 64 bits. Other numbers may have lost digits, so
 /// they are errors.
@@ -67,7 +66,7 @@ impl<'de> Visitor<'de> for PlainVisitor {
         }
         // Of equal keys, the last one counts.
         entries.reverse();
-        entries.arrange_by(|(one, _), (other, _)| one.cmp(other));
+        entries.sort_by(|(one, _), (other, _)| one.cmp(other));
         entries.dedup_by(|(one, _), (other, _)| one == other);
         entries.shrink_to_fit();
         Ok(Edn::Map(entries))

@@ -9,7 +9,6 @@ use super::excerpt::Excerpt;
 use super::order::{CLIENT, in_order};
 use super::requests::{are_finished_transactions, ids_fit, numbered, paired};
 use crate::edn::Edn;
-use crate::sorting::Arrange;
 
 /// The entries read so far.
 #[derive(Debug)]
@@ -158,7 +157,7 @@ pub(super) fn sort_by_time(entries: &mut [(Op, Edn)]) {
     if entries.is_sorted_by(|(one, _), (next, _)| one.time >= next.time) {
         entries.reverse();
     }
-    entries.arrange_by_key(|(op, _)| op.time);
+    entries.sort_by_key(|(op, _)| op.time);
 }
 
 /// Returns the identifier that an entry has beside the fields of Jepsen.

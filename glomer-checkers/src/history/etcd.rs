@@ -3,10 +3,11 @@
 //! Each line is an operation of Porcupine, with the times of its call and its return. A request may
 //! access several keys. This module turns each access into an operation on a register of its own.
 
+use std::collections::BTreeSet;
+
 use rustc_hash::FxHashMap;
 
 use crate::edn::Edn;
-use crate::sorting::{Arrange, distinct};
 
 use super::entry::{Op, OpType, Process};
 
@@ -106,8 +107,8 @@ pub(super) fn history(operations: &[Edn]) -> Result<Vec<Op>, (usize, String)> {
             }
         }
     }
-    events.arrange_by_key(|(time, is_end, ..)| (*time, *is_end));
-    let absent = distinct(keys).into_iter().flat_map(|key| {
+    events.sort_by_key(|(time, is_end, ..)| (*time, *is_end));
+    let absent = BTreeSet::from_iter(keys).into_iter().flat_map(|key| {
         next += 1;
         let process = next;
         [OpType::Invoke, OpType::Ok].map(|kind| {
@@ -236,7 +237,7 @@ fn revoked(operation: &Edn, leased: &FxHashMap<i64, Vec<Edn>>) -> Vec<Access> {
         .and_then(|lease| leased.get(&lease))
         .into_iter()
         .flatten();
-    distinct(keys)
+    BTreeSet::from_iter(keys)
         .into_iter()
         .map(|key| Access::write(key, Edn::kw(ABSENT)))
         .collect()

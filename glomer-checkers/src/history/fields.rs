@@ -5,7 +5,6 @@
 //! in a map of its own. The values must fit: a `type` can be the type of an entry or the operation.
 
 use crate::edn::Edn;
-use crate::sorting::Arrange;
 
 /// What a field of an entry means.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -299,7 +298,7 @@ impl Fields {
         for entry in entries {
             add_paths(entry, &mut Vec::new(), &mut paths);
         }
-        paths.arrange_by_key(Vec::len);
+        paths.sort_by_key(Vec::len);
         let mut fields = Fields {
             places: named.fields.clone(),
             words: named.words.clone(),

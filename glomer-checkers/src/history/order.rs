@@ -8,7 +8,6 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::entry::{Op, OpType, Process};
 use crate::edn::Edn;
-use crate::sorting::Arrange;
 
 /// An operation with the times or positions of its start and end.
 pub(super) struct Whole {
@@ -34,7 +33,7 @@ impl Whole {
 /// A process has one operation at a time. So if the requests of a client overlap, some get a process
 /// of their own, and [`CLIENT`] names the client.
 pub(super) fn in_order(mut operations: Vec<Whole>, others: Vec<(i64, Op)>) -> Vec<Op> {
-    operations.arrange_by_key(|operation| operation.start);
+    operations.sort_by_key(|operation| operation.start);
     let concurrent = concurrent_clients(&operations);
     let mut events: Vec<(i64, bool, usize)> = Vec::with_capacity(2 * operations.len());
     for (number, operation) in operations.iter().enumerate() {
@@ -43,13 +42,13 @@ pub(super) fn in_order(mut operations: Vec<Whole>, others: Vec<(i64, Op)>) -> Ve
             events.push((operation.end, true, number));
         }
     }
-    events.arrange();
+    events.sort();
     for moment in events.chunk_by_mut(|one, other| one.0 == other.0) {
         // The order of a single client's own operations is known.
         let client = operations[moment[0].2].process();
         let is_alone = |event: &(i64, bool, usize)| operations[event.2].process() == client;
         if moment.len() > 1 && !concurrent.contains(&client) && moment.iter().all(is_alone) {
-            moment.arrange_by_key(|(_, is_end, number)| (*number, *is_end));
+            moment.sort_by_key(|(_, is_end, number)| (*number, *is_end));
         }
     }
 
@@ -67,7 +66,7 @@ pub(super) fn in_order(mut operations: Vec<Whole>, others: Vec<(i64, Op)>) -> Ve
             if completion.is_some_and(|end| end.kind != OpType::Info) {
                 free.push(processes[number]);
             }
-            free.arrange_by(|one, other| other.cmp(one));
+            free.sort_by(|one, other| other.cmp(one));
             continue;
         }
         processes[number] = free.pop().unwrap_or_else(|| {

@@ -1,14 +1,12 @@
 //! Typed histories, which checkers read: whole operations in the types of their workload.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
-
-use rustc_hash::FxHashMap;
 
 use crate::edn::Edn;
 use crate::history::notation::{Notation, NotedOp, NotedOutput};
 use crate::history::{self, Op as Entry, OpType, Process};
-use crate::sorting::{Arrange, by_key};
 
 /// The position of an invocation or a completion in a history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -270,13 +268,13 @@ impl<Op: NotedOp, Output: NotedOutput> TypedHistory<Op, Output> {
 
 /// Returns the client of each process that names one, by ascending process.
 fn clients(pairs: &[(&Entry, Option<&Entry>)]) -> Vec<(u64, Edn)> {
-    let mut clients: FxHashMap<u64, Edn> = FxHashMap::default();
+    let mut clients: BTreeMap<u64, Edn> = BTreeMap::new();
     for (op, _) in pairs {
         if let (Process::Client(process), Some(client)) = (&op.process, op.client()) {
             clients.entry(*process).or_insert_with(|| client.clone());
         }
     }
-    by_key(clients)
+    clients.into_iter().collect()
 }
 
 impl<'a, Op, Output> IntoIterator for &'a TypedHistory<Op, Output> {
@@ -301,11 +299,11 @@ impl<Op, Output> FromIterator<Operation<Op, Output>> for TypedHistory<Op, Output
                     .flatten()
             })
             .collect();
-        moments.arrange_by_key(|moment| moment.time);
+        moments.sort_by_key(|moment| moment.time);
         for (index, moment) in moments.into_iter().enumerate() {
             moment.index = index;
         }
-        operations.arrange_by_key(|operation| operation.invoked);
+        operations.sort_by_key(|operation| operation.invoked);
         Self::of(operations)
     }
 }

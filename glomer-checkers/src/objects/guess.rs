@@ -1,10 +1,9 @@
 //! Guesses the object of a history, to help users who selected another one.
 
-use rustc_hash::FxHashSet;
+use std::collections::BTreeSet;
 
 use crate::edn::Edn;
 use crate::history::{History, Op, OpType, is_transaction};
-use crate::sorting::distinct;
 use crate::verdict::{Verdict, listed};
 
 /// Adds the likely object to a verdict that is unknown because the history is of another object.
@@ -59,8 +58,8 @@ pub fn guess(history: &History) -> Option<&'static str> {
 
 /// Returns the different functions of the operations of clients, sorted.
 fn functions(history: &History) -> Vec<&str> {
-    let functions: FxHashSet<&str> = history.client_ops().map(|op| op.f.as_str()).collect();
-    distinct(functions)
+    let functions: BTreeSet<&str> = history.client_ops().map(|op| op.f.as_str()).collect();
+    functions.into_iter().collect()
 }
 
 /// Returns the names of the objects that fit the operations of a history.

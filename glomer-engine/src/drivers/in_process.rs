@@ -16,7 +16,6 @@ use super::virtual_time::{VirtualNodes, drive};
 use crate::engine::Engine;
 use crate::engine::problem::{Problem, ProblemKind};
 use crate::faults::plan::Plan;
-use crate::sorting::{Arrange, distinct};
 
 /// Runs a plan with nodes in this process. Before a node handles a message, it waits for a random
 /// time of up to `turn_latency`. `program` returns the program of the node with a given number.
@@ -158,7 +157,7 @@ impl VirtualNodes for InProcess<'_> {
         sent: &mut dyn FnMut(usize, &[u8]),
     ) -> Result<Vec<usize>, Box<Problem>> {
         // The same order as in each turn of a `Node`.
-        self.turns.arrange_by_key(|(node, _)| *node);
+        self.turns.sort_by_key(|(node, _)| *node);
         let mut nodes: Vec<usize> = Vec::new();
         for (node, line) in self.turns.drain(..) {
             nodes.push(node);
@@ -170,7 +169,8 @@ impl VirtualNodes for InProcess<'_> {
             self.host.tick(now, node);
             nodes.push(node);
         }
-        let nodes = distinct(nodes);
+        nodes.sort_unstable();
+        nodes.dedup();
         for node in &nodes {
             self.forward_output(now, *node, sent);
             self.check_invariants(now, *node)?;

@@ -21,7 +21,6 @@ use std::path::Path;
 use memchr::memchr;
 
 use crate::edn::Edn;
-use crate::sorting::Arrange;
 
 /// Start of a line that reports an error.
 const MARK: &str = "glomer error: ";
@@ -183,7 +182,7 @@ impl NodeErrors {
 impl fmt::Display for NodeErrors {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut often: Vec<&Cause> = self.causes.iter().collect();
-        often.arrange_by_key(|cause| std::cmp::Reverse(cause.count));
+        often.sort_by_key(|cause| std::cmp::Reverse(cause.count));
         for (number, cause) in often.iter().take(CAUSES_SHOWN).enumerate() {
             let Cause {
                 node,

@@ -15,7 +15,6 @@ use glomer_runtime::driver::is_client;
 use glomer_runtime::sim::Dropped;
 use serde::{Deserialize, Serialize};
 
-use crate::sorting::Arrange;
 use crate::verdict::Verdict;
 
 /// What happened to a message.
@@ -338,7 +337,7 @@ impl Journal {
                 &event.body,
             );
         }
-        self.events.arrange_by_key(|event| event.time);
+        self.events.sort_by_key(|event| event.time);
     }
 
     fn keep(&mut self, body: &Arc<str>) -> Arc<str> {

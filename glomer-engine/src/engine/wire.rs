@@ -4,8 +4,6 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::fmt;
 
-use crate::sorting::tree;
-
 use serde::de::{IgnoredAny, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
@@ -204,8 +202,10 @@ pub(crate) fn repair(line: &[u8]) -> Option<(String, Deviation)> {
     if !text[values.byte_offset()..].trim().is_empty() {
         deviation = Some(Deviation::Trailing);
     }
-    let mut last: BTreeMap<&str, &RawValue> =
-        tree(fields.iter().map(|(name, value)| (&**name, *value)));
+    let mut last: BTreeMap<&str, &RawValue> = fields
+        .iter()
+        .map(|(name, value)| (&**name, *value))
+        .collect();
     if last.len() < fields.len() {
         deviation = Some(Deviation::Repeated);
     }

@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use glomer_runtime::Rng;
 
 use crate::edn::Edn;
-use crate::sorting::{Arrange, tree};
 
 /// For each node, the nodes whose messages it drops. Nodes are numbers.
 pub type Grudge = BTreeMap<usize, BTreeSet<usize>>;
@@ -83,7 +82,7 @@ fn split(order: &[usize], at: usize) -> Grudge {
     let sides = [(left, right), (right, left)];
     let mut grudge = Grudge::new();
     for (side, other) in sides {
-        let other: BTreeSet<usize> = tree(other.iter().copied());
+        let other: BTreeSet<usize> = other.iter().copied().collect();
         grudge.extend(side.iter().map(|node| (*node, other.clone())));
     }
     grudge
@@ -92,22 +91,24 @@ fn split(order: &[usize], at: usize) -> Grudge {
 /// Arranges the nodes in a ring, in which each node hears the majority around it.
 fn exact_ring(order: &[usize]) -> Grudge {
     let (nodes, seen) = (order.len(), majority(order.len()));
-    tree((0..nodes).map(|start| {
-        let window = order.iter().copied().cycle().skip(start).take(seen);
-        let window: Vec<usize> = window.collect();
-        let hears: BTreeSet<usize> = tree(window.iter().copied());
-        let drops = tree((0..nodes).filter(|node| !hears.contains(node)));
-        (window[window.len() / 2], drops)
-    }))
+    (0..nodes)
+        .map(|start| {
+            let window = order.iter().copied().cycle().skip(start).take(seen);
+            let window: Vec<usize> = window.collect();
+            let hears: BTreeSet<usize> = window.iter().copied().collect();
+            let drops = (0..nodes).filter(|node| !hears.contains(node)).collect();
+            (window[window.len() / 2], drops)
+        })
+        .collect()
 }
 
 /// Links the nodes that have the fewest links, until each reaches a majority.
 fn stochastic_ring(nodes: usize, rng: &Rng) -> Grudge {
-    let mut links: Vec<BTreeSet<usize>> = (0..nodes).map(|node| tree([node])).collect();
+    let mut links: Vec<BTreeSet<usize>> = (0..nodes).map(|node| BTreeSet::from([node])).collect();
     loop {
         let mut order: Vec<usize> = (0..nodes).collect();
         rng.shuffle(&mut order);
-        order.arrange_by_key(|node| links[*node].len());
+        order.sort_by_key(|node| links[*node].len());
         let loneliest = order[0];
         let partner = order.iter().find(|node| !links[loneliest].contains(node));
         let Some(&partner) = partner.filter(|_| links[loneliest].len() < majority(nodes)) else {
@@ -116,8 +117,12 @@ fn stochastic_ring(nodes: usize, rng: &Rng) -> Grudge {
         links[loneliest].insert(partner);
         links[partner].insert(loneliest);
     }
-    let drops = |node: usize| tree((0..nodes).filter(|other| !links[node].contains(other)));
-    tree((0..nodes).map(|node| (node, drops(node))))
+    let drops = |node: usize| {
+        (0..nodes)
+            .filter(|other| !links[node].contains(other))
+            .collect()
+    };
+    (0..nodes).map(|node| (node, drops(node))).collect()
 }
 
 #[cfg(test)]

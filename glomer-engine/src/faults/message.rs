@@ -6,7 +6,6 @@ use glomer_runtime::sim::MessageChange;
 
 use super::schedule::{MESSAGE, PlannedFault, Schedule};
 use super::schedule_check::NodeIndices;
-use crate::sorting::Arrange;
 
 /// Maximum number of nodes that an error lists.
 const MOST_LISTED: usize = 20;
@@ -61,7 +60,7 @@ impl PlannedFault {
         let names = [&change.from, &change.to];
         if let Some(unknown) = names.iter().find(|name| !nodes.contains_key(name.as_str())) {
             let mut known: Vec<&str> = nodes.keys().copied().collect();
-            known.arrange_by_key(|name| nodes[name]);
+            known.sort_by_key(|name| nodes[name]);
             let more = if known.len() > MOST_LISTED {
                 ", …"
             } else {

@@ -11,7 +11,6 @@ use super::pace::Pace;
 use super::plan::Plan;
 use super::replay::TimedStrike;
 use super::{Effect, Fault, Strike, groups};
-use crate::sorting::Arrange;
 
 /// An operation of the nemesis: the begin or the end of a fault.
 #[derive(Clone, Debug)]
@@ -161,7 +160,7 @@ impl Nemesis {
         let mut ends: Vec<NemesisOp> = ends.collect();
         // Start nodes last, so that they find all others running.
         let starts = |effect: &Effect| matches!(effect, Effect::Start(_));
-        ends.arrange_by_key(|operation| operation.strike.effects.iter().any(starts));
+        ends.sort_by_key(|operation| operation.strike.effects.iter().any(starts));
         ends
     }
 }

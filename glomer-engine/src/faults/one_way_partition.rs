@@ -6,7 +6,6 @@ use super::grudge::Grudge;
 use super::plan::Plan;
 use super::{Effect, Fault, Strike, Target};
 use crate::edn::Edn;
-use crate::sorting::tree;
 
 /// Cuts off some nodes in one direction: they do not receive the messages of the others, or the
 /// others do not receive theirs. The other direction works, so that the two sides disagree about
@@ -27,10 +26,10 @@ impl Fault for OneWayPartition {
         let nodes = &plan.setting.nodes;
         let deaf = rng.below(2) == 0;
         let target = Target::any(rng);
-        let chosen: BTreeSet<usize> = tree(target.draw(nodes.len(), rng));
-        let rest: BTreeSet<usize> = tree((0..nodes.len()).filter(|n| !chosen.contains(n)));
+        let chosen: BTreeSet<usize> = target.draw(nodes.len(), rng).into_iter().collect();
+        let rest: BTreeSet<usize> = (0..nodes.len()).filter(|n| !chosen.contains(n)).collect();
         let (who, from) = if deaf { (chosen, rest) } else { (rest, chosen) };
-        let grudge: Grudge = tree(who.into_iter().map(|node| (node, from.clone())));
+        let grudge: Grudge = who.into_iter().map(|node| (node, from.clone())).collect();
         let way = Edn::kw(if deaf { "deaf" } else { "mute" });
         Strike {
             value: Edn::vector([way, target.value()]),

@@ -6,7 +6,6 @@ use std::time::Duration;
 use super::plan::{Fault, Plan, Strike};
 use super::schedule::{MESSAGE, NamedEffect, PlannedFault, Schedule};
 use super::schedule_check::ScheduleError;
-use crate::sorting::Arrange;
 
 impl Schedule {
     /// Creates the schedule of a run that starts. The run adds its operations and faults.
@@ -105,7 +104,7 @@ impl Schedule {
             strikes.push((planned.begin, fault.clone(), Some(strike)));
             strikes.extend(planned.end.map(|end| (end, fault, None)));
         }
-        strikes.arrange_by_key(|(at, ..)| *at);
+        strikes.sort_by_key(|(at, ..)| *at);
         Ok(strikes)
     }
 }

@@ -53,7 +53,6 @@ use super::limits::{self, MOST_FILE_BYTES, MOST_SLOW};
 use super::schedule_check::NodeIndices;
 use crate::edn::Edn;
 use crate::history::{Op, OpType, Process};
-use crate::sorting::{Arrange, distinct, tree};
 use crate::verdict::counted;
 use crate::version;
 use crate::workloads::{AnyWorkload, Notation};
@@ -214,9 +213,9 @@ impl NamedEffect {
             Effect::Partition(grudge) => {
                 let grudge = grudge.iter().map(|(node, others)| {
                     let others = others.iter().map(|other| name(*other));
-                    (name(*node), tree(others))
+                    (name(*node), others.collect())
                 });
-                NamedEffect::Partition(tree(grudge))
+                NamedEffect::Partition(grudge.collect())
             }
             Effect::Heal => NamedEffect::Heal,
             Effect::Kill(node) => NamedEffect::Kill(name(*node)),
@@ -252,7 +251,7 @@ impl NamedEffect {
                 let mut numbers = BTreeMap::new();
                 for (node, others) in grudge {
                     let others: Result<Vec<usize>, String> = others.iter().map(number).collect();
-                    numbers.insert(number(node)?, tree(others?));
+                    numbers.insert(number(node)?, others?.into_iter().collect());
                 }
                 Effect::Partition(numbers)
             }
@@ -380,7 +379,7 @@ impl Schedule {
     /// Returns the operations of each thread with their times, in order.
     pub(crate) fn queues(&self) -> Vec<VecDeque<(Duration, Notation)>> {
         let mut operations: Vec<&Planned> = self.operations.iter().collect();
-        operations.arrange_by_key(|op| op.at);
+        operations.sort_by_key(|op| op.at);
         let mut queues = vec![VecDeque::new(); self.concurrency];
         for op in operations {
             queues[op.thread].push_back((op.at, op.notation()));
@@ -436,7 +435,8 @@ impl Schedule {
     /// Returns the threads that have operations.
     #[doc(hidden)]
     pub fn used_threads(&self) -> Vec<usize> {
-        distinct(self.operations.iter().map(|op| op.thread))
+        let threads: BTreeSet<usize> = self.operations.iter().map(|op| op.thread).collect();
+        threads.into_iter().collect()
     }
 
     /// Returns the schedule without the operations of some threads. The range selects among the

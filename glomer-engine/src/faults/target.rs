@@ -4,7 +4,6 @@ use glomer_runtime::Rng;
 
 use super::grudge::{majority, minority_third};
 use crate::edn::Edn;
-use crate::sorting::Arrange;
 
 /// The groups of nodes that a fault chooses from, as in `jepsen.nemesis.combined`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -72,7 +71,7 @@ impl Target {
         let mut chosen: Vec<usize> = (0..nodes).collect();
         rng.shuffle(&mut chosen);
         chosen.truncate(count);
-        chosen.arrange();
+        chosen.sort();
         chosen
     }
 }

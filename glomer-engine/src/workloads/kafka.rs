@@ -22,7 +22,6 @@ use crate::checker;
 use crate::edn::Edn;
 use crate::history::typed::{Operation, Outcome};
 use crate::objects::{self, LogsOp as Op, LogsOutput as Output};
-use crate::sorting::tree;
 use crate::verdict::Verdict;
 
 const SEND_OK: ReplyForm = ReplyForm {
@@ -127,7 +126,7 @@ impl Workload for Kafka {
                 from_beginning: true,
                 ..
             } => {
-                consumer.next = tree(assigned(keys).map(|key| (key, 0)));
+                consumer.next = assigned(keys).map(|key| (key, 0)).collect();
                 Ok(keys.clone())
             }
             Op::Assign { keys, .. } => return consumer.assign(client, keys).await,
@@ -412,7 +411,7 @@ fn sent_offset(value: &Edn) -> Offsets {
         let offset = pair.as_seq()?.first()?.as_int()?;
         (f.name() == Some("send")).then_some((key_of(key)?, offset.max(0)))
     };
-    tree(sent())
+    sent().into_iter().collect()
 }
 
 /// Returns the highest offset of each key in a completed poll; -1 for a key without messages.
@@ -421,11 +420,14 @@ fn polled_offsets(value: &Edn) -> Offsets {
         Some([f, messages]) if f.name() == Some("poll") => messages.as_map().unwrap_or(&[]),
         _ => &[],
     };
-    tree(messages.iter().filter_map(|(key, pairs)| {
-        let pairs = pairs.as_seq().unwrap_or(&[]).iter();
-        let offsets = pairs.filter_map(|pair| pair.as_seq()?.first()?.as_int());
-        Some((key_of(key)?, offsets.fold(-1, i64::max)))
-    }))
+    messages
+        .iter()
+        .filter_map(|(key, pairs)| {
+            let pairs = pairs.as_seq().unwrap_or(&[]).iter();
+            let offsets = pairs.filter_map(|pair| pair.as_seq()?.first()?.as_int());
+            Some((key_of(key)?, offsets.fold(-1, i64::max)))
+        })
+        .collect()
 }
 
 /// Sends a message, and returns the operation with its offset: `[[:send key [offset message]]]`.
@@ -459,7 +461,7 @@ impl Consumer {
             own.or_else(|| committed.get(key)?.as_int()).unwrap_or(0)
         };
         let next = assigned(keys).map(|key| (start(&key), key));
-        self.next = tree(next.map(|(offset, key)| (key, offset)));
+        self.next = next.map(|(offset, key)| (key, offset)).collect();
         Ok(Output {
             committed: Some(committed),
             ..keys.clone().into()

@@ -17,7 +17,6 @@ use crate::checker::Onlooker;
 use crate::edn::Edn;
 use crate::history::OpType;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
-use crate::sorting::Arrange;
 use crate::verdict::Verdict;
 
 /// An operation that a client has to perform, as the history notes it.
@@ -435,7 +434,7 @@ impl<W: Workload> WorkloadRun for TypedRun<W> {
                     Some(operation.ended(process, invoked, None))
                 }),
         );
-        operations.arrange_by_key(|operation| operation.invoked);
+        operations.sort_by_key(|operation| operation.invoked);
         self.checker.begin(setting);
         let history = TypedHistory::of(operations).with_cast(setting.cast());
         match self.onlooker {

@@ -2,8 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use crate::sorting;
-
 /// The neighbours of each node.
 pub type Neighbours = BTreeMap<String, Vec<String>>;
 
@@ -38,11 +36,13 @@ impl Topology {
             Topology::Line if count < 2 => 0,
             _ => count,
         };
-        sorting::tree((0..listed).map(|node| {
-            let neighbours = self.of(node, count);
-            let names = neighbours.into_iter().map(|other| nodes[other].clone());
-            (nodes[node].clone(), names.collect())
-        }))
+        (0..listed)
+            .map(|node| {
+                let neighbours = self.of(node, count);
+                let names = neighbours.into_iter().map(|other| nodes[other].clone());
+                (nodes[node].clone(), names.collect())
+            })
+            .collect()
     }
 
     fn of(self, node: usize, count: usize) -> Vec<usize> {

@@ -4,11 +4,12 @@
 //! the committed offset, so an offset that nobody committed makes it skip messages. An offset that
 //! is too low only makes it poll messages again.
 
+use std::collections::BTreeMap;
+
 use rustc_hash::FxHashMap;
 
 use crate::edn::Edn;
 use crate::history::OpType;
-use crate::sorting::by_key;
 
 use super::readers::NodeOf;
 use super::transaction::{Assignment, Event, EventKind, Id, LogFunction, Names, transactions};
@@ -132,7 +133,7 @@ pub(super) fn forgotten(events: &[Event<'_>], node: NodeOf<'_>) -> Vec<String> {
             }
         }
     }
-    let nodes = by_key(counts).into_iter();
+    let nodes = BTreeMap::from_iter(counts).into_iter();
     let nodes =
         nodes.filter(|(_, (remembered, forgotten))| *remembered == 0 && *forgotten >= FORGOTTEN);
     let warnings = nodes.map(|(node, _)| {

@@ -13,7 +13,6 @@ use rustc_hash::FxHashMap;
 
 use crate::edn::Edn;
 use crate::history::OpType;
-use crate::sorting::Arrange;
 use crate::verdict::entry;
 
 use super::facts::{Facts, KeyValue};
@@ -132,7 +131,7 @@ fn realtime(events: &[Event<'_>]) -> Vec<(usize, usize)> {
             }
         }
     }
-    moments.arrange();
+    moments.sort();
     let mut edges = Vec::new();
     // The ended transactions that do not precede another ended one.
     let mut frontier: Vec<usize> = Vec::new();

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use rustc_hash::FxHashMap;
 
+use crate::checker::grouped::grouped;
 use crate::edn::Edn;
-use crate::sorting::{Arrange, grouped};
 
 use super::facts::Facts;
 use super::transaction::{Event, Id, Message, Names, transactions};
@@ -50,7 +50,7 @@ pub(super) fn logs(events: &[Event<'_>], facts: &Facts, names: &Names<'_>) -> Ve
             messages.iter().for_each(|message| note(*key, message));
         }
     }
-    logs.arrange_by_key(|(key, _)| names.value(*key));
+    logs.sort_by_key(|(key, _)| names.value(*key));
     for (_, log) in &mut logs {
         for (index, values) in log.offsets.values().enumerate() {
             log.by_index.push(values[0]);
@@ -90,7 +90,7 @@ pub(super) fn inconsistent(logs: &[(Id, Log)], names: &Names<'_>) -> Vec<(usize,
         for (index, (offset, values)) in log.offsets.iter().enumerate() {
             if values.len() > 1 {
                 let mut shown: Vec<Edn> = values.iter().map(|value| names.edn(*value)).collect();
-                shown.arrange();
+                shown.sort();
                 let error = Edn::map([
                     ("key", names.edn(*key)),
                     ("offset", (*offset).into()),

@@ -1,11 +1,12 @@
 //! Compares sent and polled messages.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use crate::checker::grouped::grouped;
 use crate::edn::Edn;
-use crate::sorting::{Arrange, distinct, grouped};
 
 use super::facts::Facts;
 use super::log::Log;
@@ -77,7 +78,7 @@ pub(super) fn never_sent(events: &[Event<'_>], facts: &Facts, names: &Names<'_>)
         .filter(|(message, _)| !facts.sender.contains_key(message))
         .map(|(message, pollers)| (pollers[0], *message))
         .collect();
-    unsent.arrange();
+    unsent.sort();
     unsent
         .into_iter()
         .map(|(reader, (key, value))| {
@@ -124,7 +125,7 @@ pub(super) fn lost(
             .filter(|(value, index)| *index <= bound && !polled(value))
             .map(|(value, index)| (index, value))
             .collect();
-        expected.arrange();
+        expected.sort();
         for (_, value) in expected {
             let Some(&writer) = facts.sender.get(&(*key, value)) else {
                 continue;
@@ -188,7 +189,7 @@ pub(super) fn unseen(events: &[Event<'_>], names: &Names<'_>) -> Option<Edn> {
     if sent.is_empty() {
         return None;
     }
-    let sent = grouped(distinct(sent));
+    let sent = grouped(BTreeSet::from_iter(sent));
     let by_key = |show: fn(&[&Edn]) -> Edn| {
         let entries = sent
             .iter()

@@ -52,7 +52,6 @@ use rustc_hash::FxHashMap;
 use crate::edn::Edn;
 use crate::history::OpType;
 use crate::history::typed::{Operation, TypedHistory};
-use crate::sorting::Arrange;
 use crate::verdict::{Validity, Verdict};
 
 use facts::Facts;
@@ -214,7 +213,7 @@ impl Errors {
     fn most(&mut self, kind: &'static str, mut found: Vec<(usize, Edn)>) {
         if !found.is_empty() {
             let count = found.len();
-            found.arrange_by_key(|(size, _)| *size);
+            found.sort_by_key(|(size, _)| *size);
             let shown = found.into_iter().take(MOST_SHOWN).map(|(_, found)| found);
             self.0.insert(kind, counted(count, shown.collect()));
         }
@@ -223,7 +222,7 @@ impl Errors {
     /// Adds the widest gaps, the widest last.
     fn skips(&mut self, kind: &'static str, mut found: Vec<Gap>, show: impl Fn(&Gap) -> Edn) {
         if !found.is_empty() {
-            found.arrange_by_key(|gap| gap.delta);
+            found.sort_by_key(|gap| gap.delta);
             let shown = &found[found.len().saturating_sub(GAPS_SHOWN)..];
             let shown = shown.iter().map(show).collect();
             self.0.insert(kind, counted(found.len(), shown));
@@ -238,7 +237,7 @@ impl Errors {
         show: impl Fn(&Gap) -> Edn,
     ) {
         if !found.is_empty() {
-            found.arrange_by_key(|gap| gap.delta);
+            found.sort_by_key(|gap| gap.delta);
             let shown = found.iter().take(GAPS_SHOWN).map(show).collect();
             self.0.insert(kind, counted(found.len(), shown));
         }
@@ -248,8 +247,7 @@ impl Errors {
     fn cycles(&mut self, kind: &'static str, mut found: Vec<Edn>) {
         if !found.is_empty() {
             let count = found.len();
-            found
-                .arrange_by_key(|cycle| cycle.get("steps").and_then(Edn::as_seq).map(<[Edn]>::len));
+            found.sort_by_key(|cycle| cycle.get("steps").and_then(Edn::as_seq).map(<[Edn]>::len));
             found.truncate(CYCLES_SHOWN);
             self.0.insert(kind, counted(count, found));
         }

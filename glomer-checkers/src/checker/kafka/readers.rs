@@ -6,9 +6,9 @@
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use crate::checker::grouped::grouped;
 use crate::edn::Edn;
 use crate::history::OpType;
-use crate::sorting::grouped;
 use crate::verdict::counted;
 
 use super::facts::{Facts, KeyValue};

@@ -5,7 +5,6 @@ use rustc_hash::FxHashMap;
 use crate::edn::Edn;
 use crate::history::OpType;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
-use crate::sorting::Arrange;
 use crate::verdict::entry;
 
 /// The number of a key or a message.
@@ -190,7 +189,7 @@ pub(super) fn read<'h, Op, Output>(
         });
     }
     // Operations without a completion come last.
-    events.arrange_by_key(|event| (event.completed.is_none(), event.at()));
+    events.sort_by_key(|event| (event.completed.is_none(), event.at()));
     Ok((events, names))
 }
 
@@ -238,7 +237,7 @@ fn transaction<'a>(value: &'a Edn, names: &mut Names<'a>) -> Option<Transaction>
         }
     }
     for by_key in [&mut transaction.sends, &mut transaction.polls] {
-        by_key.arrange_by_key(|(key, _)| names.value(*key));
+        by_key.sort_by_key(|(key, _)| names.value(*key));
     }
     Some(transaction)
 }

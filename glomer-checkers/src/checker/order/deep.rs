@@ -19,7 +19,6 @@ use rustc_hash::FxHashSet;
 use super::Effect;
 use super::search::{Call, Ending, Found, Room};
 use super::space::{StateId, Steps};
-use crate::sorting::Arrange;
 
 /// The maximum number of configurations that the search remembers.
 const MAX_SEEN: usize = 1_000_000;
@@ -88,7 +87,7 @@ pub(super) fn search(space: &mut dyn Steps, calls: &[Call], steps: &mut usize) -
     let head = calls.len();
     let mut returns: Vec<u32> = (0..calls.len() as u32).collect();
     returns.retain(|call| calls[*call as usize].returned.is_some());
-    returns.arrange_by_key(|call| calls[*call as usize].returned);
+    returns.sort_by_key(|call| calls[*call as usize].returned);
     let is_write = |call: &u32| space.effect(calls[*call as usize].action) == Effect::Writes;
     let writes = (0..head as u32).filter(is_write);
     // Indeterminate reads are ignored, because they never change the state.

@@ -3,9 +3,9 @@
 
 use std::fmt::Debug;
 
+use crate::checker::grouped::grouped;
 use crate::edn::Edn;
 use crate::history::typed::{Operation, Outcome, TypedHistory};
-use crate::sorting::grouped;
 use crate::verdict::{Reason, Validity, Verdict, merge_validity};
 
 use super::search::{Call, Ending, Found, MAX_HELD, search, search_long};

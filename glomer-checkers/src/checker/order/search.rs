@@ -33,7 +33,6 @@ use rustc_hash::FxHashMap;
 
 use super::space::{Action, StateId, Steps};
 use super::{Effect, deep};
-use crate::sorting::Arrange;
 
 /// The maximum number of configurations at a time.
 pub(super) const MAX_HELD: usize = 50_000;
@@ -171,7 +170,7 @@ fn search_by(ways: &[Way], space: &mut dyn Steps, calls: &[Call], steps: &mut us
             unknown[place].calls.push(number);
         }
     }
-    events.arrange_by_key(|(place, _)| *place);
+    events.sort_by_key(|(place, _)| *place);
     let mut search = Search {
         space,
         calls,
@@ -737,7 +736,7 @@ impl Frontier {
     /// Returns the configurations, those with the fewest early effects first.
     fn into_configurations(self) -> Vec<Configuration> {
         let mut all: Vec<Configuration> = self.groups.into_values().flatten().collect();
-        all.arrange_by_key(|configuration| (configuration.ahead, configuration.found));
+        all.sort_by_key(|configuration| (configuration.ahead, configuration.found));
         all
     }
 }

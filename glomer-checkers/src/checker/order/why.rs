@@ -1,7 +1,6 @@
 //! Explains why no order exists.
 
 use crate::history::typed::Operation;
-use crate::sorting::Arrange;
 use crate::verdict::Reason;
 
 use super::Model;
@@ -75,7 +74,7 @@ where
         ),
     };
     let mut left: Vec<String> = states.map(shortened).collect();
-    left.arrange();
+    left.sort();
     left.dedup();
     if left.len() > STATES {
         return reason;

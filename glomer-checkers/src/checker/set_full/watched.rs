@@ -11,7 +11,6 @@ use rustc_hash::FxHashMap;
 
 use super::element::{Element, Known, MadeUp};
 use crate::history::typed::Moment;
-use crate::sorting::by_key;
 
 /// What a run showed of a set.
 pub(super) struct Finished<'w, K> {
@@ -240,9 +239,13 @@ impl<K: Clone + Eq + Hash> Watched<K> {
         });
         let duplicated = self.duplicated.iter();
         let duplicated = duplicated.filter(|(element, _)| self.places.contains_key(*element));
+        let mut duplicated: Vec<(&K, usize)> = duplicated
+            .map(|(element, times)| (element, *times))
+            .collect();
+        duplicated.sort();
         Finished {
             elements: elements.collect(),
-            duplicated: by_key(duplicated.map(|(element, times)| (element, *times))),
+            duplicated,
             made_up,
         }
     }

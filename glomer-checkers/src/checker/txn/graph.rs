@@ -1,7 +1,5 @@
 //! Graphs of what must come before what, and their cycles.
 
-use crate::sorting::Arrange;
-
 use std::collections::VecDeque;
 
 /// The maximum number of nodes from which the search for the shortest cycle starts.
@@ -115,14 +113,14 @@ impl Graph {
                 }
             }
         }
-        cycles.arrange_by_key(Vec::len);
+        cycles.sort_by_key(Vec::len);
         Some(cycles)
     }
 
     /// Returns a short cycle within a strongly connected component.
     pub(super) fn shortest(&self, among: &[u32]) -> Vec<u32> {
         let mut among = among.to_vec();
-        among.arrange();
+        among.sort();
         let starts = among.iter().take(STARTS);
         let cycles = starts.filter_map(|start| self.cycle_from(*start, &among));
         cycles.min_by_key(Vec::len).unwrap_or_default()

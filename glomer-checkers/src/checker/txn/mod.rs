@@ -40,7 +40,6 @@ use rustc_hash::FxHashSet;
 use crate::edn::Edn;
 use crate::history::typed::{Outcome, TypedHistory};
 use crate::history::{Excerpt, History, OpType, Process};
-use crate::sorting::{Arrange, distinct, tree};
 use crate::verdict::{counted, entry, entry_index};
 
 use super::{ConsistencyModel, Validity, Verdict};
@@ -530,7 +529,7 @@ impl Findings {
             others.any(|other| adya::model::implied_models(&[other.name()]).contains(model.name()))
         };
         let names = models.iter().filter(|model| !is_implied(model));
-        let names = distinct(names.map(|model| model.name()));
+        let names = BTreeSet::from_iter(names.map(|model| model.name()));
         let mut findings = Self::default();
         for name in names {
             match Guarantee::named(name) {
@@ -557,8 +556,8 @@ impl Findings {
             .anomalies
             .iter()
             .map(|(kind, found)| (kind.clone(), found.iter().map(witness).collect()));
-        let mut found: BTreeMap<String, Vec<Edn>> = tree(shown);
-        let before: BTreeSet<String> = tree(found.keys().cloned());
+        let mut found: BTreeMap<String, Vec<Edn>> = shown.collect();
+        let before: BTreeSet<String> = found.keys().cloned().collect();
 
         let prohibited = adya::model::prohibited_by(&[model]);
         found.remove("internal");
@@ -571,9 +570,12 @@ impl Findings {
             }
         }
         let cases = cases(txns, &report.anomalies, &found, &prohibited);
-        let kinds: BTreeSet<String> = tree(found.keys().cloned());
+        let kinds: BTreeSet<String> = found.keys().cloned().collect();
         let (not, also_not) = if kinds == before {
-            (tree(report.not), tree(report.also_not))
+            (
+                report.not.into_iter().collect(),
+                report.also_not.into_iter().collect(),
+            )
         } else {
             let kinds: Vec<&str> = kinds.iter().map(String::as_str).collect();
             adya::model::boundary(&kinds)
@@ -589,11 +591,10 @@ impl Findings {
         }
         Self {
             valid,
-            anomalies: tree(
-                found
-                    .into_iter()
-                    .map(|(kind, cases)| (kind, Edn::List(cases))),
-            ),
+            anomalies: found
+                .into_iter()
+                .map(|(kind, cases)| (kind, Edn::List(cases)))
+                .collect(),
             not,
             also_not,
             cases,
@@ -611,7 +612,7 @@ impl Findings {
                 self.cases.push(case);
             }
         }
-        self.cases.arrange_by_key(|case| why::rank(&case.kind));
+        self.cases.sort_by_key(|case| why::rank(&case.kind));
         self.anomalies.extend(other.anomalies);
         self.not.extend(other.not);
         self.also_not.extend(other.also_not);
@@ -785,7 +786,7 @@ impl Findings {
         self.valid = Validity::False;
         self.also_not = adya::model::stronger_models(&[weakest]);
         self.also_not.remove(weakest);
-        self.not = tree([weakest.to_owned()]);
+        self.not = BTreeSet::from([weakest.to_owned()]);
         let cases: Vec<Edn> = cases.collect();
         let first = Case {
             kind: kind.to_owned(),
@@ -878,7 +879,7 @@ fn cases(
     if cases.iter().any(|case| prohibited.contains(&case.kind)) {
         cases.retain(|case| prohibited.contains(&case.kind));
     }
-    cases.arrange_by_key(|case| why::rank(&case.kind));
+    cases.sort_by_key(|case| why::rank(&case.kind));
     cases
 }
 
@@ -941,7 +942,7 @@ fn own(txns: &TxnHistory<'_>, case: &Edn) -> Evidence {
 
 /// Returns models by the names that Elle prints.
 fn names(models: &BTreeSet<String>) -> Edn {
-    let names = distinct(
+    let names = BTreeSet::from_iter(
         models
             .iter()
             .map(|name| match name.as_str() {
@@ -952,7 +953,7 @@ fn names(models: &BTreeSet<String>) -> Edn {
             })
             .map(Edn::kw),
     );
-    Edn::Set(names)
+    Edn::Set(names.into_iter().collect())
 }
 
 /// Returns an anomaly in the form of Elle.
@@ -1001,7 +1002,7 @@ fn witness(anomaly: &adya::Anomaly) -> Edn {
         (_, value) => given(value),
     };
     let mut entries: Vec<(&String, &serde_json::Value)> = detail.iter().collect();
-    entries.arrange_by_key(|(key, _)| DETAILS.iter().position(|detail| detail == key));
+    entries.sort_by_key(|(key, _)| DETAILS.iter().position(|detail| detail == key));
     Edn::map(
         entries
             .into_iter()

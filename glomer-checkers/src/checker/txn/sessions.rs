@@ -21,7 +21,6 @@ use rustc_hash::FxHashMap;
 use crate::edn::Edn;
 use crate::history::typed::Moment;
 use crate::history::{Excerpt, OpType};
-use crate::sorting::Arrange;
 
 use super::graph::{Edges, Graph};
 use super::transactions::{Entry, Mop, Transaction};
@@ -221,9 +220,8 @@ impl<'a> Accesses<'a> {
         };
         let transactions = txns.transactions().iter();
         let mut transactions: Vec<&Transaction> = transactions.filter(took_effect).collect();
-        transactions.arrange_by_key(|transaction| {
-            (transaction.invocation.process, transaction.invocation.at)
-        });
+        transactions
+            .sort_by_key(|transaction| (transaction.invocation.process, transaction.invocation.at));
 
         let mut source = Source {
             transactions: Vec::new(),
@@ -463,7 +461,7 @@ impl<'a> Accesses<'a> {
         let unseen = edges.node();
         edges.add(longest.last().copied(), unseen);
         let mut sorted = longest.to_vec();
-        sorted.arrange();
+        sorted.sort();
         for write in writes {
             if sorted.binary_search(write).is_err() {
                 edges.add(Some(unseen), *write);
@@ -532,7 +530,7 @@ impl<'a> Accesses<'a> {
             }
             first = next;
         }
-        moments.arrange();
+        moments.sort();
         // The ends so far, without those that precede the start of another one of them.
         let mut ended: Vec<(Moment, u32)> = Vec::new();
         for (at, began, last, first) in moments {
@@ -572,7 +570,7 @@ impl<'a> Accesses<'a> {
         });
         let steps = steps.collect();
         let mut ends: Vec<usize> = cycle.into_iter().map(end).collect();
-        ends.arrange();
+        ends.sort();
         ends.dedup();
         Found::Cycle(ends, steps)
     }

@@ -11,7 +11,6 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::edn::Edn;
 use crate::history::{Excerpt, OpType};
-use crate::sorting::Arrange;
 use crate::verdict::{counted, entry};
 
 use super::transactions::{Entry, Mop, Transaction};
@@ -42,10 +41,10 @@ impl<'a> TxnHistory<'a> {
         let mut entries: Vec<&Entry> = entries.collect();
         let is_start = |entry: &Entry| entry.kind == OpType::Invoke;
         if transactions.iter().all(Transaction::has_start) {
-            entries.arrange_by_key(|entry| entry.at);
+            entries.sort_by_key(|entry| entry.at);
         } else {
             // Nothing is known about the starts. So they come first.
-            entries.arrange_by_key(|entry| (!is_start(entry), entry.at));
+            entries.sort_by_key(|entry| (!is_start(entry), entry.at));
         }
         Self {
             transactions,

@@ -29,7 +29,6 @@ use crate::drivers::virtual_time::VirtualNodes;
 use crate::engine::Engine;
 use crate::engine::problem::{FirstTurnFailure, NonReply, Problem, ProblemKind};
 use crate::engine::wire;
-use crate::sorting::Arrange;
 use crate::workloads::text::excerpt;
 
 /// Timeout of a turn, in real time.
@@ -178,7 +177,7 @@ impl VirtualNodes for ProcessNodes<'_> {
         // another sends in it.
         let due = self.due.range(..=(now, usize::MAX));
         let mut due: Vec<usize> = due.map(|(_, node)| *node).collect();
-        due.arrange();
+        due.sort();
         for node in &due {
             self.take_strays(*node, sent);
             let slot = &mut self.slots[*node];
