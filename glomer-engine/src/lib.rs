@@ -12,7 +12,6 @@ pub mod drivers;
 #[doc(hidden)]
 pub mod engine;
 pub mod faults;
-mod former;
 #[doc(hidden)]
 pub mod version;
 pub mod workloads;

@@ -3,7 +3,6 @@
 
 use std::num::NonZeroU64;
 
-#[cfg(feature = "command")]
 use serde::Serialize;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer};
@@ -42,7 +41,6 @@ pub(crate) fn known<'de, D: Deserializer<'de>, const NEWEST: u64>(
 }
 
 /// A JSON object with its version in front.
-#[cfg(feature = "command")]
 #[derive(Debug, Serialize)]
 pub struct Versioned<'a, T> {
     /// The version of the format.

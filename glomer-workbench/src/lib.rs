@@ -24,6 +24,9 @@
 #[doc(hidden)]
 #[cfg(feature = "command")]
 pub mod command;
+#[doc(hidden)]
+#[cfg(feature = "command")]
+pub mod drivers;
 mod former;
 #[doc = include_str!("guide.md")]
 pub mod guide {}
@@ -41,7 +44,10 @@ pub use former::*;
 pub use glomer_checkers::objects;
 pub use glomer_checkers::{checker, edn, history, verdict};
 #[doc(hidden)]
-pub use glomer_engine::{drivers, engine};
+#[cfg(not(feature = "command"))]
+pub use glomer_engine::drivers;
+#[doc(hidden)]
+pub use glomer_engine::engine;
 #[doc(inline)]
 pub use glomer_engine::{faults, workloads};
 pub use outcome::shrink::Shrunk;

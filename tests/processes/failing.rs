@@ -44,7 +44,7 @@ fn a_cluster_writes_its_page() {
         "assertion failed: cluster.state_text",
         "node-logs/n0.states.js",
         // With this command, the page repeats the test with another fate of a message.
-        r#""replay":"GLOMER_SEED=0 cargo test failing::a_cluster_writes_its_page""#,
+        r#""replay":"GLOMER_SEED=0 cargo test -p glomer-tests failing::a_cluster_writes_its_page""#,
     ] {
         assert!(page.contains(part), "{part}");
     }

@@ -115,6 +115,7 @@ fn kafka_efficient() {
 }
 
 #[test]
+#[ignore = "builds glomer-nats, so `cargo test` leaves it to .ci/run"]
 fn tally() {
     with(
         "tally",

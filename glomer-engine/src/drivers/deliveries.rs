@@ -15,20 +15,20 @@ use crate::engine::wire;
 
 /// A message that has arrived at a node, which has not handled it yet.
 #[derive(Debug)]
-pub(crate) struct ArrivedMessage {
+pub struct ArrivedMessage {
     /// Number of the receiving node.
-    pub(crate) node: usize,
+    pub node: usize,
     /// Number of the message.
-    pub(crate) id: u64,
+    pub id: u64,
     /// Name of the sender.
-    pub(crate) src: Arc<str>,
+    pub src: Arc<str>,
     /// Body in JSON.
-    pub(crate) body: Arc<str>,
+    pub body: Arc<str>,
 }
 
 impl ArrivedMessage {
     /// Appends the message as a line for the node, whose name is `dest`.
-    pub(crate) fn write(&self, output: &mut Vec<u8>, dest: &str) {
+    pub fn write(&self, output: &mut Vec<u8>, dest: &str) {
         wire::write(output, self.id, &self.src, dest, &self.body);
     }
 }
@@ -37,7 +37,8 @@ impl ArrivedMessage {
 ///
 /// The delay follows from the link of a message and its number on that link, so that it does not
 /// depend on other messages. Messages of a link keep their order.
-pub(crate) struct DelayedDeliveries {
+#[derive(Debug)]
+pub struct DelayedDeliveries {
     seed: u64,
     most: Duration,
     links: FxHashMap<(Arc<str>, usize), LinkDelays>,
@@ -49,6 +50,7 @@ pub(crate) struct DelayedDeliveries {
 }
 
 /// The random numbers of a link, and the time at which its last message is due.
+#[derive(Debug)]
 struct LinkDelays {
     rng: Rng,
     last: Duration,
@@ -56,7 +58,7 @@ struct LinkDelays {
 
 impl DelayedDeliveries {
     /// Creates an empty queue, in which each message waits for up to `most`.
-    pub(crate) fn new(seed: u64, most: Duration) -> DelayedDeliveries {
+    pub fn new(seed: u64, most: Duration) -> DelayedDeliveries {
         DelayedDeliveries {
             seed,
             most,
@@ -69,13 +71,7 @@ impl DelayedDeliveries {
     }
 
     /// Adds a message that arrives now on this lane, at a node whose name is `dest`.
-    pub(crate) fn arrive(
-        &mut self,
-        now: Duration,
-        lane: Arc<str>,
-        dest: &str,
-        delivery: ArrivedMessage,
-    ) {
+    pub fn arrive(&mut self, now: Duration, lane: Arc<str>, dest: &str, delivery: ArrivedMessage) {
         let mut due = now;
         if !self.most.is_zero() {
             let seed = self.seed;
@@ -99,7 +95,7 @@ impl DelayedDeliveries {
     }
 
     /// Returns the next message that is due.
-    pub(crate) fn next(&mut self, now: Duration) -> Option<ArrivedMessage> {
+    pub fn next(&mut self, now: Duration) -> Option<ArrivedMessage> {
         while self.deadline().is_some_and(|due| due <= now) {
             let Reverse((_, _, slot)) = self.waiting.pop()?;
             self.free.push(slot);
@@ -113,12 +109,12 @@ impl DelayedDeliveries {
 
     /// Returns when the next message is due. It may have been
     /// [forgotten](DelayedDeliveries::forget).
-    pub(crate) fn deadline(&self) -> Option<Duration> {
+    pub fn deadline(&self) -> Option<Duration> {
         self.waiting.peek().map(|Reverse((due, ..))| *due)
     }
 
     /// Removes the messages for a node, for example when the node dies.
-    pub(crate) fn forget(&mut self, node: usize) {
+    pub fn forget(&mut self, node: usize) {
         for delivery in &mut self.deliveries {
             delivery.take_if(|delivery| delivery.node == node);
         }

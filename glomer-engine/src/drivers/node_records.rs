@@ -2,14 +2,10 @@
 
 use std::fmt::Write;
 use std::time::Duration;
-#[cfg(feature = "command")]
-use std::{fs, io, path::Path};
 
 use glomer_runtime::driver::NodeName;
 use glomer_runtime::log::Record;
 
-#[cfg(feature = "command")]
-use super::logs::{LOG, TIMES, times_text};
 use super::states::StateRecorder;
 
 /// Size of a node's log in bytes, after which its records are left out.
@@ -52,17 +48,9 @@ impl NodeRecords {
         marks.push((now, text.len() as u64));
     }
 
-    /// Writes the same files as for nodes that are processes. Times are measured from `origin`.
-    ///
-    /// # Errors
-    /// If a file cannot be written.
-    #[cfg(feature = "command")]
-    pub fn write(&self, folder: &Path, origin: Duration) -> io::Result<()> {
-        fs::create_dir_all(folder)?;
-        for (name, log) in self.states.names.iter().zip(&self.logs) {
-            fs::write(name.file(folder, LOG), &log.text)?;
-            fs::write(name.file(folder, TIMES), times_text(&log.marks, origin))?;
-        }
-        self.states.write(folder, origin)
+    /// Returns the log of each node: its text, and the time of each record with the length of the
+    /// text up to its end.
+    pub fn logs(&self) -> impl Iterator<Item = (&str, &[(Duration, u64)])> {
+        self.logs.iter().map(|log| (&*log.text, &*log.marks))
     }
 }

@@ -73,7 +73,6 @@ impl Run {
     }
 
     /// Returns a run of which only the history and the messages are known.
-    #[cfg(feature = "command")]
     pub fn recorded(history: History, journal: Journal) -> Run {
         Run {
             history,

@@ -23,7 +23,8 @@ const OVERHEAD: usize = 32;
 /// The recorded states of all nodes.
 #[derive(Debug)]
 pub struct StateRecorder {
-    pub(super) names: Vec<NodeName>,
+    /// The nodes.
+    pub names: Vec<NodeName>,
     nodes: Vec<NodeStates>,
     /// Maximum size of the states of each node.
     most: usize,

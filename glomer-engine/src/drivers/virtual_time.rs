@@ -17,7 +17,7 @@ const ROUNDS_AT_ONCE: u32 = 10_000;
 ///
 /// In a turn, a node receives the time, runs its due timers, handles the messages that were
 /// delivered since its last turn, in order, and sends its own messages.
-pub(super) trait VirtualNodes {
+pub trait VirtualNodes {
     /// Starts a node that does not run.
     ///
     /// # Errors
@@ -83,7 +83,7 @@ pub(super) trait VirtualNodes {
 
 /// Runs an engine with these nodes from start to end. Returns the number of turns that the nodes
 /// had.
-pub(super) fn drive(
+pub fn drive(
     engine: &mut Engine,
     deliveries: &mut DelayedDeliveries,
     nodes: &mut impl VirtualNodes,

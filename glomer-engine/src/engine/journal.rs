@@ -67,7 +67,7 @@ pub struct MissingReply {
 }
 
 /// Events of a journal that are not in memory.
-pub(crate) trait StoredEvents: Debug + Send + Sync + UnwindSafe + RefUnwindSafe {
+pub trait StoredEvents: Debug + Send + Sync + UnwindSafe + RefUnwindSafe {
     /// Returns the number of these events.
     fn count(&self) -> usize;
 
@@ -119,7 +119,6 @@ impl Journal {
     }
 
     /// Returns a copy with the events in memory.
-    #[cfg(feature = "command")]
     pub(super) fn copy(&self) -> Journal {
         Journal {
             events: self.events.clone(),
@@ -178,7 +177,6 @@ impl Journal {
 
     /// Returns the error that occurred when stored events were read, if any. It ended the events
     /// too early.
-    #[cfg(feature = "command")]
     pub fn readable(&self) -> io::Result<()> {
         match self.unreadable.get() {
             None => Ok(()),
@@ -187,32 +185,27 @@ impl Journal {
     }
 
     /// Says that the driver stores later events if the first ones exceed this size.
-    #[cfg(feature = "command")]
     pub(super) fn store_after(&mut self, bytes: usize) {
         self.stores_after = Some(bytes);
     }
 
     /// Returns the approximate size of the events that wait for the driver.
-    #[cfg(feature = "command")]
     pub(super) fn waiting(&self) -> usize {
         self.waiting_bytes
     }
 
     /// Takes the events that wait for the driver.
-    #[cfg(feature = "command")]
     pub(super) fn take_waiting(&mut self) -> Vec<NetEvent> {
         self.waiting_bytes = 0;
         std::mem::take(&mut self.waiting)
     }
 
     /// Only counts events from now on.
-    #[cfg(feature = "command")]
     pub(super) fn end(&mut self) {
         self.is_full = true;
     }
 
     /// Adds the events that the driver took.
-    #[cfg(feature = "command")]
     pub(super) fn add_stored(&mut self, stored: Box<dyn StoredEvents>) {
         self.stored = Some(stored);
     }

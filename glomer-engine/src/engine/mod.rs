@@ -39,7 +39,6 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use self::clients::Clients;
 use self::journal::Journal;
-#[cfg(feature = "command")]
 use self::journal::{NetEvent, StoredEvents};
 use self::problem::{Problem, ProblemKind};
 use self::unread::UnreadNodes;
@@ -52,13 +51,11 @@ use crate::faults::{Duplicate, Fault, Loss, MessageChange, Nemesis, NemesisOp};
 use crate::history::typed::Moment;
 use crate::history::{History, Op};
 use crate::workloads::run::{FinalChoice, Invocation, WorkloadRun};
-#[cfg(feature = "command")]
 use crate::workloads::text::excerpt;
 use crate::workloads::threads::Threads;
 use crate::workloads::{FinalContext, Notation};
 
 /// Size of a value from which only its start stays in memory, once the history goes to files.
-#[cfg(feature = "command")]
 const EXCERPT_BYTES: usize = 2 << 10;
 
 enum Phase {
@@ -324,27 +321,23 @@ impl Engine {
     }
 
     /// Returns the history so far.
-    #[cfg(feature = "command")]
-    pub(crate) fn recorded(&self) -> &[Op] {
+    pub fn recorded(&self) -> &[Op] {
         &self.history.0
     }
 
     /// Returns the record of the run so far. The run continues.
-    #[cfg(feature = "command")]
     pub fn snapshot(&self) -> (History, Journal) {
         (self.history.clone(), self.journal.copy())
     }
 
     /// Returns whether the values of the history exceed their maximum size in memory.
-    #[cfg(feature = "command")]
-    pub(crate) fn history_exceeds_memory(&self) -> bool {
+    pub fn history_exceeds_memory(&self) -> bool {
         self.history_bytes > self.plan.history_limits.memory
     }
 
     /// Cuts off long results in the history, from this entry on. The schedule needs the values of
     /// invocations.
-    #[cfg(feature = "command")]
-    pub(crate) fn shorten_values(&mut self, from: usize) {
+    pub fn shorten_values(&mut self, from: usize) {
         for op in &mut self.history.0[from..] {
             if op.kind != crate::history::OpType::Invoke && bytes(&op.value) > EXCERPT_BYTES {
                 let shown = excerpt(op.value.to_string().as_bytes());
@@ -354,28 +347,24 @@ impl Engine {
     }
 
     /// Says that the driver stores messages if they exceed this size in bytes.
-    #[cfg(feature = "command")]
-    pub(crate) fn store_messages_after(&mut self, bytes: usize) {
+    pub fn store_messages_after(&mut self, bytes: usize) {
         self.journal.store_after(bytes);
     }
 
     /// Returns the approximate size of the messages that the driver can store, in bytes. Before the
     /// first operation, their times are not known.
-    #[cfg(feature = "command")]
-    pub(crate) fn waiting_messages(&self) -> usize {
+    pub fn waiting_messages(&self) -> usize {
         let has_times = self.origin.is_some() || self.is_over();
         if has_times { self.journal.waiting() } else { 0 }
     }
 
     /// Takes the messages for the driver to store.
-    #[cfg(feature = "command")]
-    pub(crate) fn take_messages(&mut self) -> Vec<NetEvent> {
+    pub fn take_messages(&mut self) -> Vec<NetEvent> {
         self.journal.take_waiting()
     }
 
     /// Only counts messages from now on. A reason becomes a warning.
-    #[cfg(feature = "command")]
-    pub(crate) fn forget_messages(&mut self, why: Option<String>) {
+    pub fn forget_messages(&mut self, why: Option<String>) {
         self.journal.end();
         if let Some(why) = why {
             self.warn(format!("the report lacks later messages: {why}"));
@@ -383,14 +372,12 @@ impl Engine {
     }
 
     /// Adds the messages that the driver stored, after the run.
-    #[cfg(feature = "command")]
-    pub(crate) fn add_stored_messages(&mut self, stored: Box<dyn StoredEvents>) {
+    pub fn add_stored_messages(&mut self, stored: Box<dyn StoredEvents>) {
         self.journal.add_stored(stored);
     }
 
     /// Ends the run like an interruption by the user.
-    #[cfg(feature = "command")]
-    pub(crate) fn interrupt(&mut self) {
+    pub fn interrupt(&mut self) {
         self.stop(Problem::interrupted());
     }
 

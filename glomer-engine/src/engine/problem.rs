@@ -11,7 +11,7 @@ use crate::workloads::text::excerpt;
 
 /// Returns the current directory of nodes in processes of their own: the temporary directory, as
 /// under Maelstrom.
-pub(crate) fn directory() -> PathBuf {
+pub fn directory() -> PathBuf {
     std::env::temp_dir()
 }
 
@@ -229,15 +229,13 @@ impl Problem {
     }
 
     /// Creates the problem of a history that exceeds the limit of its files in bytes.
-    #[cfg(feature = "command")]
-    pub(crate) fn large_history(limit: u64) -> Problem {
+    pub fn large_history(limit: u64) -> Problem {
         Problem::without_node(ProblemKind::LargeHistory { limit })
     }
 
     /// Explains a missing reply to `init` by the unfinished line of the node, unless the node wrote
     /// another message. `lines` has the unfinished lines of all nodes by name.
-    #[cfg(feature = "command")]
-    pub(crate) fn add_unfinished(&mut self, lines: Vec<(String, NonReply)>) {
+    pub fn add_unfinished(&mut self, lines: Vec<(String, NonReply)>) {
         if let ProblemKind::NoInit { instead, .. } = &mut self.kind
             && instead.is_none()
             && let Some(node) = &self.node
@@ -300,7 +298,6 @@ impl Problem {
     }
 
     /// Reads the problem of a stored run from its results.
-    #[cfg(feature = "command")]
     pub fn of_results(problem: &Edn) -> Problem {
         let text = |key: &str| {
             let text = problem.get(key).and_then(Edn::name);

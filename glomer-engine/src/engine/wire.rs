@@ -218,8 +218,7 @@ pub(crate) fn repair(line: &[u8]) -> Option<(String, Deviation)> {
 
 /// Reads a line as Maelstrom does, and returns what `look` returns for the message. Returns `None`
 /// if Maelstrom cannot read the line.
-#[cfg(feature = "command")]
-pub(crate) fn read<T>(line: &[u8], look: impl FnOnce(WrittenMessage<'_>) -> T) -> Option<T> {
+pub fn read<T>(line: &[u8], look: impl FnOnce(WrittenMessage<'_>) -> T) -> Option<T> {
     if let Ok(message) = parse(line) {
         return Some(look(message));
     }

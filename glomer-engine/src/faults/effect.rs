@@ -64,8 +64,7 @@ pub enum Effect {
 
 impl Effect {
     /// Returns which nodes the effect can strike.
-    #[cfg(feature = "command")]
-    pub(crate) fn needs(&self) -> Needs {
+    pub fn needs(&self) -> Needs {
         match self {
             Effect::Rate(..) | Effect::Leap(..) => Needs::VirtualTime,
             Effect::DiskHealth(..) | Effect::DiskLatency(..) => Needs::NodesInProcess,

@@ -10,15 +10,12 @@ pub const MOST_NODES: usize = 100_000;
 pub const MOST_CLIENTS: usize = 1_000_000;
 
 /// Maximum number of keys that operations choose from at a time.
-#[cfg(feature = "command")]
 pub const MOST_KEYS: usize = 1_000_000;
 
 /// Maximum number of operations in a transaction.
-#[cfg(feature = "command")]
 pub const MOST_TXN_LENGTH: usize = 100_000;
 
 /// Maximum number of parallel runs.
-#[cfg(feature = "command")]
 pub const MOST_JOBS: usize = 1_000;
 
 /// Maximum factor for latencies.

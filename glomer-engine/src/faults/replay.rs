@@ -82,7 +82,8 @@ impl Schedule {
     ///
     /// # Errors
     /// If a fault is unknown or invalid.
-    pub(crate) fn strikes(&self, plan: &Plan) -> Result<Vec<TimedStrike>, ScheduleError> {
+    #[doc(hidden)]
+    pub fn strikes(&self, plan: &Plan) -> Result<Vec<TimedStrike>, ScheduleError> {
         let nodes = self.node_indices();
         let mut strikes = Vec::new();
         for (index, planned) in self.faults.iter().enumerate() {

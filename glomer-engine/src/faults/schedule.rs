@@ -508,7 +508,6 @@ impl Schedule {
     }
 
     /// Returns whether the schedule has neither operations nor faults.
-    #[cfg(feature = "command")]
     #[doc(hidden)]
     pub fn is_empty(&self) -> bool {
         self.operations.is_empty() && self.faults.is_empty()

@@ -17,7 +17,7 @@ pub(super) type NodeIndices<'a> = HashMap<&'a str, usize>;
 
 /// What is wrong with a schedule, and in which part of it.
 #[derive(Debug)]
-pub(crate) struct ScheduleError {
+pub struct ScheduleError {
     key: &'static str,
     /// Index in the array under the key.
     index: Option<usize>,

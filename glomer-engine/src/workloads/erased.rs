@@ -20,7 +20,6 @@ trait Erased: Send + Sync {
     fn about(&self) -> &'static str;
     fn stale_reads_matter(&self) -> bool;
     fn availability(&self) -> Option<Availability>;
-    #[cfg(feature = "command")]
     fn outputs_grow(&self) -> bool;
     fn can_run(&self, setting: &Setting) -> Result<(), String>;
     fn start(&self, setting: &Setting) -> Box<dyn WorkloadRun>;
@@ -59,7 +58,6 @@ impl AnyWorkload {
     }
 
     /// Returns whether the results of reads grow with the run.
-    #[cfg(feature = "command")]
     #[doc(hidden)]
     pub fn outputs_grow(&self) -> bool {
         self.0.outputs_grow()
@@ -146,7 +144,6 @@ impl<W: Workload> Erased for W {
         Workload::availability(self)
     }
 
-    #[cfg(feature = "command")]
     fn outputs_grow(&self) -> bool {
         self.onlooker().is_some()
     }

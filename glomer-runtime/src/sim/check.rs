@@ -88,7 +88,12 @@ pub fn command_for(seed: u64) -> String {
         Ok(changes) => format!("{WHAT_IF_VARIABLE}={} ", changes.replace(' ', "")),
         Err(_) => String::new(),
     };
-    format!("{changes}{SEED_VARIABLE}={seed} cargo test {name}")
+    // Without the package, the command may run no test at the top of a workspace.
+    let package = match env::var("CARGO_PKG_NAME") {
+        Ok(package) => format!("-p {package} "),
+        Err(_) => String::new(),
+    };
+    format!("{changes}{SEED_VARIABLE}={seed} cargo test {package}{name}")
 }
 
 /// Calls `look` with each seed, on all cores, and returns the first `Some` by order of seeds.

@@ -14,6 +14,7 @@ use serde_json::value::RawValue;
 
 use super::page;
 use crate::checker::Availability;
+use crate::drivers::logs::write_records;
 use crate::drivers::node_errors::NodeErrors;
 use crate::drivers::node_records::NodeRecords;
 use crate::edn::Edn;
@@ -80,9 +81,7 @@ struct Line<'a> {
 
 fn write(failed: &FailedCluster<'_>) -> Option<PathBuf> {
     let folder = page::folder()?;
-    records(failed)?
-        .write(&folder.join(NODE_LOGS), Duration::ZERO)
-        .ok()?;
+    write_records(&records(failed)?, &folder.join(NODE_LOGS), Duration::ZERO).ok()?;
     let logs = report::logs_of(failed.nodes, "").ok()?;
     let history = history(failed);
     let test = thread::current().name().unwrap_or("test").to_owned();

@@ -7,6 +7,7 @@ use glomer_runtime::sim::command_for;
 
 use super::Tested;
 use super::search_cache::place_of_test;
+use crate::drivers::logs;
 use crate::outcome::shrink::Shrunk;
 use crate::report::store::{RunDir, SMALLEST};
 use crate::report::summary::RunSummary;
@@ -42,7 +43,7 @@ pub(super) fn write(whole: &Tested, smallest: Option<&Shrunk<Tested>>) -> Option
 fn write_run(folder: &Path, tested: &Tested, replay: Option<String>) -> io::Result<()> {
     let dir = RunDir::within(folder.to_owned())?;
     if let Some(records) = &tested.records {
-        records.write(&dir.logs(), tested.run.startup)?;
+        logs::write_records(records, &dir.logs(), tested.run.startup)?;
     }
     let options = tested.case().described();
     tested.export(&dir, &tested.case().arguments())?;

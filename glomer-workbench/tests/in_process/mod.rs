@@ -220,7 +220,7 @@ fn a_failure_names_the_smallest_seed_and_a_command_that_repeats_it() {
         " invalid",
         ":turn-latency-ms [0.0 2.0]",
         ":seed 0",
-        "To repeat this run: GLOMER_SEED=0 cargo test \
+        "To repeat this run: GLOMER_SEED=0 cargo test -p glomer-workbench \
          in_process::a_failure_names_the_smallest_seed_and_a_command_that_repeats_it",
     ] {
         assert!(text.contains(part), "{part} is not in {text}");

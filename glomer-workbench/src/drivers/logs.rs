@@ -8,6 +8,7 @@ use std::time::Duration;
 use glomer_runtime::driver::NodeName;
 
 use super::node_errors::NodeErrors;
+use super::node_records::NodeRecords;
 use super::stderr::{Follower, last_lines};
 use crate::engine::problem::Problem;
 
@@ -127,4 +128,18 @@ pub(super) fn times_text(marks: &[(Duration, u64)], origin: Duration) -> String 
         format!("{since} {length}\n")
     };
     marks.iter().map(line).collect()
+}
+
+/// Writes the records of nodes in this process as the same files as for nodes that are processes.
+/// Times are measured from `origin`.
+///
+/// # Errors
+/// If a file cannot be written.
+pub fn write_records(records: &NodeRecords, folder: &Path, origin: Duration) -> io::Result<()> {
+    fs::create_dir_all(folder)?;
+    for (name, (text, marks)) in records.states.names.iter().zip(records.logs()) {
+        fs::write(name.file(folder, LOG), text)?;
+        fs::write(name.file(folder, TIMES), times_text(marks, origin))?;
+    }
+    records.states.write(folder, origin)
 }

@@ -1,0 +1,19 @@
+//! The drivers of the command: nodes that are processes, their files, and the terminal.
+//!
+//! The module also offers the engine's drivers, which run nodes in this process.
+
+mod alarm;
+pub mod disks;
+mod journal_file;
+pub mod logs;
+mod nodes;
+pub mod process;
+pub mod processes;
+pub mod progress;
+pub mod spool;
+pub mod stderr;
+pub mod terminal;
+pub mod virtual_processes;
+
+pub use glomer_engine::drivers::*;
+pub use nodes::{NodeKind, RemoteNodes, fits, node_names};
