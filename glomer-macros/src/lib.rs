@@ -1,4 +1,4 @@
-//! The `#[handler]` and `#[every]` attributes of Glomer.
+//! The attributes of Glomer: `#[handler]`, `#[every]`, `#[handlers]` and `#[derive(Parts)]`.
 //!
 //! Use them through `glomer_runtime::prelude`. They work only with that crate, which has the
 //! complete documentation.
@@ -19,4 +19,16 @@ pub fn handler(arguments: TokenStream, item: TokenStream) -> TokenStream {
 #[proc_macro_attribute]
 pub fn every(arguments: TokenStream, item: TokenStream) -> TokenStream {
     expansion::every(arguments.into(), item.into()).into()
+}
+
+#[doc = include_str!("handlers.md")]
+#[proc_macro_attribute]
+pub fn handlers(arguments: TokenStream, item: TokenStream) -> TokenStream {
+    expansion::handlers(arguments.into(), item.into()).into()
+}
+
+#[doc = include_str!("parts.md")]
+#[proc_macro_derive(Parts, attributes(part))]
+pub fn parts(item: TokenStream) -> TokenStream {
+    expansion::parts(item.into()).into()
 }

@@ -42,6 +42,13 @@ fn expand(source: &str) -> String {
                 None => function.to_token_stream(),
             }
         }
+        Item::Impl(mut block) if !block.attrs.is_empty() => {
+            block.attrs.retain(|it| !it.path().is_ident("handlers"));
+            expansion::handlers(TokenStream::new(), block.to_token_stream())
+        }
+        Item::Struct(owner) if owner.fields.iter().any(|field| !field.attrs.is_empty()) => {
+            expansion::parts(owner.to_token_stream())
+        }
         item => item.to_token_stream(),
     });
     let expanded: File = syn::parse2(quote!(#(#items)*)).expect("the expansion is Rust");
@@ -91,24 +98,27 @@ fn mistakes_leave_the_function_and_its_message() {
     check("mistakes");
 }
 
-/// The documentation of the macros shows a handler and, after a marker, its expansion.
+/// Each section of the documentation shows code and, after a marker, its expansion.
 #[test]
-fn the_documentation_shows_the_expansion_of_its_handler() {
-    const MARKER: &str = "<!-- what `broadcast` expands to; tests/expand.rs keeps it true -->\n";
+fn the_documentation_shows_the_expansions_of_its_examples() {
+    const MARKER: &str = "<!-- tests/expand.rs keeps this true -->\n";
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/expansion.md");
-    let text = fs::read_to_string(file).unwrap();
-
-    let node = code_block(&text, "").expect("expansion.md begins with a handler");
-    let visible = node.lines().filter(|line| !line.starts_with("# "));
-    let node: String = visible.map(|line| format!("{line}\n")).collect();
-    let expanded = expand(&node);
-
-    let shown = text
-        .split_once(MARKER)
-        .and_then(|(_, rest)| code_block(rest, "ignore"));
+    let text = fs::read_to_string(&file).unwrap();
+    let mut expected = text.clone();
+    for section in text.split("\n## ").skip(1) {
+        let (example, rest) = section.split_once(MARKER).expect("a section has a marker");
+        let code = code_block(example, "").expect("a section begins with an example");
+        let visible = code.lines().filter(|line| !line.starts_with("# "));
+        let code: String = visible.map(|line| format!("{line}\n")).collect();
+        let shown = code_block(rest, "ignore").expect("the expansion follows the marker");
+        expected = expected.replacen(shown, &expand(&code), 1);
+    }
+    if env::var_os("BLESS").is_some() {
+        return fs::write(file, expected).unwrap();
+    }
     assert!(
-        shown == Some(&*expanded),
-        "paste this into glomer-macros/src/expansion.md:\n\n{MARKER}```ignore\n{expanded}```"
+        text == expected,
+        "an expansion in expansion.md is outdated; BLESS=1 rewrites the file:\n{expected}"
     );
 }
 

@@ -37,6 +37,8 @@
 //!
 //! - [`#[handler]`](macro@handler) makes a function the handler of a type of message, and
 //!   [`#[every]`](macro@every) runs a function periodically.
+//! - [`#[handlers]`](macro@handlers) does the same for methods, and [`Parts`](macro@Parts) lets a
+//!   state take such a type as a part. So a crate can ship a protocol.
 //! - [`Context`] gives handlers access to the network, the time and the [disk](Context::disk).
 //! - [`run`] runs the node on standard input and output, under Maelstrom or `glomer test`.
 //! - [`sim`] runs a whole cluster of the same nodes in virtual time, with faults, inside `cargo
@@ -53,9 +55,10 @@
 //! | --- | --- |
 //! | a request of a known type | Its handler runs and replies. `in_reply_to` is the `msg_id` of the request. |
 //! | a message without `msg_id` | Its handler runs. The runtime sends no reply. |
-//! | the reply to a pending rpc | Completes the rpc. An `error` body becomes `Err`. |
-//! | any other reply: unknown, late, repeated, or of another type `…_ok` | Ignored, and logged at level debug. |
+//! | the reply to a pending rpc | Completes the rpc. An `error` body becomes `Err`. Any other type than `<type>_ok` becomes error 13. |
+//! | any other reply: unknown, late or repeated | Ignored, and logged at level debug. |
 //! | an unknown type | Error 10 not-supported, with the type. |
+//! | a known type from a sender that `from = …` excludes | Error 10 not-supported, with the sender. |
 //! | a known type with a wrong body | Error 12 malformed-request, with the field and the expected type. |
 //! | a request before `init` has succeeded | Error 11 temporarily-unavailable. |
 //! | a request whose handler panics | Error 13 crash. The panic and its position go to standard error. The runtime undoes the writes, messages and [tasks](Context::spawn) since the handler last waited. The node [continues](Context::end_on_panic). |
@@ -99,8 +102,8 @@ pub use crate::context::{Backoff, Context, Rpc, Shared, Sleep, Timer, Until, quo
 #[cfg(feature = "disk")]
 pub use crate::disk::store;
 pub use crate::disk::{Cut, Disk};
-pub use crate::macros::StartError;
-pub use crate::message::{Body, Error, Init, Message};
+pub use crate::macros::{Part, StartError};
+pub use crate::message::{Body, Error, Init, Message, OrError};
 pub use crate::mock::{Mock, Sent};
 pub use crate::node::Node;
 pub use crate::rng::Rng;
@@ -109,11 +112,12 @@ pub use crate::stdio::{Stdio, run, run_with};
 // The former paths of what `driver` has.
 #[doc(hidden)]
 pub use crate::driver::{Action, Batch, Contents, Outgoing, Output, Write, Writes};
-pub use glomer_macros::{every, handler};
+pub use glomer_macros::{Parts, every, handler, handlers};
 
 /// The items that most nodes need.
 pub mod prelude {
-    pub use crate::{Body, Context, Error, Message, Shared, every, handler};
+    pub use crate::OrError as _;
+    pub use crate::{Body, Context, Error, Message, Parts, Shared, every, handler, handlers};
 }
 
 /// What the code of the attributes uses; not part of the API.
@@ -121,7 +125,9 @@ pub mod prelude {
 pub mod __private {
     pub use crate::__has_cells as has_cells;
     pub use crate::macros::{
-        AnyText, AnyType, Call, Every, Handler, Location, Registration, Show, Tick, Type,
+        AnyText, AnyType, Call, Every, GenericType, Handler, Location, NoParts, Part, PartField,
+        Period, Registration, Senders, Show, Table, Tick, Type, log_failure, send_reply,
+        send_result,
     };
     pub use crate::message::{
         AnyResult, Body, ErrorType, Field, FieldOf, Fields, Message, ReadBody, ReadReply, Reply,
@@ -132,7 +138,9 @@ pub mod __private {
     pub use serde::{self, Deserialize, Deserializer, Serialize, Serializer};
     pub use std::clone::Clone;
     pub use std::fmt::{Debug, Formatter, Result as Formatted};
+    pub use std::marker::PhantomData;
     pub use std::option::Option::{self, Some};
     pub use std::result::Result;
     pub use std::time::Duration;
+    pub use std::vec::Vec;
 }

@@ -476,7 +476,8 @@ fn temporary_errors_are_retried_with_growing_delays() {
     let busy = json!({"type": "error", "code": 11, "in_reply_to": sent[0]["body"]["msg_id"]});
     let answers = send(&mut node, now, "n2", busy);
     assert_eq!(
-        answers[0]["body"]["code"], 11,
+        answers[0]["body"]["text"].as_str().unwrap(),
+        "temporarily-unavailable (11): ; an earlier attempt may have taken effect",
         "the fourth attempt was the last"
     );
 }

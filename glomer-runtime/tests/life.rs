@@ -731,3 +731,59 @@ fn one_driver_runs_nodes_of_several_state_types() {
     }
     assert_eq!(are_followers, [true, false]);
 }
+
+// The end after a panic.
+
+#[derive(Default)]
+struct Fragile {
+    is_broken: bool,
+}
+
+#[handlers]
+impl Fragile {
+    #[handler("init")]
+    fn init(&self, cx: &Context) {
+        cx.end_on_panic();
+    }
+
+    #[handler("witness")]
+    async fn witness(this: &Shared<Self>, cx: &Context) {
+        this.until(|this| this.is_broken.then_some(())).await;
+        cx.disk().put("witnessed", &true);
+    }
+
+    #[handler("shatter")]
+    fn shatter(&mut self) {
+        self.is_broken = true;
+        panic!("half done");
+    }
+
+    #[every("1s")]
+    fn wear_out(&mut self) {
+        self.shatter();
+    }
+
+    #[every("1s")]
+    fn save(&self, cx: &Context) {
+        cx.disk().put("saved", &self.is_broken);
+    }
+}
+
+#[test]
+fn no_task_or_timer_runs_after_the_panic_that_ends_a_node() {
+    for by_timer in [false, true] {
+        let mut node = Node::<Fragile>::new(0).unwrap();
+        node.set_disk(Contents::default());
+        node.handle(ms(0), &init(1));
+        node.handle(ms(0), &line(json!({"type": "witness", "msg_id": 2})));
+        sent(&mut node);
+        if !by_timer {
+            node.handle(ms(0), &line(json!({"type": "shatter"})));
+        }
+        node.tick(secs(1));
+        node.finish(secs(2));
+        assert!(node.is_over());
+        assert!(node.take_output().is_empty(), "by timer: {by_timer}");
+        assert_eq!(node.deadline(), None);
+    }
+}

@@ -8,3 +8,9 @@ pub mod every {}
 
 #[doc = include_str!("../../glomer-macros/src/expansion.md")]
 pub mod expansion {}
+
+#[doc = include_str!("../../glomer-macros/src/handlers.md")]
+pub mod handlers {}
+
+#[doc = include_str!("../../glomer-macros/src/parts.md")]
+pub mod parts {}

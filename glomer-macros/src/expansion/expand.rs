@@ -7,36 +7,78 @@
 use std::time::Duration;
 
 use proc_macro2::{Ident, Span, TokenStream, TokenTree};
-use quote::{ToTokens, quote};
+use quote::{ToTokens, quote, quote_spanned};
 use syn::ext::IdentExt;
 use syn::{Attribute, Type, Visibility};
 
-use super::model::{Body, Callee, Every, Field, Handler, Message, Parameter, ReplyType};
-use super::types;
+use super::model::{Body, Callee, Every, Field, Handler, Message, Parameter, ReplyType, Time};
+use super::{generic, parameters, types};
 
 /// The maximum number of fields that the runtime reads and writes without serde's derives.
 const MOST_FIELDS: usize = 12;
 
-/// Generates the items of a handler. Only a handler without mistakes is registered.
+/// The generated code of a message.
+pub(crate) struct MessageItems {
+    /// The struct, for the module of the handler.
+    pub(crate) public: TokenStream,
+    /// The struct, if only the runtime needs it.
+    pub(crate) hidden: TokenStream,
+    pub(crate) message_impl: TokenStream,
+    pub(crate) other_impls: TokenStream,
+}
+
+/// Generates the struct of a message and its `impl`s.
+pub(crate) fn message(handler: &Handler, message: &Message) -> MessageItems {
+    let gates = &handler.callee.gates;
+    let docs = documentation(&message.docs, &message.vis, || {
+        format!(" The message `{}`.", handler.wire_type)
+    });
+    let (definition, impls) = match &message.generics {
+        Some(generics) => generic::message(&handler.runtime, message, generics, &fields(message)),
+        None => (
+            message_struct(handler, message),
+            [standard_impls(message), serde_impls(message)]
+                .into_iter()
+                .collect(),
+        ),
+    };
+    let check = field_check(&handler.runtime, message).map(|check| quote!(#(#gates)* #check));
+    let definition = quote!(#check #(#gates)* #(#docs)* #definition);
+    let (public, hidden) = if message.is_hidden {
+        (TokenStream::new(), definition)
+    } else {
+        (definition, TokenStream::new())
+    };
+    let warning = warning(message);
+    MessageItems {
+        public,
+        hidden,
+        message_impl: message_impl(handler, message),
+        other_impls: quote!(#impls #warning),
+    }
+}
+
+/// Generates the items of a free function with `#[handler]`. Only a handler without mistakes is
+/// registered.
 pub(crate) fn handler(handler: &Handler, register: bool) -> TokenStream {
-    let Some(message) = &handler.message else {
+    let Some(model) = &handler.message else {
         return TokenStream::new();
     };
     let Callee { gates, allow, .. } = &handler.callee;
     let runtime = &handler.runtime;
-    let message_struct = message_struct(handler, message);
-    let (public, hidden) = if message.is_hidden {
-        (None, Some(message_struct))
-    } else {
-        (Some(quote!(#(#gates)* #message_struct)), None)
-    };
-    let message_impl = message_impl(handler, message);
-    let derives = [standard_impls(message), serde_impls(message)];
+    let MessageItems {
+        public,
+        hidden,
+        message_impl,
+        other_impls,
+    } = message(handler, model);
     let (handler_const, submit) = if register {
+        let state = state_type(&handler.callee);
+        let fields = handler_fields(handler, model);
         let checks = [state_check(&handler.callee), alias_check(&handler.reply)];
         let checks = checks.iter().flatten();
         (
-            handler_const(handler, message),
+            quote!(const HANDLER: &__private::Handler<#state> = &__private::Handler { #fields };),
             submit(quote!(__private::Registration::handler(HANDLER) #(#checks)*)),
         )
     } else {
@@ -51,14 +93,25 @@ pub(crate) fn handler(handler: &Handler, register: bool) -> TokenStream {
             #hidden
             #message_impl
             #handler_const
-            #(#derives)*
+            #other_impls
             #submit
         };
     }
 }
 
-/// Registers a function, without warnings that the macro of another crate may cause here.
-fn submit(registration: TokenStream) -> TokenStream {
+/// Generates a warning. On stable Rust, a deprecated item is the only way for an attribute.
+fn warning(message: &Message) -> Option<TokenStream> {
+    let text = message.warning.as_ref()?;
+    let used = quote_spanned!(message.name.span()=> MessageName);
+    Some(quote! {
+        #[deprecated(note = #text)]
+        struct MessageName;
+        let _ = #used;
+    })
+}
+
+/// Registers a function or a table, without warnings that the macro of another crate may cause here.
+pub(crate) fn submit(registration: TokenStream) -> TokenStream {
     quote! {
         #[allow(warnings)]
         const _: () = {
@@ -76,36 +129,26 @@ fn state_check(callee: &Callee) -> Option<TokenStream> {
 /// Makes the compiler find out how to show the state as text.
 fn show(callee: &Callee) -> TokenStream {
     match &callee.state {
-        Some(ty) => quote!(__private::as_text!(#ty)),
-        None => quote!(__private::Option::None),
+        // The table of a type shows it for its methods.
+        Some(ty) if !callee.is_method => quote!(__private::as_text!(#ty)),
+        _ => quote!(__private::Option::None),
     }
 }
 
 /// Makes the compiler check that the reply type is not an alias of `Result`.
-fn alias_check(reply: &ReplyType) -> Option<TokenStream> {
+pub(crate) fn alias_check(reply: &ReplyType) -> Option<TokenStream> {
     match reply {
         ReplyType::Value(ty @ Type::Path(_)) => Some(quote!(.check(__private::as_reply!(#ty)))),
         _ => None,
     }
 }
 
-/// Generates the items of a periodic function.
+/// Generates the items of a free function with `#[every]`.
 pub(crate) fn every(every: &Every) -> TokenStream {
-    let Every { runtime, .. } = every;
-    let Callee {
-        gates, allow, name, ..
-    } = &every.callee;
+    let runtime = &every.runtime;
+    let Callee { gates, allow, .. } = &every.callee;
     let state = state_type(&every.callee);
-    let name = name.unraw().to_string();
-    let period = period(every.period);
-    let (method, has_cells, call) = call(&every.callee);
-    let method = if every.overlaps {
-        quote!(overlap)
-    } else {
-        method
-    };
-    let [tick, state_local, context_local] = locals(&every.callee);
-    let show = show(&every.callee);
+    let fields = every_fields(every);
     let check = state_check(&every.callee);
     let submit = submit(quote!(__private::Registration::every(EVERY) #check));
     quote! {
@@ -113,16 +156,60 @@ pub(crate) fn every(every: &Every) -> TokenStream {
         #allow
         const _: () = {
             use #runtime::__private;
-            const EVERY: &__private::Every<#state> = &__private::Every {
-                name: #name,
-                location: __private::Location::here(),
-                period: #period,
-                show: #show,
-                run: |#tick| #tick.#method(#has_cells |#state_local, #context_local| #call),
-            };
+            const EVERY: &__private::Every<#state> = &__private::Every { #fields };
             #submit
         };
     }
+}
+
+/// Generates the fields of the runtime's `Every`.
+pub(crate) fn every_fields(every: &Every) -> TokenStream {
+    let callee = &every.callee;
+    let name = callee.name.unraw().to_string();
+    let [tick, state, cx] = locals(callee, every.can_fail);
+    let (method, has_cells, call) = call(callee, |output| match every.can_fail {
+        true => quote!(__private::log_failure(&#cx, #name, #output)),
+        false => output,
+    });
+    let method = if every.overlaps {
+        quote!(overlap)
+    } else {
+        method
+    };
+    let (location, period, show) = (location(callee), period(every), show(callee));
+    quote! {
+        name: #name,
+        location: #location,
+        period: #period,
+        show: #show,
+        run: |#tick| #tick.#method(#has_cells |#state, #cx| #call),
+    }
+}
+
+fn location(callee: &Callee) -> TokenStream {
+    quote_spanned!(callee.position=> __private::Location::here())
+}
+
+fn period(every: &Every) -> TokenStream {
+    if let (Time::Literal(period), None) = (&every.period, &every.jitter) {
+        let period = duration(*period);
+        return quote!(__private::Period::Fixed(#period));
+    }
+    let state = every.callee.state_name.clone();
+    let state = state.unwrap_or_else(|| Ident::new("state", Span::mixed_site()));
+    let [period, jitter] = [Some(&every.period), every.jitter.as_ref()].map(|time| match time {
+        None => quote!(__private::Duration::ZERO),
+        Some(Time::Literal(literal)) => duration(*literal),
+        Some(Time::Expression(code)) if every.callee.is_method => {
+            types::replace(code.clone(), "self", &state)
+        }
+        Some(Time::Expression(code)) => code.clone(),
+    });
+    let state = match parameters::mentions(quote!(#period, #jitter), &state) {
+        true => quote!(#state),
+        false => quote!(_),
+    };
+    quote!(__private::Period::Computed(|#state| (#period, #jitter)))
 }
 
 /// Returns the state type of the node: `()` for a function without a state parameter.
@@ -133,7 +220,7 @@ fn state_type(callee: &Callee) -> TokenStream {
     }
 }
 
-fn period(period: Duration) -> TokenStream {
+fn duration(period: Duration) -> TokenStream {
     let micros = period.as_micros() as u64;
     let (unit, count) = match (micros % 1_000_000, micros % 1_000) {
         (0, _) => ("from_secs", micros / 1_000_000),
@@ -145,24 +232,42 @@ fn period(period: Duration) -> TokenStream {
     quote!(__private::Duration::#unit(#count))
 }
 
+/// Makes the compiler check the types of fields, if serde's derives would report them many times.
+fn field_check(runtime: &TokenStream, message: &Message) -> Option<TokenStream> {
+    let (Body::Fields(fields), None) = (&message.body, &message.generics) else {
+        return None;
+    };
+    let checked = fields.iter().filter(|field| uses_own_traits(field));
+    let checked: Vec<&Type> = checked.map(|field| &field.ty).collect();
+    (uses_derives(fields) && !checked.is_empty())
+        .then(|| quote!(const _: () = { #(#runtime::__private::field::<#checked>();)* };))
+}
+
+/// Generates the declarations of the named fields of a message.
+fn fields(message: &Message) -> Vec<TokenStream> {
+    let (Body::Fields(fields), vis) = (&message.body, &message.vis) else {
+        return Vec::new();
+    };
+    let declare = |field: &Field| {
+        let Field {
+            name, ty, serde, ..
+        } = field;
+        let docs = documentation(&field.docs, vis, || {
+            format!(" The field `{}`.", name.unraw())
+        });
+        quote!(#(#docs)* #(#serde)* #vis #name: #ty)
+    };
+    fields.iter().map(declare).collect()
+}
+
 fn message_struct(handler: &Handler, message: &Message) -> TokenStream {
-    let Handler {
-        runtime, wire_type, ..
-    } = handler;
+    let runtime = &handler.runtime;
     let Message {
         name, vis, body, ..
     } = message;
-    let docs = documentation(&message.docs, vis, || {
-        format!(" The message `{wire_type}`.")
-    });
+    let declarations = fields(message);
     match body {
         Body::Fields(fields) => {
-            let checked = fields
-                .iter()
-                .filter(|field| uses_derives(fields) && is_serde_s(field));
-            let checked: Vec<&Type> = checked.map(|field| &field.ty).collect();
-            let check = (!checked.is_empty())
-                .then(|| quote!(const _: () = { #(#runtime::__private::field::<#checked>();)* };));
             let derives = if uses_derives(fields) {
                 let path = types::show(quote!(#runtime::__private::serde));
                 quote! {
@@ -179,24 +284,12 @@ fn message_struct(handler: &Handler, message: &Message) -> TokenStream {
             } else {
                 TokenStream::new()
             };
-            let fields = fields.iter().map(|field| {
-                let Field {
-                    name, ty, serde, ..
-                } = field;
-                let docs = documentation(&field.docs, vis, || {
-                    format!(" The field `{}`.", name.unraw())
-                });
-                quote!(#(#docs)* #(#serde)* #vis #name: #ty)
-            });
             quote! {
-                #check
-                #(#docs)*
                 #derives
-                #vis struct #name { #(#fields),* }
+                #vis struct #name { #(#declarations),* }
             }
         }
         Body::Whole(ty) => quote! {
-            #(#docs)*
             #[derive(Clone, Debug)]
             #vis struct #name<Body = #ty>(#vis Body);
         },
@@ -224,14 +317,23 @@ fn message_impl(handler: &Handler, message: &Message) -> TokenStream {
         }
     });
     let reply = match &handler.reply {
-        ReplyType::Value(ty) | ReplyType::Result(ty, _) => quote!(#ty),
+        ReplyType::Value(ty) | ReplyType::Result(ty, _) | ReplyType::Borrowed { owned: ty, .. } => {
+            quote!(#ty)
+        }
         ReplyType::Alias(ty) => quote!(<#ty as __private::AnyResult>::Reply),
     };
     let name = &message.name;
-    let (generics, message) = match &message.body {
-        Body::Fields(_) => (TokenStream::new(), quote!(#name)),
+    let (generics, message) = match (&message.generics, &message.body) {
+        (Some(generics), _) => {
+            let mut generics = generics.clone();
+            let bounds = &mut generics.make_where_clause().predicates;
+            bounds.push(syn::parse_quote!(#reply: 'static));
+            let (parameters, arguments, bounds) = generics.split_for_impl();
+            (quote!(#parameters), quote!(#name #arguments #bounds))
+        }
+        (None, Body::Fields(_)) => (TokenStream::new(), quote!(#name)),
         // A sender can use any body that serializes like the one that the handler reads.
-        Body::Whole(_) => (quote!(<Body>), quote!(#name<Body>)),
+        (None, Body::Whole(_)) => (quote!(<Body>), quote!(#name<Body>)),
     };
     quote! {
         impl #generics __private::Message for #message {
@@ -242,17 +344,21 @@ fn message_impl(handler: &Handler, message: &Message) -> TokenStream {
     }
 }
 
-fn handler_const(handler: &Handler, message: &Message) -> TokenStream {
+/// Generates the fields of the runtime's `Handler`.
+pub(crate) fn handler_fields(handler: &Handler, message: &Message) -> TokenStream {
     let Handler {
         callee, wire_type, ..
     } = handler;
-    let state = state_type(callee);
     let name = callee.name.unraw().to_string();
     let message_name = &message.name;
-    let message_type = match &message.body {
-        Body::Fields(_) => quote!(#message_name),
+    let message_type = match (&message.generics, &message.body) {
+        (Some(generics), _) => {
+            let (_, arguments, _) = generics.split_for_impl();
+            quote!(#message_name #arguments)
+        }
+        (None, Body::Fields(_)) => quote!(#message_name),
         // A missing trait is one that the type of the body lacks.
-        Body::Whole(ty) => placed_at(ty, quote!(#message_name<#ty>)),
+        (None, Body::Whole(ty)) => placed_at(ty, quote!(#message_name<#ty>)),
     };
     let types = match &handler.reply {
         ReplyType::Value(reply) => quote!(reply::<#message_type, #reply>),
@@ -262,32 +368,47 @@ fn handler_const(handler: &Handler, message: &Message) -> TokenStream {
                 .map(|part| placed_at(ty, quote!(<#ty as __private::AnyResult>::#part)));
             quote!(result::<#message_type, #reply, #error>)
         }
+        ReplyType::Borrowed { .. } => quote!(borrowing::<#message_type>),
     };
-    let (method, has_cells, call) = call(callee);
-    let [call_local, state_local, context_local] = locals(callee);
+    let borrows = matches!(handler.reply, ReplyType::Borrowed { .. });
+    let [call_local, state_local, context_local] = locals(callee, borrows);
+    let (method, has_cells, call) = call(callee, |output| {
+        let send = match handler.reply {
+            ReplyType::Borrowed {
+                is_result: true, ..
+            } => quote!(send_result),
+            ReplyType::Borrowed { .. } => quote!(send_reply),
+            _ => return output,
+        };
+        quote!(__private::#send::<#message_type>(&#context_local, #output))
+    });
     let takes_message = callee
         .parameters
         .iter()
         .any(|parameter| matches!(parameter, Parameter::Field(_) | Parameter::Body));
     let message_local = local(takes_message, "message");
-    let show = show(callee);
+    let (location, show) = (location(callee), show(callee));
+    let from = Ident::new(handler.from, Span::call_site());
     quote! {
-        const HANDLER: &__private::Handler<#state> = &__private::Handler {
-            message: #wire_type,
-            name: #name,
-            location: __private::Location::here(),
-            show: #show,
-            run: |#call_local| #call_local.#types().#method(
-                #has_cells |#state_local, #context_local, #message_local| #call
-            ),
-        };
+        message: #wire_type,
+        from: __private::Senders::#from,
+        name: #name,
+        location: #location,
+        show: #show,
+        run: |#call_local| #call_local.#types().#method(
+            #has_cells |#state_local, #context_local, #message_local| #call
+        ),
     }
 }
 
 /// Returns the method by which the runtime runs the function, its first argument if it has several,
-/// and the call with the names of `locals`.
-fn call(callee: &Callee) -> (TokenStream, Option<TokenStream>, TokenStream) {
+/// and the call with the names of `locals`. `finish` adds code that takes the function's output.
+fn call(
+    callee: &Callee,
+    finish: impl FnOnce(TokenStream) -> TokenStream,
+) -> (TokenStream, Option<TokenStream>, TokenStream) {
     let name = &callee.name;
+    let owner = callee.is_method.then(|| quote!(Self::));
     let lend = callee.is_async.then(|| quote!(&));
     let arguments = callee.parameters.iter().map(|parameter| {
         let local = |name| local(true, name);
@@ -310,9 +431,10 @@ fn call(callee: &Callee) -> (TokenStream, Option<TokenStream>, TokenStream) {
             }
         }
     });
-    let call = quote!(#name(#(#arguments),*));
+    let wait = callee.is_async.then(|| quote!(.await));
+    let call = finish(quote!(#owner #name(#(#arguments),*) #wait));
     if callee.is_async {
-        (quote!(wait), None, quote!(async move { #call.await }))
+        (quote!(wait), None, quote!(async move { #call }))
     } else if callee.changes_state {
         (quote!(sync), None, call)
     } else {
@@ -323,12 +445,15 @@ fn call(callee: &Callee) -> (TokenStream, Option<TokenStream>, TokenStream) {
 }
 
 /// Returns the local variables of the call, the state and the context.
-fn locals(callee: &Callee) -> [TokenStream; 3] {
+fn locals(callee: &Callee, needs_context: bool) -> [TokenStream; 3] {
     let takes = |wanted: fn(&Parameter) -> bool| callee.parameters.iter().any(wanted);
     [
         local(true, "call"),
         local(takes(|it| matches!(it, Parameter::State)), "state"),
-        local(takes(|it| matches!(it, Parameter::Context)), "cx"),
+        local(
+            needs_context || takes(|it| matches!(it, Parameter::Context)),
+            "cx",
+        ),
     ]
 }
 
@@ -352,7 +477,7 @@ fn own_types(fields: &[Field]) -> Vec<&Type> {
 }
 
 /// Returns whether serde reads and writes a field by its type, not by functions of the user.
-fn is_serde_s(field: &Field) -> bool {
+fn uses_own_traits(field: &Field) -> bool {
     const OTHERWISE: [&str; 4] = ["with", "skip", "getter", "bound"];
     !types::is_standard(&field.ty)
         && !field.serde.iter().any(|attribute| {

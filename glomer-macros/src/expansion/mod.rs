@@ -1,7 +1,8 @@
 //! Expands the attributes, as functions from tokens to tokens.
 //!
-//! `parse` splits the tokens. `options`, `parameters` and `reply` check them and create the
-//! `model`. `expand` generates the code.
+//! `parse` splits the tokens. `options`, `parameters` and `reply` check them, and `read`
+//! creates the `model` from that. `expand` generates the code, with `generic` for messages with type
+//! parameters. `methods` does all this for an `impl`, and `parts` is the derive.
 //!
 //! All mistakes are reported together. The function stays in place, and so does the message struct
 //! if possible, so that one mistake does not cause errors elsewhere.
@@ -9,10 +10,15 @@
 mod duration;
 mod errors;
 mod expand;
+mod generic;
+mod hidden_trait;
+mod methods;
 mod model;
 mod options;
 mod parameters;
 mod parse;
+mod parts;
+mod read;
 mod reply;
 mod types;
 
@@ -20,31 +26,14 @@ use proc_macro2::TokenStream;
 use quote::quote;
 
 use errors::Errors;
+pub(crate) use methods::handlers;
 use parse::{Attribute, Function};
+pub(crate) use parts::parts;
 
 /// Expands `#[handler(arguments)] item`.
 pub(crate) fn handler(arguments: TokenStream, item: TokenStream) -> TokenStream {
     expand(Attribute::Handler, item, |function, errors| {
-        let options = options::handler(arguments, &function.sig.ident, errors);
-        let parameters = parameters::read(Attribute::Handler, function, errors);
-        let reply = reply::read(&function.sig.output, &options, errors);
-        let name = options::message_name(&options, function, errors);
-        let handler = model::Handler {
-            runtime: options.runtime,
-            message: name
-                .zip(parameters.body)
-                .map(|(name, body)| model::Message {
-                    is_hidden: name == options::HIDDEN,
-                    name,
-                    docs: function.attributes("doc"),
-                    vis: function.vis.clone(),
-                    body,
-                }),
-            callee: parameters.callee,
-            wire_type: options.wire_type,
-            reply_field: options.reply.map(|field| field.value()),
-            reply,
-        };
+        let handler = read::handler(arguments, function, None, errors);
         expand::handler(&handler, errors.is_empty())
     })
 }
@@ -52,19 +41,9 @@ pub(crate) fn handler(arguments: TokenStream, item: TokenStream) -> TokenStream 
 /// Expands `#[every(arguments)] item`.
 pub(crate) fn every(arguments: TokenStream, item: TokenStream) -> TokenStream {
     expand(Attribute::Every, item, |function, errors| {
-        let is_async = function.sig.asyncness.is_some();
-        let options = options::every(arguments, is_async, errors);
-        let callee = parameters::read(Attribute::Every, function, errors).callee;
-        reply::refuse(&function.sig.output, errors);
-        match options.period {
-            Some(period) if errors.is_empty() => expand::every(&model::Every {
-                runtime: options.runtime,
-                callee,
-                period,
-                overlaps: options.overlaps,
-            }),
-            _ => TokenStream::new(),
-        }
+        let every = read::every(arguments, function, None, errors);
+        let every = every.filter(|_| errors.is_empty());
+        every.map(|every| expand::every(&every)).unwrap_or_default()
     })
 }
 

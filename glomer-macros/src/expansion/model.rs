@@ -2,8 +2,16 @@
 
 use std::time::Duration;
 
-use proc_macro2::{Ident, TokenStream};
-use syn::{Attribute, Type, Visibility};
+use proc_macro2::{Ident, Span, TokenStream};
+use syn::{Attribute, Generics, Type, Visibility};
+
+/// The type of an `impl` with `#[handlers]`.
+pub(crate) struct Owner {
+    /// The path of the runtime.
+    pub(crate) runtime: TokenStream,
+    pub(crate) ty: Type,
+    pub(crate) generics: Generics,
+}
 
 /// A function with `#[handler]`.
 pub(crate) struct Handler {
@@ -12,6 +20,8 @@ pub(crate) struct Handler {
     pub(crate) callee: Callee,
     /// The `type` of the messages that it handles.
     pub(crate) wire_type: String,
+    /// The variant of the runtime's `Senders`.
+    pub(crate) from: &'static str,
     /// `None` if a mistake leaves the struct unclear.
     pub(crate) message: Option<Message>,
     /// The field of the reply, from `reply = "…"`.
@@ -24,14 +34,30 @@ pub(crate) struct Every {
     /// The path of the runtime.
     pub(crate) runtime: TokenStream,
     pub(crate) callee: Callee,
-    pub(crate) period: Duration,
+    pub(crate) period: Time,
+    pub(crate) jitter: Option<Time>,
+    /// Whether the function returns a `Result`.
+    pub(crate) can_fail: bool,
     /// Whether a run may begin while earlier ones still wait.
     pub(crate) overlaps: bool,
+}
+
+/// A period or a jitter.
+pub(crate) enum Time {
+    Literal(Duration),
+    /// An expression of the type `Duration`, which may use the state.
+    Expression(TokenStream),
 }
 
 /// The function to call.
 pub(crate) struct Callee {
     pub(crate) name: Ident,
+    /// Whether it is in an `impl` with `#[handlers]`.
+    pub(crate) is_method: bool,
+    /// The position of its attribute.
+    pub(crate) position: Span,
+    /// The name of its parameter for the state, unless that is `self` or a pattern.
+    pub(crate) state_name: Option<Ident>,
     /// Its `#[cfg]`s, which every generated item needs as well.
     pub(crate) gates: Vec<Attribute>,
     /// `#[allow(deprecated)]` if the function is deprecated, since the runtime still calls it.
@@ -60,6 +86,10 @@ pub(crate) struct Message {
     pub(crate) name: Ident,
     /// Whether only the runtime needs the struct: that of `init`, which nodes do not send.
     pub(crate) is_hidden: bool,
+    /// The parameters of the `impl` that the message or its reply uses, if there are any.
+    pub(crate) generics: Option<Generics>,
+    /// A warning about its name.
+    pub(crate) warning: Option<String>,
     pub(crate) docs: Vec<Attribute>,
     pub(crate) vis: Visibility,
     pub(crate) body: Body,
@@ -88,4 +118,6 @@ pub(crate) enum ReplyType {
     Result(Type, Box<Type>),
     /// An alias of `Result` with one argument, such as `io::Result<T>`.
     Alias(Type),
+    /// A reply that borrows, possibly in a `Result`. The sender of the request gets `owned`.
+    Borrowed { owned: Type, is_result: bool },
 }

@@ -1,15 +1,15 @@
 //! Reads the arguments of the attributes: the type of the message, options, and the period.
 
-use std::time::Duration;
-
 use proc_macro2::{Ident, Span, TokenStream, TokenTree};
 use quote::{ToTokens, quote};
 use syn::ext::IdentExt;
-use syn::{FnArg, LitStr, Path, ReturnType};
+use syn::{Expr, FnArg, Lit, LitStr, Path, ReturnType};
 
 use super::duration;
 use super::errors::Errors;
+use super::model::{Owner, Time};
 use super::parse::{Arguments, Function};
+use super::types::uses;
 
 /// The fields of a body that only the runtime writes.
 pub(crate) const HEADER: [&str; 3] = ["type", "msg_id", "in_reply_to"];
@@ -29,18 +29,25 @@ pub(crate) struct Options {
     pub(crate) wire_type: String,
     pub(crate) runtime: TokenStream,
     pub(crate) reply: Option<LitStr>,
+    pub(crate) from: &'static str,
     message: Option<Ident>,
 }
 
 /// Reads the arguments of `#[handler]`.
-pub(crate) fn handler(arguments: TokenStream, function: &Ident, errors: &mut Errors) -> Options {
+pub(crate) fn handler(
+    arguments: TokenStream,
+    function: &Ident,
+    owner: Option<&Owner>,
+    errors: &mut Errors,
+) -> Options {
     let arguments = Arguments::split(arguments);
     let example = function.unraw();
     let wire_type = wire_type(&arguments, &example, errors);
     let mut options = Options {
         wire_type: wire_type.unwrap_or_else(|| example.to_string()),
-        runtime: quote!(::glomer_runtime),
+        runtime: default_runtime(owner),
         reply: None,
+        from: "Any",
         message: None,
     };
     let mut seen: Vec<Ident> = Vec::new();
@@ -51,6 +58,8 @@ pub(crate) fn handler(arguments: TokenStream, function: &Ident, errors: &mut Err
             options.reply = reply_field(&name, &value, errors);
         } else if name == "message" {
             options.message = message_option(&name, &value, errors);
+        } else if name == "from" {
+            options.from = senders(&name, &value, &options.wire_type, errors);
         } else if name == "crate" {
             options.runtime = runtime(&name, value, errors);
         } else {
@@ -58,7 +67,8 @@ pub(crate) fn handler(arguments: TokenStream, function: &Ident, errors: &mut Err
                 &name,
                 format!(
                     "`#[handler]` has no option `{name}`: its options are `reply = \"field\"`, \
-                     `message = Name` and `crate = path::of::glomer_runtime`"
+                     `from = nodes`, `from = self`, `message = Name` and \
+                     `crate = path::of::glomer_runtime`"
                 ),
             );
         }
@@ -67,19 +77,50 @@ pub(crate) fn handler(arguments: TokenStream, function: &Ident, errors: &mut Err
     options
 }
 
+fn default_runtime(owner: Option<&Owner>) -> TokenStream {
+    owner.map_or_else(|| quote!(::glomer_runtime), |owner| owner.runtime.clone())
+}
+
+/// Reads the value of `from`, and returns the variant of the runtime's `Senders`.
+fn senders(
+    name: &Ident,
+    value: &TokenStream,
+    wire_type: &str,
+    errors: &mut Errors,
+) -> &'static str {
+    match &*value.to_string() {
+        _ if wire_type == "init" => errors.at(name, "a client sends `init`: remove `from`"),
+        "nodes" => return "Nodes",
+        "self" => return "Itself",
+        _ => errors.at(
+            quote!(#name #value),
+            "`from` limits the senders: write `from = nodes` for the nodes of the cluster, or \
+             `from = self` for the node itself",
+        ),
+    }
+    "Any"
+}
+
 /// The arguments of `#[every(…)]`.
 pub(crate) struct Periodic {
     /// `None` if it is missing or invalid.
-    pub(crate) period: Option<Duration>,
+    pub(crate) period: Option<Time>,
+    pub(crate) jitter: Option<Time>,
     pub(crate) runtime: TokenStream,
     /// Whether a run may begin while earlier ones still wait.
     pub(crate) overlaps: bool,
 }
 
 /// Reads the arguments of `#[every]`.
-pub(crate) fn every(arguments: TokenStream, is_async: bool, errors: &mut Errors) -> Periodic {
+pub(crate) fn every(
+    arguments: TokenStream,
+    is_async: bool,
+    owner: Option<&Owner>,
+    errors: &mut Errors,
+) -> Periodic {
     let mut arguments = Arguments::split(arguments);
-    let mut path = quote!(::glomer_runtime);
+    let mut path = default_runtime(owner);
+    let mut jitter = None;
     let mut overlaps = false;
     arguments.positional.retain(|part| {
         let is_overlap = part.to_string() == "overlap";
@@ -95,24 +136,32 @@ pub(crate) fn every(arguments: TokenStream, is_async: bool, errors: &mut Errors)
     for (name, value) in std::mem::take(&mut arguments.named) {
         if name == "crate" {
             path = runtime(&name, value, errors);
+        } else if name == "jitter" && (jitter.is_some() || value.is_empty()) {
+            errors.at(
+                &name,
+                "write one `jitter` with a value: `jitter = \"50ms\"`",
+            );
+        } else if name == "jitter" {
+            jitter = time(&value, errors);
         } else {
             errors.at(
                 &name,
                 format!(
                     "`#[every]` has no option `{name}`: it takes a period and, if need be, \
-                     `overlap` and `crate = path::of::glomer_runtime`"
+                     `jitter = \"50ms\"`, `overlap` and `crate = path::of::glomer_runtime`"
                 ),
             );
         }
     }
     Periodic {
         period: period(&arguments, errors),
+        jitter,
         runtime: path,
         overlaps,
     }
 }
 
-fn period(arguments: &Arguments, errors: &mut Errors) -> Option<Duration> {
+fn period(arguments: &Arguments, errors: &mut Errors) -> Option<Time> {
     let Some((first, more)) = arguments.positional.split_first() else {
         errors.at_span(
             Span::call_site(),
@@ -123,10 +172,21 @@ fn period(arguments: &Arguments, errors: &mut Errors) -> Option<Duration> {
     for another in more {
         errors.at(another, "`#[every]` takes one period and nothing else");
     }
-    let literal = string(first, errors, || {
-        "a period is a string literal: write `#[every(\"250ms\")]`".to_owned()
+    time(first, errors)
+}
+
+fn time(tokens: &TokenStream, errors: &mut Errors) -> Option<Time> {
+    let first = tokens.clone().into_iter().next().into_token_stream();
+    if syn::parse2::<Lit>(first).is_err() && syn::parse2::<Expr>(tokens.clone()).is_ok() {
+        return Some(Time::Expression(tokens.clone()));
+    }
+    let literal = string(tokens, errors, || {
+        "a period is a string literal or a `Duration`: write `\"250ms\"`, a constant, or a value of \
+         the state such as `state.interval`"
+            .to_owned()
     })?;
     duration::parse(&literal.value())
+        .map(Time::Literal)
         .map_err(|message| errors.at(&literal, message))
         .ok()
 }
@@ -224,7 +284,7 @@ fn message_option(name: &Ident, value: &TokenStream, errors: &mut Errors) -> Opt
 }
 
 /// Returns the path of the runtime, from `crate = glomer`.
-fn runtime(name: &Ident, value: TokenStream, errors: &mut Errors) -> TokenStream {
+pub(crate) fn runtime(name: &Ident, value: TokenStream, errors: &mut Errors) -> TokenStream {
     if syn::parse2::<Path>(value.clone()).is_ok() {
         return value;
     }
@@ -297,18 +357,4 @@ fn signature_types(function: &Function) -> impl Iterator<Item = TokenStream> {
         ReturnType::Default => None,
     };
     inputs.chain(output)
-}
-
-/// Returns whether the tokens contain this name, except at the end of a path.
-fn uses(tokens: TokenStream, name: &str) -> bool {
-    let mut in_path = false;
-    tokens.into_iter().any(|token| match token {
-        TokenTree::Ident(ident) => !std::mem::take(&mut in_path) && ident == name,
-        TokenTree::Punct(punct) => {
-            in_path = punct.as_char() == ':';
-            false
-        }
-        TokenTree::Group(group) => uses(group.stream(), name),
-        TokenTree::Literal(_) => false,
-    })
 }

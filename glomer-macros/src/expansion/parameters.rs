@@ -2,12 +2,13 @@
 //! message.
 
 use proc_macro2::{Ident, TokenStream, TokenTree};
+use quote::ToTokens;
 use syn::ext::IdentExt;
 use syn::punctuated::Punctuated;
-use syn::{FnArg, Meta, Pat, PatType, Token, Type};
+use syn::{FnArg, Meta, Pat, PatType, Receiver, ReceiverKind, Token, Type};
 
 use super::errors::Errors;
-use super::model::{Body, Callee, Field, Parameter};
+use super::model::{Body, Callee, Field, Owner, Parameter};
 use super::options::HEADER;
 use super::parse::{Attribute, Function};
 use super::types::{self, show};
@@ -23,12 +24,15 @@ pub(crate) struct Parameters {
 pub(crate) fn read(
     attribute: Attribute,
     function: &mut Function,
+    owner: Option<&Owner>,
     errors: &mut Errors,
 ) -> Parameters {
     let mut reader = Reader {
         attribute,
         is_async: function.sig.asyncness.is_some(),
+        owner: owner.map(|owner| &owner.ty),
         state: None,
+        state_name: None,
         changes_state: false,
         context: false,
         whole: None,
@@ -40,14 +44,7 @@ pub(crate) fn read(
     };
     for input in &mut function.sig.inputs {
         match input {
-            FnArg::Receiver(receiver) => {
-                reader.errors.at(
-                    receiver,
-                    "a handler is a function of its own, not a method: move it out of the `impl`, \
-                     and take the state as `state: &mut State`",
-                );
-                reader.incomplete = true;
-            }
+            FnArg::Receiver(receiver) => reader.receiver(receiver),
             FnArg::Typed(parameter) => reader.parameter(parameter),
         }
     }
@@ -66,7 +63,13 @@ pub(crate) fn read(
             gates: function.attributes("cfg"),
             allow: is_deprecated.then(|| syn::parse_quote!(#[allow(deprecated)])),
             is_async: reader.is_async,
-            state: reader.state,
+            is_method: owner.is_some(),
+            position: function.position,
+            state_name: reader.state_name,
+            state: match owner {
+                Some(_) => Some(syn::parse_quote!(Self)),
+                None => reader.state,
+            },
             changes_state: reader.changes_state,
             parameters: reader.parameters,
         },
@@ -81,7 +84,10 @@ pub(crate) fn read(
 struct Reader<'a> {
     attribute: Attribute,
     is_async: bool,
+    /// The type of the `impl` with `#[handlers]`, for a method.
+    owner: Option<&'a Type>,
     state: Option<Type>,
+    state_name: Option<Ident>,
     changes_state: bool,
     context: bool,
     whole: Option<Type>,
@@ -95,6 +101,36 @@ struct Reader<'a> {
 }
 
 impl Reader<'_> {
+    fn receiver(&mut self, receiver: &Receiver) {
+        let mutable = match &receiver.kind {
+            ReceiverKind::Reference(_, _, mutability) => Some(mutability.is_some()),
+            ReceiverKind::Typed(_, ty) => match types::bare(ty) {
+                Type::Reference(reference) => Some(reference.mutability.is_some()),
+                _ => None,
+            },
+            _ => None,
+        };
+        if self.owner.is_none() {
+            self.errors.at(receiver, NO_HANDLERS);
+            self.incomplete = true;
+        } else if self.is_async {
+            self.errors.at(
+                receiver,
+                "other handlers use the state while an `async fn` waits, so it cannot hold on to \
+                 `self`: take `this: &Shared<Self>`, and borrow with `this.with(|this| …)` between \
+                 waits",
+            );
+        } else if mutable.is_none() {
+            self.errors.at(
+                receiver,
+                "the runtime lends the state: take `&self` or `&mut self`",
+            );
+        }
+        self.state = Some(syn::parse_quote!(Self));
+        self.changes_state = mutable == Some(true);
+        self.parameters.push(Parameter::State);
+    }
+
     fn parameter(&mut self, parameter: &mut PatType) {
         let (docs, serde) = self.take_attributes(parameter);
         let ty = types::bare(&parameter.ty);
@@ -234,6 +270,19 @@ impl Reader<'_> {
                 parameter,
                 format!("the state comes first: move it to the front{or_a_field}"),
             );
+        } else if self.owner.is_none() && types::uses(state.to_token_stream(), "Self") {
+            self.errors.at(state, NO_HANDLERS);
+            self.incomplete = true;
+        } else if self
+            .owner
+            .is_some_and(|it| name != "Self" && name != show(it))
+        {
+            self.errors.at(
+                state,
+                format!(
+                    "the functions of this `impl` see only its own type: write `Self`{or_a_field}"
+                ),
+            );
         } else if types::borrows(state) {
             self.errors.at(
                 state,
@@ -263,6 +312,9 @@ impl Reader<'_> {
             );
         }
         self.state.get_or_insert_with(|| state.clone());
+        if let Pat::Ident(pattern) = &*parameter.pat {
+            self.state_name = Some(pattern.ident.clone());
+        }
         self.changes_state |= mutable;
         self.parameters.push(Parameter::State);
     }
@@ -281,7 +333,7 @@ impl Reader<'_> {
             );
             self.incomplete = true;
         }
-        self.whole = Some(ty.clone());
+        self.whole = Some(types::outside(ty, self.owner));
         self.parameters.push(Parameter::Body);
     }
 
@@ -326,7 +378,7 @@ impl Reader<'_> {
             return unit;
         }
         if !types::borrows(ty) {
-            return ty.clone();
+            return types::outside(ty, self.owner);
         }
         let owned = types::owned(ty);
         let instead = match &owned {
@@ -387,6 +439,8 @@ impl Reader<'_> {
     }
 }
 
+const NO_HANDLERS: &str = "this function is in an `impl`: write `#[handlers]` above the `impl`";
+
 const WHOLE_AND_FIELDS: &str = "`Body` takes the whole body, and other parameters take its fields: \
                                 have either, and make the other a field of the type in `Body`";
 
@@ -435,7 +489,7 @@ fn is_state_by_value(parameter: &PatType) -> bool {
 }
 
 /// Returns whether the tokens contain this name as a possible variable.
-fn mentions(tokens: TokenStream, name: &Ident) -> bool {
+pub(crate) fn mentions(tokens: TokenStream, name: &Ident) -> bool {
     let mut after_dot = false;
     tokens.into_iter().any(|token| {
         let dot = matches!(&token, TokenTree::Punct(punct) if punct.as_char() == '.');

@@ -1,6 +1,6 @@
 //! Parses the arguments of an attribute, and the function below it.
 
-use proc_macro2::{Group, Ident, TokenStream, TokenTree};
+use proc_macro2::{Group, Ident, Span, TokenStream, TokenTree};
 use quote::{ToTokens, TokenStreamExt};
 use syn::parse::{Parse, ParseStream};
 use syn::{GenericParam, Safety, Signature, Token, Visibility};
@@ -56,6 +56,8 @@ pub(crate) struct Function {
     pub(crate) vis: Visibility,
     pub(crate) sig: Signature,
     pub(crate) body: Group,
+    /// The position of the attribute of this crate.
+    pub(crate) position: Span,
 }
 
 impl Function {
@@ -84,6 +86,7 @@ impl Parse for Function {
             vis,
             sig,
             body: input.parse()?,
+            position: Span::call_site(),
         })
     }
 }
@@ -122,7 +125,7 @@ pub(crate) fn function(
     let mut function: Function = syn::parse2(item).map_err(|error| errors.push(error)).ok()?;
     for again in function
         .attrs
-        .extract_if(.., |attribute| is_ours(attribute))
+        .extract_if(.., |attribute| ours(attribute).is_some())
     {
         errors.at(
             again,
@@ -155,25 +158,22 @@ pub(crate) fn function(
             errors.at(
                 parameter,
                 "the runtime must know every type to call this function: remove this parameter, \
-                 and write a concrete type in its place",
+                 and write a concrete type in its place; for generic handlers, write methods in a \
+                 generic `impl` with `#[handlers]`",
             );
         }
     }
     Some(function)
 }
 
-/// Returns whether this is an attribute of this crate, judging by its name.
-fn is_ours(attribute: &syn::Attribute) -> bool {
-    let names: Vec<String> = attribute
-        .path()
-        .segments
-        .iter()
-        .map(|segment| segment.ident.to_string())
-        .collect();
-    match &names[..] {
-        [name] => ["handler", "every"].contains(&&**name),
-        [runtime, name] => runtime == "glomer_runtime" && ["handler", "every"].contains(&&**name),
-        _ => false,
+/// Returns which attribute of this crate this is, judging by its name.
+pub(crate) fn ours(attribute: &syn::Attribute) -> Option<Attribute> {
+    let names = attribute.path().segments.iter();
+    let names: Vec<String> = names.map(|segment| segment.ident.to_string()).collect();
+    match names.join("::").trim_start_matches("glomer_runtime::") {
+        "handler" => Some(Attribute::Handler),
+        "every" => Some(Attribute::Every),
+        _ => None,
     }
 }
 

@@ -3,16 +3,21 @@
 use syn::{ReturnType, Type};
 
 use super::errors::Errors;
-use super::model::ReplyType;
+use super::model::{Owner, ReplyType};
 use super::options::Options;
 use super::types::{self, show};
 
 /// Reads the return type of a handler. A type that cannot be a reply becomes `()`.
-pub(crate) fn read(output: &ReturnType, options: &Options, errors: &mut Errors) -> ReplyType {
+pub(crate) fn read(
+    output: &ReturnType,
+    options: &Options,
+    owner: Option<&Owner>,
+    errors: &mut Errors,
+) -> ReplyType {
     let unit: Type = syn::parse_quote!(());
-    let ty = match output {
-        ReturnType::Default => &unit,
-        ReturnType::Type(_, ty) => types::bare(ty),
+    let ty = &match output {
+        ReturnType::Default => unit.clone(),
+        ReturnType::Type(_, ty) => types::outside(types::bare(ty), owner.map(|it| &it.ty)),
     };
     let (reply, output) = match types::named(ty) {
         Some((name, arguments)) if name == "Result" => match arguments[..] {
@@ -25,17 +30,26 @@ pub(crate) fn read(output: &ReturnType, options: &Options, errors: &mut Errors) 
         },
         _ => (ty, ReplyType::Value(ty.clone())),
     };
-    if check(ty, types::bare(reply), options, errors) {
-        output
-    } else {
+    if !check(types::bare(reply), options, errors) {
         ReplyType::Value(unit)
+    } else if types::borrows(ty) {
+        ReplyType::Borrowed {
+            owned: types::owned_reply(reply),
+            is_result: !matches!(output, ReplyType::Value(_)),
+        }
+    } else {
+        output
     }
 }
 
 /// Returns `false` if the generated code cannot name this type.
-fn check(ty: &Type, reply: &Type, options: &Options, errors: &mut Errors) -> bool {
-    match reply {
-        Type::ImplTrait(_) => {
+fn check(reply: &Type, options: &Options, errors: &mut Errors) -> bool {
+    let value = match reply {
+        Type::Reference(reference) => types::bare(&reference.elem),
+        _ => reply,
+    };
+    match value {
+        Type::ImplTrait(_) | Type::TraitObject(_) => {
             errors.at(
                 reply,
                 "the sender of the request must know the type of the reply: name the type that you return",
@@ -46,17 +60,6 @@ fn check(ty: &Type, reply: &Type, options: &Options, errors: &mut Errors) -> boo
             errors.at(
                 reply,
                 "a handler must return: use `()` for a reply without fields",
-            );
-            return false;
-        }
-        _ if types::borrows(ty) => {
-            let instead = match types::owned(reply) {
-                Some(owned) => format!("return `{}`", show(owned)),
-                None => "return an owned type".to_owned(),
-            };
-            errors.at(
-                if types::borrows(reply) { reply } else { ty },
-                format!("a reply outlives the handler, so it cannot borrow: {instead}"),
             );
             return false;
         }
@@ -82,14 +85,20 @@ fn check(ty: &Type, reply: &Type, options: &Options, errors: &mut Errors) -> boo
     true
 }
 
-/// Reports an error if a periodic function returns anything.
-pub(crate) fn refuse(output: &ReturnType, errors: &mut Errors) {
-    if let ReturnType::Type(_, ty) = output
-        && !types::is_unit(ty)
-    {
+/// Returns whether a periodic function returns a `Result`. Reports an error if it returns a value.
+pub(crate) fn is_result_of_every(output: &ReturnType, errors: &mut Errors) -> bool {
+    let ReturnType::Type(_, ty) = output else {
+        return false;
+    };
+    let is_result = types::named(ty).is_some_and(|(name, arguments)| {
+        name == "Result" && arguments.first().is_none_or(|value| types::is_unit(value))
+    });
+    if !is_result && !types::is_unit(ty) {
         errors.at(
             ty,
-            "a periodic function has no request to reply to: return nothing",
+            "a periodic function has no request to reply to: return nothing, or \
+             `Result<(), Error>`",
         );
     }
+    is_result
 }

@@ -1,6 +1,6 @@
 //! Inspects types by their names. An attribute knows nothing else about them.
 
-use proc_macro2::{Delimiter, TokenStream, TokenTree};
+use proc_macro2::{Delimiter, Group, TokenStream, TokenTree};
 use quote::{ToTokens, quote};
 use syn::{GenericArgument, Ident, PathArguments, Type};
 
@@ -90,6 +90,73 @@ pub(crate) fn owned(ty: &Type) -> Option<Type> {
     syn::parse2(owned).ok()
 }
 
+/// Returns the type in which the sender of a request reads a reply that borrows: `Vec<String>` for
+/// `&[&str]`. Other lifetimes become `'static`.
+pub(crate) fn owned_reply(ty: &Type) -> Type {
+    let mut ty = bare(ty).clone();
+    match &mut ty {
+        Type::Reference(reference) => {
+            return match bare(&reference.elem) {
+                lent if is(lent, "str") => syn::parse_quote!(::std::string::String),
+                lent if is(lent, "Path") => syn::parse_quote!(::std::path::PathBuf),
+                lent if is(lent, "RawValue") => syn::parse_quote!(::std::boxed::Box<#lent>),
+                Type::Slice(slice) => {
+                    let element = owned_reply(&slice.elem);
+                    syn::parse_quote!(::std::vec::Vec<#element>)
+                }
+                lent => owned_reply(lent),
+            };
+        }
+        Type::Array(array) => *array.elem = owned_reply(&array.elem),
+        Type::Tuple(tuple) => tuple.elems.iter_mut().for_each(|it| *it = owned_reply(it)),
+        Type::Path(path) => {
+            let lists = path.path.segments.iter_mut();
+            let lists = lists.filter_map(|segment| match &mut segment.arguments {
+                PathArguments::AngleBracketed(list) => Some(&mut list.args),
+                _ => None,
+            });
+            for argument in lists.flatten() {
+                match argument {
+                    GenericArgument::Type(ty) => *ty = owned_reply(ty),
+                    GenericArgument::Lifetime(it) => *it = syn::parse_quote!('static),
+                    _ => {}
+                }
+            }
+        }
+        _ => {}
+    }
+    ty
+}
+
+/// Returns a type of a method as it is written outside of the `impl` of `owner`.
+pub(crate) fn outside(ty: &Type, owner: Option<&Type>) -> Type {
+    let replaced = owner.map(|owner| replace(ty.to_token_stream(), "Self", owner));
+    let parsed = replaced.and_then(|tokens| syn::parse2(tokens).ok());
+    parsed.unwrap_or_else(|| ty.clone())
+}
+
+/// Replaces a name in tokens, except at the beginning of a path such as `self::PERIOD`.
+pub(crate) fn replace(tokens: TokenStream, name: &str, with: &dyn ToTokens) -> TokenStream {
+    let mut tokens = tokens.into_iter().peekable();
+    let mut replaced = TokenStream::new();
+    while let Some(token) = tokens.next() {
+        let begins_path = matches!(tokens.peek(), Some(TokenTree::Punct(next))
+            if next.as_char() == ':' && next.spacing() == proc_macro2::Spacing::Joint);
+        match token {
+            TokenTree::Ident(ident) if ident == name && !begins_path => {
+                with.to_tokens(&mut replaced)
+            }
+            TokenTree::Group(group) => {
+                let mut new = Group::new(group.delimiter(), replace(group.stream(), name, with));
+                new.set_span(group.span());
+                new.to_tokens(&mut replaced);
+            }
+            other => other.to_tokens(&mut replaced),
+        }
+    }
+    replaced
+}
+
 /// Types of a number, a character or a Boolean.
 const NUMBERS: &[&str] = &[
     "bool", "char", "f32", "f64", "i8", "i16", "i32", "i64", "i128", "isize", "u8", "u16", "u32",
@@ -175,4 +242,18 @@ pub(crate) fn show(tokens: impl ToTokens) -> String {
         text.push_str(&word);
     }
     text
+}
+
+/// Returns whether the tokens contain this name, except at the end of a path.
+pub(crate) fn uses(tokens: TokenStream, name: &str) -> bool {
+    let mut in_path = false;
+    tokens.into_iter().any(|token| match token {
+        TokenTree::Ident(ident) => !std::mem::take(&mut in_path) && ident == name,
+        TokenTree::Punct(punct) => {
+            in_path = punct.as_char() == ':';
+            false
+        }
+        TokenTree::Group(group) => uses(group.stream(), name),
+        TokenTree::Literal(_) => false,
+    })
 }

@@ -22,6 +22,7 @@ const _: () = {
     }
     const HANDLER: &__private::Handler<State> = &__private::Handler {
         message: "broadcast",
+        from: __private::Senders::Any,
         name: "broadcast",
         location: __private::Location::here(),
         show: __private::as_text!(State),

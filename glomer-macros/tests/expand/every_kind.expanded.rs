@@ -33,6 +33,7 @@ const _: () = {
     }
     const HANDLER: &__private::Handler<State> = &__private::Handler {
         message: "read",
+        from: __private::Senders::Any,
         name: "read",
         location: __private::Location::here(),
         show: __private::as_text!(State),
@@ -76,6 +77,7 @@ const _: () = {
     }
     const HANDLER: &__private::Handler<State> = &__private::Handler {
         message: "search",
+        from: __private::Senders::Any,
         name: "search",
         location: __private::Location::here(),
         show: __private::as_text!(State),
@@ -135,6 +137,7 @@ const _: () = {
     }
     const HANDLER: &__private::Handler<State> = &__private::Handler {
         message: "topology",
+        from: __private::Senders::Any,
         name: "topology",
         location: __private::Location::here(),
         show: __private::as_text!(State),
@@ -183,7 +186,7 @@ const _: () = {
     const EVERY: &__private::Every<State> = &__private::Every {
         name: "gossip",
         location: __private::Location::here(),
-        period: __private::Duration::from_micros(1500),
+        period: __private::Period::Fixed(__private::Duration::from_micros(1500)),
         show: __private::as_text!(State),
         run: |call| call.wait(|state, cx| async move { gossip(&state, &cx).await }),
     };
@@ -205,7 +208,7 @@ const _: () = {
     const EVERY: &__private::Every<State> = &__private::Every {
         name: "tidy",
         location: __private::Location::here(),
-        period: __private::Duration::from_secs(2),
+        period: __private::Period::Fixed(__private::Duration::from_secs(2)),
         show: __private::as_text!(State),
         run: |call| call.sync(|state, _| tidy(state)),
     };
@@ -236,6 +239,7 @@ const _: () = {
     }
     const HANDLER: &__private::Handler<State> = &__private::Handler {
         message: "move",
+        from: __private::Senders::Any,
         name: "go",
         location: __private::Location::here(),
         show: __private::as_text!(State),

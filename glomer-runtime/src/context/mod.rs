@@ -7,8 +7,10 @@ mod shared;
 mod timer;
 
 use std::fmt;
-use std::future::Future;
+use std::future::{Future, poll_fn};
+use std::pin::{Pin, pin};
 use std::rc::Rc;
+use std::task::Poll;
 use std::time::Duration;
 
 use serde::Serialize;
@@ -19,7 +21,7 @@ pub use self::rpc::Rpc;
 pub use self::shared::{Shared, Until};
 pub use self::timer::{Sleep, Timer};
 use crate::core::{Core, RequestHeader, Task};
-use crate::message::Message;
+use crate::message::{Error, Message};
 use crate::rng::Rng;
 
 /// The default timeout of an rpc.
@@ -163,12 +165,13 @@ impl Context {
 
     /// Delivers `message` to this node itself after `delay`: a timer for handlers that do not wait.
     /// The message does not pass the network. Its [`sender`](Self::sender) is the node itself.
+    /// With `from = self`, its handler refuses all other senders.
     ///
     /// ```
     /// use std::time::Duration;
     /// use glomer_runtime::prelude::*;
     ///
-    /// #[handler("remind")]
+    /// #[handler("remind", from = self)]
     /// fn remind(cx: &Context, times: u32) {
     ///     if times > 1 {
     ///         cx.after(Duration::from_secs(60), Remind { times: times - 1 });
@@ -203,7 +206,7 @@ impl Context {
     ///     state.election = Some(cx.timer(Duration::from_secs(1), Elect {}));
     /// }
     ///
-    /// #[handler("elect")]
+    /// #[handler("elect", from = self)]
     /// fn elect(state: &mut Follower) {
     ///     state.leader.clear();
     /// }
@@ -261,7 +264,7 @@ impl Context {
     /// disk, its messages and its [tasks](Self::spawn). Then it replies with error 13. It cannot undo
     /// changes in memory, so the state may be inconsistent. A [`Timer`] in the state stays set.
     /// If your node cannot tolerate that, let it end: after a restart, it reads its state from the
-    /// disk.
+    /// disk. No handler, task or periodic function runs after the panic.
     ///
     /// ```
     /// use glomer_runtime::prelude::*;
@@ -279,9 +282,10 @@ impl Context {
 
     /// Sends a request at once, and returns a future of the reply.
     ///
-    /// The future returns the reply of `M`'s handler or the [`Error`](crate::Error) that the
+    /// The future returns the reply of `M`'s handler or the [`Error`] that the
     /// receiver sent. Without a reply, it returns error 0 after a timeout. Default: 1 s; see
     /// [`Rpc::timeout`]. Dropping the future cancels the rpc, and the runtime ignores its reply.
+    /// A malformed reply is error 13, and so is one with another type than `<type>_ok` or `error`.
     ///
     /// ```
     /// use glomer_runtime::prelude::*;
@@ -308,14 +312,29 @@ impl Context {
     #[track_caller]
     pub fn rpc<M: Message + Serialize>(&self, dest: impl AsRef<str>, message: M) -> Rpc<M> {
         match self.core.call(dest.as_ref(), &message, DEFAULT_TIMEOUT) {
-            Ok(msg_id) => Rpc::new(self.core.clone(), msg_id),
+            Ok(msg_id) => Rpc::new(self.core.clone(), msg_id, M::TYPE),
             Err(error) => panic!("the message `{}` cannot be sent: {error}", M::TYPE),
         }
     }
 
     /// Runs a future concurrently with the handlers, until the node ends.
     ///
-    /// The future first runs when the handler that spawned it returns or waits.
+    /// The future first runs when the handler that spawned it returns or waits. It outlives the
+    /// handler, so it cannot use `&mut S` or `&Context`. Make the handler an `async fn`, and move
+    /// clones into the future:
+    ///
+    /// ```
+    /// # use std::time::Duration;
+    /// # use glomer_runtime::prelude::*;
+    /// #[handler("add_later")]
+    /// async fn add_later(state: &Shared<u64>, cx: &Context, amount: u64) {
+    ///     let (state, task_cx) = (state.clone(), cx.clone());
+    ///     cx.spawn(async move {
+    ///         task_cx.sleep(Duration::from_secs(1)).await;
+    ///         state.with(|sum| *sum += amount);
+    ///     });
+    /// }
+    /// ```
     #[track_caller]
     pub fn spawn(&self, future: impl Future<Output = ()> + 'static) {
         let place = std::panic::Location::caller();
@@ -334,5 +353,43 @@ impl Context {
     pub fn sleep(&self, duration: Duration) -> Sleep {
         let deadline = self.now().saturating_add(duration);
         Sleep::new(self.core.clone(), deadline)
+    }
+
+    /// Waits for a future, but at most for `duration` from this call.
+    ///
+    /// ```
+    /// use std::time::Duration;
+    /// use glomer_runtime::prelude::*;
+    ///
+    /// #[handler("take", reply = "job")]
+    /// async fn take(jobs: &Shared<Vec<String>>, cx: &Context) -> Result<String, Error> {
+    ///     cx.timeout(Duration::from_secs(2), jobs.until(Vec::pop)).await
+    /// }
+    ///
+    /// let cx = Context::mock("n1", ["n1"]);
+    /// let error = cx.run(take(&Shared::new(Vec::new()), &cx)).unwrap_err();
+    /// assert_eq!((error.code(), cx.now().as_secs()), (Error::TIMEOUT, 2));
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Returns error 0 timeout when the time is over. Drops the future, which cancels its rpcs.
+    pub fn timeout<F: Future>(
+        &self,
+        duration: Duration,
+        future: F,
+    ) -> impl Future<Output = Result<F::Output, Error>> + use<F> {
+        let mut sleep = self.sleep(duration);
+        async move {
+            let mut future = pin!(future);
+            poll_fn(|cx| {
+                if let Poll::Ready(output) = future.as_mut().poll(cx) {
+                    return Poll::Ready(Ok(output));
+                }
+                let over = Pin::new(&mut sleep).poll(cx);
+                over.map(|()| Err(Error::timeout(format!("no result within {duration:?}"))))
+            })
+            .await
+        }
     }
 }

@@ -82,7 +82,10 @@ impl Context {
     ///
     /// # Errors
     ///
-    /// Returns the error of the last attempt.
+    /// Returns the error of the last attempt, with its [code](Error::code). If an earlier attempt
+    /// may have taken effect, the error is [indefinite](Error::is_definite) whatever its code. A
+    /// handler that returns it then replies with error 0, so no client concludes that nothing
+    /// happened.
     pub async fn retry<T, F>(
         &self,
         backoff: Backoff,
@@ -92,15 +95,22 @@ impl Context {
         F: Future<Output = Result<T, Error>>,
     {
         let mut tries = 0;
+        let mut may_have_happened = false;
         loop {
             let error = match attempt().await {
                 Ok(value) => return Ok(value),
                 Err(error) => error,
             };
             tries += 1;
-            let hopeless = error.is_definite() && error.code() != 11;
+            may_have_happened |= !error.is_definite();
+            let hopeless =
+                error.has_definite_code() && error.code() != Error::TEMPORARILY_UNAVAILABLE;
             if hopeless || backoff.attempts.is_some_and(|attempts| tries >= attempts) {
-                return Err(error);
+                return Err(if may_have_happened {
+                    error.after_indefinite_attempt()
+                } else {
+                    error
+                });
             }
             // Half of the delay is fixed, so retries spread out but never become a busy loop.
             let wait = backoff

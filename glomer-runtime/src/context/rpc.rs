@@ -18,6 +18,8 @@ pub struct Rpc<M> {
     core: Rc<Core>,
     /// `None` once the future has returned the reply.
     msg_id: Option<u64>,
+    /// The type of the request.
+    kind: &'static str,
     started: Duration,
     message: PhantomData<fn() -> M>,
 }
@@ -32,8 +34,9 @@ impl<M> fmt::Debug for Rpc<M> {
 
 impl<M> Rpc<M> {
     /// Waits for the reply to the request that was sent now with this `msg_id`.
-    pub(super) fn new(core: Rc<Core>, msg_id: u64) -> Self {
+    pub(super) fn new(core: Rc<Core>, msg_id: u64, kind: &'static str) -> Self {
         Self {
+            kind,
             started: core.now.get(),
             core,
             msg_id: Some(msg_id),
@@ -60,6 +63,7 @@ impl<M> Rpc<M> {
         Rpc {
             core: self.core.clone(),
             msg_id: self.msg_id.take(),
+            kind: self.kind,
             started: self.started,
             message: PhantomData,
         }
@@ -75,7 +79,16 @@ impl<M: Message<Reply: ReadReply>> Future for Rpc<M> {
             .expect("an rpc is not polled after it completed");
         let reply = task::ready!(self.core.rpcs.poll(msg_id, cx.waker()));
         self.msg_id = None;
-        Poll::Ready(reply.and_then(|reply| decode_reply::<M>(&reply.body())))
+        Poll::Ready(reply.and_then(|reply| {
+            let kind = self.kind;
+            if reply.kind.strip_suffix("_ok") != Some(kind) {
+                return Err(Error::crash(format!(
+                    "reply to `{kind}`: its type is `{}`, expected `{kind}_ok` or `error`",
+                    reply.kind
+                )));
+            }
+            decode_reply::<M>(&reply.body())
+        }))
     }
 }
 

@@ -24,25 +24,101 @@ use std::task::{self, Poll, Waker};
 /// ```
 pub struct Shared<S>(Rc<Inner<S>>);
 
-struct Inner<S> {
-    state: RefCell<S>,
-    /// The tasks that wait for a change of the state.
+enum Inner<S> {
+    Whole(RefCell<S>, Changes),
+    Part(Box<dyn Owner<S>>),
+}
+
+/// The changes of a whole state, and the tasks that wait for them.
+#[derive(Default)]
+struct Changes {
     waiting: RefCell<Waiting>,
     /// The number of waits so far.
     waits: Cell<u64>,
+    /// Whether the state may have changed since the owners of parts last reacted.
+    is_changed: Cell<bool>,
 }
 
 /// The wakers of waiting tasks, in the order in which the tasks began to wait.
 type Waiting = BTreeMap<u64, Waker>;
 
+/// A state of any type that has a field of the type `P`.
+trait Owner<P> {
+    #[track_caller]
+    fn with(&self, f: &mut dyn FnMut(&mut P));
+    #[track_caller]
+    fn read(&self, f: &mut dyn FnMut(&P));
+    fn changes(&self) -> &Changes;
+    /// Returns whether a `with` of the whole state is running.
+    fn is_borrowed(&self) -> bool;
+}
+
+struct Field<S, P> {
+    owner: Shared<S>,
+    get: fn(&S) -> &P,
+    get_mut: fn(&mut S) -> &mut P,
+}
+
+impl<S, P> Owner<P> for Field<S, P> {
+    fn with(&self, f: &mut dyn FnMut(&mut P)) {
+        self.owner.0.with(|owner| f((self.get_mut)(owner)));
+    }
+
+    fn read(&self, f: &mut dyn FnMut(&P)) {
+        self.owner.read(|owner| f((self.get)(owner)));
+    }
+
+    fn changes(&self) -> &Changes {
+        self.owner.0.changes()
+    }
+
+    fn is_borrowed(&self) -> bool {
+        match &*self.owner.0 {
+            Inner::Whole(state, _) => state.try_borrow().is_err(),
+            Inner::Part(owner) => owner.is_borrowed(),
+        }
+    }
+}
+
 impl<S> Shared<S> {
     /// Shares a state. The runtime does this for its nodes; use it in tests.
     pub fn new(state: S) -> Self {
-        Self(Rc::new(Inner {
-            state: RefCell::new(state),
-            waiting: RefCell::default(),
-            waits: Cell::default(),
-        }))
+        let whole = Inner::Whole(RefCell::new(state), Changes::default());
+        Self(Rc::new(whole))
+    }
+
+    /// Returns a field of the state as a `Shared` of its own, to call an `async fn` of a
+    /// [part](macro@crate::Parts). Borrowing the field borrows the whole state.
+    ///
+    /// ```
+    /// use glomer_runtime::Shared;
+    ///
+    /// let pair = Shared::new((1, 2));
+    /// let second = pair.part(|pair| &pair.1, |pair| &mut pair.1);
+    /// second.with(|second| *second += 5);
+    /// assert_eq!(pair.read(|pair| *pair), (1, 7));
+    /// ```
+    pub fn part<P: 'static>(&self, get: fn(&S) -> &P, get_mut: fn(&mut S) -> &mut P) -> Shared<P>
+    where
+        S: 'static,
+    {
+        let field = Field {
+            owner: self.clone(),
+            get,
+            get_mut,
+        };
+        Shared(Rc::new(Inner::Part(Box::new(field))))
+    }
+
+    /// Returns whether the state may have changed since the last call.
+    pub(crate) fn take_change(&self) -> bool {
+        self.0.changes().is_changed.take()
+    }
+
+    /// Like [`with`](Self::with), for the reaction to a change, which causes no further reaction.
+    pub(crate) fn react(&self, f: impl FnOnce(&mut S)) {
+        let _wakes = Wakes(&self.0.changes().waiting);
+        self.0.with(f);
     }
 
     /// Borrows the state for one closure. Handlers that wait in [`until`](Self::until) then check
@@ -55,7 +131,7 @@ impl<S> Shared<S> {
     pub fn with<R>(&self, f: impl FnOnce(&mut S) -> R) -> R {
         // Wakes the others also after a panic, since the closure may have changed the state before
         // it.
-        let _wakes = Wakes(&self.0.waiting);
+        let _wakes = self.0.changes().change();
         self.0.with(f)
     }
 
@@ -73,7 +149,15 @@ impl<S> Shared<S> {
     /// If called within a [`with`](Self::with) of the same state.
     #[track_caller]
     pub fn read<R>(&self, f: impl FnOnce(&S) -> R) -> R {
-        match self.0.state.try_borrow() {
+        let state = match &*self.0 {
+            Inner::Whole(state, _) => state,
+            Inner::Part(owner) => {
+                let (mut f, mut output) = (Some(f), None);
+                owner.read(&mut |part| output = f.take().map(|f| f(part)));
+                return output.expect("the owner lends its part once");
+            }
+        };
+        match state.try_borrow() {
             Ok(state) => f(&state),
             Err(_) => panic!(
                 "`Shared::read` was called within a `with`; \
@@ -126,8 +210,8 @@ impl<S> Shared<S> {
     where
         F: FnMut(&mut S) -> Option<T>,
     {
-        let number = self.0.waits.get();
-        self.0.waits.set(number + 1);
+        let waits = &self.0.changes().waits;
+        let number = waits.replace(waits.get() + 1);
         Until {
             shared: self.clone(),
             find,
@@ -136,10 +220,33 @@ impl<S> Shared<S> {
     }
 }
 
+impl Changes {
+    /// Notes a change. Wakes the waiting tasks when the result is dropped.
+    fn change(&self) -> Wakes<'_> {
+        self.is_changed.set(true);
+        Wakes(&self.waiting)
+    }
+}
+
 impl<S> Inner<S> {
+    fn changes(&self) -> &Changes {
+        match self {
+            Inner::Whole(_, changes) => changes,
+            Inner::Part(owner) => owner.changes(),
+        }
+    }
+
     #[track_caller]
     fn with<R>(&self, f: impl FnOnce(&mut S) -> R) -> R {
-        match self.state.try_borrow_mut() {
+        let state = match self {
+            Inner::Whole(state, _) => state,
+            Inner::Part(owner) => {
+                let (mut f, mut output) = (Some(f), None);
+                owner.with(&mut |part| output = f.take().map(|f| f(part)));
+                return output.expect("the owner lends its part once");
+            }
+        };
+        match state.try_borrow_mut() {
             Ok(mut state) => f(&mut state),
             Err(_) => panic!(
                 "`Shared::with` was called within another `with` or a `read`; \
@@ -188,12 +295,12 @@ where
         } = &mut *self;
         let inner = &*shared.0;
         let found = inner.with(find);
-        let mut waiting = inner.waiting.borrow_mut();
+        let mut waiting = inner.changes().waiting.borrow_mut();
         if let Some(found) = found {
             waiting.remove(number);
             drop(waiting);
             // `find` may have changed the state, for which others wait.
-            drop(Wakes(&inner.waiting));
+            drop(inner.changes().change());
             return Poll::Ready(found);
         }
         // A change may wake thousands of tasks, so each keeps its entry.
@@ -207,7 +314,8 @@ where
 
 impl<S, F> Drop for Until<S, F> {
     fn drop(&mut self) {
-        self.shared.0.waiting.borrow_mut().remove(&self.number);
+        let waiting = &self.shared.0.changes().waiting;
+        waiting.borrow_mut().remove(&self.number);
     }
 }
 
@@ -219,6 +327,10 @@ impl<S> Clone for Shared<S> {
 
 impl<S: fmt::Debug> fmt::Debug for Shared<S> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.state.fmt(f)
+        match &*self.0 {
+            Inner::Whole(state, _) => state.fmt(f),
+            Inner::Part(owner) if owner.is_borrowed() => f.write_str("<borrowed>"),
+            Inner::Part(_) => self.read(|part| part.fmt(f)),
+        }
     }
 }

@@ -21,4 +21,15 @@ impl Identity {
             src,
         }
     }
+
+    /// Returns whether a name is that of a node of the cluster.
+    pub(crate) fn is_node(&self, name: &str) -> bool {
+        // Nodes are usually numbered from 0 or 1, which spares large clusters the search.
+        let number: Option<usize> = name.strip_prefix('n').and_then(|rest| rest.parse().ok());
+        let near = self
+            .node_ids
+            .iter()
+            .skip(number.unwrap_or(0).saturating_sub(1));
+        near.take(2).chain(&*self.node_ids).any(|id| id == name)
+    }
 }

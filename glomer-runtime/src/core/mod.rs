@@ -176,6 +176,19 @@ impl Core {
     where
         M: Message<Reply: Serialize>,
     {
+        self.reply_with::<M>(request, result);
+    }
+
+    /// Like [`reply`](Self::reply), with any value that serializes like the reply of `M`.
+    pub(crate) fn reply_with<M: Message>(
+        &self,
+        request: &RequestHeader,
+        result: Result<impl Serialize, Error>,
+    ) {
+        // Only the last `init` handler replies.
+        if M::TYPE == Init::TYPE && result.is_ok() && self.life.advance_init() {
+            return;
+        }
         let result = self.write_reply::<M>(request, result);
         if M::TYPE == Init::TYPE {
             self.init_ended(result.err());
@@ -184,14 +197,11 @@ impl Core {
 
     /// Appends the reply to `request`, if its sender expects one. Returns the error if the reply is
     /// one.
-    fn write_reply<M>(
+    fn write_reply<M: Message>(
         &self,
         request: &RequestHeader,
-        result: Result<M::Reply, Error>,
-    ) -> Result<(), Error>
-    where
-        M: Message<Reply: Serialize>,
-    {
+        result: Result<impl Serialize, Error>,
+    ) -> Result<(), Error> {
         let error = match result {
             Ok(reply) => {
                 let Some(msg_id) = request.msg_id() else {
@@ -233,6 +243,7 @@ impl Core {
             code: u32,
             text: &'a str,
         }
+        let error = error.as_reply();
         let body = ErrorBody {
             code: error.code(),
             text: error.text(),

@@ -9,6 +9,7 @@ use serde::de::DeserializeOwned;
 
 use crate::context::{Context, Shared};
 use crate::core::{Core, MAX_WAITING, MAX_WAITING_BYTES, RequestHeader, Task};
+use crate::log::Level;
 use crate::message::decode::decode;
 use crate::message::read::RawBody;
 use crate::message::{Error, ErrorType, Message, Reply};
@@ -46,6 +47,19 @@ impl<'a, S> Call<'a, S> {
         }
     }
 
+    /// Prepares the call of a function whose reply borrows. The caller passes the reply to
+    /// [`send_reply`] or [`send_result`] while it still has the state.
+    pub fn borrowing<M>(self) -> Typed<'a, S, M, ()>
+    where
+        M: Message + DeserializeOwned,
+    {
+        Typed {
+            call: self,
+            decode,
+            send_reply: |_, _, ()| {},
+        }
+    }
+
     /// Prepares the call of a function that takes an `M` and returns its reply or an error.
     pub fn result<M, R, E>(self) -> Typed<'a, S, M, Result<R, E>>
     where
@@ -60,6 +74,26 @@ impl<'a, S> Call<'a, S> {
                 core.reply::<M>(request, result.map_err(Into::into))
             },
         }
+    }
+}
+
+/// Sends the reply to the current message, an `M`.
+pub fn send_reply<M: Message>(context: &Context, reply: impl Reply) {
+    context.core.reply_with::<M>(&context.request, Ok(reply));
+}
+
+/// Sends the reply or the error for the current message, an `M`.
+pub fn send_result<M: Message>(context: &Context, result: Result<impl Reply, impl ErrorType>) {
+    let result = result.map_err(Into::into);
+    context.core.reply_with::<M>(&context.request, result);
+}
+
+/// Logs the error of a periodic function, which has no request to reply to.
+pub fn log_failure(context: &Context, function: &str, result: Result<(), impl ErrorType>) {
+    if let Err(error) = result {
+        let error: Error = error.into();
+        let text = || format!("the periodic function `{function}` failed: {error}");
+        context.core.log(Level::Warn, text);
     }
 }
 

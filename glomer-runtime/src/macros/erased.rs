@@ -7,11 +7,11 @@ use std::fmt::Display;
 use std::time::Duration;
 
 use super::call::{Call, Tick};
-use super::function::{Every, Handler};
+use super::function::{Every, Handler, Period, Senders};
 use super::shown::{Show, text};
 use crate::context::{Context, Shared};
 use crate::message::read::RawBody;
-use crate::message::{Init, Message};
+use crate::message::{Error, Init, Message};
 
 /// The type of a state, as a value.
 #[derive(Clone, Copy)]
@@ -33,11 +33,18 @@ impl StateType {
 pub(crate) trait AnyShared: Any {
     /// Passes the state to `look`.
     fn look(&self, look: &mut dyn FnMut(&dyn Any));
+
+    /// Returns whether the state may have changed since the last call.
+    fn take_change(&self) -> bool;
 }
 
 impl<S: 'static> AnyShared for Shared<S> {
     fn look(&self, look: &mut dyn FnMut(&dyn Any)) {
         self.read(|state| look(state));
+    }
+
+    fn take_change(&self) -> bool {
+        Shared::take_change(self)
     }
 }
 
@@ -51,6 +58,11 @@ pub(crate) trait AnyHandler: Display + Sync {
 
 impl<S> AnyHandler for Handler<S> {
     fn call(&'static self, context: &Context, state: &dyn Any, body: &RawBody<'_>) {
+        if self.from != Senders::Any
+            && let Err(error) = check_sender(context, self.from, self.message)
+        {
+            return context.core.reply_with_error(&context.request, &error);
+        }
         (self.run)(Call {
             core: &context.core,
             context,
@@ -66,9 +78,26 @@ impl<S> AnyHandler for Handler<S> {
     }
 }
 
+fn check_sender(context: &Context, from: Senders, message: &str) -> Result<(), Error> {
+    let sender = context.sender();
+    let identity = context.core.identity.get();
+    let allowed = match from {
+        Senders::Nodes if !identity.is_some_and(|it| it.is_node(sender)) => "nodes",
+        Senders::Itself if sender != context.node_id() => "the node itself",
+        _ => return Ok(()),
+    };
+    Err(Error::not_supported(format!(
+        "only {allowed} can send `{message}`, not {sender}"
+    )))
+}
+
 /// An [`Every`] with any state type.
 pub(crate) trait AnyEvery: Display + Sync {
-    fn period(&self) -> Duration;
+    /// Returns the period if it is a literal without jitter.
+    fn fixed_period(&self) -> Option<Duration>;
+
+    /// Returns the period and the maximum jitter.
+    fn period(&self, state: &dyn Any) -> (Duration, Duration);
 
     fn call(&'static self, context: &Context, state: &dyn Any, last_run: &Cell<Option<u64>>);
 
@@ -77,8 +106,18 @@ pub(crate) trait AnyEvery: Display + Sync {
 }
 
 impl<S> AnyEvery for Every<S> {
-    fn period(&self) -> Duration {
-        self.period
+    fn fixed_period(&self) -> Option<Duration> {
+        match self.period {
+            Period::Fixed(period) => Some(period),
+            Period::Computed(_) => None,
+        }
+    }
+
+    fn period(&self, state: &dyn Any) -> (Duration, Duration) {
+        match self.period {
+            Period::Fixed(period) => (period, Duration::ZERO),
+            Period::Computed(compute) => typed(state).read(compute),
+        }
     }
 
     fn call(&'static self, context: &Context, state: &dyn Any, last_run: &Cell<Option<u64>>) {
@@ -96,7 +135,19 @@ impl<S> AnyEvery for Every<S> {
     }
 }
 
-fn typed<S: 'static>(state: &dyn Any) -> &Shared<S> {
+/// The way to show a state of any type.
+pub(crate) trait AnyShow: Sync {
+    /// Returns the state as text, or `None` if it is neither `Debug` nor `Serialize`.
+    fn show(&self, state: &dyn Any) -> Option<String>;
+}
+
+impl<S: 'static> AnyShow for Option<Show<S>> {
+    fn show(&self, state: &dyn Any) -> Option<String> {
+        self.map(|show| shown(state, show))
+    }
+}
+
+pub(super) fn typed<S: 'static>(state: &dyn Any) -> &Shared<S> {
     let state = state.downcast_ref();
     state.expect("a node has only the functions of its state type")
 }

@@ -33,10 +33,32 @@ impl fmt::Display for Location {
     }
 }
 
+/// The senders whose messages a handler accepts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Senders {
+    /// Clients, nodes and services.
+    Any,
+    /// The nodes of the cluster: `from = nodes`.
+    Nodes,
+    /// The node itself: `from = self`.
+    Itself,
+}
+
+/// The time between two runs of a periodic function.
+#[derive(Debug)]
+pub enum Period<S> {
+    /// A literal without jitter.
+    Fixed(Duration),
+    /// Returns the period and the maximum jitter.
+    Computed(fn(&S) -> (Duration, Duration)),
+}
+
 /// A function annotated with `#[handler]`.
 pub struct Handler<S: 'static> {
     /// The `type` of the messages that it handles.
     pub message: &'static str,
+    /// The senders that it accepts.
+    pub from: Senders,
     /// The name of the function.
     pub name: &'static str,
     /// The position of the function.
@@ -66,7 +88,7 @@ pub struct Every<S: 'static> {
     /// The position of the function.
     pub location: Location,
     /// The period between two runs.
-    pub period: Duration,
+    pub period: Period<S>,
     /// Writes the state as text; `None` if its type has no way.
     pub show: Option<Show<S>>,
     /// Calls the function.

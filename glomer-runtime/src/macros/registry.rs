@@ -4,91 +4,16 @@ use std::any::Any;
 use std::collections::BTreeMap;
 use std::fmt;
 
-use super::erased::{AnyEvery, AnyHandler, StateType};
-use super::function::{Every, Handler, Location};
-
-/// One annotated function, for any state type.
-pub struct Registration {
-    function: Function,
-    /// The `type` that a handler handles; `None` for a periodic function.
-    message: Option<&'static str>,
-    name: &'static str,
-    location: Location,
-    state: fn() -> StateType,
-}
-
-#[derive(Clone, Copy)]
-enum Function {
-    Handler(&'static dyn AnyHandler),
-    Every(&'static dyn AnyEvery),
-}
-
-impl fmt::Debug for Registration {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Registration")
-            .field("message", &self.message)
-            .field("name", &self.name)
-            .field("location", &self.location)
-            .finish_non_exhaustive()
-    }
-}
-
-inventory::collect!(Registration);
-
-impl Registration {
-    /// Registers a handler.
-    pub const fn handler<S: 'static>(handler: &'static Handler<S>) -> Self {
-        Self {
-            function: Function::Handler(handler),
-            message: Some(handler.message),
-            name: handler.name,
-            location: handler.location,
-            state: StateType::of::<S>,
-        }
-    }
-
-    /// Fails to compile if a type in the signature has a problem.
-    #[must_use]
-    #[track_caller]
-    pub const fn check(self, problem: Option<&'static str>) -> Self {
-        match problem {
-            None => self,
-            Some(text) => panic!("{}", text),
-        }
-    }
-
-    /// Registers a periodic function.
-    pub const fn every<S: 'static>(every: &'static Every<S>) -> Self {
-        Self {
-            function: Function::Every(every),
-            message: None,
-            name: every.name,
-            location: every.location,
-            state: StateType::of::<S>,
-        }
-    }
-}
-
-impl fmt::Display for Registration {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self {
-            name,
-            location,
-            state,
-            ..
-        } = self;
-        write!(
-            f,
-            "`{name}` at {location} uses the state type `{}`",
-            state().name
-        )
-    }
-}
+use super::erased::{AnyEvery, AnyHandler, AnyShared, StateType};
+use super::registration::{Function, GenericType, Project, React, Registration, Table};
+use crate::context::Context;
+use crate::message::{Init, Message};
 
 /// Returns all registered functions in the order of the source code. The order of the linker
 /// differs.
 fn registered() -> Vec<&'static Registration> {
-    let mut all: Vec<_> = inventory::iter::<Registration>.into_iter().collect();
+    let methods = inventory::iter::<Table>().flat_map(|table| table.methods);
+    let mut all: Vec<_> = inventory::iter::<Registration>().chain(methods).collect();
     all.sort_by_key(|it| (it.location.file, it.location.line));
     all
 }
@@ -96,71 +21,212 @@ fn registered() -> Vec<&'static Registration> {
 /// Returns the names of all functions for a type of message, or of all periodic functions for
 /// `None`.
 pub(crate) fn functions_for(message: Option<&str>) -> Vec<String> {
-    let registered = registered().into_iter();
-    let functions = registered.filter(|it| it.message == message);
-    functions
+    let mut all = registered();
+    let mut tables: Vec<Table> = inventory::iter::<Table>().copied().collect();
+    while let Some(table) = tables.pop() {
+        all.extend(table.methods);
+        tables.extend((table.parts)().iter().map(|field| field.table));
+    }
+    all.retain(|it| it.message == message);
+    all.sort_by_key(|it| (it.location.file, it.location.line));
+    let mut names: Vec<String> = all
+        .iter()
         .map(|it| format!("`{}` at {}", it.name, it.location))
-        .collect()
+        .collect();
+    names.dedup();
+    names
 }
 
-/// The functions of nodes with one state type.
+/// A function of a node, with the place of its state.
+pub(crate) struct Bound<F: ?Sized + 'static> {
+    pub(crate) function: &'static F,
+    /// The index in [`Registry::split`]: 0 for the whole state, or that of a part.
+    pub(crate) place: usize,
+    registration: &'static Registration,
+}
+
+/// The whole state of a node, or one of its parts.
+struct Place {
+    state: StateType,
+    /// The fields that lead to it, such as `store.raft`.
+    path: String,
+    /// The place of the owner, and the way from there. `None` for the whole state.
+    owner: Option<(usize, Project)>,
+}
+
+/// The functions of nodes with one state type, including those of its parts.
 pub(crate) struct Registry {
     pub(crate) state: StateType,
-    handlers: BTreeMap<&'static str, &'static dyn AnyHandler>,
-    pub(crate) every: Vec<&'static dyn AnyEvery>,
+    /// The table of the state type, if it has methods or parts.
+    table: Option<Table>,
+    /// Each owner comes before its parts.
+    places: Vec<Place>,
+    handlers: BTreeMap<&'static str, Bound<dyn AnyHandler>>,
+    /// The `init` handlers. Each part comes before its owner.
+    pub(crate) inits: Vec<Bound<dyn AnyHandler>>,
+    pub(crate) every: Vec<Bound<dyn AnyEvery>>,
+    /// The `on_change` functions with the places of their owners, innermost first.
+    reactions: Vec<(usize, React)>,
 }
 
 impl Registry {
     pub(crate) fn collect(state: StateType) -> Result<Self, StartError> {
-        let registered = registered();
-        let own = || registered.iter().filter(|it| (it.state)().id == state.id);
-        let (mut handlers, mut every) = (BTreeMap::new(), Vec::new());
-        for registration in own() {
-            let handler = match registration.function {
-                Function::Handler(handler) => handler,
-                Function::Every(function) => {
-                    every.push(function);
-                    continue;
-                }
-            };
-            let message = registration.message.unwrap_or_default();
-            if handlers.insert(message, handler).is_some() {
-                let both = own().filter(|it| it.message == Some(message)).take(2);
-                let both: String = both
-                    .map(|it| format!("  `{}` at {}\n", it.name, it.location))
-                    .collect();
-                return Err(StartError(format!(
-                    "two handlers with the state type `{}` handle `{message}`:\n{both}\
-                     remove one, or give it another type",
-                    state.name
-                )));
-            }
-        }
-        if handlers.is_empty() && every.is_empty() {
-            return Err(StartError(nothing_for(state.name, &registered)));
-        }
-        Ok(Self {
+        // `#[handlers]` and `#[derive(Parts)]` both register the parts of a type.
+        let tables = inventory::iter::<Table>().filter(|table| (table.state)().id == state.id);
+        let table = tables.max_by_key(|table| table.methods.len()).copied();
+        let mut registry = Self {
             state,
-            handlers,
-            every,
+            table,
+            places: Vec::new(),
+            handlers: BTreeMap::new(),
+            inits: Vec::new(),
+            every: Vec::new(),
+            reactions: Vec::new(),
+        };
+        let whole = Place {
+            state,
+            path: String::new(),
+            owner: None,
+        };
+        registry.add_place(whole, table)?;
+        if registry.handlers.is_empty() && registry.inits.is_empty() && registry.every.is_empty() {
+            let generic = registry.explain_generic();
+            let text = generic.unwrap_or_else(|| nothing_for(state.name, &registered()));
+            return Err(StartError(text));
+        }
+        Ok(registry)
+    }
+
+    /// Returns a warning if the state type has generic methods or parts, which the node lacks.
+    pub(crate) fn explain_generic(&self) -> Option<String> {
+        let state = self.state.name;
+        let name = state.split_once('<')?.0.rsplit("::").next()?;
+        let is_generic = inventory::iter::<GenericType>().any(|generic| generic.0 == name);
+        (is_generic && self.table.is_none()).then(|| {
+            format!(
+                "the state type `{state}` is generic, so the node lacks its methods and parts: \
+                 make it a `#[part]` of a struct with `#[derive(Parts)]`"
+            )
         })
     }
 
-    pub(crate) fn handler(&self, message: &str) -> Option<&'static dyn AnyHandler> {
-        self.handlers.get(message).copied()
+    /// Adds the functions of a type: those of its parts, its methods, and free functions.
+    fn add_place(&mut self, place: Place, table: Option<Table>) -> Result<(), StartError> {
+        let (index, id) = (self.places.len(), place.state.id);
+        self.places.push(place);
+        for field in table.iter().flat_map(|table| (table.parts)()) {
+            let part = Place {
+                state: (field.table.state)(),
+                path: match &*self.places[index].path {
+                    "" => field.name.to_owned(),
+                    owner => format!("{owner}.{}", field.name),
+                },
+                owner: Some((index, field.project)),
+            };
+            self.add_place(part, Some(field.table))?;
+            let reaction = field.on_change.map(|react| (index, react));
+            self.reactions.extend(reaction);
+        }
+        let free = inventory::iter::<Registration>().filter(|it| (it.state)().id == id);
+        let methods = table.iter().flat_map(|table| table.methods);
+        let mut own: Vec<_> = free.chain(methods).collect();
+        own.sort_by_key(|it| (it.location.file, it.location.line));
+        own.into_iter()
+            .try_for_each(|function| self.add_function(function, index))
     }
 
-    /// Returns the state as text, or `None` if its type has no way.
+    fn add_function(
+        &mut self,
+        registration: &'static Registration,
+        place: usize,
+    ) -> Result<(), StartError> {
+        let function = match registration.function {
+            Function::Handler(function) => function,
+            Function::Every(function) => {
+                self.every.push(Bound {
+                    function,
+                    place,
+                    registration,
+                });
+                return Ok(());
+            }
+        };
+        let new = Bound {
+            function,
+            place,
+            registration,
+        };
+        let message = registration.message.unwrap_or_default();
+        let earlier = match message {
+            Init::TYPE => self.inits.last().filter(|init| init.place == place),
+            _ => self.handlers.get(message),
+        };
+        if let Some(earlier) = earlier {
+            return Err(StartError(format!(
+                "two handlers with the state type `{}` handle `{message}`:\n  {}\n  {}\n\
+                 remove one, or give it another type",
+                self.state.name,
+                self.describe(earlier),
+                self.describe(&new),
+            )));
+        }
+        match message {
+            Init::TYPE => self.inits.push(new),
+            _ => drop(self.handlers.insert(message, new)),
+        }
+        Ok(())
+    }
+
+    fn describe(&self, handler: &Bound<dyn AnyHandler>) -> String {
+        let Registration { name, location, .. } = handler.registration;
+        match &*self.places[handler.place].path {
+            "" => format!("`{name}` at {location}"),
+            path => format!("`{name}` at {location}, in the part `{path}`"),
+        }
+    }
+
+    /// Returns the whole state and each of its parts, by their places.
+    pub(crate) fn split(&self, whole: Box<dyn AnyShared>) -> Vec<Box<dyn AnyShared>> {
+        let mut states = vec![whole];
+        for (owner, project) in self.places.iter().flat_map(|place| &place.owner) {
+            states.push(project(&*states[*owner]));
+        }
+        states
+    }
+
+    /// Runs the `on_change` functions if the node is ready and its state may have changed.
+    pub(crate) fn react(&self, context: &Context, states: &[Box<dyn AnyShared>]) {
+        let is_ready = context.core.life.is_ready.get();
+        if !self.reactions.is_empty() && is_ready && states[0].take_change() {
+            // The step may be that of a task, so there is no current message.
+            let mut own = Context::new(context.core.clone());
+            own.set_request(context.node_id(), None, 0);
+            for (owner, react) in &self.reactions {
+                react(&*states[*owner], &own);
+            }
+        }
+    }
+
+    pub(crate) fn handler(&self, message: &str) -> Option<&Bound<dyn AnyHandler>> {
+        self.handlers.get(message)
+    }
+
+    /// Returns the state as text, or `None` if it is neither `Debug` nor `Serialize`.
     pub(crate) fn show(&self, state: &dyn Any) -> Option<String> {
-        let mut handlers = self.handlers.values();
-        let by_handler = handlers.find_map(|handler| handler.show(state));
-        by_handler.or_else(|| self.every.iter().find_map(|every| every.show(state)))
+        if let Some(table) = self.table {
+            return table.show.show(state);
+        }
+        // Without a table, there are no parts, so all functions have this state.
+        let mut handlers = self.handlers.values().chain(&self.inits);
+        let by_handler = handlers.find_map(|handler| handler.function.show(state));
+        by_handler.or_else(|| self.every.iter().find_map(|it| it.function.show(state)))
     }
 
-    /// Returns the functions of this program with another state type.
+    /// Returns the functions of this program that belong neither to the state nor to a part.
     pub(crate) fn others(&self) -> impl Iterator<Item = &'static Registration> {
+        let is_own = |id| self.places.iter().any(|place| place.state.id == id);
         let registered = registered().into_iter();
-        registered.filter(|it| (it.state)().id != self.state.id)
+        registered.filter(move |it| !is_own((it.state)().id))
     }
 
     /// Returns the functions with another state type that are probably meant for this node.
@@ -182,7 +248,9 @@ impl Registry {
     /// Explains that this node has no handler for a message: lists the types that it handles, and
     /// handlers of other nodes.
     pub(crate) fn explain_missing(&self, message: &str) -> String {
-        let known: Vec<_> = self.handlers.keys().copied().collect();
+        let mut known: Vec<_> = self.handlers.keys().copied().collect();
+        known.extend(self.inits.first().map(|_| Init::TYPE));
+        known.sort_unstable();
         let mut text = format!(
             "no handler for `{message}`; this node handles {}",
             known.join(", ")

@@ -60,10 +60,10 @@ impl<'de, T: Deserialize<'de>> ReadBody<'de> for T {}
             the request reads it, or return a type that has both; \
             if it is a `Result`, write `Result<_, _>`, so that its `Err` is sent as an error"
 )]
-pub trait Reply: Serialize + 'static {}
+pub trait Reply: Serialize {}
 
 #[diagnostic::do_not_recommend]
-impl<T: Serialize + 'static> Reply for T {}
+impl<T: Serialize> Reply for T {}
 
 /// The type of a reply that an rpc reads.
 #[diagnostic::on_unimplemented(
@@ -81,13 +81,13 @@ impl<T: DeserializeOwned> ReadReply for T {}
     message = "`{Self}` cannot be sent as an error",
     label = "the error of a handler implements `Into<glomer_runtime::Error>`",
     note = "return `Result<_, Error>`, and choose a code where it fails, such as \
-            `Err(Error::precondition_failed(text))` or `.map_err(Error::abort)?`; \
+            `Err(Error::precondition_failed(text))` or `.or_crash()?`; \
             or return an error type of your own, and choose the code in `impl From<…> for Error`"
 )]
-pub trait ErrorType: Into<Error> + 'static {}
+pub trait ErrorType: Into<Error> {}
 
 #[diagnostic::do_not_recommend]
-impl<E: Into<Error> + 'static> ErrorType for E {}
+impl<E: Into<Error>> ErrorType for E {}
 
 /// Any `Result`, whatever its name.
 pub trait AnyResult {

@@ -5,6 +5,7 @@ use std::borrow::Cow;
 use serde::de::value::StrDeserializer;
 use serde::de::{self, DeserializeOwned, DeserializeSeed, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, forward_to_deserialize_any};
+use serde_json::Value;
 
 use super::error::Error;
 use super::fields::Fields;
@@ -40,11 +41,16 @@ pub(crate) fn decode_error(body: &RawBody<'_>) -> Error {
     struct ErrorBody {
         code: u32,
         #[serde(default)]
-        text: String,
+        text: Value,
     }
     let header = Shown::Nothing;
     match parse(Reader { body, header }) {
-        Ok(ErrorBody { code, text }) => Error::received(code, text),
+        // The code counts, whatever the text is.
+        Ok(ErrorBody { code, text }) => match text {
+            Value::Null => Error::received(code, ""),
+            Value::String(text) => Error::received(code, text),
+            other => Error::received(code, other.to_string()),
+        },
         Err(fault) => Error::crash(format!("malformed error reply: {fault}")),
     }
 }

@@ -7,14 +7,17 @@ use std::fmt;
 ///
 /// A handler that returns `Result<T, E>` with `E: Into<Error>` replies with an `error` body on
 /// `Err`. An rpc that gets an `error` body returns `Err(Error)`. Each name of the table in
-/// Maelstrom's `doc/protocol.md` has a constructor; [`custom`](Self::custom) makes errors with
-/// codes of your own.
+/// Maelstrom's `doc/protocol.md` has a constructor and a constant; [`custom`](Self::custom) makes
+/// errors with codes of your own. [`OrError`] converts any other error.
 ///
 /// ```
 /// use glomer_runtime::Error;
 ///
 /// let error = Error::precondition_failed("expected 4, found 5");
-/// assert_eq!(error.code(), 22);
+/// match error.code() {
+///     Error::PRECONDITION_FAILED | Error::KEY_DOES_NOT_EXIST => {}
+///     other => panic!("unexpected code {other}"),
+/// }
 /// assert!(error.is_definite());
 /// assert_eq!(error.to_string(), "precondition-failed (22): expected 4, found 5");
 /// ```
@@ -22,15 +25,22 @@ use std::fmt;
 pub struct Error {
     code: u32,
     text: Cow<'static, str>,
+    /// Whether the code is definite only for the last attempt of an operation.
+    follows_indefinite: bool,
 }
 
 macro_rules! table {
-    ($($code:literal $name:literal $function:ident $definite:literal $doc:literal)*) => {
+    ($($code:literal $name:literal $function:ident $constant:ident $definite:literal $doc:literal)*) => {
         impl Error {
+            $(
+                #[doc = concat!("The [code](Self::code) of `", $name, "`.")]
+                pub const $constant: u32 = $code;
+            )*
+
             $(
                 #[doc = concat!("Error ", $code, ", `", $name, "`: ", $doc)]
                 pub fn $function(text: impl Into<Cow<'static, str>>) -> Self {
-                    Self { code: $code, text: text.into() }
+                    Self::received($code, text)
                 }
             )*
 
@@ -42,11 +52,8 @@ macro_rules! table {
                 }
             }
 
-            /// Returns whether the operation certainly did not happen and never will.
-            ///
-            /// After an indefinite error, the operation may have happened, or may still happen.
-            /// Codes outside the table are indefinite, as in Maelstrom.
-            pub fn is_definite(&self) -> bool {
+            /// Returns whether Maelstrom's table calls the code definite.
+            pub(crate) fn has_definite_code(&self) -> bool {
                 match self.code {
                     $($code => $definite,)*
                     _ => false,
@@ -57,27 +64,27 @@ macro_rules! table {
 }
 
 table! {
-    0 "timeout" timeout false
+    0 "timeout" timeout TIMEOUT false
         "no reply came in time. The operation may have happened."
-    1 "node-not-found" node_not_found true
+    1 "node-not-found" node_not_found NODE_NOT_FOUND true
         "the receiver of the request does not exist."
-    10 "not-supported" not_supported true
+    10 "not-supported" not_supported NOT_SUPPORTED true
         "this node does not implement the operation."
-    11 "temporarily-unavailable" temporarily_unavailable true
+    11 "temporarily-unavailable" temporarily_unavailable TEMPORARILY_UNAVAILABLE true
         "the node cannot do the operation now, and did not do it."
-    12 "malformed-request" malformed_request true
+    12 "malformed-request" malformed_request MALFORMED_REQUEST true
         "the request does not have the form that the operation needs."
-    13 "crash" crash false
+    13 "crash" crash CRASH false
         "something went wrong. The operation may have happened."
-    14 "abort" abort true
+    14 "abort" abort ABORT true
         "something went wrong before the operation took effect."
-    20 "key-does-not-exist" key_does_not_exist true
+    20 "key-does-not-exist" key_does_not_exist KEY_DOES_NOT_EXIST true
         "the operation needs a key that does not exist."
-    21 "key-already-exists" key_already_exists true
+    21 "key-already-exists" key_already_exists KEY_ALREADY_EXISTS true
         "the operation creates a key that already exists."
-    22 "precondition-failed" precondition_failed true
+    22 "precondition-failed" precondition_failed PRECONDITION_FAILED true
         "a condition of the operation is false, such as the expected value of a compare-and-set."
-    30 "txn-conflict" txn_conflict true
+    30 "txn-conflict" txn_conflict TXN_CONFLICT true
         "the transaction was aborted because it conflicts with another one."
 }
 
@@ -99,10 +106,7 @@ impl Error {
             "error code {code} is reserved by the protocol; use 1000 or above, \
              or the constructor of its name, such as `Error::abort`"
         );
-        Self {
-            code,
-            text: text.into(),
-        }
+        Self::received(code, text)
     }
 
     /// Creates the error that another node sent, with any code.
@@ -115,10 +119,34 @@ impl Error {
         Self {
             code,
             text: text.into(),
+            follows_indefinite: false,
         }
     }
 
-    /// Returns the code.
+    /// Returns whether the operation certainly did not happen and never will.
+    ///
+    /// After an indefinite error, the operation may have happened, or may still happen. Codes
+    /// outside the table are indefinite, as in Maelstrom. An error of
+    /// [`retry`](crate::Context::retry) is also indefinite if an earlier attempt was.
+    pub fn is_definite(&self) -> bool {
+        self.has_definite_code() && !self.follows_indefinite
+    }
+
+    /// Notes that an earlier attempt of the operation may have taken effect.
+    pub(crate) fn after_indefinite_attempt(mut self) -> Self {
+        self.follows_indefinite = self.has_definite_code();
+        self
+    }
+
+    /// Returns the error for a reply, in which only the code says whether it is definite.
+    pub(crate) fn as_reply(&self) -> Cow<'_, Self> {
+        if self.follows_indefinite {
+            return Cow::Owned(Self::timeout(self.to_string()));
+        }
+        Cow::Borrowed(self)
+    }
+
+    /// Returns the code. Compare it with constants such as [`Error::PRECONDITION_FAILED`].
     pub fn code(&self) -> u32 {
         self.code
     }
@@ -131,15 +159,19 @@ impl Error {
 
 impl fmt::Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} ({}): {}", self.name(), self.code, self.text)
+        write!(f, "{} ({}): {}", self.name(), self.code, self.text)?;
+        if self.follows_indefinite {
+            f.write_str("; an earlier attempt may have taken effect")?;
+        }
+        Ok(())
     }
 }
 
 impl std::error::Error for Error {}
 
 /// The errors that handlers convert with `?`. It is unknown whether the operation took effect
-/// before them, so they become `crash`, which is indefinite. Use `.map_err(|e|
-/// Error::abort(e.to_string()))` if it certainly did not.
+/// before them, so they become `crash`, which is indefinite. Use [`OrError::or_abort`] if it
+/// certainly did not.
 macro_rules! crash_from {
     ($($source:ty)*) => {
         $(impl From<$source> for Error {
@@ -154,6 +186,9 @@ crash_from! {
     serde_json::Error
     std::io::Error
     std::fmt::Error
+    std::char::ParseCharError
+    std::net::AddrParseError
+    std::str::ParseBoolError
     std::num::ParseIntError
     std::num::ParseFloatError
     std::num::TryFromIntError
@@ -162,4 +197,45 @@ crash_from! {
     std::time::SystemTimeError
     Box<dyn std::error::Error>
     Box<dyn std::error::Error + Send + Sync>
+}
+
+/// Converts any error that implements `Display`, such as `anyhow::Error` or a type of your own,
+/// into an [`Error`]. The prelude imports this trait.
+///
+/// ```
+/// use glomer_runtime::prelude::*;
+///
+/// #[handler("decode", reply = "text")]
+/// fn decode(units: Vec<u16>) -> Result<String, Error> {
+///     let text = String::from_utf16(&units).or_abort()?;
+///     Ok(text)
+/// }
+///
+/// assert_eq!(decode(vec![0xd800]).unwrap_err().code(), Error::ABORT);
+/// ```
+pub trait OrError<T> {
+    /// Converts the error to 13 crash: the operation may have happened.
+    ///
+    /// # Errors
+    ///
+    /// If `self` is an error.
+    fn or_crash(self) -> Result<T, Error>;
+
+    /// Converts the error to 14 abort. Use it only if the operation certainly did not happen.
+    ///
+    /// # Errors
+    ///
+    /// If `self` is an error.
+    fn or_abort(self) -> Result<T, Error>;
+}
+
+// With `{:#}`, errors such as those of `anyhow` include their causes.
+impl<T, E: fmt::Display> OrError<T> for Result<T, E> {
+    fn or_crash(self) -> Result<T, Error> {
+        self.map_err(|error| Error::crash(format!("{error:#}")))
+    }
+
+    fn or_abort(self) -> Result<T, Error> {
+        self.map_err(|error| Error::abort(format!("{error:#}")))
+    }
 }

@@ -12,7 +12,7 @@ mod types;
 pub(crate) mod write;
 
 pub use bounds::{AnyResult, ErrorType, Field, FieldOf, ReadBody, ReadReply, Reply, field};
-pub use error::Error;
+pub use error::{Error, OrError};
 pub use fields::Fields;
 pub use init::Init;
 pub use name::{NodeName, NodeNameError, SERVICES, is_client, is_service};

@@ -320,17 +320,23 @@ impl<'a> RawBody<'a> {
 }
 
 /// The fields of a reply, until the future of its rpc reads them. Only the future knows their types.
-pub(crate) struct KeptReply(Vec<(Box<str>, Box<str>)>);
+pub(crate) struct KeptReply {
+    pub(crate) kind: Box<str>,
+    fields: Vec<(Box<str>, Box<str>)>,
+}
 
 impl KeptReply {
     pub(crate) fn of(body: &RawBody<'_>) -> KeptReply {
         let fields = body.fields(Shown::Nothing);
         let fields = fields.map(|field| (Box::from(&*field.name), Box::from(field.value)));
-        KeptReply(fields.collect())
+        KeptReply {
+            kind: body.kind.as_deref().unwrap_or_default().into(),
+            fields: fields.collect(),
+        }
     }
 
     pub(crate) fn body(&self) -> RawBody<'_> {
-        let fields = self.0.iter().map(|(name, value)| RawField {
+        let fields = self.fields.iter().map(|(name, value)| RawField {
             name: Cow::Borrowed(name),
             value,
             is_header: false,

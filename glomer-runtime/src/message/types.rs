@@ -28,6 +28,13 @@
 /// cx.send("n2", Lookup { key: "a".into() });
 /// assert_eq!(cx.sent()[0].body["type"], "lookup");
 /// ```
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` is not a type of message",
+    label = "has no `type` and no type of reply",
+    note = "send the struct that a handler defines: `#[handler(\"gossip\")] fn gossip(message: u64)` \
+            defines `Gossip {{ message }}`; for a message that another program handles, derive \
+            `serde::Serialize` for a struct, and implement `Message` for it"
+)]
 pub trait Message {
     /// The `type` of the body.
     const TYPE: &'static str;
@@ -42,6 +49,7 @@ pub trait Message {
 }
 
 /// A borrowed message, to send one message to many nodes without a clone.
+#[diagnostic::do_not_recommend]
 impl<M: Message> Message for &M {
     const TYPE: &'static str = M::TYPE;
     const REPLY_FIELD: Option<&'static str> = M::REPLY_FIELD;
@@ -76,6 +84,8 @@ impl<M: Message> Message for &M {
 /// The runtime writes them in the same way.
 ///
 /// When a node sends a `T`, the runtime omits its fields with these names and writes its own. A
-/// reply that is a struct with such a field is an error, since its value would be lost.
+/// reply with such a field is an error, since its value would be lost. The exceptions are whole
+/// bodies: a map that repeats the header of the request or of the reply, as in the example, and a
+/// `RawValue`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Body<T>(pub T);

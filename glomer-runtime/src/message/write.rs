@@ -85,8 +85,7 @@ pub(crate) fn message<T: Serialize + ?Sized>(
             out.extend_from_slice(in_reply_to.as_bytes());
         }
     }
-    let is_reply = matches!(header, Header::Ok { .. });
-    append(out, is_reply, only, fields)?;
+    append(out, &header, only, fields)?;
     out.extend_from_slice(b"}}\n");
     draft.whole = true;
     Ok(())
@@ -126,15 +125,16 @@ impl Drop for Draft<'_> {
 /// Appends fields to an open object that already has some.
 fn append<T: Serialize + ?Sized>(
     out: &mut Vec<u8>,
-    is_reply: bool,
+    header: &Header<'_>,
     only: Option<&'static str>,
     fields: &T,
 ) -> serde_json::Result<()> {
     let start = out.len();
     let mut is_raw = false;
+    let mut omitted = Omitted::new(header);
     let output = WithoutHeader {
         json: &mut json(out),
-        is_reply,
+        omitted: &mut omitted,
         is_raw: &mut is_raw,
     };
     match only {
@@ -147,6 +147,11 @@ fn append<T: Serialize + ?Sized>(
     }
     if is_raw {
         rewrite(out, start)?;
+    }
+    if let Some(name) = &omitted.lost
+        && !omitted.is_whole_body
+    {
+        return Err(taken(name));
     }
     match &out[start..] {
         b"{}" | b"null" => out.truncate(start),
@@ -167,6 +172,49 @@ fn rewrite(out: &mut Vec<u8>, start: usize) -> serde_json::Result<()> {
     let body = RawBody::of(text).map_err(|_| no_object(text.as_bytes()))?;
     out.extend(body.headless()?);
     Ok(())
+}
+
+/// The keys of a map that have names of the header. A reply may omit them only if they are a
+/// header, not data.
+struct Omitted<'h> {
+    /// The type and the `msg_id` of the request, if the map is its reply.
+    request: Option<(&'h str, &'h str)>,
+    /// Whether the map has the type of the request or of the reply.
+    is_whole_body: bool,
+    /// The first key whose value is not in the header of the request or of the reply.
+    lost: Option<String>,
+}
+
+impl<'h> Omitted<'h> {
+    fn new(header: &Header<'h>) -> Self {
+        let request = match *header {
+            Header::Ok {
+                kind, in_reply_to, ..
+            } => Some((kind, in_reply_to)),
+            _ => None,
+        };
+        Self {
+            request,
+            is_whole_body: false,
+            lost: None,
+        }
+    }
+
+    fn add(&mut self, name: &str, json: &[u8]) {
+        let Some((kind, msg_id)) = self.request else {
+            return;
+        };
+        let is_repeated = if name == "type" {
+            let text: String = serde_json::from_slice(json).unwrap_or_default();
+            self.is_whole_body = matches!(text.strip_prefix(kind), Some("" | "_ok"));
+            self.is_whole_body
+        } else {
+            json == msg_id.as_bytes() || json == b"null"
+        };
+        if !is_repeated {
+            self.lost.get_or_insert_with(|| name.to_owned());
+        }
+    }
 }
 
 #[cold]
@@ -194,16 +242,14 @@ fn taken(name: &str) -> serde_json::Error {
 
 /// Makes `serde_json` write a value without the fields of the header, which the runtime writes
 /// itself. A body that a node passes on has such fields.
-struct WithoutHeader<'s, 'o> {
+struct WithoutHeader<'s, 'o, 'h> {
     json: &'s mut JsonWriter<'o>,
-    /// Whether the value is a reply. A reply that is a struct with a field of the header is an
-    /// error.
-    is_reply: bool,
+    omitted: &'s mut Omitted<'h>,
     /// Whether `serde_json` got a text to write unchanged.
     is_raw: &'s mut bool,
 }
 
-impl WithoutHeader<'_, '_> {
+impl WithoutHeader<'_, '_, '_> {
     fn check(&self, variant: &str) -> serde_json::Result<()> {
         if is_header(variant) {
             return Err(taken(variant));
@@ -220,14 +266,14 @@ macro_rules! forward {
     };
 }
 
-impl<'s, 'o> Serializer for WithoutHeader<'s, 'o> {
+impl<'s, 'o, 'h> Serializer for WithoutHeader<'s, 'o, 'h> {
     type Ok = ();
     type Error = serde_json::Error;
     type SerializeSeq = <&'s mut JsonWriter<'o> as Serializer>::SerializeSeq;
     type SerializeTuple = <&'s mut JsonWriter<'o> as Serializer>::SerializeTuple;
     type SerializeTupleStruct = <&'s mut JsonWriter<'o> as Serializer>::SerializeTupleStruct;
     type SerializeTupleVariant = <&'s mut JsonWriter<'o> as Serializer>::SerializeTupleVariant;
-    type SerializeMap = Map<<&'s mut JsonWriter<'o> as Serializer>::SerializeMap>;
+    type SerializeMap = Map<'s, 'h, <&'s mut JsonWriter<'o> as Serializer>::SerializeMap>;
     type SerializeStruct = Struct<<&'s mut JsonWriter<'o> as Serializer>::SerializeStruct>;
     type SerializeStructVariant = <&'s mut JsonWriter<'o> as Serializer>::SerializeStructVariant;
 
@@ -308,7 +354,8 @@ impl<'s, 'o> Serializer for WithoutHeader<'s, 'o> {
         Ok(Map {
             entries: self.json.serialize_map(len)?,
             name: Vec::new(),
-            is_left_out: false,
+            left_out: None,
+            omitted: self.omitted,
         })
     }
 
@@ -320,13 +367,14 @@ impl<'s, 'o> Serializer for WithoutHeader<'s, 'o> {
         *self.is_raw = name.starts_with("$serde_json::private::");
         Ok(Struct {
             fields: self.json.serialize_struct(name, len)?,
-            is_reply: self.is_reply,
+            is_reply: self.omitted.request.is_some(),
         })
     }
 }
 
 struct Struct<C> {
     fields: C,
+    /// In a reply, a field with a name of the header is an error.
     is_reply: bool,
 }
 
@@ -354,32 +402,36 @@ impl<C: SerializeStruct<Ok = (), Error = serde_json::Error>> SerializeStruct for
     }
 }
 
-struct Map<C> {
+struct Map<'s, 'h, C> {
     entries: C,
     /// The last key, as JSON.
     name: Vec<u8>,
-    is_left_out: bool,
+    /// The last key, if it is a name of the header.
+    left_out: Option<String>,
+    omitted: &'s mut Omitted<'h>,
 }
 
-impl<C: SerializeMap<Ok = (), Error = serde_json::Error>> SerializeMap for Map<C> {
+impl<C: SerializeMap<Ok = (), Error = serde_json::Error>> SerializeMap for Map<'_, '_, C> {
     type Ok = ();
     type Error = serde_json::Error;
 
     fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> serde_json::Result<()> {
         self.name.clear();
         serde_json::to_writer(&mut self.name, key)?;
-        self.is_left_out = match &self.name[..] {
-            [b'"', name @ .., b'"'] => str::from_utf8(name).is_ok_and(is_header),
-            _ => false,
+        let name = match &self.name[..] {
+            [b'"', name @ .., b'"'] => str::from_utf8(name).ok(),
+            _ => None,
         };
-        if self.is_left_out {
+        self.left_out = name.filter(|name| is_header(name)).map(str::to_owned);
+        if self.left_out.is_some() {
             return Ok(());
         }
         self.entries.serialize_key(key)
     }
 
     fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> serde_json::Result<()> {
-        if self.is_left_out {
+        if let Some(name) = &self.left_out {
+            self.omitted.add(name, &serde_json::to_vec(value)?);
             return Ok(());
         }
         self.entries.serialize_value(value)

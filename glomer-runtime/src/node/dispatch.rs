@@ -1,11 +1,9 @@
 //! Dispatches a message: to `init`, to a handler, or to a pending rpc.
 
 use super::Node;
-use crate::context::Context;
-use crate::core::{Identity, TimerAction};
 use crate::log::Level;
-use crate::macros::{AnyHandler, AnyShared};
-use crate::message::decode::{decode, decode_error};
+use crate::macros::{AnyHandler, Bound};
+use crate::message::decode::decode_error;
 use crate::message::read::{Envelope, KeptReply, RawBody};
 use crate::message::{Error, Init, Message};
 use crate::panic;
@@ -30,20 +28,19 @@ impl<S: 'static> Node<S> {
             return self.core.reply_with_error(request, &error);
         };
         if kind == Init::TYPE {
-            return self.init(body);
+            return self.init(envelope);
         }
-        let state = self.state.as_ref();
-        let Some(state) = state.filter(|_| self.core.life.is_ready.get()) else {
-            let why = match &self.state {
+        if !self.core.life.is_ready.get() {
+            let why = match self.states.first() {
                 None => "this node does not know its name yet",
                 Some(_) => "this node is not ready: its `init` has not succeeded",
             };
             let error =
                 Error::temporarily_unavailable(format!("`{kind}` came before `init`; {why}"));
             return self.core.reply_with_error(request, &error);
-        };
+        }
         match self.registry.handler(kind) {
-            Some(handler) => run_handler(&self.context, &**state, handler, body),
+            Some(handler) => self.run_handler(handler, body),
             None => {
                 let error = Error::not_supported(self.registry.explain_missing(kind));
                 self.core.reply_with_error(request, &error);
@@ -78,61 +75,16 @@ impl<S: 'static> Node<S> {
         }
     }
 
-    pub(super) fn init(&mut self, body: &RawBody<'_>) {
-        let request = &self.context.request;
-        let init = match decode::<Init>(body) {
-            Ok(init) => init,
-            Err(error) => return self.core.reply_with_error(request, &error),
+    pub(super) fn run_handler(&self, handler: &Bound<dyn AnyHandler>, body: &RawBody<'_>) {
+        let (context, function) = (&self.context, handler.function);
+        self.core.begin_turn();
+        let run = || {
+            function.call(context, &*self.states[handler.place], body);
+            self.registry.react(context, &self.states);
         };
-        if let Some(identity) = self.core.identity.get() {
-            if identity.node_id == init.node_id {
-                // The network may deliver `init` twice, and each request gets a reply.
-                return if self.core.life.is_ready.get() {
-                    self.core.reply::<Init>(request, Ok(()));
-                } else if self.core.is_init_running() {
-                    self.core.life.joined.borrow_mut().push(request.clone());
-                } else {
-                    self.run_init_handler(body);
-                };
-            }
-            let text = format!("this node is already called {}", identity.node_id);
-            return self
-                .core
-                .reply_with_error(request, &Error::precondition_failed(text));
-        }
-        let make = &mut self.make;
-        let state = match panic::catch(|| make(&init)) {
-            Ok(state) => state,
-            Err(report) => {
-                self.core
-                    .log(Level::Error, || format!("creating the state {report}"));
-                let error = Error::crash("the node could not create its state");
-                return self.core.reply_with_error(request, &error);
-            }
-        };
-        let known = self.names.take_if(|names| **names == *init.node_ids);
-        let node_ids = known.unwrap_or_else(|| init.node_ids.into());
-        let identity = Identity::new(init.node_id, node_ids);
-        // Only this line sets the identity, and it was unset above.
-        let _ = self.core.identity.set(identity);
-        self.core.init_came();
-        self.core.log(Level::Info, || {
-            format!("node {} starts", self.core.node_id())
-        });
-        for (index, every) in self.registry.every.iter().enumerate() {
-            let due = self.core.now.get().saturating_add(every.period());
-            self.core.timers.set(due, TimerAction::RunEvery(index));
-        }
-        self.state = Some(state);
-        self.run_init_handler(body);
-    }
-
-    /// Runs the `init` handler, or replies to `init` if there is none.
-    pub(super) fn run_init_handler(&self, body: &RawBody<'_>) {
-        let Some(state) = &self.state else { return };
-        match self.registry.handler(Init::TYPE) {
-            Some(handler) => run_handler(&self.context, &**state, handler, body),
-            None => self.core.reply::<Init>(&self.context.request, Ok(())),
+        if let Err(report) = panic::catch(run) {
+            self.core
+                .panicked(function, &report, Some(&context.request));
         }
     }
 }
@@ -140,17 +92,4 @@ impl<S: 'static> Node<S> {
 /// Recognizes replies also by their type, since some peers reply to messages that expect no reply.
 fn is_reply(kind: &str) -> bool {
     kind == "error" || kind.ends_with("_ok")
-}
-
-fn run_handler(
-    context: &Context,
-    state: &dyn AnyShared,
-    handler: &'static dyn AnyHandler,
-    body: &RawBody<'_>,
-) {
-    let core = &context.core;
-    core.begin_turn();
-    if let Err(report) = panic::catch(|| handler.call(context, state, body)) {
-        core.panicked(handler, &report, Some(&context.request));
-    }
 }

@@ -1,7 +1,6 @@
-//! Runs what is due: timers, periodic functions, and tasks that can continue.
+//! Runs what is due: timers, and tasks that can continue.
 
 use std::task::Poll;
-use std::time::Duration;
 
 use super::{MAX_TURNS, Node};
 use crate::core::{TimerAction, TimerKey};
@@ -17,6 +16,9 @@ impl<S: 'static> Node<S> {
         }
         let mut turns = MAX_TURNS + due.len();
         for key in due {
+            if self.is_over() {
+                return;
+            }
             let Some(timer) = self.core.timers.take(key) else {
                 continue;
             };
@@ -37,44 +39,31 @@ impl<S: 'static> Node<S> {
         self.run_tasks(&mut turns);
     }
 
-    pub(super) fn run_every(&mut self, index: usize, due: Duration) {
-        let Some(state) = &self.state else { return };
-        let every = self.registry.every[index];
-        let now = self.core.now.get();
-        // Keeps the rhythm, but does not catch up on missed runs.
-        let is_late = due.saturating_add(every.period()) <= now;
-        let since = if is_late { now } else { due };
-        let next = since.saturating_add(every.period());
-        self.core.timers.set(next, TimerAction::RunEvery(index));
-        if !self.core.life.is_ready.get() {
-            return;
-        }
-        self.context.set_request(self.core.node_id(), None, 0);
-        self.core.begin_turn();
-        let run = || every.call(&self.context, &**state, &self.runs[index]);
-        if let Err(report) = panic::catch(run) {
-            self.core.panicked(every, &report, None);
-        }
-    }
-
     pub(super) fn run_tasks(&mut self, turns: &mut usize) {
         if self.core.tasks.len() == 0 {
             return;
         }
         while *turns > 0
+            && !self.is_over()
             && let Some(mut running) = self.core.tasks.next_ready()
         {
             *turns -= 1;
             self.core.begin_turn();
-            match panic::catch(|| running.poll()) {
+            let is_init = self.core.life.init_task.get() == Some(running.number());
+            let step = || {
+                let progress = running.poll();
+                self.registry.react(&self.context, &self.states);
+                progress
+            };
+            match panic::catch(step) {
                 Ok(Poll::Pending) => self.core.tasks.park(running),
+                Ok(Poll::Ready(())) if is_init => self.continue_init(),
                 Ok(Poll::Ready(())) => {}
                 Err(report) => {
-                    let is_hook = self.core.life.init_task.get() == Some(running.number());
                     let task = running.task;
                     let request = task.request.as_deref();
                     self.core.panicked(&task.what, &report, request);
-                    if is_hook {
+                    if is_init {
                         let error = Error::crash(format!("{} panicked", task.what));
                         self.core.init_ended(Some(error));
                     }

@@ -2,19 +2,21 @@
 
 mod dispatch;
 mod due;
+mod init;
+mod periodic;
 mod states;
 
 pub use self::states::StateBudget;
 pub(crate) use self::states::StateChanges;
 
 use std::any::Any;
-use std::cell::Cell;
 use std::fmt;
 use std::marker::PhantomData;
 use std::rc::Rc;
 use std::task::Waker;
 use std::time::Duration;
 
+use self::periodic::Schedule;
 use crate::context::{Context, Shared};
 use crate::core::{Contents, Core, Output, Storage};
 use crate::log::{Level, Record, excerpt};
@@ -84,14 +86,17 @@ pub(crate) const OVER: &str = "the node ends, as `end_on_panic` demands: a handl
 pub struct Node<S: 'static> {
     registry: Registry,
     make: MakeState,
-    state: Option<Box<dyn AnyShared>>,
+    /// The whole state, and then its parts. Empty before `init`.
+    states: Vec<Box<dyn AnyShared>>,
+    /// The line of the last `init`, for the `init` handlers that have not run yet.
+    init_line: String,
     state_type: PhantomData<fn(S) -> S>,
     /// The time of the current turn.
     turn: Duration,
     core: Rc<Core>,
     context: Context,
-    /// The task of each periodic function's last run, if that run waited.
-    runs: Vec<Cell<Option<u64>>>,
+    /// The progress of each periodic function.
+    schedules: Vec<Schedule>,
     lines: u64,
     room: Room,
     /// The shared names of all nodes, which the node uses if `init` has the same ones.
@@ -128,7 +133,7 @@ impl AnyNode {
     ///
     /// If the state is [borrowed](Shared::with).
     pub fn any_state(&self, look: &mut dyn FnMut(&dyn Any)) {
-        if let Some(state) = &self.state {
+        if let Some(state) = self.states.first() {
             state.look(look);
         }
     }
@@ -175,11 +180,17 @@ impl<S: 'static> Node<S> {
     fn of_type(seed: u64, state: StateType, make: MakeState) -> Result<Self, StartError> {
         let core = Core::new(seed);
         let registry = Registry::collect(state)?;
+        if let Some(warning) = registry.explain_generic() {
+            core.log(Level::Warn, || warning);
+        }
+        let later_inits = registry.inits.len().saturating_sub(1);
+        core.life.later_inits.set(later_inits);
         Ok(Self {
-            runs: registry.every.iter().map(|_| Cell::default()).collect(),
+            schedules: registry.every.iter().map(Schedule::new).collect(),
             registry,
             make,
-            state: None,
+            states: Vec::new(),
+            init_line: String::new(),
             state_type: PhantomData,
             turn: Duration::ZERO,
             context: Context::new(core.clone()),
@@ -431,7 +442,7 @@ impl<S: 'static> Node<S> {
     ///
     /// Another thread may cause an earlier deadline; see [`set_waker`](Self::set_waker).
     pub fn deadline(&self) -> Option<Duration> {
-        self.core.deadline()
+        self.core.deadline().filter(|_| !self.is_over())
     }
 
     /// Takes the actions that the driver must do, such as sending messages.
@@ -459,7 +470,7 @@ impl<S: 'static> Node<S> {
     ///
     /// If the state is [borrowed](Shared::with).
     pub fn state<R>(&self, look: impl FnOnce(&S) -> R) -> Option<R> {
-        let state: &dyn Any = self.state.as_deref()?;
+        let state: &dyn Any = &**self.states.first()?;
         Some(state.downcast_ref::<Shared<S>>()?.read(look))
     }
 
@@ -497,7 +508,7 @@ impl<S: 'static> Node<S> {
     ///
     /// If the state is [borrowed](Shared::with).
     pub fn state_text(&self) -> Option<String> {
-        self.registry.show(self.state.as_deref()?)
+        self.registry.show(&**self.states.first()?)
     }
 
     /// Takes the new log records. The node keeps up to 4 MiB of them, and drops the oldest beyond
@@ -521,13 +532,17 @@ impl<S: 'static> Node<S> {
     /// Returns the longest period of its periodic functions, or zero if it has none. Within this
     /// time, an [idle](Self::is_idle) node runs each of them.
     pub fn longest_period(&self) -> Duration {
-        let periods = self.registry.every.iter().map(|every| every.period());
+        let periods = self.schedules.iter().map(|schedule| schedule.longest);
+        let periods = periods.filter(|period| *period < Duration::MAX);
         periods.max().unwrap_or_default()
     }
 
     /// Ends the input. All pending rpcs fail. Requests whose handlers still wait after that get
     /// error 0, and their handlers are dropped.
     pub fn finish(&mut self, now: Duration) {
+        if self.is_over() {
+            return;
+        }
         self.advance(now);
         self.core.release();
         self.core.end();
@@ -535,6 +550,9 @@ impl<S: 'static> Node<S> {
         let mut turns = MAX_TURNS + 4 * self.core.tasks.len();
         while turns > 0 && self.core.tasks.begin_round() {
             self.run_tasks(&mut turns);
+            if self.is_over() {
+                return;
+            }
         }
         for task in self.core.tasks.take_all() {
             if let Some(request) = &task.request {

@@ -53,7 +53,7 @@ use crate::message::{Error, Message};
 ///     loop {
 ///         let sum: u64 = kv.read_or("sum", 0).await?;
 ///         match kv.cas_or_create("sum", sum, sum + delta).await {
-///             Err(error) if error.code() == 22 => continue,
+///             Err(error) if error.code() == Error::PRECONDITION_FAILED => continue,
 ///             result => return result,
 ///         }
 ///     }
@@ -284,7 +284,9 @@ impl<T: DeserializeOwned> Future for KvValueOr<T> {
     fn poll(mut self: Pin<&mut Self>, cx: &mut task::Context<'_>) -> Poll<Self::Output> {
         let value = task::ready!(Pin::new(&mut self.value).poll(cx));
         Poll::Ready(match value {
-            Err(error) if error.code() == 20 => self.default.take().ok_or(error),
+            Err(error) if error.code() == Error::KEY_DOES_NOT_EXIST => {
+                self.default.take().ok_or(error)
+            }
             value => value,
         })
     }

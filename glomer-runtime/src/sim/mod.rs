@@ -95,7 +95,7 @@
 //!     loop {
 //!         let sum: u64 = kv.read_or("sum", 0).await?;
 //!         match kv.cas_or_create("sum", sum, sum + delta).await {
-//!             Err(error) if error.code() == 22 => continue,
+//!             Err(error) if error.code() == Error::PRECONDITION_FAILED => continue,
 //!             result => return result.map(|()| sum + delta),
 //!         }
 //!     }

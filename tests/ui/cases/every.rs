@@ -29,8 +29,24 @@ fn too_long() {}
 #[every(250)]
 fn number() {}
 
-#[every("1s", "2s", jitter = "1ms")]
+#[every("1s", "2s", delay = "1ms")]
 fn more() {}
+
+#[every("1s", jitter = 5)]
+fn jitter_without_unit() {}
+
+#[every("1s", jitter = "1ms", jitter = "2ms")]
+fn two_jitters() {}
+
+const MILLIS: u64 = 250;
+
+#[every(MILLIS)]
+fn not_a_duration() {}
+
+#[every("1s")]
+fn error_without_code() -> Result<(), String> {
+    Ok(())
+}
 
 #[every("1s")]
 fn message(state: &mut u64, message: u64, name: &str, Body(body): Body<u64>) {}

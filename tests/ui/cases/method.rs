@@ -10,6 +10,9 @@ impl State {
 
     #[every("1s")]
     fn gossip(self: &State, cx: &Context) {}
+
+    #[handler("read")]
+    async fn read(this: &Shared<Self>) {}
 }
 
 fn main() {}

@@ -1,19 +1,14 @@
 use glomer_runtime::prelude::*;
 use serde::Serialize;
 
-#[derive(Default)]
-struct State {
-    names: Vec<String>,
-}
-
-#[handler("one", reply = "names")]
-fn one(state: &State) -> &[String] {
-    &state.names
+#[handler("one")]
+fn one(names: &Vec<String>) -> &[String] {
+    names
 }
 
 #[handler("two", reply = "names")]
-fn two(state: &State) -> Result<&Vec<String>, Error> {
-    Ok(&state.names)
+fn two(names: &Vec<String>) -> Result<&dyn std::fmt::Debug, Error> {
+    Ok(names)
 }
 
 #[handler("three")]

@@ -1,0 +1,199 @@
+//! Expands `#[handlers]`: the annotated functions of an `impl` become the table of its type.
+
+use proc_macro2::TokenStream;
+use quote::{ToTokens, quote};
+use syn::spanned::Spanned;
+use syn::{ImplItem, ItemImpl, Meta};
+
+use super::errors::Errors;
+use super::expand::{self, MessageItems};
+use super::model::{Callee, Every, Handler, Owner};
+use super::parse::{self, Arguments, Attribute};
+use super::{options, read, types};
+
+/// The generated code of the functions of an `impl`.
+#[derive(Default)]
+struct Items {
+    /// The message structs.
+    public: TokenStream,
+    /// The `impl`s of the messages.
+    private: TokenStream,
+    /// The rows of the table.
+    rows: Vec<TokenStream>,
+}
+
+/// Expands `#[handlers(arguments)] item`.
+pub(crate) fn handlers(arguments: TokenStream, item: TokenStream) -> TokenStream {
+    let mut errors = Errors::default();
+    let Ok(mut block) = syn::parse2::<ItemImpl>(item.clone()) else {
+        errors.at_span(
+            proc_macro2::Span::call_site(),
+            "`#[handlers]` goes on an `impl`, such as `impl State { … }`; a free function takes \
+             `#[handler(\"…\")]`",
+        );
+        let errors = errors.into_tokens();
+        return quote!(#item #errors);
+    };
+    let owner = Owner {
+        runtime: runtime(arguments, &mut errors),
+        ty: (*block.self_ty).clone(),
+        generics: block.generics.clone(),
+    };
+    if let Some((name, _)) = &block.trait_ {
+        errors.at(
+            name,
+            "`#[handlers]` goes on the type's own `impl`: move the handlers there, and call the \
+             trait's methods from them",
+        );
+    }
+    for lifetime in block.generics.lifetimes() {
+        errors.at(
+            lifetime,
+            "a node owns its state: use a type without lifetimes",
+        );
+    }
+    let can_be_part = errors.is_empty();
+    let mut items = Items::default();
+    for item in &mut block.items {
+        items.add(item, &owner, &mut errors);
+    }
+    let Items {
+        public,
+        private,
+        rows,
+    } = items;
+    // After a mistake, the type is still a part, so that its owners cause no further errors.
+    let rows = if errors.is_empty() { &rows[..] } else { &[] };
+    let table = can_be_part.then(|| table(&owner, rows));
+    let (runtime, errors) = (&owner.runtime, errors.into_tokens());
+    quote! {
+        #block
+        #public
+        const _: () = {
+            use #runtime::__private;
+            #private
+            #table
+        };
+        #errors
+    }
+}
+
+fn runtime(arguments: TokenStream, errors: &mut Errors) -> TokenStream {
+    const ONLY: &str = "the only option of `#[handlers]` is `crate = path::of::glomer_runtime`";
+    let arguments = Arguments::split(arguments);
+    let mut runtime = quote!(::glomer_runtime);
+    for other in arguments.positional {
+        errors.at(other, ONLY);
+    }
+    for (name, value) in arguments.named {
+        if name == "crate" {
+            runtime = options::runtime(&name, value, errors);
+        } else {
+            errors.at(name, ONLY);
+        }
+    }
+    runtime
+}
+
+impl Items {
+    /// Adds an item of the `impl` if it has `#[handler]` or `#[every]`, and removes that attribute.
+    fn add(&mut self, item: &mut ImplItem, owner: &Owner, errors: &mut Errors) {
+        let ImplItem::Fn(method) = item else { return };
+        let mut attributes = method.attrs.iter().enumerate();
+        let Some((at, kind)) = attributes.find_map(|(at, it)| Some((at, parse::ours(it)?))) else {
+            return;
+        };
+        let attribute = method.attrs.remove(at);
+        let arguments = match &attribute.meta {
+            Meta::List(list) => list.tokens.clone(),
+            _ => TokenStream::new(),
+        };
+        let Some(mut function) = parse::function(kind, method.to_token_stream(), errors) else {
+            return;
+        };
+        function.position = attribute.path().span();
+        match kind {
+            Attribute::Handler => {
+                self.add_handler(&read::handler(
+                    arguments,
+                    &mut function,
+                    Some(owner),
+                    errors,
+                ));
+            }
+            Attribute::Every => {
+                if let Some(every) = read::every(arguments, &mut function, Some(owner), errors) {
+                    self.add_every(&every);
+                }
+            }
+        }
+        (method.attrs, method.sig) = (function.attrs, function.sig);
+    }
+
+    fn add_handler(&mut self, handler: &Handler) {
+        let Some(message) = &handler.message else {
+            return;
+        };
+        let Callee { gates, allow, .. } = &handler.callee;
+        let MessageItems {
+            public,
+            hidden,
+            message_impl,
+            other_impls,
+        } = expand::message(handler, message);
+        self.public.extend(public);
+        self.private.extend(quote! {
+            #hidden
+            #(#gates)*
+            const _: () = { #message_impl #other_impls };
+        });
+        let fields = expand::handler_fields(handler, message);
+        let check = expand::alias_check(&handler.reply);
+        self.rows.push(quote! {
+            #(#gates)*
+            #allow
+            __private::Registration::handler(const { &__private::Handler::<Self> { #fields } }) #check
+        });
+    }
+
+    fn add_every(&mut self, every: &Every) {
+        let Callee { gates, allow, .. } = &every.callee;
+        let fields = expand::every_fields(every);
+        self.rows.push(quote! {
+            #(#gates)*
+            #allow
+            __private::Registration::every(const { &__private::Every::<Self> { #fields } })
+        });
+    }
+}
+
+/// Generates the table of a type, and registers it unless the `impl` is generic.
+fn table(owner: &Owner, rows: &[TokenStream]) -> TokenStream {
+    let ty = &owner.ty;
+    let mut generics = owner.generics.clone();
+    for name in owner.generics.type_params().map(|it| &it.ident) {
+        let bounds = &mut generics.make_where_clause().predicates;
+        bounds.push(syn::parse_quote!(#name: 'static));
+    }
+    let (parameters, _, bounds) = generics.split_for_impl();
+    let registration = if generics.params.is_empty() {
+        quote!(<#ty as __private::Part>::TABLE)
+    } else {
+        let name = types::named(ty).map(|(name, _)| name.to_string());
+        let name = name.unwrap_or_default();
+        quote!(__private::GenericType(#name))
+    };
+    let submit = expand::submit(registration);
+    quote! {
+        #[allow(unused_imports)]
+        use __private::NoParts as _;
+        impl #parameters __private::Part for #ty #bounds {
+            const TABLE: __private::Table = __private::Table::new::<Self>(
+                const { &__private::as_text!(Self) },
+                Self::__glomer_parts,
+                const { &[#(#rows),*] },
+            );
+        }
+        #submit
+    }
+}

@@ -1,0 +1,85 @@
+//! Handles `init`: creates the state, and runs the `init` handlers of the state and its parts.
+
+use super::Node;
+use crate::core::Identity;
+use crate::log::Level;
+use crate::message::decode::decode;
+use crate::message::read::{self, Envelope};
+use crate::message::{Error, Init};
+use crate::panic;
+
+impl<S: 'static> Node<S> {
+    pub(super) fn init(&mut self, envelope: &Envelope<'_>) {
+        let request = &self.context.request;
+        let init = match decode::<Init>(&envelope.body) {
+            Ok(init) => init,
+            Err(error) => return self.core.reply_with_error(request, &error),
+        };
+        if let Some(identity) = self.core.identity.get() {
+            if identity.node_id == init.node_id {
+                // The network may deliver `init` twice, and each request gets a reply.
+                return if self.core.life.is_ready.get() {
+                    self.core.reply::<Init>(request, Ok(()));
+                } else if self.core.is_init_running() {
+                    self.core.life.joined.borrow_mut().push(request.clone());
+                } else {
+                    self.run_init_handlers(envelope);
+                };
+            }
+            let text = format!("this node is already called {}", identity.node_id);
+            return self
+                .core
+                .reply_with_error(request, &Error::precondition_failed(text));
+        }
+        let make = &mut self.make;
+        let state = match panic::catch(|| make(&init)) {
+            Ok(state) => state,
+            Err(report) => {
+                self.core
+                    .log(Level::Error, || format!("creating the state {report}"));
+                let error = Error::crash("the node could not create its state");
+                return self.core.reply_with_error(request, &error);
+            }
+        };
+        let known = self.names.take_if(|names| **names == *init.node_ids);
+        let node_ids = known.unwrap_or_else(|| init.node_ids.into());
+        let identity = Identity::new(init.node_id, node_ids);
+        // Only this line sets the identity, and it was unset above.
+        let _ = self.core.identity.set(identity);
+        self.core.init_came();
+        self.core.log(Level::Info, || {
+            format!("node {} starts", self.core.node_id())
+        });
+        self.start_fixed_periods();
+        self.states = self.registry.split(state);
+        self.run_init_handlers(envelope);
+    }
+
+    /// Runs the `init` handlers that have not succeeded yet, until one fails or waits. Replies to
+    /// `init` if the node has no such handler.
+    fn run_init_handlers(&mut self, envelope: &Envelope<'_>) {
+        let (inits, life) = (&self.registry.inits, &self.core.life);
+        let Some(last) = inits.len().checked_sub(1) else {
+            self.core.reply::<Init>(&self.context.request, Ok(()));
+            return self.start_computed_periods();
+        };
+        envelope.line.clone_into(&mut self.init_line);
+        loop {
+            self.run_handler(&inits[last - life.later_inits.get()], &envelope.body);
+            if !life.is_next_init_due.take() {
+                return self.start_computed_periods();
+            }
+        }
+    }
+
+    /// Continues after an `init` handler that waited has returned.
+    pub(super) fn continue_init(&mut self) {
+        let line = std::mem::take(&mut self.init_line);
+        if self.core.life.is_next_init_due.take()
+            && let Ok(envelope) = read::read(line.as_bytes())
+        {
+            self.dispatch(&envelope);
+        }
+        self.start_computed_periods();
+    }
+}
