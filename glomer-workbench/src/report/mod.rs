@@ -6,12 +6,14 @@ mod edn_view;
 mod exports;
 mod lamport;
 mod latency;
+mod legend;
 mod of_run;
 mod operations;
 mod page;
 mod playback;
 mod plot;
 mod rate;
+mod screen;
 pub mod store;
 pub mod stored;
 pub(crate) mod summary;
@@ -131,9 +133,11 @@ fn write_files(
     let rate = rate::svg(&operations, faults, until);
     store::write(&dir.join("latency.svg"), &latency)?;
     store::write(&dir.join("rate.svg"), &rate)?;
-    let film = playback::view(dir, run, &operations, faults, &diagram)?;
+    let opening = playback::Opening::of(run, &diagram);
+    let scene = playback::scene(dir, run, &operations, faults, &diagram, &opening)?;
     let shown = page::PageParts {
-        film: &film,
+        scene: &scene,
+        opening: &opening,
         operations: &operations,
         faults,
         diagram: &diagram,
@@ -141,7 +145,7 @@ fn write_files(
         rate: &rate,
         logs: &page::tails(dir, run.logs)?,
     };
-    store::write(&dir.join("index.html"), &page::html(run, &shown))
+    store::write(&dir.join("index.html"), &screen::html(run, &shown))
 }
 
 /// Links the page in `dir` and the page of the smallest run that fails in the same way, in `smallest`
@@ -182,11 +186,11 @@ fn add_link(dir: &Path, link: &str) -> io::Result<()> {
 /// Returns whether this version of Glomer wrote a page: it has today's scripts.
 pub(crate) fn is_current(page: &str) -> bool {
     [
-        page::SCRIPT,
+        screen::SCRIPT,
         lamport::READER,
         lamport::SCRIPT,
         playback::SCRIPT,
-        page::START,
+        screen::START,
     ]
     .iter()
     .all(|script| page.contains(script))

@@ -1,45 +1,85 @@
 "use strict";
-// The filter of the history. Its values are in the address, for links to a
-// filtered view: index.html#history?f=read&outcome=fail
-const form = document.querySelector(".filter");
-if (form) {
-  const output = form.querySelector("output");
-  const rows = [...document.querySelectorAll("#history tbody tr")];
-  const texts = rows.map((row) => row.textContent.toLowerCase());
+// The tabs of the main pane, and the table of the history.
 
-  const apply = () => {
-    const { text, f, outcome } = form.elements;
-    const wanted = text.value.trim().toLowerCase();
-    let shown = 0;
-    rows.forEach((row, i) => {
-      row.hidden = !(
-        (!f.value || row.dataset.f === f.value) &&
-        (!outcome.value || row.dataset.outcome === outcome.value) &&
-        texts[i].includes(wanted)
-      );
-      shown += !row.hidden;
+// A tab is a link with the ids of the sections that it shows. A wide tab also takes the room of the details.
+class Tabs {
+  #all = [...document.querySelectorAll("nav a")];
+  #current = this.#all.find((tab) => tab.ariaCurrent);
+  #first = this.#current;
+
+  get name() {
+    return this.#current.hash.slice(1);
+  }
+
+  get isFirst() {
+    return this.#current === this.#first;
+  }
+
+  get isWide() {
+    return "wide" in this.#current.dataset;
+  }
+
+  // Shows the tab with this name, or the first one with this section. Returns whether it exists.
+  show(name) {
+    const tab = this.#all.find(({ hash }) => hash === `#${name}`) ?? this.#all.find(({ dataset }) => dataset.shows.split(" ").includes(name));
+    if (!tab) return false;
+    this.#current = tab;
+    this.#all.forEach((it) => (it.ariaCurrent = it === tab ? "page" : null));
+    const shown = tab.dataset.shows.split(" ");
+    document.querySelectorAll(".sections > section").forEach((it) => (it.hidden = !shown.includes(it.id)));
+    document.querySelector(".panes").classList.toggle("wide", this.isWide);
+    return true;
+  }
+}
+
+// The filter is in the address, for links to a filtered view: index.html#history?f=read&outcome=fail
+class HistoryTable {
+  #root;
+  #form;
+  #rows;
+  #texts;
+  #selected;
+
+  // `select` is called with the index of the operation whose row the user clicks.
+  constructor(root, select) {
+    this.#root = root;
+    this.#form = root.querySelector(".filter");
+    this.#rows = [...root.querySelectorAll("tbody tr")];
+    this.#form.addEventListener("submit", (event) => event.preventDefault());
+    this.#form.addEventListener("input", () => {
+      this.#filter();
+      const set = [...new FormData(this.#form)].filter(([, value]) => value);
+      window.history.replaceState(null, "", `#history${set.length ? `?${new URLSearchParams(set)}` : ""}`);
     });
-    output.value = `${shown.toLocaleString("en")} of ${rows.length.toLocaleString("en")} operations`;
-  };
+    root.querySelector("tbody").addEventListener("click", ({ target }) => select(Number(target.closest("tr").id.slice("op-".length))));
+  }
 
-  const remember = () => {
-    const set = [...new FormData(form)].filter(([, value]) => value);
-    const query = set.length ? "?" + new URLSearchParams(set) : "";
-    window.history.replaceState(null, "", "#history" + query);
-  };
+  // Sets the filter to the values of a query.
+  recall(query) {
+    for (const name of ["text", "f", "outcome"]) this.#form.elements[name].value = query.get(name) ?? "";
+    this.#filter();
+  }
 
-  const recall = () => {
-    const [section, query] = location.hash.split("?");
-    if (section !== "#history") return;
-    for (const [name, value] of new URLSearchParams(query)) {
-      if (form.elements[name]) form.elements[name].value = value;
-    }
-    document.querySelector(section).scrollIntoView();
-  };
+  #filter() {
+    const { text, f, outcome } = this.#form.elements;
+    const wanted = text.value.trim().toLowerCase();
+    const rows = this.#rows;
+    this.#texts ??= rows.map((row) => row.textContent.toLowerCase());
+    rows.forEach((row, i) => {
+      const matches = (field, value) => !field.value || field.value === value;
+      row.hidden = !(matches(f, row.dataset.f) && matches(outcome, row.dataset.outcome) && this.#texts[i].includes(wanted));
+    });
+    this.#form.querySelector("output").value = `${count(rows.filter(({ hidden }) => !hidden).length)} of ${count(rows.length)} operations`;
+  }
 
-  form.addEventListener("submit", (event) => event.preventDefault());
-  form.addEventListener("input", () => { apply(); remember(); });
-  window.addEventListener("hashchange", () => { recall(); apply(); });
-  recall();
-  apply();
+  // Marks the row with this entry of the history, and scrolls to it.
+  show(entry) {
+    this.#selected?.classList.remove("selected");
+    const row = (this.#selected = document.getElementById(`op-${entry}`)?.closest("tr"));
+    row?.classList.add("selected");
+    if (!row || this.#root.hidden) return;
+    const view = this.#root.querySelector(".table-view");
+    const top = row.offsetTop - view.scrollTop;
+    if (top < 2 * row.offsetHeight || top > view.clientHeight - 2 * row.offsetHeight) view.scrollTop = row.offsetTop - view.clientHeight / 2;
+  }
 }

@@ -1,30 +1,22 @@
-//! `index.html`: a page that shows a whole run.
+//! The tables and texts in the tabs of a page.
 
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
 use std::iter;
 use std::path::Path;
 
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{Markup, PreEscaped, html};
 
-use super::edn_view;
 use super::lamport::{self, Diagram};
 use super::operations::{Ended, Pair, functions, quantile};
-use super::text::{address, count, duration, printable, shorten};
-use super::{ReportInput, STYLE, playback, why};
+use super::playback::Opening;
+use super::text::{address, count, duration, moment, printable, shorten};
+use super::{ReportInput, edn_view};
 use crate::checker::set_full;
 use crate::edn::Edn;
 use crate::faults::period::FaultPeriod;
 use crate::history::{Op, Process};
 use crate::verdict::Reason;
-
-/// The scripts of the page alone. The last one needs all others.
-pub(super) const SCRIPT: &str = include_str!("page.js");
-pub(super) const START: &str = include_str!("start.js");
-
-/// Policy of all pages. They load only messages, so that the texts of nodes cannot load anything.
-pub(super) const POLICY: &str =
-    "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline' 'self' file:";
 
 /// An option with a longer value gets a line of its own.
 const NARROW: usize = 24;
@@ -44,7 +36,8 @@ pub(super) struct PageParts<'a> {
     pub(super) diagram: &'a Diagram,
     pub(super) latency: &'a str,
     pub(super) rate: &'a str,
-    pub(super) film: &'a Markup,
+    pub(super) scene: &'a Markup,
+    pub(super) opening: &'a Opening<'a>,
     pub(super) logs: &'a [LogTail],
 }
 
@@ -87,117 +80,29 @@ pub(super) fn tails(dir: &Path, paths: &[(String, String)]) -> io::Result<Vec<Lo
     Ok(logs)
 }
 
-/// Returns the page.
-pub(super) fn html(run: &ReportInput<'_>, shown: &PageParts<'_>) -> String {
-    let verdict = run.results.validity;
-    let sections = sections(run, shown);
-    let page = html! {
-        (DOCTYPE)
-        html lang="en" {
-            head {
-                meta charset="utf-8";
-                meta name="viewport" content="width=device-width, initial-scale=1";
-                meta name="color-scheme" content="light dark";
-                meta http-equiv="Content-Security-Policy" content=(POLICY);
-                title { (run.workload) ": " (verdict) " · glomer" }
-                style { (PreEscaped(STYLE)) (PreEscaped(playback::STYLE)) }
-            }
-            body {
-                header class=(verdict) {
-                    p.brand { "glomer test" }
-                    h1 { (run.workload) " " span.badge { (verdict) } }
-                    p.closing { (run.ending.closing_line()) }
-                    nav {
-                        @for section in &sections { a href={ "#" (section.id) } { (section.title) } }
-                    }
-                }
-                main {
-                    @if let Some(why) = why::view(run, shown) { section #why { (why) } }
-                    @for section in &sections {
-                        section id=(section.id) {
-                            div.title {
-                                h2 { (section.title) }
-                                @if let Some(file) = section.file { a href=(file) { (file) } }
-                            }
-                            (section.content)
-                        }
-                    }
-                }
-                footer {
-                    p {
-                        "Files of this run: "
-                        @for file in run.files { a href=(file) { (file) } " " }
-                    }
-                }
-                script {
-                    (PreEscaped(SCRIPT))
-                    @for script in [lamport::READER, lamport::SCRIPT, playback::SCRIPT, START] { (PreEscaped(script)) }
-                }
-            }
-        }
-    };
-    page.into_string()
+/// Returns a plot with a link to its file.
+pub(super) fn plot(title: &str, file: &str, svg: &str) -> Markup {
+    html! {
+        (heading(title, file))
+        div.scroll { div.plot { (PreEscaped(svg)) } }
+    }
 }
 
-/// A section of the page, with a link to the file that has all of its data.
-struct Section {
-    id: &'static str,
-    title: &'static str,
-    file: Option<&'static str>,
-    content: Markup,
+/// Returns the tree of the results.
+pub(super) fn results(run: &ReportInput<'_>) -> Markup {
+    html! {
+        (heading("Results", "results.edn"))
+        (edn_view::view(&run.results.map))
+    }
 }
 
-/// Returns the sections of the run that are not empty.
-fn sections(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Vec<Section> {
-    let mut sections = Vec::new();
-    let mut add = |id, title, file, content| {
-        sections.push(Section {
-            id,
-            title,
-            file,
-            content,
-        })
-    };
-    if !shown.diagram.is_empty() {
-        add("playback", "Playback", None, shown.film.clone());
-    }
-    add("overview", "Overview", None, overview(run, shown));
-    if shown.operations.iter().any(|o| o.completion.is_some()) {
-        add(
-            "latency",
-            "Latency",
-            Some("latency.svg"),
-            plot(shown.latency),
-        );
-        add("rate", "Rate", Some("rate.svg"), plot(shown.rate));
-    }
-    if !shown.faults.is_empty() {
-        add("faults", "Faults", None, faults(shown));
-    }
-    add("messages", "Messages", None, shown.diagram.view());
-    add(
-        "results",
-        "Results",
-        Some("results.edn"),
-        edn_view::view(&run.results.map),
-    );
-    if !run.history.0.is_empty() {
-        add(
-            "history",
-            "History",
-            Some("history.edn"),
-            history(run, shown.operations),
-        );
-    }
-    add("logs", "Node logs", None, logs(shown.logs));
-    sections
+/// Returns a heading with a link to the file that has all of its data.
+fn heading(title: &str, file: &str) -> Markup {
+    html! { div.title { h2 { (title) } a href=(file) { (file) } } }
 }
 
-fn plot(svg: &str) -> Markup {
-    html! { div.scroll { div.plot { (PreEscaped(svg)) } } }
-}
-
-fn overview(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
+/// Returns the figures, the command, the options and the files of a run.
+pub(super) fn overview(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
     html! {
         (tiles(run, shown))
         @if !shown.operations.is_empty() { (by_function(shown.operations)) }
@@ -217,6 +122,10 @@ fn overview(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
                 div.wide[value.len() > NARROW] { dt { (name) } dd { (printable(value)) } }
             }
             @if !run.replay.is_empty() { div { dt { "seed" } dd { (run.seed) } } }
+        }
+        @if !run.files.is_empty() {
+            h2 { "Files" }
+            p.files { @for file in run.files { a href=(file) { (file) } " " } }
         }
     }
 }
@@ -302,7 +211,7 @@ fn by_function(operations: &[Pair<'_>]) -> Markup {
 }
 
 /// Returns the table of faults. Each links to the first event during the fault.
-fn faults(shown: &PageParts<'_>) -> Markup {
+pub(super) fn faults(shown: &PageParts<'_>) -> Markup {
     html! {
         div.scroll {
             table {
@@ -313,10 +222,10 @@ fn faults(shown: &PageParts<'_>) -> Markup {
                             th { (fault.kind) }
                             td.figure {
                                 @if let Some(step) = step {
-                                    a href={ "#" (lamport::anchor(*step)) } { (duration(fault.start)) }
-                                } @else { (duration(fault.start)) }
+                                    a href={ "#" (lamport::anchor(*step)) } { (moment(fault.start)) }
+                                } @else { (moment(fault.start)) }
                             }
-                            td.figure { (fault.stop.map_or("the end".to_string(), duration)) }
+                            td.figure { (fault.stop.map_or("the end".to_string(), moment)) }
                             td.value { (cell(fault.detail)) }
                         }
                     }
@@ -351,7 +260,7 @@ impl Row<'_> {
     }
 }
 
-fn history(run: &ReportInput<'_>, operations: &[Pair<'_>]) -> Markup {
+pub(super) fn history(run: &ReportInput<'_>, operations: &[Pair<'_>]) -> Markup {
     let nemesis = run
         .history
         .0
@@ -388,7 +297,7 @@ fn history(run: &ReportInput<'_>, operations: &[Pair<'_>]) -> Markup {
                 a href="history.edn" { "history.edn" } "."
             }
         }
-        form.filter {
+        form.filter.toolbar {
             input type="search" name="text" placeholder="Filter, such as 42" aria-label="Filter by text";
             select name="f" aria-label="Function" {
                 option value="" { "every function" }
@@ -399,7 +308,8 @@ fn history(run: &ReportInput<'_>, operations: &[Pair<'_>]) -> Markup {
                 @for outcome in Ended::ALL { option value=(outcome.name()) { (outcome.name()) } }
                 option value="nemesis" { "nemesis" }
             }
-            output { (count(rows.len())) " operations" }
+            output { (count(rows.len())) " of " (count(rows.len())) " operations" }
+            a href="history.edn" { "history.edn" }
         }
         div.scroll.table-view tabindex="0" {
             table {
@@ -427,7 +337,7 @@ fn history_row(row: &Row<'_>) -> Markup {
     html! {
         tr id={ "op-" (op.index) } data-f=(op.f) data-outcome=(outcome) {
             td.figure { (op.index) }
-            td.figure { (duration(op.time)) }
+            td.figure { (moment(op.time)) }
             td { (process) }
             td { (op.f) }
             td.value {
@@ -449,7 +359,7 @@ fn cell(value: Option<&Edn>) -> Markup {
     }
 }
 
-fn logs(logs: &[LogTail]) -> Markup {
+pub(super) fn logs(logs: &[LogTail]) -> Markup {
     html! {
         p.note { "The standard error of each node." }
         @for log in logs {

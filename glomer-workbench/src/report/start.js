@@ -1,7 +1,82 @@
-// What the page starts with: the command to copy, the change that would have saved the run, and the
-// player. A run without messages has no player.
-document.querySelectorAll("pre.replay").forEach((command) => command.after(copyButton(command)));
-const remedy = document.querySelector(".remedy");
-if (remedy && run.scene?.replay) remedy.append(whatIf(remedy.dataset.change, run.scene.replay));
-const player = document.querySelector(".playback");
-if (player) play(player, [run]);
+// Connects the panes of a run's page to the player, the keys and the address.
+{
+  const find = (selector) => document.querySelector(selector);
+  const run = readRun();
+  const tabs = new Tabs();
+  const player = new Player(document.body, [run]);
+  const { operations } = player;
+  const diagram = find("#messages") && showDiagram(find("#messages"), run, player);
+  const bars = find("#operations") && new Bars(find("#operations"), operations, run.scene.conflict, player);
+  const table = find("#history") && new HistoryTable(find("#history"), (index) => operations.find(index) && player.select(operations.find(index)));
+
+  document.querySelectorAll("pre.replay").forEach((command) => command.after(copyButton(command)));
+  const remedy = find(".remedy");
+  if (remedy && run.scene.replay) remedy.append(whatIf(remedy.dataset.change, run.scene.replay));
+
+  // The panes draw nothing before the player has its first moment.
+  let isOpen = false;
+  const showRow = () => table?.show((player.operation ?? operations.at(player.time))?.index);
+  player.addEventListener("select", () => {
+    isOpen = true;
+    // The bars come first, because their height decides the room of the diagram.
+    bars?.follow();
+    diagram?.follow();
+    showRow();
+    const places = [`#${player.place}`, `#moment-${player.step}`];
+    for (const sentence of document.querySelectorAll(".because")) {
+      sentence.classList.toggle("current", [...sentence.querySelectorAll("a")].some(({ hash }) => places.includes(hash)));
+    }
+  });
+  player.addEventListener("follow", () => diagram?.redraw());
+  player.addEventListener("rest", () => {
+    if (!tabs.isWide && tabs.name !== "history") window.history.replaceState(null, "", `#${player.place}${tabs.isFirst ? "" : `?tab=${tabs.name}`}`);
+  });
+
+  function redraw() {
+    if (!isOpen) return;
+    bars?.redraw();
+    diagram?.redraw();
+    showRow();
+  }
+  window.addEventListener("resize", redraw);
+
+  // Shows the tab that the address names. For a moment, it leaves a tab that cannot show the moment.
+  function recallTab() {
+    const [name, text] = location.hash.slice(1).split("?");
+    const query = new URLSearchParams(text);
+    if (name === "history" && text) table?.recall(query);
+    if (tabs.show(query.get("tab") ?? name)) return;
+    const [, what] = /^(moment|event|time|op|follow)-/.exec(name) ?? [];
+    if (what === "event" ? find("#messages")?.hidden : what && tabs.isWide) {
+      (what === "op" ? ["operations", "history"] : ["messages", "operations"]).some((it) => tabs.show(it));
+    }
+  }
+
+  async function recall() {
+    const before = tabs.name;
+    recallTab();
+    if (tabs.name !== before) redraw();
+    if (await player.recall(location.hash)?.then(() => true)) find(".main").scrollIntoView({ block: "nearest" });
+    if (location.hash.startsWith("#event-")) diagram?.reveal(player.step);
+  }
+  onAddress(recall);
+
+  // The whole sentence selects its moment.
+  find("#why").addEventListener("click", ({ target }) => {
+    if (!target.closest("a") && getSelection().isCollapsed) target.closest(".because")?.querySelector("a")?.click();
+  });
+
+  onKeys((pressed) => {
+    const { key, target } = pressed;
+    const hasDiagram = find("#messages")?.hidden === false;
+    const stepOn = (direction) => () => (hasDiagram && run.steps ? diagram : player).stepOn(direction);
+    // These keys scroll a text that has the focus.
+    const isScrolling = /^(ArrowUp|ArrowDown|Home|End| )$/.test(key) && (tabs.isWide || target.closest?.(".table-view"));
+    if (isScrolling) return undefined;
+    const own = { ArrowDown: stepOn(1), ArrowUp: stepOn(-1), n: () => diagram?.nextFound(1), N: () => diagram?.nextFound(-1) };
+    return own[key] ?? player.actionOf(pressed);
+  });
+
+  recallTab();
+  player.open();
+}

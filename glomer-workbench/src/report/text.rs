@@ -63,3 +63,11 @@ pub(super) fn duration(ns: i64) -> String {
         _ => format!("{:.3} s", ms / 1000.0),
     }
 }
+
+/// Formats a time of a run in ns. The clock of a run starts with its first operation.
+pub(super) fn moment(ns: i64) -> String {
+    match ns {
+        ..0 => "start-up".to_owned(),
+        _ => duration(ns),
+    }
+}

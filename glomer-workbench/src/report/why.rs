@@ -1,13 +1,12 @@
-//! The first section of the page: problems, warnings, and why the run is not valid.
+//! The first pane of the page: problems, warnings, and why the run is not valid.
 
 use maud::{Markup, html};
 
+use super::ReportInput;
 use super::edn_view;
 use super::lamport;
-use super::operations::Pair;
 use super::page::PageParts;
 use super::text::{count, printable};
-use super::{ReportInput, playback};
 use crate::checker::Validity;
 use crate::drivers::node_errors::Cause;
 use crate::edn::Edn;
@@ -18,8 +17,8 @@ use crate::workloads::AnyWorkload;
 /// Maximum number of parts of the results that are shown as not valid.
 const MAX_DOUBTS: usize = 5;
 
-/// Returns what went wrong, if anything did.
-pub(super) fn view(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Option<Markup> {
+/// Returns the reasons for the verdict, and the warnings.
+pub(super) fn view(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
     let results = run.results;
     let why = &results.why;
     let mut doubts = Vec::new();
@@ -28,30 +27,18 @@ pub(super) fn view(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Option<Marku
     }
     let mut reasons: Vec<Markup> = Vec::new();
     for reason in why.reasons() {
-        // The playback and the change that saves the run are about the first reason.
+        // The opening of the page and the change that saves the run are about the first reason.
         let (decisive, remedy) = match reasons.is_empty() {
-            true => (playback::opening(run, shown.diagram), why.remedy.as_ref()),
+            true => (shown.opening.step, why.remedy.as_ref()),
             false => (None, None),
         };
         // Its button copies the command of the run.
         let remedy = remedy.filter(|_| !run.replay.is_empty());
         reasons.push(reason_view(reason, shown, decisive, remedy));
     }
-    let problems = html! {
+    html! {
         @if let Some(problem) = run.problem {
             div.problem { h2 { "Problem" } pre { (printable(problem)) } }
-        }
-        @if !results.warnings.is_empty() {
-            div.problem {
-                h2 { "Warnings" }
-                @for warning in &results.warnings { p { (printable(warning)) } }
-            }
-        }
-        @if !run.node_errors.causes.is_empty() {
-            div.problem {
-                h2 { "Errors of nodes" }
-                (node_errors(&run.node_errors.causes))
-            }
         }
         @if results.validity != Validity::True && !(doubts.is_empty() && why.is_empty()) {
             div.problem {
@@ -63,8 +50,25 @@ pub(super) fn view(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Option<Marku
                 }
             }
         }
-    };
-    (!problems.0.is_empty()).then_some(problems)
+        @if results.validity == Validity::True && run.problem.is_none() {
+            div.verdict {
+                h2 { "The run is valid" }
+                p { "See its " a href="#overview" { "figures" } " and the " a href="#results" { "results" } " of its checkers." }
+            }
+        }
+        @if !results.warnings.is_empty() {
+            div.problem.warning {
+                h2 { "Warnings" }
+                @for warning in &results.warnings { p { (printable(warning)) } }
+            }
+        }
+        @if !run.node_errors.causes.is_empty() {
+            div.problem.warning {
+                h2 { "Errors of nodes" }
+                (node_errors(&run.node_errors.causes))
+            }
+        }
+    }
 }
 
 /// Returns the first of these parts.
@@ -77,8 +81,8 @@ fn limited(parts: Vec<Markup>) -> Markup {
     }
 }
 
-/// Returns a reason, with links to its operations and messages, and to the moments of its sentences in
-/// the playback. `decisive` is the event of the sentence on messages, and `remedy` the change to a
+/// Returns a reason, with links to its operations and messages, and to the moments of its sentences.
+/// `decisive` is the event of the sentence on messages, and `remedy` the change to a
 /// message that the last sentence names.
 fn reason_view(
     reason: &Reason,
@@ -90,17 +94,17 @@ fn reason_view(
     let on_messages = reason.missing().and_then(|(_, line)| line);
     let moment = |place: usize, line: &str| match decisive {
         Some(step) if on_messages == Some(place) => Some(format!("#moment-{step}")),
-        _ => time_of(line, shown.operations).map(|time| format!("#time-{time}")),
+        _ => moment_of(line),
     };
     html! {
         div.reason {
-            p { b { (printable(reason.headline())) "." } }
+            p.headline { b { (printable(reason.headline())) "." } }
             @for (place, line) in reason.lines().iter().enumerate() {
                 p.because { (linked(line, moment(place, line).as_deref())) }
             }
             @if let Some(change) = remedy { div.remedy data-change=(change) {} }
             @if let Some(step) = first {
-                p.because {
+                p.note {
                     a href={ "#" (lamport::anchor(*step)) } { "Its messages" }
                     " are marked in the diagram."
                 }
@@ -109,64 +113,67 @@ fn reason_view(
     }
 }
 
-/// Stands before the index of an operation in a sentence.
-const OPERATION: &str = "operation ";
+/// Stands before the index of an operation in a sentence, after `o` or `O`.
+const OPERATION: &str = "peration ";
 
-/// Returns the time of the first operation that a sentence names.
-fn time_of(sentence: &str, operations: &[Pair<'_>]) -> Option<i64> {
-    let (_, number) = sentence.split_once(OPERATION)?;
-    let digits = number.find(|c: char| !c.is_ascii_digit());
-    let index: usize = number[..digits.unwrap_or(number.len())].parse().ok()?;
-    let place = operations.binary_search_by_key(&index, |pair| pair.invocation.index);
-    Some(operations[place.ok()?].invocation.time)
+/// Returns the address of the first operation that a sentence names or, without one, of its first time.
+fn moment_of(sentence: &str) -> Option<String> {
+    let mut after = sentence.split(OPERATION).skip(1);
+    let index = after.find_map(|rest| {
+        let digits = rest.split(|c: char| !c.is_ascii_digit()).next()?;
+        digits.parse::<usize>().ok()
+    });
+    if let Some(index) = index {
+        return Some(format!("#op-{index}"));
+    }
+    let words: Vec<&str> = sentence.split([' ', ',', ':', ';', ')']).collect();
+    let seconds = words.windows(2).find_map(|pair| match pair {
+        [number, "s" | "s."] if number.contains('.') => number.parse::<f64>().ok(),
+        _ => None,
+    })?;
+    // Sentences round times to milliseconds.
+    Some(format!("#time-{:.0}", (seconds * 1e9 - 5e5).max(0.0)))
 }
 
 /// Returns a sentence in which `operation 75` is a link to that operation, and the text before it one
 /// to `moment`.
 fn linked(text: &str, moment: Option<&str>) -> Markup {
-    let mut rest = text;
     let mut parts: Vec<(&str, Option<&str>)> = Vec::new();
-    while let Some(at) = rest.find(OPERATION) {
-        let number = &rest[at + OPERATION.len()..];
-        let digits = number.find(|c: char| !c.is_ascii_digit());
-        let (number, after) = number.split_at(digits.unwrap_or(number.len()));
-        let link = (!number.is_empty()).then_some(number);
-        let before = if link.is_some() {
-            at
-        } else {
-            at + OPERATION.len()
-        };
-        parts.push((&rest[..before], link));
-        rest = after;
+    let mut done = 0;
+    for (at, _) in text.match_indices(OPERATION) {
+        let number = at + OPERATION.len();
+        let digits = text[number..]
+            .bytes()
+            .take_while(u8::is_ascii_digit)
+            .count();
+        if digits > 0 && text[..at].ends_with(['o', 'O']) {
+            parts.push((&text[done..at - 1], Some(&text[at - 1..number + digits])));
+            done = number + digits;
+        }
     }
-    parts.push((rest, None));
+    parts.push((&text[done..], None));
     html! {
-        @for (place, (text, link)) in parts.into_iter().enumerate() {
-            @match moment.filter(|_| place == 0) {
+        @for (place, (text, operation)) in parts.into_iter().enumerate() {
+            @match moment.filter(|_| place == 0 && !text.is_empty()) {
                 Some(moment) => a.moment href=(moment) title="Show this moment" { (printable(text)) },
                 None => { (printable(text)) }
             }
-            @if let Some(number) = link { a href={ "#op-" (number) } { "operation " (number) } }
+            @if let Some(operation) = operation { a href=[moment_of(operation)] { (operation) } }
         }
     }
 }
 
-/// Returns the table of errors that nodes reported, by their causes.
+/// Returns the errors that nodes reported, by their causes.
 fn node_errors(causes: &[Cause]) -> Markup {
     html! {
-        div.scroll {
-            table {
-                thead { tr { th { "node" } th.figure { "count" } th { "cause" } th { "first error" } } }
-                tbody {
-                    @for cause in causes {
-                        tr {
-                            td { (cause.node) }
-                            td.figure { (count(usize::try_from(cause.count).unwrap_or(usize::MAX))) }
-                            td { (printable(&cause.cause)) }
-                            td { (printable(&cause.sample)) }
-                        }
-                    }
+        @for cause in causes {
+            div.cause {
+                p {
+                    b { (cause.node) } ", "
+                    (count(usize::try_from(cause.count).unwrap_or(usize::MAX))) "×: "
+                    (printable(&cause.cause))
                 }
+                pre title="The first error" { (printable(&cause.sample)) }
             }
         }
     }

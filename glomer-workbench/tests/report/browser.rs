@@ -87,13 +87,14 @@ fn open(browser: &Path, file: &Path, fragment: &str) -> (Html, Vec<String>) {
 /// Opens reports in one browser, runs a script in each, and returns the results as JSON, or `None`
 /// if the machine has no browser.
 ///
-/// Each visit consists of a report, a URL fragment and a script. A script is the body of an async
-/// function with these parameters:
+/// The window has 1280 × 800 pixels. Each visit consists of a report, a URL fragment and a script. A
+/// script is the body of an async function with these parameters:
 ///
 /// - `page` and `window`: the document and its window
 /// - `find(selector)` and `all(selector)`: return elements of the page
 /// - `until(condition)`: waits for a condition
-/// - `press(key)`: presses a key in the diagram of messages
+/// - `press(key, isShifted)`: presses a key
+/// - `seek(share)`: clicks the time line at this share of the run
 /// - `saved()`: returns the file that saves the diagram
 pub(crate) fn run_scripts(visits: &[(&Report, &str, &str)]) -> Option<Vec<Value>> {
     let browser = browser()?;
@@ -102,7 +103,7 @@ pub(crate) fn run_scripts(visits: &[(&Report, &str, &str)]) -> Option<Vec<Value>
     let scripts: String = (visits.iter())
         .map(|(report, fragment, script)| {
             let index = report.0.path().join("index.html");
-            let parameters = "{page, window, find, all, until, press, saved}";
+            let parameters = "{page, window, find, all, until, press, seek, saved}";
             format!(
                 "await runScript('file://{}{fragment}', async ({parameters}) => {{ {script} }});\n",
                 index.display()

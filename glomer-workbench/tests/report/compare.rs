@@ -54,26 +54,25 @@ fn comparison() -> Report {
 fn the_page_opens_at_the_first_difference_and_marks_it() {
     let page = comparison();
     let difference = "await until(() => /event 7/.test(find('.now').value));
-        const opened = all('.message-now > pre').length;
+        const opened = all('.event pre').length;
         find('[name=back]').click();
         await until(() => /event 6/.test(find('.now').value));
         find('.difference a').click();
         await until(() => /event 7/.test(find('.now').value));
-        return [find('.difference').textContent, opened, find('.now').value, all('.flight.told').length, all('.flight.told.dropped').length, all('.strip .told').length]";
-    let keys = "const type = (key) => find('.picture').dispatchEvent(new window.KeyboardEvent('keydown', { key }));
-        const time = () => find('.now').value.split(' · ')[0];
-        await until(() => time() === '4.0030 s');
-        type('ArrowLeft');
-        await until(() => time() === '4.0020 s');
-        type('ArrowLeft');
-        await until(() => time() === '4.0010 s');
-        type('ArrowRight');
-        await until(() => time() === '4.0020 s');
+        return [find('.difference').textContent, opened, find('.now').value, all('.flight.cited').length, all('.flight.cited.dropped').length, all('.timeline .marks .cited').length]";
+    let keys = "const time = () => find('.now').value.split(' · ')[0];
+        await until(() => time() === '4.003 s');
+        press('ArrowLeft');
+        await until(() => time() === '4.002 s');
+        press('ArrowLeft');
+        await until(() => time() === '4.001 s');
+        press('ArrowRight');
+        await until(() => time() === '4.002 s');
         find('[name=speed]').value = 64;
-        type(' ');
-        await until(() => time() === '4.0030 s' && find('[name=play]').textContent === 'Play');
+        press(' ');
+        await until(() => time() === '4.003 s' && find('[name=play]').textContent === 'Play');
         return true";
-    let follow = "const said = () => all('.details output').map((it) => it.value);
+    let follow = "const said = () => all('.followed output').map((it) => it.value);
         await until(() => said().every((it) => /learned/.test(it)));
         return [said(), all('.details .way').length]";
     let states = "await until(() => /event 7/.test(find('.now').value));
@@ -95,9 +94,9 @@ fn the_page_opens_at_the_first_difference_and_marks_it() {
         [
             json!(["true", "false"]),
             json!([
-                "The runs differ from 4.0030 s on. left: gossip from n0 to n1 dropped by a partition. right: gossip from n0 to n1 received. Show it",
+                "The runs differ from 4.003 s on. left: gossip from n0 to n1 dropped by a partition. right: gossip from n0 to n1 received. Show it",
                 2,
-                "4.0030 s · event 7 of 8 · partition",
+                "4.003 s · event 7 of 8 · partition",
                 2,
                 1,
                 1
@@ -117,7 +116,7 @@ fn the_page_opens_at_the_first_difference_and_marks_it() {
 /// `glomer serve` also compares runs of earlier versions.
 #[test]
 fn messages_of_version_2_can_be_read() {
-    let way = ["7.1618 s, from c13", "all 5 nodes learned of it"];
+    let way = ["7.162 s, from c13", "all 5 nodes learned of it"];
     reads_messages(
         "version-2/runs/broadcast/20261222T184125.634+0000",
         "49",
@@ -128,7 +127,7 @@ fn messages_of_version_2_can_be_read() {
 /// The nodes of this run are not named n0, n1 and so on.
 #[test]
 fn messages_of_version_3_can_be_read() {
-    let way = ["8.9668 s, from c8", "all 3 nodes learned of it"];
+    let way = ["8.967 s, from c8", "all 3 nodes learned of it"];
     reads_messages(
         "version-3/runs/broadcast/20261223T003345.173+0000",
         "59",
@@ -154,7 +153,7 @@ fn reads_messages(run: &str, value: &str, [way, said]: [&str; 2]) {
     fs::write(dir.path().join("index.html"), page).unwrap();
     let difference = "return await until(() => /^Both/.test(find('.difference').textContent))";
     // The messages with this value are in the file.
-    let follow = "const said = () => all('.details output').map((it) => it.value);
+    let follow = "const said = () => all('.followed output').map((it) => it.value);
         await until(() => said().every((it) => /learned/.test(it)));
         return [said()[0], find('.way .said').textContent]";
     let report = Report(dir);

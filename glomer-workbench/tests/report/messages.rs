@@ -15,6 +15,7 @@ struct Arrow {
     class: String,
     tooltip: String,
     label: Option<String>,
+    label_y: Option<f64>,
     /// The coordinates of the path: first the line, then the arrowhead or cross.
     path: Vec<f64>,
 }
@@ -59,6 +60,7 @@ fn arrows(svg: &Document<'_>) -> Vec<Arrow> {
                 class: node.attribute("class").unwrap().to_string(),
                 tooltip: child(node, "title").unwrap(),
                 label: child(node, "text"),
+                label_y: (node.children()).find_map(|child| child.attribute("y")?.parse().ok()),
                 path: path
                     .split(['M', 'L', 'C', ' '])
                     .filter(|number| !number.is_empty())
@@ -91,7 +93,7 @@ type Case = (fn() -> Report, fn(&Document<'_>));
 
 #[test]
 fn the_diagram_shows_each_kind_of_run_correctly() {
-    let cases: [Case; 12] = [
+    let cases: [Case; 11] = [
         (
             all_kinds_of_participants,
             columns_have_the_order_of_maelstrom,
@@ -101,15 +103,11 @@ fn the_diagram_shows_each_kind_of_run_correctly() {
         (to_itself, a_message_to_the_sender_is_a_curve),
         (forbidden, characters_that_xml_forbids_are_replaced),
         (labels, labels_show_as_many_fields_as_fit),
-        (race, overlapping_labels_are_omitted),
+        (race, each_label_has_the_row_of_its_message),
         (long_bodies, a_truncated_body_is_marked),
         (Report::new, the_time_of_a_fault_is_shaded),
         (simultaneous_faults, names_of_faults_do_not_overlap),
         (only_init, init_is_shown_if_there_are_no_other_messages),
-        (
-            || of(Journal::default()),
-            a_run_without_messages_shows_a_note,
-        ),
     ];
     let reports = cases.map(|(run, _)| run());
     let visits = reports
@@ -145,7 +143,7 @@ fn a_message_is_an_arrow_from_sender_to_receiver(svg: &Document<'_>) {
     assert_eq!(arrows.len(), 5, "one per message, without init");
     let ways = [
         ("c10 → n0", ["c10", "n0"], "message client"),
-        ("n0 → n1, sent at 1.0020 s", ["n0", "n1"], "message server"),
+        ("n0 → n1, sent at 1.002 s", ["n0", "n1"], "message server"),
         ("n1 → lin-kv", ["n1", "lin-kv"], "message server"),
         ("lin-kv → n1", ["lin-kv", "n1"], "message error"),
     ];
@@ -255,17 +253,20 @@ fn labels() -> Report {
 fn labels_show_as_many_fields_as_fit(svg: &Document<'_>) {
     let arrows = arrows(svg);
     let label = |tooltip| arrow(&arrows, tooltip).label.as_deref();
-    assert_eq!(label("sent at 40.00 ms"), Some("replicate entries=[1,2,3]"));
-    let too_long = "the type alone is longer than the arrow";
-    assert_eq!(label("sent at 42.00 ms"), None, "{too_long}");
-    assert_eq!(label("sent at 44.00 ms"), Some("error not now"));
+    assert_eq!(label("sent at 40.0 ms"), Some("replicate entries=[1,2,3]"));
     assert_eq!(
-        label("sent at 46.00 ms"),
+        label("sent at 42.0 ms"),
+        Some("replicate entries=[1,2,3]"),
+        "a label may be longer than its arrow"
+    );
+    assert_eq!(label("sent at 44.0 ms"), Some("error not now"));
+    assert_eq!(
+        label("sent at 46.0 ms"),
         Some("read_ok value=[31691265005705735037417580545,0.1]"),
         "every digit"
     );
     assert_eq!(
-        label("sent at 48.00 ms"),
+        label("sent at 48.0 ms"),
         Some(r#"read_ok value={"a":[{"b":",:{"}]} key="\"k""#)
     );
 }
@@ -282,14 +283,15 @@ fn race() -> Report {
     of(net.0)
 }
 
-fn overlapping_labels_are_omitted(svg: &Document<'_>) {
+fn each_label_has_the_row_of_its_message(svg: &Document<'_>) {
     let arrows = arrows(svg);
-    let labels: Vec<Option<&str>> = arrows.iter().map(|arrow| arrow.label.as_deref()).collect();
-    assert_eq!(
-        labels,
-        [Some("race"), None, Some("race")],
-        "one overtakes another"
-    );
+    assert_eq!(arrows.len(), 3);
+    for arrow in &arrows {
+        assert_eq!(arrow.label.as_deref(), Some("race"));
+        assert!((arrow.start().1 - arrow.label_y.unwrap()).abs() < 5.0);
+    }
+    let is_apart = |two: &[Arrow]| two[1].start().1 - two[0].start().1 >= 14.0;
+    assert!(arrows.windows(2).all(is_apart), "one overtakes another");
 }
 
 /// Forty long bodies, and one that exceeds the limit of stored bodies.
@@ -318,7 +320,7 @@ fn a_truncated_body_is_marked(svg: &Document<'_>) {
         "{}",
         cut.tooltip
     );
-    assert_eq!(cut.label.as_deref(), Some("read_ok id=…"));
+    assert_eq!(cut.label.as_deref(), Some("read_ok id=40"));
 }
 
 fn the_time_of_a_fault_is_shaded(svg: &Document<'_>) {
@@ -355,11 +357,11 @@ fn names_of_faults_do_not_overlap(svg: &Document<'_>) {
         .descendants()
         .filter(|node| has_class(node, "fault-name"));
     let places: Vec<(String, f64)> = names
-        .map(|name| (text(name), name.attribute("x").unwrap().parse().unwrap()))
+        .map(|name| (text(name), name.attribute("y").unwrap().parse().unwrap()))
         .collect();
     let kinds: Vec<&str> = places.iter().map(|(kind, _)| kind.as_str()).collect();
     assert_eq!(kinds, ["partition", "loss", "pause"]);
-    assert!(places.windows(2).all(|two| two[1].1 - two[0].1 >= 60.0));
+    assert!(places.windows(2).all(|two| two[1].1 - two[0].1 >= 14.0));
 }
 
 fn only_init() -> Report {
@@ -372,13 +374,6 @@ fn only_init() -> Report {
 
 fn init_is_shown_if_there_are_no_other_messages(svg: &Document<'_>) {
     assert_eq!(arrows(svg).len(), 1);
-}
-
-fn a_run_without_messages_shows_a_note(svg: &Document<'_>) {
-    assert!(
-        svg.descendants()
-            .any(|node| node.text() == Some("no messages"))
-    );
 }
 
 /// A run with twelve clients, whose messages fill three files. `n0` sends message `id` to `n1` at
@@ -521,7 +516,7 @@ fn the_diagram_knows_what_became_of_each_message() {
     }
 }
 
-/// Checks the slider, the keys, the search and the lanes of the diagram.
+/// Checks the time line, the keys, the search and the lanes of the diagram.
 #[test]
 fn a_long_run_can_be_navigated() {
     let report = long();
@@ -541,10 +536,9 @@ fn a_long_run_can_be_navigated() {
             return count();
         };";
     let scripts = [
-        // The slider moves to a part of the run that the page has not loaded.
+        // The time line moves to a part of the run that the page has not loaded.
         ("", "const first = shown();
-            find('.window input').value = 3900;
-            find('.window input').dispatchEvent(new window.Event('input'));
+            seek(0.195);
             await until(() => shown() !== first);
             const slid = shown();
             all('.window > button')[1].click();
@@ -553,14 +547,15 @@ fn a_long_run_can_be_navigated() {
             all('.window > button')[0].click();
             await until(() => shown() === slid);
             return [first, slid, next, all('.message').length];"),
-        // The arrow keys move from event to event, past the edge of the window. Left and right
+        // The arrow keys move from event to event, past the edge of the window. With Shift, they
         // follow a message.
         ("#event-20", "await until(() => here());
             const jumped = here();
-            press('ArrowRight');
+            press('ArrowRight', true);
             await until(() => here().includes('event 5,006'));
+            await until(() => /5,006 of/.test(shown()));
             const end = [shown(), find('.message.here').getAttribute('class')];
-            press('ArrowLeft');
+            press('ArrowLeft', true);
             await until(() => here().includes('event 20.'));
             press('End');
             await until(() => here().includes('event 5,006'));
@@ -570,16 +565,16 @@ fn a_long_run_can_be_navigated() {
                 press('ArrowDown');
                 await until(() => here().includes(`event ${i + 1}.`));
             }
-            await until(() => window.location.hash === '#event-260');
+            await until(() => window.location.hash === '#moment-260');
             return [jumped, ...end, shown()];"),
         // A search marks messages in the whole run, and the key N jumps to them.
         ("", "const many = await enter('msg_id 3');
             const marked = all('.message.found').length;
             const one = await enter('2400');
             press('n');
-            await until(() => here());
-            const body = find('.event pre').textContent;
-            return [many, marked, one, body, all('.message.found').length, all('.whole .found').length];"),
+            await until(() => find('.message.found.here'));
+            const body = find('.event pre').textContent.replace(/\\s/g, '');
+            return [many, marked, one, body, all('.message.found').length, all('.timeline .found').length];"),
         // Many clients share a lane until the user unfolds it. Lanes can be hidden.
         ("", "const lanes = () => all('.names span').map((it) => it.textContent).join(' ');
             const choose = async (text) => {
@@ -596,7 +591,7 @@ fn a_long_run_can_be_navigated() {
             const said = shown();
             // A link to an event shows hidden lanes again.
             window.location.hash = '#event-20';
-            await until(() => here());
+            await until(() => lanes());
             return [folded, unfolded, messages, none, said, lanes()];"),
     ];
     let scripts = scripts.map(|(at, script)| (at, format!("{shown} {script}")));
@@ -606,9 +601,9 @@ fn a_long_run_can_be_navigated() {
     // The explanation links to its messages, which are marked.
     let lost = Report::with(why_seven_is_lost);
     let script = "find('.reason a[href^=\"#event\"]').click();
-        await until(() => find('.event pre'));
-        const marked = ['.lamport .told', '.whole .told'].map((it) => all(it).length);
-        return [window.location.hash, ...marked, find('.event pre').textContent];";
+        await until(() => /event 0/.test(find('.now').value) && find('.lamport .here'));
+        const marked = ['.lamport .cited', '.timeline .marks .cited'].map((it) => all(it).length);
+        return [window.location.hash, ...marked, JSON.parse(find('.event pre').textContent)];";
     visits.push((&lost, "", script));
     // Long bodies make the files of messages shorter, and the search says which bodies are
     // truncated.
@@ -616,7 +611,7 @@ fn a_long_run_can_be_navigated() {
     let script = format!(
         "{shown} const found = await enter('39');
         press('n');
-        await until(() => here());
+        await until(() => here().includes('event 39'));
         const whole = find('.event pre').textContent.length;
         await enter('40');
         press('n');
@@ -629,26 +624,24 @@ fn a_long_run_can_be_navigated() {
         return;
     };
     let [slider, keys, search, lanes, reason, heavy] = <[Value; 6]>::try_from(results).unwrap();
-    let window = |from, to, [first, last]: [&str; 2]| {
-        format!("{from} to {to}, events {first} to {last} of 5,007")
-    };
+    let window = |[first, last]: [&str; 2]| format!("events {first} to {last} of 5,007");
     assert_eq!(
         slider,
         json!([
-            window("0.00 ms", "125.00 ms", ["0", "249"]),
-            window("1.9500 s", "2.0750 s", ["3,900", "4,149"]),
-            window("2.0750 s", "2.2000 s", ["4,150", "4,399"]),
-            126
+            window(["0", "249"]),
+            window(["3,839", "4,088"]),
+            window(["4,089", "4,338"]),
+            125
         ])
     );
-    let ten = "n0 → n1, sent at 10.00 ms, received 2.9900 s later. Message 10, event 20.";
+    let ten = "n0 → n1, sent at 10.0 ms, received 2.990 s later. Message 10, event 20.";
     assert_eq!(
         keys,
         json!([
             ten,
-            window("2.3790 s", "3.0000 s", ["4,757", "5,006"]),
+            window(["4,757", "5,006"]),
             "message server beyond here",
-            window("120.00 ms", "245.00 ms", ["240", "489"]),
+            window(["182", "431"]),
         ])
     );
     let body = r#"{"type":"gossip","values":[2400],"msg_id":6}"#;
@@ -661,12 +654,12 @@ fn a_long_run_can_be_navigated() {
         json!(["clients n0 n1", all, without_n1, "", "no messages", "n0 n1"])
     );
     let found = "1 message; of 1 long one only the beginning is kept";
-    let whole = "0.00 ms to 40.00 ms, events 0 to 40 of 41";
+    let whole = "events 0 to 40 of 41";
     assert_eq!(heavy, json!([found, 100_040, 530, whole]));
-    assert_eq!(reason, json!(["#event-0", 1, 1, HOSTILE]));
+    let hostile: Value = serde_json::from_str(HOSTILE).unwrap();
+    assert_eq!(reason, json!(["#event-0", 1, 1, hostile]));
 }
 
-/// The keyboard reaches all controls, and the details of an event do not cover the search field.
 #[test]
 fn all_clients_share_a_lane_on_a_narrow_page() {
     let report = Report::with(|parts| {
@@ -693,22 +686,29 @@ fn all_clients_share_a_lane_on_a_narrow_page() {
 fn the_diagram_is_accessible_by_keyboard() {
     let report = long();
     let script = "const lanes = () => all('.lanes button');
+        find('#messages .menu').open = true;
         const stops = lanes().filter((it) => it.tabIndex === 0).length;
         lanes()[0].focus();
-        lanes()[0].dispatchEvent(new window.KeyboardEvent('keydown', { key: 'ArrowRight', bubbles: true }));
+        lanes()[0].dispatchEvent(new window.KeyboardEvent('keydown', { key: 'ArrowRight', bubbles: true, cancelable: true }));
         const next = lanes().indexOf(page.activeElement);
         const search = find('.search input');
         search.value = 'msg_id 3';
         search.dispatchEvent(new window.Event('input', { bubbles: true }));
         await until(() => /^[0-9,]+ message/.test(find('.search output').value));
-        window.scrollTo(0, 0);
+        const before = find('.now').value;
         find('.search').requestSubmit();
-        await until(() => !find('.event').hidden && window.scrollY > 0);
-        const view = find('.lamport-view').getBoundingClientRect();
-        const covers = find('.event').getBoundingClientRect().top < search.getBoundingClientRect().bottom;
-        return [stops, next, view.top < window.innerHeight && view.bottom > 0, covers]";
+        await until(() => find('.message.found.here'));
+        return [stops, next, before, find('.now').value]";
     let Some(results) = run_scripts(&[(&report, "", script)]) else {
         return;
     };
-    assert_eq!(results, [json!([1, 1, true, false])]);
+    assert_eq!(
+        results,
+        [json!([
+            1,
+            1,
+            "0 ms · event 0 of 5,007",
+            "3.00 ms · event 6 of 5,007"
+        ])]
+    );
 }

@@ -8,6 +8,7 @@ mod page;
 mod playback;
 mod plots;
 mod sample;
+mod screen;
 mod serve;
 mod state;
 mod stored;

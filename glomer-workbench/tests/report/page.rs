@@ -43,12 +43,11 @@ fn page(report: &Report) -> Html {
 }
 
 #[test]
-fn the_verdict_its_reasons_and_the_playback_come_first() {
+fn the_verdict_its_reasons_and_the_messages_come_first() {
     let page = page(&Report::new());
-    let sections = all(&page, "main > *");
-    let sections = sections.iter().take(4).map(|it| it.attr("id").unwrap());
-    let sections: Vec<&str> = sections.collect();
-    assert_eq!(sections, ["why", "playback", "overview", "latency"]);
+    let sections = all(&page, "section:not([hidden])");
+    let sections: Vec<&str> = sections.iter().map(|it| it.attr("id").unwrap()).collect();
+    assert_eq!(sections, ["time", "why", "follow", "messages", "selected"]);
     assert_eq!(texts(&page, "h1"), ["broadcast invalid"]);
     assert_eq!(texts(&page, ".closing"), ["Analysis invalid!"]);
     assert_eq!(texts(&page, ".problem p"), [":workload is not valid:"]);
@@ -142,7 +141,6 @@ fn the_explanation_comes_before_the_figures_and_links_to_the_operations() {
         [
             "n0 acknowledged it at 1.010 s (operation 0), and no read ever returned it.",
             "The read from n1 at 9.990 s (operation 10) lacks it.",
-            "Its messages are marked in the diagram.",
         ]
     );
     let links = all(&page, ".reason a");
@@ -150,17 +148,11 @@ fn the_explanation_comes_before_the_figures_and_links_to_the_operations() {
     let links: Vec<&str> = links.collect();
     assert_eq!(
         links,
-        [
-            "#time-1000000000",
-            "#op-0",
-            "#time-9990000000",
-            "#op-10",
-            "#event-0"
-        ],
+        ["#op-0", "#op-0", "#op-10", "#op-10", "#event-0"],
         "the moment of a sentence, and its operation"
     );
     assert_eq!(all(&page, "#op-0, #op-10").len(), 2);
-    assert_eq!(texts(&page, ".note .told"), ["Orange"]);
+    assert_eq!(texts(&page, "#messages .legend li:has(.cited)"), ["in Why"]);
     let figures = texts(&page, ".problem details p");
     assert_eq!(figures, [":workload is not valid:"]);
 }
@@ -406,11 +398,9 @@ fn errors_of_nodes_are_shown_for_valid_runs_too() {
     }));
     assert!(texts(&page, ".problem h2").contains(&"Errors of nodes".to_string()));
     assert_eq!(
-        texts(&page, ".problem tbody td"),
+        texts(&page, ".problem .cause > *"),
         [
-            "n1",
-            "1,200",
-            "`put` at <main>.rs:9",
+            "n1, 1,200×: `put` at <main>.rs:9",
             "`put` at <main>.rs:9: no"
         ]
     );
@@ -572,10 +562,7 @@ fn a_run_without_operations_has_a_complete_report() {
         texts(&page, ".tiles div"),
         ["operations0", "messages0", "run time0 ms"]
     );
-    assert_eq!(
-        texts(&page, "nav a"),
-        ["Overview", "Messages", "Results", "Node logs"]
-    );
+    assert_eq!(texts(&page, "nav a"), ["Overview", "Results", "Node logs"]);
 }
 
 #[test]

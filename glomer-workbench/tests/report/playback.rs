@@ -26,7 +26,7 @@ fn a_value_can_be_followed_from_node_to_node() {
         }
         parts.journal = net.0;
     });
-    let script = "const said = await until(() => /node/.test(find('.details output').value) && find('.details output').value);
+    let script = "const said = await until(() => /node/.test(find('.followed output').value) && find('.followed output').value);
         return [said, all('.way .name').map((it) => it.textContent), all('.way .said').map((it) => it.textContent), all('.delivery.dropped').length]";
     let visits = ["#follow-7", "#follow-8", "#follow-99"].map(|at| (&report, at, script));
     let Some(results) = run_scripts(&visits) else {
@@ -38,13 +38,13 @@ fn a_value_can_be_followed_from_node_to_node() {
             json!([
                 "all 2 nodes learned of it",
                 ["n0", "n1"],
-                ["1.0010 s, from c9", "1.0030 s, from n0"],
+                ["1.001 s, from c9", "1.003 s, from n0"],
                 0
             ]),
             json!([
                 "1 of 2 nodes learned of it; n1 never did",
                 ["n0", "n1"],
-                ["4.0010 s, from c9", "never; 1 dropped"],
+                ["4.001 s, from c9", "never; 1 dropped"],
                 1
             ]),
             json!([
@@ -73,7 +73,8 @@ fn nodes_with_other_names_are_nodes() {
         net.recv((1005, 3), ("beta", "lin-kv"), read);
         parts.journal = net.0;
     });
-    let script = "const said = await until(() => /node/.test(find('.details output').value) && find('.details output').value);
+    let script = "const said = await until(() => /node/.test(find('.followed output').value) && find('.followed output').value);
+        await until(() => find('.lamport .aside'));
         const names = (kind) => all(`.stage .${kind} title`).map((it) => it.textContent);
         const classes = all('.lamport .message').map((it) => it.getAttribute('class'));
         return [said, names('node'), names('service'), all('.lamport .name').map((it) => it.textContent), classes]";
@@ -87,7 +88,11 @@ fn nodes_with_other_names_are_nodes() {
             ["beta", "cat"],
             ["lin-kv"],
             ["c9", "beta", "cat", "lin-kv"],
-            ["message client", "message server lost", "message server"]
+            [
+                "message client here",
+                "message server lost",
+                "message server aside"
+            ]
         ])]
     );
 }
@@ -133,14 +138,17 @@ fn the_playback_plays_steps_and_jumps_to_moments() {
         return opened";
     let play = "const now = () => find('.now').value;
         await until(() => /event/.test(now()));
+        await until(() => find('.way'));
+        find('.follow input').value = '';
+        find('.follow').requestSubmit();
         find('[name=speed]').value = 64;
         find('[name=play]').click();
         await until(() => /event 9/.test(now()));
-        return [find('[name=play]').textContent, all('.flight').length > 0]";
+        return [find('[name=play]').textContent, all('.flight').length > 0, find('.lamport .here').dataset.end]";
     let sentence = "await until(() => /event/.test(find('.now').value));
         const sentences = all('.because .moment');
         sentences.at(-1).click();
-        await until(() => /event 9/.test(find('.now').value));
+        await until(() => /operation 10/.test(find('.now').value));
         return sentences.length";
     let visits = [
         (&report, "#moment-4", step),
@@ -153,8 +161,8 @@ fn the_playback_plays_steps_and_jumps_to_moments() {
     assert_eq!(
         results,
         [
-            json!("1.0040 s · event 4 of 10"),
-            json!(["Play", true]),
+            json!("1.004 s · event 4 of 10"),
+            json!(["Play", true, "9"]),
             json!(2)
         ]
     );
@@ -174,9 +182,9 @@ fn the_playback_of_a_lost_value_shows_how_it_got_lost() {
         parts.journal = net.0;
         why_seven_is_lost(parts);
     });
-    let script = "await until(() => /learned/.test(find('.details output').value));
-        const seen = () => [find('.now').value, find('.flight.told text').textContent];
-        const opened = [find('.follow input').value, find('.details output').value, ...seen()];
+    let script = "await until(() => /learned/.test(find('.followed output').value));
+        const seen = () => [find('.now').value, find('.flight.cited text').textContent];
+        const opened = [find('.follow input').value, find('.followed output').value, ...seen()];
         const sentence = all('.because').find((it) => /dropped the message/.test(it.textContent));
         find('[name=back]').click();
         await until(() => /event 1/.test(find('.now').value));
@@ -191,7 +199,7 @@ fn the_playback_of_a_lost_value_shows_how_it_got_lost() {
         [json!([
             "7",
             "1 of 2 nodes learned of it; n1 never did",
-            "3.0000 s · event 2 of 4 · partition",
+            "3.000 s · event 2 of 4 · partition",
             "gossip message=7",
             "#moment-2"
         ])]
@@ -211,7 +219,7 @@ fn a_button_copies_the_command_that_repeats_the_run() {
         button.click();
         await until(() => /Selected/.test(button.textContent));
         return [...copied, `${window.getSelection()}`]";
-    let Some(results) = run_scripts(&[(&report, "", script)]) else {
+    let Some(results) = run_scripts(&[(&report, "#overview", script)]) else {
         return;
     };
     let command = "glomer test -w broadcast --seed 4711 -- 'a && b'";
@@ -225,13 +233,11 @@ fn a_message_shows_the_commands_that_change_its_delivery() {
         parts.options.push(("clock".into(), "virtual".into()));
     });
     let script = "await until(() => /event 8/.test(find('.now').value));
-        find('.flight').dispatchEvent(new window.MouseEvent('click', { bubbles: true }));
-        return all('.message-now .replay').map((it) => it.textContent)";
+        return all('.changes .replay').map((it) => it.textContent)";
     let Some(results) = run_scripts(&[(&report, "#moment-8", script)]) else {
         return;
     };
-    // The third message is in flight at this time. The first two are gossip and the reply of a
-    // service.
+    // Event 8 sends the second message from n0 to n1.
     let command = "glomer test -w broadcast --seed 4711";
     let changed = |change| format!("{command} --what-if {change} -- 'a && b'");
     assert_eq!(
@@ -251,7 +257,7 @@ fn the_page_of_a_failed_test_has_commands_for_cargo_test() {
     });
     let script = "await until(() => /event 8/.test(find('.now').value));
         find('.flight').dispatchEvent(new window.MouseEvent('click', { bubbles: true }));
-        return find('.message-now .replay').textContent";
+        return find('.changes .replay').textContent";
     let Some(results) = run_scripts(&[(&report, "#moment-8", script)]) else {
         return;
     };
@@ -270,7 +276,7 @@ fn a_page_of_the_server_has_a_button_that_runs_the_change() {
     fs::write(&file, report.file("index.html").replace("<head>", secret)).unwrap();
     let script = "await until(() => /event 8/.test(find('.now').value));
         find('.flight').dispatchEvent(new window.MouseEvent('click', { bubbles: true }));
-        const form = find('.message-now form');
+        const form = find('.changes form');
         return [form.method, form.getAttribute('action'), form.textContent, ...new window.FormData(form).values()]";
     let Some(results) = run_scripts(&[(&report, "#moment-8", script)]) else {
         return;
@@ -290,12 +296,12 @@ fn a_node_shows_its_last_messages_and_its_log_up_to_the_moment() {
             await until(() => /event 4/.test(find('.now').value));
             all('.stage .node').find((it) => it.textContent.startsWith(name))
                 .dispatchEvent(new window.MouseEvent('click', { bubbles: true }));
-            return find('.node-now').textContent;
+            return find('.log-now').textContent;
         };
         const text = await of('n0');
         const before = [text.includes('early'), text.includes('late')];
         find('[name=on]').click();
-        await until(() => find('.node-now').textContent.includes('late'));
+        await until(() => find('.log-now').textContent.includes('late'));
         return [...before, all('.node-now li').length > 0]";
     let Some(results) = run_scripts(&[(&report, "#moment-4", script)]) else {
         return;
@@ -327,15 +333,13 @@ fn a_page_with_too_many_messages_keeps_those_of_the_explanation() {
     let report = Report::with(too_many_messages);
     let film = "const event = () => (/event ([0-9,]+)/.exec(find('.now').value) ?? [])[1];
         const opened = await until(event);
-        const slider = find('.scrubber input');
         const at = async (step) => {
             const before = event();
-            slider.value = step;
-            slider.dispatchEvent(new window.Event('input', { bubbles: true }));
+            window.location.hash = `#moment-${step}`;
             await until(() => event() !== before);
             return event();
         };
-        return [opened, await at(10000), await at(30000), all('.strip .gap').length]";
+        return [opened, await at(10000), await at(30000), all('.timeline .gap').length]";
     let diagram = "await until(() => find('.lamport .gap'));
         const search = find('.search input');
         search.value = 'gossip';

@@ -1,7 +1,7 @@
 // Opens a page, runs a script in it, and writes the result to this document.
 async function runScript(address, script) {
   const frame = document.createElement("iframe");
-  Object.assign(frame.style, { width: "1280px", height: "1000px" });
+  Object.assign(frame.style, { width: "1280px", height: "800px", border: "0" });
   const loaded = new Promise((resolve) => (frame.onload = resolve));
   frame.src = address;
   document.body.append(frame);
@@ -17,15 +17,21 @@ async function runScript(address, script) {
     }
     throw new Error(`${address}: condition not met: ${condition}`);
   };
-  const press = (key) => find(".lamport-view").dispatchEvent(new window.KeyboardEvent("keydown", { key }));
+  const press = (key, shiftKey) => page.body.dispatchEvent(new window.KeyboardEvent("keydown", { key, shiftKey, bubbles: true }));
+  const seek = (share) => {
+    const { left, width } = find(".timeline .track").getBoundingClientRect();
+    for (const type of ["pointerdown", "pointerup"]) {
+      find(".timeline").dispatchEvent(new window.PointerEvent(type, { clientX: left + share * width, bubbles: true }));
+    }
+  };
   const saved = async () => {
     const link = find("a.save");
     link.addEventListener("click", (event) => event.preventDefault(), { once: true });
     link.click();
     return (await fetch(link.href)).text();
   };
-  await until(() => find(".lamport .paper, .film .node"));
-  const result = await script({ page, window, find, all, until, press, saved });
+  await until(() => find(".now").value && (!find("#messages:not([hidden])") || find(".lamport .paper") || /newer/.test(find(".now").value)));
+  const result = await script({ page, window, find, all, until, press, seek, saved });
   frame.remove();
   const line = document.createElement("pre");
   line.textContent = JSON.stringify(result ?? null);

@@ -39,12 +39,12 @@ fn the_selected_node_shows_its_state_and_the_last_change() {
         results,
         [json!([
             [
-                ["State, changed at 999.00 ms"],
+                ["State, changed at 999.0 ms"],
                 ["Node { messages: {1} }"],
                 []
             ],
             [
-                ["State, changed at 1.0045 s"],
+                ["State, changed at 1.004 s"],
                 ["Node { messages: {1, 7} }"],
                 ["7"]
             ],
@@ -87,7 +87,7 @@ fn a_long_state_has_lines_and_shows_removed_values() {
             ],
             ["2", "role: Leader { votes: 3 }"],
             ["4"],
-            "Too large to be kept: what changed after 1.0020 s is left out."
+            "Too large to be kept: what changed after 1.002 s is left out."
         ])]
     );
 }

@@ -7,7 +7,7 @@ use glomer_runtime::sim::Dropped;
 use super::ComparedRun;
 use crate::engine::journal::{EventKind, NetEvent};
 use crate::outcome::journal_body::JournalBody;
-use crate::report::stored;
+use crate::report::{stored, text};
 
 /// The first event in which two runs differ.
 pub(super) struct Difference {
@@ -32,11 +32,11 @@ pub(super) fn first(runs: &[ComparedRun<'_>; 2]) -> io::Result<Option<Difference
         if !stored.iter().all(is_known) || one.map(what) == other.map(what) {
             continue;
         }
-        let time = one.or(other).map_or(0, |event| event.time) as f64 / 1e9;
+        let time = text::moment(one.or(other).map_or(0, |event| event.time));
         let described = [one, other].map(|event| event.map_or("ended".to_owned(), describe));
         let [one, other] =
             [0, 1].map(|place| format!("{}: {}", runs[place].name, described[place]));
-        let text = format!("The runs differ from {time:.4} s on. {one}. {other}.");
+        let text = format!("The runs differ from {time} on. {one}. {other}.");
         return Ok(Some(Difference { step, text }));
     }
     Ok(None)

@@ -26,6 +26,8 @@ const OWN_STYLE: &str = include_str!("compare.css");
 /// Names of the data on a page. The new page adds a prefix for each run.
 const DATA: [&str; 3] = ["messages-head", "messages-part", "scene"];
 const PREFIXES: [&str; 2] = ["left-", "right-"];
+/// The meaning of orange.
+const DIFFERENCE: &str = "first difference";
 
 /// One of the two runs.
 #[derive(Clone, Copy, Debug)]
@@ -157,7 +159,7 @@ fn page_of(
                 meta charset="utf-8";
                 meta name="viewport" content="width=device-width, initial-scale=1";
                 meta name="color-scheme" content="light dark";
-                meta http-equiv="Content-Security-Policy" content=(super::page::POLICY);
+                meta http-equiv="Content-Security-Policy" content=(super::screen::POLICY);
                 title { (title) " · glomer" }
                 style { (PreEscaped(STYLE)) (PreEscaped(playback::STYLE)) (PreEscaped(OWN_STYLE)) }
             }
@@ -169,12 +171,20 @@ fn page_of(
                 main {
                     noscript { p.note { "This page needs JavaScript." } }
                     @if let Some(warning) = warning { p.problem { (warning) } }
-                    section.playback.compare hidden data-difference=[step] {
+                    section.compare hidden data-difference=[step] {
                         p.difference {
                             (said)
                             @if let Some(step) = step { " " a href={ "#moment-" (step) } { "Show it" } }
                         }
-                        (playback::player(&headings))
+                        div.films {
+                            @for heading in &headings { div.film { (heading) (playback::stage()) } }
+                        }
+                        (playback::stage_legend(DIFFERENCE))
+                        (playback::controls(DIFFERENCE))
+                        (playback::follow())
+                        div.details {
+                            @for _ in &headings { div { (playback::followed()) (playback::inspector()) } }
+                        }
                     }
                 }
                 @for (prefix, data) in PREFIXES.iter().zip(&data) {

@@ -20,6 +20,7 @@ use serde::Serialize;
 
 pub(super) use self::bodies::BETWEEN;
 use self::survey::Survey;
+use super::legend::{self, Swatch};
 use super::text::count;
 use crate::engine::journal::{Journal, NetEvent};
 use crate::faults::period::FaultPeriod;
@@ -52,6 +53,8 @@ pub(super) struct Diagram {
     shown: usize,
     /// The steps at which the marked messages were sent, by their numbers.
     pub(super) marked: BTreeMap<u64, usize>,
+    /// These steps with their times, in order.
+    pub(super) marks: Vec<(usize, i64)>,
     /// The first steps of the faults during which an event took place.
     pub(super) faults: Vec<Option<usize>>,
 }
@@ -92,8 +95,6 @@ struct Head<'a> {
     times: Vec<i64>,
     /// The numbers of the parts that the page does not have.
     missing: Vec<usize>,
-    /// The faults, each with its first step and the one after its last.
-    faults: Vec<(&'a str, usize, usize)>,
     /// The numbers of marked messages, each with the step at which it was sent.
     marked: Vec<(u64, usize)>,
     /// Number of messages whose bodies are cut off.
@@ -141,7 +142,6 @@ pub(super) fn diagram(
         .iter()
         .map(|part| past(*part) - survey.parts[*part].first);
     let shown = survey.steps - left_out.sum::<usize>();
-    let extents = faults.iter().zip(&survey.faults);
     let head = Head {
         names: survey.names.iter().map(|name| &**name).collect(),
         kinds: survey.names.iter().map(|name| Kind::of(name)).collect(),
@@ -149,9 +149,6 @@ pub(super) fn diagram(
         starts: parts.clone().map(|part| part.first).collect(),
         times: parts.map(|part| part.time).collect(),
         missing,
-        faults: extents
-            .filter_map(|(fault, extent)| extent.map(|(first, past)| (fault.kind, first, past)))
-            .collect(),
         marked: survey
             .marked
             .iter()
@@ -165,11 +162,8 @@ pub(super) fn diagram(
         events: total - (journal.count() - survey.steps),
         kept: survey.steps,
         shown,
-        faults: survey
-            .faults
-            .iter()
-            .map(|it| it.map(|(first, _)| first))
-            .collect(),
+        faults: survey.faults,
+        marks: survey.marks,
         marked: survey.marked,
     })
 }
@@ -180,22 +174,57 @@ impl Diagram {
         self.kept == 0
     }
 
+    /// Returns the last step, if the diagram has one.
+    pub(super) fn last(&self) -> Option<usize> {
+        self.kept.checked_sub(1)
+    }
+
     /// Returns the HTML, which the scripts fill.
     pub(super) fn view(&self) -> Markup {
         html! {
+            div.toolbar {
+                form.search {
+                    input type="search" placeholder="Search: 42, or msg_id 7" aria-label="Search messages";
+                    button type="button" value="-1" title="Previous marked message (N)" { "‹" }
+                    button type="button" value="1" title="Next marked message (n)" { "›" }
+                    output {}
+                }
+                details.menu { summary { "Lanes" } div.lanes {} }
+                a.save href="#messages" download="messages.svg" title="Save these events as a picture" { "SVG" }
+            }
+            div.scroll.lamport-view tabindex="0" aria-label="Sequence diagram" {
+                div.names aria-hidden="true" {}
+                svg.lamport xmlns="http://www.w3.org/2000/svg" { style { (PreEscaped(STYLE)) } g {} }
+            }
+            div.status {
+                (legend::view(&[
+                    (Swatch::Line, "server", "node"),
+                    (Swatch::Line, "client", "client"),
+                    (Swatch::Line, "fail", "error"),
+                    (Swatch::Cross, "server", "dropped"),
+                    (Swatch::Line, "cited", "in Why"),
+                    (Swatch::Line, "found", "found"),
+                ]))
+                div.window {
+                    button type="button" value="-1" title="Earlier events" { "‹" }
+                    output {}
+                    button type="button" value="1" title="Later events" { "›" }
+                }
+            }
+            @if self.kept < self.events || self.shown < self.kept { (self.limits()) }
+        }
+    }
+
+    /// Returns the note on the events that the page leaves out.
+    fn limits(&self) -> Markup {
+        html! {
             p.note {
-                "Time flows down. "
-                span.client { "Blue" } ": to or from a client. "
-                span.error { "Red" } ": an error. A cross: lost. "
-                @if !self.marked.is_empty() { span.told { "Orange" } ": why the run is not valid. " }
-                "Click an arrow, or step with " kbd { "↓" } " and " kbd { "↑" } ", to see the whole "
-                "message; " kbd { "→" } " follows it to its end, " kbd { "←" } " to where it was sent."
                 @if self.kept < self.events {
-                    " The first " (count(self.kept)) " of " (count(self.events))
-                    " network events are kept."
+                    "The first " (count(self.kept)) " of " (count(self.events))
+                    " network events are kept. "
                 }
                 @if self.shown < self.kept {
-                    " This page has " (count(self.shown)) " of " (count(self.kept))
+                    "This page has " (count(self.shown)) " of " (count(self.kept))
                     " network events, to limit its size: "
                     @if !self.marked.is_empty() {
                         "those around the messages that explain the verdict, and "
@@ -203,34 +232,12 @@ impl Diagram {
                     "the first ones."
                 }
             }
-            noscript { p.note { "The diagram is drawn by the page's script, which this browser does not run." } }
-            div.diagram hidden {
-                div.lanes {}
-                form.search {
-                    input type="search" placeholder="Mark a value such as 42, or msg_id 7" aria-label="Mark messages";
-                    button type="button" value="-1" title="The marked message before (N)" { "‹" }
-                    button type="button" value="1" title="The next marked message (n)" { "›" }
-                    output {}
-                }
-                div.window {
-                    button type="button" value="-1" title="The window before" { "‹" }
-                    div {
-                        svg.whole viewBox="0 0 1000 1" preserveAspectRatio="none" aria-hidden="true" {}
-                        input type="range" min="0" value="0" aria-label="Where the window begins";
-                    }
-                    button type="button" value="1" title="The next window" { "›" }
-                    output {}
-                }
-                // The box of the event stays within this one, so that it covers no field above.
-                div {
-                    div.scroll.lamport-view tabindex="0" aria-label="The diagram" {
-                        div.names aria-hidden="true" {}
-                        svg.lamport xmlns="http://www.w3.org/2000/svg" { style { (PreEscaped(STYLE)) } g {} }
-                    }
-                    div.event aria-live="polite" {}
-                }
-                p.note { "This window as a file: " a.save href="#messages" download="messages.svg" { "messages.svg" } }
-            }
+        }
+    }
+
+    /// Returns the data for the scripts.
+    pub(super) fn data(&self) -> Markup {
+        html! {
             script #messages-head type="application/json" { (PreEscaped(&self.head)) }
             script #messages-part type="application/json" { (PreEscaped(json(&self.first))) }
         }

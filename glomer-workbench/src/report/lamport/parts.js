@@ -211,12 +211,12 @@ function resembling(bodies, [place, ...common], text) {
 globalThis.part = (number, content, version = 1) => Parts.arrived.set(document.currentScript.src, { content, version });
 
 // A run, as all pictures of its messages have it: that of this page, or one whose data have other
-// names and whose files are in a folder. Marked messages belong to what made the run not valid. A run
-// without messages has no scene.
+// names and whose files are in a folder. `cited` has the messages of the explanation, with their steps.
 function readRun(prefix = "", folder = "") {
   const read = (id) => JSON.parse(document.getElementById(prefix + id)?.textContent ?? null);
   const { marked, ...head } = read("messages-head");
-  return { ...head, folder, scene: read("scene"), told: new Map(marked), parts: new Parts(head, read("messages-part"), folder) };
+  const parts = new Parts(head, read("messages-part"), folder);
+  return { ...head, folder, scene: read("scene"), kinds: kindsOf(head), cited: new Map(marked), parts };
 }
 
 // The kinds of ends that a message can have, with words for the reader.
@@ -240,7 +240,12 @@ const FORMER_FATES = {
 
 // Whether a message did not arrive.
 function isLost({ fate }) {
-  return fate !== "received" && fate !== "in flight";
+  return fate !== "received" && fate !== "in flight" && fate !== "timer";
+}
+
+// A timer that fired is an arrow without an end, from its node to itself. Its body is its name.
+function isTimer({ fate }) {
+  return fate === "timer";
 }
 
 // The kind of each participant of a run: client, node or service. Data of earlier versions have only

@@ -1,22 +1,19 @@
 // A window of the run as a picture: time flows down, a row per event; each lane is a column.
 
 const ROW = 20;
-const TOP = 46;
-const BOTTOM = 30;
-// The times at the left edge.
-const GUTTER = 84;
-// How close and how far apart columns are. Between these, all fit into the room there is.
-const [NARROWEST, WIDEST] = [36, 190];
-const TIME_EVERY = 5;
-const FAULT_NAME = 60;
-// The width of a letter, and how far letters reach above their line: from here to there.
-const LETTER = 5.7;
-const ABOVE = [5, 11];
+const TOP = 52;
+const BOTTOM = 24;
+// Width of the times at the left edge.
+const GUTTER = 72;
+// Minimum and maximum distance between columns.
+const [NARROWEST, WIDEST] = [26, 190];
+// Height of the line that names a fault or a gap.
+const NOTE = 22;
+// Approximate width of a letter.
+const LETTER = 6.2;
+// Maximum number of letters in a label, and in a tooltip.
 const LONGEST = 56;
-// A tooltip has no room for more of a body, which stands in full below the diagram.
 const TOOLTIP = 1000;
-// The grid on which the place of a label is marked as taken.
-const CELL = 6;
 
 // An element of SVG; attributes that are undefined are left out.
 function svg(tag, attributes = {}, ...children) {
@@ -28,10 +25,23 @@ function svg(tag, attributes = {}, ...children) {
   return element;
 }
 
-// A moment in ns, fine enough to tell a step from the next.
+// Sets the size of a picture in pixels.
+function resize(picture, width, height) {
+  for (const [name, value] of Object.entries({ width, height, viewBox: `0 0 ${width} ${height}` })) {
+    picture.setAttribute(name, value);
+  }
+}
+
+// Formats a time in ns, like `moment` in text.rs. The clock of a run starts with its first operation.
 function moment(ns) {
+  if (ns < 0) return "start-up";
   const ms = ns / 1e6;
-  return Math.abs(ms) < 1000 ? `${ms.toFixed(2)} ms` : `${(ms / 1000).toFixed(4)} s`;
+  if (ms >= 1000) return `${(ms / 1000).toFixed(3)} s`;
+  return `${ms.toFixed(ms === 0 ? 0 : ms < 1 ? 3 : ms < 10 ? 2 : 1)} ms`;
+}
+
+function count(number) {
+  return number.toLocaleString("en");
 }
 
 function shorten(text, most) {
@@ -41,14 +51,16 @@ function shorten(text, most) {
 
 function way(arrow, names) {
   const [src, dest] = [names[arrow.src], names[arrow.dest]];
-  const later = arrow.ended === null ? "" : ` ${moment(arrow.endedAt - arrow.sentAt)} later`;
+  if (isTimer(arrow)) return `Timer of ${src}, fired at ${moment(arrow.sentAt)}`;
+  const later = arrow.ended === null || arrow.endedAt === arrow.sentAt ? "" : ` ${moment(arrow.endedAt - arrow.sentAt)} later`;
   return `${src} → ${dest}, sent at ${moment(arrow.sentAt)}, ${FATES[arrow.fate]}${later}`;
 }
 
-// The type of a body, and what its message says beside the protocol's own fields; of an error
-// its text.
-function saying(body) {
-  const all = fields(body);
+// Returns the type of a message, and a line with its fields beside those of the protocol. The line of
+// an error has its text.
+function saying(arrow) {
+  if (isTimer(arrow)) return [arrow.body, `timer ${arrow.body}`];
+  const all = fields(arrow.body);
   const value = (wanted) => all.find(({ name }) => name === wanted)?.value;
   const kind = value("type")?.slice(1, -1) || "…";
   if (kind === "error" && value("text")) return [kind, `error ${value("text").slice(1, -1)}`];
@@ -56,87 +68,117 @@ function saying(body) {
   return [kind, [kind, ...others.map(({ name, value }) => `${name}=${value}`)].join(" ")];
 }
 
-// Draws the rows, each an event's step and arrows, into the picture `into`. `lane` tells the
-// column of a participant by its number, `isClients` whether a message is one of a client, and `mark`
-// the classes of an arrow. `room` is how wide the picture should be at most, and `gaps` are the steps
-// that the page leaves out. Gives the columns' places.
+// Returns the kind of a fault with the nodes that it strikes, or with the two sides of a partition.
+function faultName({ kind, cuts, struck }) {
+  const sides = Map.groupBy(cuts, ([, sources]) => [...sources].sort().join());
+  const named = sides.size === 2 ? [...sides.values()] : [struck];
+  const sorted = (side) => side.map(([node]) => node).sort(new Intl.Collator("en", { numeric: true }).compare);
+  return `${kind} ${named.map((side) => sorted(side).join(" ")).join(" | ")}`.trim();
+}
+
+// Returns the faults during these rows, each with its first row and the one after its last. A fault
+// between two events has no rows.
+function faultsDuring(rows, faults) {
+  if (!rows.length) return [];
+  const during = faults.filter(({ start, stop }) => start <= rows.at(-1).time && rows[0].time <= (stop ?? Infinity));
+  return during.map((fault) => ({
+    fault,
+    first: rows.findIndex(({ time }) => time >= fault.start),
+    past: rows.findLastIndex(({ time }) => time <= (fault.stop ?? Infinity)) + 1,
+  }));
+}
+
+// Adds faults and gaps to a group. Each has a line of its own above its first row, so that its name
+// covers no message. Returns the height of each row, and the one after the last.
+function drawNotes(group, rows, faults, gaps, width) {
+  const during = faultsDuring(rows, faults);
+  const beginning = Map.groupBy(during, ({ first }) => first);
+  const heights = [];
+  let y = TOP - ROW / 2;
+  rows.forEach(({ step }, row) => {
+    const gap = row > 0 && gaps.find(([first, past]) => rows[row - 1].step < first && past <= step);
+    if (gap) {
+      group.append(
+        svg("line", { class: "gap", x1: 0, x2: width, y1: y + NOTE, y2: y + NOTE }),
+        svg("text", { class: "time", x: width - 8, y: y + 13 }, `${count(gap[1] - gap[0])} events are not on this page`),
+      );
+      y += NOTE;
+    }
+    for (const same of Map.groupBy(beginning.get(row) ?? [], ({ fault }) => fault.kind).values()) {
+      same.forEach((it) => (it.top = y));
+      const name = faultName(same.at(-1).fault) + (same.length > 1 ? `, after ${same.length - 1} more` : "");
+      group.append(svg("text", { class: "fault-name", x: 8, y: y + 13 }, shorten(name, Math.floor(width / LETTER))));
+      y += NOTE;
+    }
+    heights.push(y + ROW / 2);
+    y += ROW;
+  });
+  group.prepend(...during.map(({ first, past, top }) => {
+    const end = past > first ? heights[past - 1] + ROW / 2 : top + NOTE;
+    return svg("rect", { class: "fault", x: 0, y: top, width, height: end - top });
+  }));
+  return [...heights, y + ROW / 2];
+}
+
+// Draws the rows, each with the step, time and arrows of an event, into the picture `into`. `lane`
+// returns the column of a participant, `isClients` whether a message is from or to a client, and `mark`
+// the classes of an arrow. `room` is the preferred width, and `gaps` are the steps that the page leaves
+// out. Returns the width, and the places of columns and rows.
 function draw(into, rows, { names, lanes, lane, faults, gaps, isClients, mark, room }) {
   const fitting = Math.floor((room - GUTTER) / Math.max(lanes.length, 1));
   const pitch = Math.min(Math.max(fitting, NARROWEST), WIDEST);
-  const width = Math.max(GUTTER + pitch * lanes.length, 300);
-  const y = (row) => TOP + ROW * row;
-  const bottom = y(rows.length);
-  const height = bottom + BOTTOM;
+  const width = Math.max(GUTTER + pitch * lanes.length, room, 300);
   const x = (column) => GUTTER + pitch * (column + 0.5);
-  const group = svg("g");
+  const [group, notes] = [svg("g"), svg("g")];
+  const heights = drawNotes(notes, rows, faults, gaps, width);
+  const bottom = heights.at(-1);
+  const height = bottom + BOTTOM;
   const add = (tag, attributes, ...children) => group.append(svg(tag, attributes, ...children));
   add("rect", { class: "paper", width, height });
-
-  // The row of a step, or that of the next one which is there.
-  const row = (step) => {
-    const found = rows.findIndex((it) => it.step >= step);
-    return found < 0 ? rows.length : found;
-  };
-  const kinds = [...new Set(faults.map(([kind]) => kind))];
-  const named = [];
-  for (const [kind, first, past] of faults) {
-    const [top, end] = [y(row(first)) - ROW / 2, y(row(past)) - ROW / 2];
-    if (top === end) continue;
-    add("rect", { class: "fault", x: 0, y: top, width, height: end - top });
-    const place = GUTTER + FAULT_NAME * kinds.indexOf(kind);
-    named.push(svg("text", { class: "fault-name", x: place, y: top + 13 }, kind));
-  }
   lanes.forEach((name, column) => {
-    add("line", { class: "column", x1: x(column), x2: x(column), y1: TOP - 12, y2: bottom });
-    add("text", { class: "name", x: x(column), y: TOP - 20 }, name);
+    add("line", { class: "column", x1: x(column), x2: x(column), y1: TOP - 20, y2: bottom });
+    add("text", { class: "name", x: x(column), y: 20 }, name);
   });
-  rows.forEach(({ time }, i) => {
-    if (i % TIME_EVERY === 0) add("text", { class: "time", x: GUTTER - 16, y: y(i) + 4 }, moment(time));
+  group.append(notes);
+  rows.forEach(({ time }, row) => {
+    if (row > 0 && moment(time) === moment(rows[row - 1].time)) return;
+    add("text", { class: "time", x: GUTTER - 8, y: heights[row] + 4 }, moment(time));
   });
 
-  for (const [first, past] of gaps) {
-    const next = rows.findIndex(({ step }) => step >= past);
-    if (next < 1 || rows[next - 1].step >= first) continue;
-    const top = y(next) - ROW / 2;
-    add("line", { class: "gap", x1: 0, x2: width, y1: top, y2: top });
-    add("text", { class: "time", x: width - 8, y: top - 3 }, `${(past - first).toLocaleString("en")} events are not on this page`);
-  }
-
-  const rowOf = new Map(rows.map(({ step }, i) => [step, i]));
-  const taken = new Set();
+  const heightOf = new Map(rows.map(({ step }, row) => [step, heights[row]]));
   const drawn = new Set();
+  const labelled = new Set();
   for (const arrow of rows.flatMap(({ arrows }) => arrows)) {
     const key = `${arrow.sent}-${arrow.ended}`;
     if (drawn.has(key)) continue;
     drawn.add(key);
-    const [sent, ended] = [rowOf.get(arrow.sent), rowOf.get(arrow.ended)];
+    const [sent, ended] = [heightOf.get(arrow.sent), heightOf.get(arrow.ended)];
     const across = x(lane(arrow.dest)) - x(lane(arrow.src));
     const lost = isLost(arrow);
     const reach = arrow.ended === null ? 0.5 : lost ? 0.75 : 1;
-    const from = [x(lane(arrow.src)), sent === undefined ? TOP - 12 : y(sent)];
-    const to = [from[0] + across * reach, from[1] + ROW];
-    if (arrow.ended !== null) to[1] = ended === undefined ? bottom : y(ended);
-    const beyond = sent === undefined || (arrow.ended !== null && ended === undefined);
-    const [kind, text] = saying(arrow.body);
-    const sort = kind === "error" ? "error" : isClients(arrow) ? "client" : "server";
-    const classes = ["message", sort, lost && "lost", beyond && "beyond", ...mark(arrow)];
-    const d = path(from, to, ended === undefined && arrow.ended !== null, lost);
+    const from = [x(lane(arrow.src)), sent ?? TOP - 20];
+    const to = [from[0] + across * reach, arrow.ended === null ? from[1] + ROW : ended ?? bottom];
+    const isBelow = arrow.ended !== null && ended === undefined;
+    const [kind, text] = saying(arrow);
+    const sort = isTimer(arrow) ? "timer" : kind === "error" ? "error" : isClients(arrow) ? "client" : "server";
+    const classes = ["message", sort, lost && "lost", (sent === undefined || isBelow) && "beyond", ...mark(arrow)];
+    const d = isTimer(arrow) ? `M${from[0]} ${from[1] - 6}l6 6l-6 6l-6 -6z` : path(from, to, isBelow, lost);
+    // The copies of a message share a label.
+    const hasLabel = sent !== undefined && !labelled.has(arrow.sent);
+    labelled.add(arrow.sent);
     add(
       "g",
       { class: classes.filter(Boolean).join(" "), "data-sent": arrow.sent, "data-end": arrow.ended ?? "" },
       svg("title", {}, `${way(arrow, names)}\n${shorten(arrow.body, TOOLTIP)}`),
       svg("path", { class: "reach", d }),
       svg("path", { d }),
-      ...label(from, to, kind, text, taken),
+      ...(hasLabel ? [label(text, from, across, width, isTimer(arrow))] : []),
     );
   }
-  group.append(...named);
   if (!rows.length) add("text", { class: "time", x: width / 2, y: TOP }, "no messages");
   into.replaceChildren(into.querySelector("style"), group);
-  for (const [name, value] of Object.entries({ width, height, viewBox: `0 0 ${width} ${height}` })) {
-    into.setAttribute(name, value);
-  }
-  return { width, places: lanes.map((_, column) => x(column)) };
+  resize(into, width, height);
+  return { width, heights, places: lanes.map((_, column) => x(column)) };
 }
 
 // The line with its arrowhead, or its broken end, unless that is below the picture.
@@ -145,7 +187,7 @@ function path([fromX, fromY], [toX, toY], isBelow, isLost) {
   let line = `L${n(toX)} ${n(toY)}`;
   let [ux, uy] = [-1, 0];
   if (fromX === toX) {
-    // Who writes to itself: a bow to the right of its column.
+    // A message to its own sender is a bow to the right of the column.
     const bow = fromX + 34;
     line = `C${n(bow)} ${n(fromY)} ${n(bow)} ${n(toY)} ${n(toX)} ${n(toY)}`;
   } else {
@@ -158,37 +200,13 @@ function path([fromX, fromY], [toX, toY], isBelow, isLost) {
   return `M${n(fromX)} ${n(fromY)}${line}${isBelow ? "" : isLost ? cross : head}`;
 }
 
-// What a message says, or at least its type, as far as there is room along its line and no other
-// label is in the way.
-function label(from, to, kind, text, taken) {
-  const [dx, dy] = [to[0] - from[0], to[1] - from[1]];
-  const length = Math.hypot(dx, dy);
-  const room = Math.max(Math.floor((length - 26) / LETTER), 0);
-  if (dx === 0 || room < kind.length) return [];
-  const middle = [from[0] + dx / 2, from[1] + dy / 2];
-  // Upright, whichever way the arrow points.
-  const right = [Math.abs(dx) / length, (dy * Math.sign(dx)) / length];
-  for (const said of [shorten(text, Math.min(room, LONGEST)), kind]) {
-    const cells = covered(middle, right, said.length);
-    if (cells.some((cell) => taken.has(cell))) continue;
-    cells.forEach((cell) => taken.add(cell));
-    const angle = (Math.atan2(right[1], right[0]) * 180) / Math.PI;
-    const transform = `translate(${middle.map((it) => it.toFixed(1)).join(" ")}) rotate(${angle.toFixed(1)})`;
-    return [svg("text", { transform, y: -4 }, said)];
-  }
-  return [];
-}
-
-// The cells that so many letters take about the middle of a line that runs to the right like this.
-function covered(middle, right, letters) {
-  const half = (letters * LETTER) / 2;
-  const cells = [];
-  for (let along = -half; along <= half; along += CELL / 2) {
-    for (const above of ABOVE) {
-      const x = middle[0] + right[0] * along + right[1] * above;
-      const y = middle[1] + right[1] * along - right[0] * above;
-      cells.push(`${Math.floor(x / CELL)},${Math.floor(y / CELL)}`);
-    }
-  }
-  return cells;
+// Returns the label of a message, in the row of its sending. No other label has that row. The label is
+// on the side to which the arrow points, unless only the other side has room.
+function label(text, [x, y], across, width, isTimer) {
+  const margin = isTimer ? 11 : 5;
+  const [left, right] = [x - GUTTER, width - x].map((room) => Math.floor((room - margin) / LETTER));
+  const wanted = Math.min(text.length, LONGEST);
+  const isLeft = across < 0 ? left >= Math.min(wanted, right) : right < Math.min(wanted, left);
+  const place = { class: isLeft ? "left" : undefined, x: x + (isLeft ? -margin : margin), y: y + (isTimer ? 4 : -3) };
+  return svg("text", place, shorten(text, Math.min(isLeft ? left : right, LONGEST)));
 }

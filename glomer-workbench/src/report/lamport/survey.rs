@@ -41,8 +41,10 @@ pub(super) struct Survey {
     pub(super) ends: HashMap<u64, usize>,
     /// The steps at which the marked messages were sent, by their numbers.
     pub(super) marked: BTreeMap<u64, usize>,
-    /// For each fault, its first step and the one after its last, if an event took place during it.
-    pub(super) faults: Vec<Option<(usize, usize)>>,
+    /// These steps with their times, in order.
+    pub(super) marks: Vec<(usize, i64)>,
+    /// For each fault, its first step, if an event took place during it.
+    pub(super) faults: Vec<Option<usize>>,
     /// Number of messages whose bodies are cut off.
     pub(super) cut: usize,
 }
@@ -103,6 +105,7 @@ impl Survey {
                 survey.cut += usize::from(is_cut(&event.body));
                 if marked.contains(&event.id) {
                     survey.marked.insert(event.id, step);
+                    survey.marks.push((step, event.time));
                 }
             } else {
                 let sent = open.remove(&event.id);
@@ -124,7 +127,7 @@ impl Survey {
             });
         }
         survey.ends.extend(open.into_keys().map(|id| (id, 0)));
-        survey.faults = bounds.extents(faults, survey.steps);
+        survey.faults = bounds.first_steps(faults, survey.steps);
         survey.names = in_order(names);
         survey
     }
@@ -137,13 +140,13 @@ impl Survey {
     /// Returns the parts that fit into this size in bytes. The first part always does. The parts
     /// with these messages come next, then their neighbours, then the others from the start of the
     /// run on.
-    pub(super) fn fitting(&self, telling: &[u64], most: u64) -> BTreeSet<usize> {
-        let told = telling.iter().filter_map(|id| self.marked.get(id));
-        let told: Vec<usize> = told.map(|step| self.part(*step)).collect();
-        let beside = told
+    pub(super) fn fitting(&self, cited: &[u64], most: u64) -> BTreeSet<usize> {
+        let steps = cited.iter().filter_map(|id| self.marked.get(id));
+        let with_cited: Vec<usize> = steps.map(|step| self.part(*step)).collect();
+        let beside = with_cited
             .iter()
             .flat_map(|part| [part + 1, part.saturating_sub(1)]);
-        let wanted = told
+        let wanted = with_cited
             .iter()
             .copied()
             .chain(beside)
@@ -189,14 +192,14 @@ impl Bounds {
         }
     }
 
-    fn extents(&self, faults: &[FaultPeriod<'_>], end: usize) -> Vec<Option<(usize, usize)>> {
+    fn first_steps(&self, faults: &[FaultPeriod<'_>], end: usize) -> Vec<Option<usize>> {
         let step = |time: i64| self.steps.get(&time).copied().unwrap_or(end);
-        let extents = faults.iter().map(|fault| {
+        let firsts = faults.iter().map(|fault| {
             let first = step(fault.start);
             let past = fault.stop.map_or(end, |stop| step(stop.saturating_add(1)));
-            (first < past).then_some((first, past))
+            (first < past).then_some(first)
         });
-        extents.collect()
+        firsts.collect()
     }
 }
 

@@ -1,32 +1,33 @@
-// One run in the player: its cluster, and what stands beside it.
+// One run in the player: its cluster, the value that it follows, and the details of the moment.
 
 class Film {
-  static MESSAGES = 8;
-  static LINES = 8;
   // The index of the last event that has happened; -1 before the first one.
   at = -1;
-  // Marked messages, with the events of their sending.
-  told;
+  // The marked messages, with the events of their sending.
+  cited;
+  // The node whose state is shown.
+  node = null;
+  inspector;
   #stage;
-  #states;
-  #details;
+  #followed;
   #player;
+  // The arrows near the event, and those of the event itself.
   #arrows = [];
+  #event = [];
   #journey = null;
-  #shownNode = "";
 
-  // `player` has `choose` for a node, `look` for an event, and `pause`.
-  constructor(run, picture, details, player) {
+  // A run without messages has no `picture` and no box `followed`.
+  constructor(run, { picture, followed, inspector }, player) {
     this.run = run;
-    this.told = run.told;
-    this.#details = details;
+    this.cited = run.cited;
+    this.#followed = followed;
     this.#player = player;
-    this.#stage = new Stage(picture, run, player.choose, (arrow) => { player.pause(); this.open(arrow); });
-    this.#states = new States(this.#find(".state-now"), run.scene.states, run.folder);
-  }
-
-  #find(selector) {
-    return this.#details.querySelector(selector);
+    this.inspector = new Inspector(inspector, run, (name) => player.choose(name));
+    const open = (arrow) => {
+      player.pause();
+      this.inspector.showEvent([arrow], arrow.sent);
+    };
+    this.#stage = picture && new Stage(picture, run, (name) => player.choose(name), open);
   }
 
   // Returns the time of an event: -Infinity before the first one, Infinity after the last one.
@@ -36,7 +37,11 @@ class Film {
   }
 
   async load() {
-    this.#arrows = this.run.steps ? await this.run.parts.near(Math.max(this.at, 0)) : [];
+    const { parts, steps } = this.run;
+    if (!steps) return;
+    const { at } = this;
+    const loaded = await Promise.all([parts.near(Math.max(at, 0)), at >= 0 && at < steps ? parts.at(at) : []]);
+    if (at === this.at) [this.#arrows, this.#event] = loaded;
   }
 
   // Returns the faults at a time.
@@ -44,74 +49,56 @@ class Film {
     return this.run.scene.faults.filter((it) => it.start <= time && time <= (it.stop ?? Infinity));
   }
 
-  // Shows a time, and the messages at a position: the index of an event, with the share of the way to
-  // the next one.
-  show(position, time, chosen) {
+  // Returns whether a message has the followed value, or undefined without such a value.
+  carries(arrow) {
+    return this.#journey?.carries(arrow);
+  }
+
+  // Returns the other end of the event's message: its `sent` or its `ended`.
+  endOfMessage(end) {
+    return this.#event[0]?.[end];
+  }
+
+  // Returns the node at which the event happened. For an event of a client or a service, that is the
+  // node at the other end.
+  #nodeOfEvent() {
+    const [arrow] = this.#event;
+    if (!arrow) return null;
+    const { names, kinds } = this.run;
+    const ends = arrow.sent === this.at ? [arrow.src, arrow.dest] : [arrow.dest, arrow.src];
+    return names[ends.find((place) => kinds[place] === "node")] ?? null;
+  }
+
+  // Shows the details of the event at this time. `chosen` is the node that the user has picked, if any.
+  inspect(time, chosen) {
+    this.node = chosen ?? this.#nodeOfEvent();
+    this.inspector.showEvent(this.#event, this.at);
+    this.inspector.showNode(this.node, chosen !== null, this.#arrows, this.at, time);
+  }
+
+  // Shows the cluster at a time, and the messages at a position: the index of an event, with the share of
+  // the way to the next one.
+  show(position, time) {
     const shown = this.#journey ? this.#arrows.filter((arrow) => this.#journey.carries(arrow)) : this.#arrows;
-    this.#stage.show(shown, position, time, this.faults(time), { told: this.told, chosen, informed: this.#journey?.at(time) });
-    this.#showNode(position, time, chosen);
-    this.#states.show(chosen, time);
+    this.#stage?.show(shown, position, time, this.faults(time), { cited: this.cited, chosen: this.node, informed: this.#journey?.at(time) });
   }
 
-  // Shows the last messages and the log of the chosen node.
-  #showNode(position, time, chosen) {
-    const { names, scene, folder } = this.run;
-    const place = names.indexOf(chosen);
-    const own = chosen === null ? [] : this.#arrows
-      .flatMap((arrow) => [
-        ...(arrow.src === place ? [{ step: arrow.sent, at: arrow.sentAt, text: `to ${names[arrow.dest]}`, arrow }] : []),
-        ...(arrow.dest === place && arrow.ended !== null && !isLost(arrow) ? [{ step: arrow.ended, at: arrow.endedAt, text: `from ${names[arrow.src]}`, arrow }] : []),
-      ])
-      .filter(({ step }) => step <= position)
-      .sort((a, b) => b.step - a.step)
-      .slice(0, Film.MESSAGES);
-    const log = scene.logs?.find(({ node }) => node === chosen)?.lines ?? [];
-    const lines = log.filter(([at]) => at <= time).slice(-Film.LINES);
-    const key = [chosen, ...own.map(({ step }) => step), lines.length, lines.at(-1)?.[0]].join();
-    if (key === this.#shownNode) return;
-    this.#shownNode = key;
-    const heading = element("h3", chosen ?? "Click a node to see its last messages.");
-    const list = document.createElement("ul");
-    list.append(...own.map(({ step, at, text, arrow }) => {
-      const link = Object.assign(element("a", moment(at)), { href: `${folder && `${folder}index.html`}#event-${step}` });
-      const item = document.createElement("li");
-      item.append(link, ` ${text}: ${shorten(saying(arrow.body)[1], 80)}${isLost(arrow) ? ` (${FATES[arrow.fate]})` : ""}`);
-      return item;
-    }));
-    const written = element("pre", lines.map(([at, text]) => `${moment(at)}  ${text}`).join("\n"), "log-now");
-    this.#find(".node-now").replaceChildren(heading, list, ...(lines.length ? [written] : []));
-  }
-
-  // Shows a message, and what runs the same with another fate of it.
-  open(arrow) {
-    const { names, scene, folder } = this.run;
-    const link = [names[arrow.src], names[arrow.dest], arrow.number].join(":");
-    const others = arrow.number && scene.replay
-      ? [[isLost(arrow) ? "deliver" : "drop", isLost(arrow) ? "arrived" : "been lost"], ["delay", "been 1 s late"]]
-      : [];
-    const whatIfs = others.map(([fate, said]) => {
-      const box = document.createElement("div");
-      box.append(`What if it had ${said}?`, whatIf(`${fate}:${link}${fate === "delay" ? ":1" : ""}`, scene.replay, folder));
-      return box;
-    });
-    this.#find(".message-now").replaceChildren(element("h3", way(arrow, names)), element("pre", arrow.body), ...whatIfs);
-  }
-
-  // Follows a value; an empty text ends that. Returns the event with which its journey begins, or
+  // Follows a value, or none for an empty text. Returns the event with which its journey begins, or
   // Infinity.
   async follow(wanted) {
-    const [output, figure] = ["output", ".journey"].map((it) => this.#find(it));
+    const [output, figure] = ["output", ".journey"].map((it) => this.#followed.querySelector(it));
     this.#journey = null;
     output.value = "";
     figure.hidden = true;
     if (!wanted) return Infinity;
     const { run } = this;
-    const begun = run.scene.operations.find((operation) => matcher(wanted)({ body: `${operation[3]}` }));
+    const hasValue = matcher(wanted);
+    const begun = run.scene.operations.find((operation) => hasValue({ body: `${operation[3]}` }));
     try {
       const journey = await Journey.of(wanted, run, run.scene, begun?.[4], (progress) => (output.value = progress));
       output.value = journey.summary();
       figure.hidden = false;
-      figure.replaceChildren(journey.draw(figure.clientWidth - 4, (step) => this.#player.look(step, this)));
+      figure.replaceChildren(journey.draw(figure.clientWidth, (step) => this.#player.look(step, this)));
       this.#journey = journey;
       return journey.begin;
     } catch (error) {

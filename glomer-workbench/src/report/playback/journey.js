@@ -1,6 +1,8 @@
 // One value's journey: when each node first learned of it, and from whom.
 
-const ROWS = 26;
+const ROWS = 22;
+// Width of the names at the left, and of the times at the right.
+const [NAMES, TIMES] = [40, 128];
 // Dropped messages to a node that lacks the value: so many are shown.
 const DROPS = 3;
 const NARROWEST_EVENT = 5;
@@ -30,14 +32,13 @@ class Journey {
     this.#hasText = matcher(wanted);
     this.#fields = { ...fields, counting: new Set(fields.counting) };
     this.#run = run;
-    const kinds = kindsOf(run);
-    this.#nodes = run.names.filter((_, place) => kinds[place] === "node");
+    this.#nodes = run.names.filter((_, place) => run.kinds[place] === "node");
   }
 
   // Whether a message has the value.
   carries(arrow) {
     if (!this.#carrying.has(arrow)) {
-      this.#carrying.set(arrow, this.#hasText(arrow) && holds(arrow.body, this.#wanted, this.#fields));
+      this.#carrying.set(arrow, !isTimer(arrow) && this.#hasText(arrow) && holds(arrow.body, this.#wanted, this.#fields));
     }
     return this.#carrying.get(arrow);
   }
@@ -95,19 +96,19 @@ class Journey {
     const arrows = [...this.#learned.values(), ...drops];
     // A column for each event: also messages that take no time have a length.
     const events = [...new Set(arrows.flatMap(({ sent, ended }) => [sent, ended]))].sort((a, b) => a - b);
-    const width = Math.max(room, 260 + events.length * NARROWEST_EVENT);
+    const width = Math.max(room, NAMES + TIMES + 20 + events.length * NARROWEST_EVENT);
     const height = nodes.length * ROWS + 12;
-    const x = (step) => 60 + ((width - 260) * events.indexOf(step)) / Math.max(events.length - 1, 1);
+    const x = (step) => NAMES + 6 + ((width - NAMES - TIMES - 20) * events.indexOf(step)) / Math.max(events.length - 1, 1);
     const y = (name) => nodes.indexOf(name) * ROWS + 18;
     const rows = nodes.flatMap((name) => {
       const first = this.#learned.get(name);
       const missed = this.#drops.get(name)?.length ?? 0;
       const said = first ? `${moment(first.endedAt)}, from ${names[first.src]}` : "never" + (missed ? `; ${missed} dropped` : "");
       return [
-        svg("line", { class: "row", x1: 50, x2: width - 195, y1: y(name), y2: y(name) }),
-        ...(first ? [svg("line", { class: "informed", x1: x(first.ended), x2: width - 195, y1: y(name), y2: y(name) })] : []),
+        svg("line", { class: "row", x1: NAMES, x2: width - TIMES - 6, y1: y(name), y2: y(name) }),
+        ...(first ? [svg("line", { class: "informed", x1: x(first.ended), x2: width - TIMES - 6, y1: y(name), y2: y(name) })] : []),
         svg("text", { class: first ? "name" : "name never", x: 6, y: y(name) + 4 }, name),
-        svg("text", { class: first ? "said" : "said never", x: width - 188, y: y(name) + 4 }, said),
+        svg("text", { class: first ? "said" : "said never", x: width - TIMES, y: y(name) + 4 }, said),
       ];
     });
     const lines = arrows.map((arrow) => {

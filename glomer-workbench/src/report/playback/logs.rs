@@ -9,20 +9,31 @@ use serde::Serialize;
 use super::super::text::{printable, shorten};
 use crate::drivers::logs::TIMES;
 
-/// Maximum size of a log for the playback, and of its lines in the page, in bytes.
+/// Maximum size of a log whose lines are in the page, in bytes.
 const MOST_BYTES: usize = 1 << 20;
+/// Number of lines from the end of a log, and on each side of the decisive moment.
 const MOST_LINES: usize = 500;
+const AROUND: usize = 50;
+/// Maximum length of a line.
 const LONGEST: usize = 200;
 
-/// The last lines of a node's log, each with its time in ns.
+/// Lines of a node's log, each with its time in ns.
 #[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
 pub(super) struct TimedLog<'a> {
     node: &'a str,
     lines: Vec<(i64, String)>,
+    /// Whether the log has more lines.
+    is_cut: bool,
 }
 
-/// Returns the logs at these paths within `dir` whose times are known.
-pub(super) fn timed<'a>(dir: &Path, logs: &'a [(String, String)]) -> io::Result<Vec<TimedLog<'a>>> {
+/// Returns the logs at these paths within `dir` whose times are known. Of a long log, it returns the last
+/// lines and those around the time `decisive`.
+pub(super) fn timed<'a>(
+    dir: &Path,
+    logs: &'a [(String, String)],
+    decisive: Option<i64>,
+) -> io::Result<Vec<TimedLog<'a>>> {
     let mut timed = Vec::new();
     for (node, path) in logs {
         let path = dir.join(path);
@@ -31,12 +42,23 @@ pub(super) fn timed<'a>(dir: &Path, logs: &'a [(String, String)]) -> io::Result<
             continue;
         }
         let (log, times) = (fs::read(&path)?, fs::read_to_string(&times)?);
-        if log.len() <= MOST_BYTES {
-            timed.push(TimedLog {
-                node,
-                lines: lines(&log, &times),
-            });
-        }
+        let is_large = log.len() > MOST_BYTES;
+        let mut lines = if is_large {
+            Vec::new()
+        } else {
+            lines(&log, &times)
+        };
+        let count = lines.len();
+        let middle = decisive.map(|time| lines.partition_point(|(at, _)| *at <= time));
+        let mut kept = (0..count).map(|place| {
+            place + MOST_LINES >= count || middle.is_some_and(|it| it.abs_diff(place) <= AROUND)
+        });
+        lines.retain(|_| kept.next() == Some(true));
+        timed.push(TimedLog {
+            node,
+            is_cut: is_large || lines.len() < count,
+            lines,
+        });
     }
     Ok(timed)
 }
@@ -62,5 +84,5 @@ fn lines(log: &[u8], times: &str) -> Vec<(i64, String)> {
             printable(&shorten(text.trim_end(), LONGEST)).into_owned(),
         ));
     }
-    lines.split_off(lines.len().saturating_sub(MOST_LINES))
+    lines
 }

@@ -1,43 +1,117 @@
-// The player: it shows one run, or several with a common clock that moves from event to event of any
-// of them. The address has the event of the longest run: index.html#moment-1234. It may also have a
-// time in ns or a value to follow.
-function play(root, runs) {
-  // Between two events pass so many ms of the reader's time, as many as of the run's if these are
-  // within the limits.
-  const [SHORTEST, LONGEST_PAUSE] = [60, 900];
+// The player has the selected moment, which all panes follow. It shows one run, or several with a
+// common clock that moves from event to event of any of them. In a run without messages, it moves
+// from operation to operation.
+//
+// It dispatches `select` when the moment or the node changes, `follow` when the followed value changes,
+// and `rest` when a moment that the user selected belongs in the address.
 
-  const find = (selector) => root.querySelector(selector);
-  const all = (selector) => [...root.querySelectorAll(selector)];
-  const [button, now, slider, form] = ["[name=play]", ".now", ".scrubber input", ".follow"].map(find);
-  const [pictures, details] = [all(".stage"), all(".details > div")];
-  const films = runs.map((run, i) => new Film(run, pictures[i], details[i], { choose, look, pause }));
-  const lead = films.reduce((one, other) => (other.run.steps > one.run.steps ? other : one));
-  const { parts, steps } = lead.run;
-  const last = Math.max(steps ? parts.nearest(steps - 1, -1) : 0, 0);
+class Player extends EventTarget {
+  // Limits of the playing time between two events, in ms. Between the limits, it is the time of the run.
+  static PAUSE = [60, 900];
+  time = 0;
+  // The selected operation, or null.
+  operation = null;
+  operations;
+  timeline;
+  #root;
+  #films;
+  // The film with the most events, whose steps name the moments.
+  #lead;
+  #last;
   // The first event in which the runs differ. Before it, all have the same events.
-  const difference = Number(root.dataset.difference ?? Infinity);
+  #difference;
+  #chosen = null;
+  #isPlaying = false;
+  // Counters by which a later request replaces an earlier one.
+  #turn = 0;
+  #following = 0;
+  #resting;
 
-  let time = 0;
-  let isPlaying = false;
-  let chosen = null;
+  constructor(root, runs) {
+    super();
+    this.#root = root;
+    const nth = (selector, i) => root.querySelectorAll(selector)[i];
+    this.#films = runs.map((run, i) =>
+      new Film(run, { picture: nth(".stage", i), followed: nth(".followed", i), inspector: nth(".inspector", i) }, this));
+    this.#lead = this.#films.reduce((one, other) => (other.run.steps > one.run.steps ? other : one));
+    const { run } = this.#lead;
+    this.#last = Math.max(run.steps ? run.parts.nearest(run.steps - 1, -1) : 0, 0);
+    this.#difference = Number(root.dataset.difference ?? Infinity);
+    this.operations = new Operations(run.scene.operations);
+    this.timeline = new Timeline(this.#find(".timeline"), run, this.operations, this);
+
+    this.#find("[name=play]").addEventListener("click", () => this.toggle());
+    this.#find("[name=back]").addEventListener("click", () => this.stepOn(-1));
+    this.#find("[name=on]").addEventListener("click", () => this.stepOn(1));
+    this.#find(".follow")?.addEventListener("submit", (event) => {
+      event.preventDefault();
+      const value = event.target.elements.value.value.trim();
+      window.history.replaceState(null, "", `#follow-${encodeURIComponent(value)}`);
+      this.#follow(value, true);
+    });
+    window.addEventListener("resize", () => this.timeline.draw());
+  }
+
+  #find(selector) {
+    return this.#root.querySelector(selector);
+  }
+
+  get step() {
+    return this.#lead.at;
+  }
+
+  get node() {
+    return this.#lead.node;
+  }
+
+  // The name of the moment in an address.
+  get place() {
+    return this.operation ? `op-${this.operation.index}` : `moment-${Math.max(this.step, 0)}`;
+  }
+
+  carries(arrow) {
+    return this.#lead.carries(arrow);
+  }
 
   // Returns the moment of an event of a run: its time, and the last event of each run.
-  async function momentOf(step, film = lead) {
+  async #momentOf(step, film = this.#lead) {
     const time = await film.timeOf(step);
-    const at = films.map(async (other) => {
+    const at = this.#films.map(async (other) => {
       if (other === film) return step;
-      return step <= difference ? Math.min(step, other.run.steps - 1) : (await other.run.parts.from(time + 1)) - 1;
+      return step <= this.#difference ? Math.min(step, other.run.steps - 1) : (await other.run.parts.from(time + 1)) - 1;
     });
     return { time, at: await Promise.all(at) };
   }
 
-  // Returns the moment of the event at this position, or of the nearest one that the page has.
-  function momentNear(position, direction = 1) {
-    return momentOf(parts.nearest(Math.min(Math.max(position, 0), last), direction));
+  // Returns the moment of the event at this position, or of the next one that the page has.
+  #momentNear(position) {
+    const { parts, steps } = this.#lead.run;
+    if (!steps) return this.#momentOfOperation(this.operations.shown.at(position > 0 ? -1 : 0));
+    return this.#momentOf(parts.nearest(Math.min(Math.max(position, 0), this.#last)));
+  }
+
+  // Returns the moment of the first event at or after a time.
+  async #momentFrom(time) {
+    const { parts, steps } = this.#lead.run;
+    return steps ? this.#momentNear(await parts.from(time)) : this.#momentOfOperation(this.operations.at(time));
+  }
+
+  // Returns the moment of an operation's reply or request, or null without an operation.
+  async #momentOfOperation(operation) {
+    if (!operation) return null;
+    const { run } = this.#lead;
+    if (!run.steps) return { time: operation.start, at: this.#films.map(() => -1), operation };
+    const step = await this.operations.stepOf(operation, run);
+    // Without its own message, the operation has no event to show.
+    if (step === undefined) return { time: operation.start, at: this.#films.map(() => -1), operation };
+    return { ...(await this.#momentOf(step)), operation };
   }
 
   // Returns the next moment, or null at the end.
-  async function next() {
+  async #next() {
+    const films = this.#films;
+    if (!this.#lead.run.steps) return this.#momentOfOperation(this.operation && this.operations.beside(this.operation, 1));
+    if (this.operation && this.step < 0) return this.#momentFrom(this.time);
     const steps = films.map(({ at, run }) => run.parts.nearest(at + 1));
     const times = await Promise.all(films.map((film, i) => film.timeOf(steps[i])));
     const time = Math.min(...times);
@@ -45,180 +119,235 @@ function play(root, runs) {
   }
 
   // Returns the previous moment, or null at the start. The run with the latest event goes back.
-  async function previous() {
+  async #previous() {
+    const films = this.#films;
+    if (!this.#lead.run.steps) return this.#momentOfOperation(this.operation && this.operations.beside(this.operation, -1));
+    if (this.operation && this.step < 0) return this.#momentFrom(this.time);
     const times = await Promise.all(films.map((film) => film.timeOf(film.at)));
     const at = films.map(({ at, run }, i) => (times[i] === Math.max(...times) ? run.parts.nearest(at - 1, -1) : at));
     const before = await Promise.all(films.map((film, i) => film.timeOf(at[i])));
     return Math.max(...before) === -Infinity ? null : { time: Math.max(...before), at };
   }
 
-  // Shows the current moment, or a moment at this share of the time to the next one.
-  function render(next = null, share = 0) {
-    const shown = next ? time + (next.time - time) * share : time;
-    films.forEach((film, i) => film.show(next ? film.at + Math.min(next.at[i] - film.at, 1) * share : film.at, shown, chosen));
-    const faults = new Set(films.flatMap((film) => film.faults(shown)).map(({ kind }) => kind));
-    const count = (n) => n.toLocaleString("en");
-    const text = [moment(shown), `event ${count(Math.max(lead.at, 0))} of ${count(steps)}`, ...faults].join(" · ");
-    if (now.value !== text) now.value = text;
-    slider.value = lead.at;
-    slider.setAttribute("aria-valuetext", text);
-    timeline?.show(shown);
+  #enter({ time, at, operation = null }) {
+    Object.assign(this, { time, operation });
+    this.#films.forEach((film, i) => (film.at = at[i]));
   }
 
-  function enter(next) {
-    time = next.time;
-    films.forEach((film, i) => (film.at = next.at[i]));
+  // Shows the current moment in all panes.
+  #render() {
+    this.#films.forEach((film) => film.inspect(this.time, this.#chosen));
+    this.#lead.inspector.showOperation(this.operation);
+    this.#animate();
+    this.dispatchEvent(new Event("select"));
   }
 
-  // Moves to a moment. A later call replaces an earlier one.
-  let turn = 0;
-  async function go(finding, isRemembered = true) {
-    const own = ++turn;
+  // Shows the clock and the clusters at this share of the time to the next moment.
+  #animate(next = null, share = 0) {
+    const time = next ? this.time + (next.time - this.time) * share : this.time;
+    this.#films.forEach((film, i) => film.show(next ? film.at + Math.min(next.at[i] - film.at, 1) * share : film.at, time));
+    const faults = new Set(this.#films.flatMap((film) => film.faults(time)).map(({ kind }) => kind));
+    const place = this.step < 0 && this.operation ? `operation ${this.operation.index}` : `event ${count(Math.max(this.step, 0))} of ${count(this.#lead.run.steps)}`;
+    const text = [moment(time), place, ...faults].join(" · ");
+    if (this.#find(".now").value !== text) this.#find(".now").value = text;
+    this.#find(".timeline").setAttribute("aria-valuetext", text);
+    this.timeline.show(time);
+  }
+
+  #fail(error) {
+    this.pause();
+    this.#find(".now").value = error.message;
+    this.#lead.inspector.showError(error.message);
+  }
+
+  // Moves to the moment that a promise brings, if any.
+  async #go(finding, isRemembered = true) {
+    this.pause();
+    clearTimeout(this.#resting);
+    const own = ++this.#turn;
     try {
       const target = await finding;
-      if (!target || own !== turn) return;
-      enter(target);
-      await Promise.all(films.map((film) => film.load()));
+      if (own !== this.#turn) return;
+      if (target) this.#enter(target);
+      await Promise.all(this.#films.map((film) => film.load()));
     } catch (error) {
-      pause();
-      now.value = error.message;
-      return;
+      return this.#fail(error);
     }
-    if (own !== turn) return;
-    render();
-    if (isRemembered) remember();
+    if (own !== this.#turn) return;
+    this.#render();
+    if (isRemembered) this.#rest();
   }
 
-  let remembering;
-  function remember() {
-    clearTimeout(remembering);
-    remembering = setTimeout(() => window.history.replaceState(null, "", `#moment-${Math.max(lead.at, 0)}`), 300);
+  // Browsers limit how often the address changes.
+  #rest() {
+    clearTimeout(this.#resting);
+    this.#resting = setTimeout(() => this.dispatchEvent(new Event("rest")), 300);
   }
 
-  function pause() {
-    isPlaying = false;
-    button.textContent = "Play";
+  // Selects an event of a run.
+  look(step, film = this.#lead) {
+    return this.#go(film === this.#lead ? this.#momentNear(step) : this.#momentOf(step, film));
   }
 
-  async function start() {
-    isPlaying = true;
-    button.textContent = "Pause";
-    if (lead.at >= last) enter(await momentNear(0));
-    const own = ++turn;
-    const isCurrent = () => isPlaying && own === turn;
+  // Selects the event that is closest to a time.
+  lookNear(time) {
+    const closest = async () => {
+      const after = await this.#momentFrom(time);
+      const { parts, steps } = this.#lead.run;
+      const step = after?.at[this.#films.indexOf(this.#lead)];
+      if (!steps || step === 0 || after.time < time) return after;
+      const before = await this.#momentOf(parts.nearest(step - 1, -1));
+      return time - before.time < after.time - time ? before : after;
+    };
+    return this.#go(closest());
+  }
+
+  select(operation) {
+    return this.#go(this.#momentOfOperation(operation));
+  }
+
+  stepOn(direction) {
+    return this.#go(direction > 0 ? this.#next() : this.#previous());
+  }
+
+  // Shows the state of this node for all events. The same name again, or null, returns to the node of each event.
+  choose(name) {
+    this.#chosen = this.#chosen === name ? null : name;
+    this.#render();
+  }
+
+  pause() {
+    this.#isPlaying = false;
+    this.#find("[name=play]").textContent = "Play";
+  }
+
+  toggle() {
+    if (this.#isPlaying) this.pause();
+    else this.#play().catch((error) => this.#fail(error));
+  }
+
+  async #play() {
+    this.#isPlaying = true;
+    this.#find("[name=play]").textContent = "Pause";
+    const own = ++this.#turn;
+    const isCurrent = () => this.#isPlaying && own === this.#turn;
     // Browsers draw few or no frames of a hidden page.
     const frame = () => new Promise((resolve) => {
       requestAnimationFrame(() => resolve(performance.now()));
       setTimeout(() => resolve(performance.now()), 100);
     });
-    let before = performance.now();
-    try {
-      // `passed` is the playing time since the last event, in ms.
-      for (let passed = 0, following = await next(); following && isCurrent(); ) {
-        const stamp = await frame();
-        passed += Math.min(stamp - before, 100) * Number(find("[name=speed]").value);
-        before = stamp;
-        const length = () => Math.min(Math.max((following.time - time) / 1e6, SHORTEST), LONGEST_PAUSE);
-        while (following && isCurrent() && passed >= length()) {
-          passed -= length();
-          enter(following);
-          following = await next();
-        }
-        await Promise.all(films.map((film) => film.load()));
-        if (isCurrent()) render(following, following ? passed / length() : 0);
+    const [shortest, longest] = Player.PAUSE;
+    // At the end, the run starts again.
+    let next = (await this.#next()) ?? (await this.#momentNear(0));
+    // `passed` is the playing time since the last event, in ms.
+    for (let passed = 0, before = performance.now(); next && isCurrent(); ) {
+      const stamp = await frame();
+      passed += Math.min(stamp - before, 100) * Number(this.#find("[name=speed]").value);
+      before = stamp;
+      const length = () => Math.min(Math.max((next.time - this.time) / 1e6, shortest), longest);
+      let hasMoved = false;
+      while (next && isCurrent() && passed >= length()) {
+        passed -= length();
+        this.#enter(next);
+        hasMoved = true;
+        next = await this.#next();
       }
-    } catch (error) {
-      now.value = error.message;
+      await Promise.all(this.#films.map((film) => film.load()));
+      if (own !== this.#turn) return;
+      if (hasMoved) this.#render();
+      if (next && next.time >= this.time) this.#animate(next, Math.min(passed / length(), 1));
     }
-    if (own !== turn) return;
-    pause();
-    remember();
+    if (own !== this.#turn) return;
+    this.pause();
+    this.#rest();
   }
 
-  function choose(name) {
-    chosen = chosen === name ? null : name;
-    render();
+  // Returns the action of a key, if it has one.
+  actionOf({ key, shiftKey }) {
+    const across = (end) => () => {
+      const step = this.#lead.endOfMessage(end);
+      if (Number.isInteger(step)) this.look(step);
+    };
+    return {
+      " ": () => this.toggle(),
+      ArrowRight: shiftKey ? across("ended") : () => this.stepOn(1),
+      ArrowLeft: shiftKey ? across("sent") : () => this.stepOn(-1),
+      Home: () => this.look(0),
+      End: () => this.look(Infinity),
+    }[key];
   }
 
-  // Leads to an event of a run.
-  function look(step, film = lead) {
-    pause();
-    return go(momentOf(step, film));
+  // Follows a value in all runs. `isLed` also selects the first message with the value.
+  async #follow(value, isLed) {
+    const films = this.#films;
+    const own = ++this.#following;
+    this.#find(".follow input").value = value;
+    const begins = await Promise.all(films.map((film) => film.follow(value)));
+    if (own !== this.#following) return;
+    const times = await Promise.all(films.map((film, i) => film.timeOf(begins[i])));
+    const first = times.indexOf(Math.min(...times));
+    if (isLed && times[first] < Infinity) await this.#go(this.#momentOf(begins[first], films[first]), false);
+    else this.#animate();
+    this.dispatchEvent(new Event("follow"));
   }
 
-  const timeline = find(".timeline") && new Timeline(find(".timeline"), lead.run.scene.operations, async ({ start }) => look(await parts.from(start)));
+  // Selects what an address names: #moment-1234 or #event-1234 for an event, #time-500000 for a time in
+  // ns, #op-12 for an operation, or #follow-42 for a value. Returns undefined for other addresses.
+  recall(address) {
+    const [, what, which] = /^#(moment|event|time|op|follow)-([^?]*)/.exec(address) ?? [];
+    const number = Number(which) || 0;
+    if (what === "follow") return this.#find(".follow") ? this.#follow(decodeURIComponent(which), true) : undefined;
+    if (what === "time") return this.#go(this.#momentFrom(number), false);
+    if (what === "op") return this.#go(this.#momentOfOperation(this.operations.find(number)), false);
+    if (what) return this.#go(this.#momentNear(number), false);
+  }
 
-  const toggle = () => (isPlaying ? pause() : start());
-  const [back, on] = [previous, next].map((finding) => () => { pause(); return go(finding()); });
-  button.addEventListener("click", toggle);
-  find("[name=back]").addEventListener("click", back);
-  find("[name=on]").addEventListener("click", on);
-  slider.addEventListener("input", () => { pause(); go(momentNear(Number(slider.value))); });
-  find(".picture").addEventListener("keydown", (pressed) => {
-    const { key, altKey, ctrlKey, metaKey } = pressed;
-    const act = { " ": toggle, ArrowRight: on, ArrowLeft: back }[key];
-    if (!act || altKey || ctrlKey || metaKey) return;
+  // Shows the moment of the page's address or, without one, the decisive moment.
+  async open() {
+    try {
+      const { scene, steps } = this.#lead.run;
+      const isCompared = this.#difference < Infinity;
+      const ends = this.#films.map((film) => film.run.scene.end ?? film.timeOf(film.run.steps - 1));
+      this.timeline.draw(Math.max(...(await Promise.all(ends))));
+      if (isCompared) await this.#markDifference();
+      else this.timeline.mark("cited", (scene.marks ?? []).map(([step, time]) => ({ step, time })));
+
+      const operation = this.#films.length === 1 && this.operations.find(scene.conflict?.[0]);
+      const decisive = () => (operation ? this.#momentOfOperation(operation) : this.#momentNear(isCompared ? this.#difference : scene.opening ?? 0));
+      await (this.recall(location.hash) ?? this.#go(decisive(), false));
+      const value = this.#films.map(({ run }) => run.scene.follow).find((it) => it !== undefined && it !== null);
+      if (value && steps && !this.#following) await this.#follow(value, false);
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
+  // Marks only the messages in which the runs first differ.
+  async #markDifference() {
+    const step = this.#difference;
+    for (const film of this.#films) {
+      const [arrow] = step < film.run.steps ? await film.run.parts.at(step) : [];
+      film.cited = new Map(arrow && [[arrow.id, step]]);
+    }
+    this.timeline.mark("cited", [{ step, time: await this.#lead.timeOf(step) }]);
+  }
+}
+
+// Performs the action that `actionOf` returns for a pressed key, unless the key belongs to a control.
+function onKeys(actionOf) {
+  document.addEventListener("keydown", (pressed) => {
+    const { key, target, altKey, ctrlKey, metaKey, defaultPrevented } = pressed;
+    const controls = key === " " ? "input, select, button, summary" : "input:not([type=checkbox]), select";
+    if (altKey || ctrlKey || metaKey || defaultPrevented || target.closest?.(controls)) return;
+    const act = actionOf(pressed);
+    if (!act) return;
     pressed.preventDefault();
     act();
   });
+}
 
-  // Follows a value in all runs, and leads to where it begins.
-  let following = 0;
-  async function follow(value, isLed = true) {
-    const own = ++following;
-    form.elements.value.value = value;
-    const begins = await Promise.all(films.map((film) => film.follow(value)));
-    if (own !== following) return;
-    const times = await Promise.all(films.map((film, i) => film.timeOf(begins[i])));
-    const first = times.indexOf(Math.min(...times));
-    if (isLed && times[first] < Infinity) await go(momentOf(begins[first], films[first]), false);
-    else render();
-  }
-  form.addEventListener("submit", (event) => {
-    event.preventDefault();
-    const value = form.elements.value.value.trim();
-    window.history.replaceState(null, "", `#follow-${encodeURIComponent(value)}`);
-    follow(value);
-  });
-
-  // Shows what the address names, if it names a moment or a value. Returns whether it does.
-  function recall() {
-    const [, what, which] = /^#(moment|time|follow)-(.*)$/.exec(location.hash) ?? [];
-    if (what === undefined) return false;
-    pause();
-    root.scrollIntoView();
-    if (what === "moment") go(momentNear(Number(which)));
-    if (what === "time") parts.from(Number(which)).then((step) => go(momentNear(step)));
-    if (what === "follow") follow(decodeURIComponent(which));
-    return true;
-  }
+// Calls a function when the address changes, and when the user clicks a link to the current address.
+function onAddress(recall) {
   window.addEventListener("hashchange", recall);
-
-  async function open() {
-    const share = (step) => (1000 * step) / Math.max(steps, 1);
-    const band = (name, from, past) => svg("rect", { class: name, x: share(from), width: Math.max(share(past) - share(from), 2), height: 1 });
-    slider.max = Math.max(steps - 1, 0);
-    const value = runs.map(({ scene }) => scene.follow).find((it) => it !== undefined && it !== null);
-    let start = lead.run.scene.opening ?? 0;
-    if (difference < Infinity) {
-      start = difference;
-      // Only the messages that differ are marked.
-      await Promise.all(films.map(async (film) => {
-        const [arrow] = difference < film.run.steps ? await film.run.parts.at(difference) : [];
-        film.told = new Map(arrow && [[arrow.id, difference]]);
-        if (arrow) film.open(arrow);
-      }));
-    }
-    const marked = difference < Infinity ? [difference] : lead.told.values();
-    find(".strip").replaceChildren(
-      ...parts.gaps.map(([from, past]) => band("gap", from, past)),
-      ...lead.run.faults.map(([, from, past]) => band("fault", from, past)),
-      ...[...new Set([...marked].map((step) => Math.round(share(step))))].map((x) => svg("rect", { class: "told", x, width: 2, height: 1 })),
-    );
-    if (recall()) return;
-    await go(momentNear(start), false);
-    if (value) await follow(value, false);
-  }
-  root.hidden = false;
-  open().catch((error) => (now.value = error.message));
+  document.addEventListener("click", ({ target }) => target.closest("a")?.getAttribute("href") === location.hash && recall());
 }

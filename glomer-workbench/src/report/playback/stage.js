@@ -1,12 +1,14 @@
 // The cluster at one moment: nodes on a circle, clients outside of it, services at its centre.
 
-const STAGE = { width: 640, height: 560, radius: 190, clients: 250 };
+const STAGE = { width: 640, height: 540, radius: 185, clients: 255 };
 // Messages have labels while no more than these are in flight.
 const LABELLED = 8;
 // The cross of a dropped message stays for so many events.
-const MOURNED = 6;
+const CROSS_EVENTS = 6;
 // More cuts than these are drawn as a haze.
 const CLEAR_CUTS = 12;
+// Radius of a service.
+const SERVICE = 26;
 
 class Stage {
   #names;
@@ -16,13 +18,13 @@ class Stage {
   #places = new Map();
   #home = new Map();
   #nodes;
+  #size;
   #moving = svg("g");
   #cuts = svg("g", { class: "cuts" });
 
   // `choose` is called with the name of a node that the reader clicks, `open` with a message.
   constructor(into, run, choose, open) {
-    const { names } = run;
-    const kinds = kindsOf(run);
+    const { names, kinds } = run;
     this.#open = open;
     this.#names = names;
     this.#kinds = kinds;
@@ -38,14 +40,15 @@ class Stage {
     };
     nodes.forEach((name, i) => this.#places.set(name, around(i, nodes.length, nodes.length === 1 ? 0 : radius)));
     services.forEach((name, i) => this.#places.set(name, around(i, services.length, services.length === 1 ? 0 : 50)));
-    const size = Math.max(Math.min(22, (radius * 2.4) / Math.max(nodes.length, 1)), 5);
+    const size = Math.max(Math.min(26, (radius * 2.4) / Math.max(nodes.length, 1)), 5);
+    this.#size = Math.max(size, services.length ? SERVICE : 0);
     this.#nodes = new Map([...nodes, ...services].map((name) => {
       const [x, y] = this.#places.get(name);
       const group = svg("g", { class: nodes.includes(name) ? "node" : "service", transform: `translate(${x} ${y})` },
         svg("title", {}, name),
-        svg("circle", { r: nodes.includes(name) ? size : 18 }),
+        svg("circle", { r: nodes.includes(name) ? size : SERVICE }),
         ...(size >= 9 || services.includes(name) ? [svg("text", { y: 4 }, name)] : []),
-        svg("text", { class: "condition", y: size + 13 }),
+        svg("text", { class: "condition", y: size + 15 }),
       );
       group.addEventListener("click", () => choose(name));
       return [name, group];
@@ -69,28 +72,57 @@ class Stage {
 
   // Shows the messages of `arrows` that are in flight at the position `at`, a number of events
   // with a fraction, and the time `time`; the faults at work; and the chosen node.
-  show(arrows, at, time, faults, { told, chosen, informed }) {
+  show(arrows, at, time, faults, { cited, chosen, informed }) {
     const flying = arrows.filter((arrow) => {
-      const ended = arrow.ended ?? arrow.sent + MOURNED;
+      if (isTimer(arrow)) return false;
+      const ended = arrow.ended ?? arrow.sent + CROSS_EVENTS;
       // A marked message is seen to arrive.
-      return arrow.sent <= at && at < ended + (isLost(arrow) ? MOURNED : told.has(arrow.id) ? 1 : 0);
+      return arrow.sent <= at && at < ended + (isLost(arrow) ? CROSS_EVENTS : cited.has(arrow.id) ? 1 : 0);
     });
     // Marked messages are drawn last, and have their labels first.
-    flying.sort((a, b) => told.has(b.id) - told.has(a.id));
-    const labels = [];
-    const drawn = flying.map((arrow) => this.#message(arrow, at, time, told, flying.length <= LABELLED, labels));
+    flying.sort((a, b) => cited.has(b.id) - cited.has(a.id));
+    // Labels keep clear of the nodes, the names of their faults, and one another.
+    const size = this.#size + 2;
+    const conditions = new Map(faults.flatMap(({ struck }) => struck));
+    const taken = [...this.#places].map(([name, [x, y]]) =>
+      ({ left: x - size, right: x + size, top: y - size, bottom: y + size + (conditions.has(name) ? 18 : 0) }));
+    const drawn = flying.map((arrow) => this.#message(arrow, at, time, cited, flying.length <= LABELLED, taken));
     this.#moving.replaceChildren(...drawn.reverse());
-    this.#showFaults(faults);
+    this.#showFaults(faults, conditions);
     for (const [name, group] of this.#nodes) {
       group.classList.toggle("chosen", name === chosen);
       group.classList.toggle("informed", informed?.has(name) ?? false);
     }
   }
 
-  // `labels` are the places of those that are drawn already.
-  #message(arrow, at, time, told, isLabelled, labels) {
-    const [src, dest] = [this.#names[arrow.src], this.#names[arrow.dest]];
+  // Returns the ends of the line between two participants, outside their circles.
+  #between(src, dest) {
     const [from, to] = [this.#place(src, dest), this.#place(dest, src)];
+    const [dx, dy] = [to[0] - from[0], to[1] - from[1]];
+    const length = Math.hypot(dx, dy);
+    if (length === 0) return [0, 0].map(() => [from[0], from[1] - this.#size - 7]);
+    const rim = (name) => (this.#places.has(name) ? Math.min((this.#size + 7) / length, 0.5) : 0);
+    return [rim(src), 1 - rim(dest)].map((share) => [from[0] + dx * share, from[1] + dy * share]);
+  }
+
+  // Returns the label of a message at a point, in the first free place around it, if there is one.
+  // `taken` has the boxes that labels must not cover, and gets that of the label.
+  #label(text, x, y, taken) {
+    const [width, height] = [text.length * this.#letter, 2.3 * this.#letter];
+    const lefts = [x + 9, x - 9 - width, x - width / 2];
+    const tops = [0, 1, 2].flatMap((rows) => [y - 6 - (rows + 1) * height, y + 6 + rows * height]);
+    const boxes = tops.flatMap((top) => lefts.map((left) => ({ left, right: left + width, top, bottom: top + height })));
+    const isFree = (box) => box.left >= 0 && box.right <= STAGE.width && box.top >= 0 && box.bottom <= STAGE.height
+      && !taken.some((it) => box.left < it.right && it.left < box.right && box.top < it.bottom && it.top < box.bottom);
+    const box = boxes.find(isFree);
+    if (!box) return [];
+    taken.push(box);
+    return [svg("text", { x: box.left, y: box.top + 0.78 * height }, text)];
+  }
+
+  #message(arrow, at, time, cited, isLabelled, taken) {
+    const [src, dest] = [this.#names[arrow.src], this.#names[arrow.dest]];
+    const [from, to] = this.#between(src, dest);
     // By time, and by events where a message takes none.
     const share = arrow.ended === null ? at - arrow.sent
       : arrow.endedAt > arrow.sentAt ? (time - arrow.sentAt) / (arrow.endedAt - arrow.sentAt)
@@ -100,22 +132,15 @@ class Stage {
     const [x, y] = [from[0] + (to[0] - from[0]) * done, from[1] + (to[1] - from[1]) * done];
     const hasDied = isLost(arrow) && arrow.ended !== null && at >= arrow.ended;
     const isClients = [arrow.src, arrow.dest].some((place) => this.#kinds[place] === "client");
-    const [kind, text] = saying(arrow.body);
+    const [kind, text] = saying(arrow);
     const sort = kind === "error" ? "error" : isClients ? "client" : "server";
-    const said = shorten(text, 28);
-    const width = said.length * this.#letter;
-    // A label that does not fit on the right of its message is moved to the left.
-    const left = Math.min(x + 9, STAGE.width - width);
-    const hasRoom = !labels.some((it) => Math.abs(it.y - y) < 2 * this.#letter && left < it.left + it.width && it.left < left + width);
-    const hasLabel = (isLabelled || told.has(arrow.id)) && hasRoom;
-    if (hasLabel) labels.push({ left, y, width });
-    const flight = svg("g", { class: `flight ${sort}${told.has(arrow.id) ? " told" : ""}${hasDied ? " dropped" : ""}`, "data-sent": arrow.sent },
+    const flight = svg("g", { class: `flight ${sort}${cited.has(arrow.id) ? " cited" : ""}${hasDied ? " dropped" : ""}`, "data-sent": arrow.sent },
       svg("title", {}, `${way(arrow, this.#names)}\n${shorten(arrow.body, TOOLTIP)}`),
       svg("line", { x1: from[0], y1: from[1], x2: x, y2: y }),
       hasDied
         ? svg("path", { d: `M${x - 6} ${y - 6}l12 12M${x + 6} ${y - 6}l-12 12` })
         : svg("circle", { cx: x, cy: y, r: 5 }),
-      ...(hasLabel ? [svg("text", { x: left, y: y - 7 }, said)] : []),
+      ...(isLabelled || cited.has(arrow.id) ? this.#label(shorten(text, 28), x, y, taken) : []),
     );
     flight.addEventListener("click", () => this.#open(arrow));
     return flight;
@@ -123,7 +148,7 @@ class Stage {
 
   // Cuts are drawn between nodes that drop one another's messages; a node that a fault struck says
   // by which.
-  #showFaults(faults) {
+  #showFaults(faults, conditions) {
     const pairs = new Map();
     for (const { cuts } of faults) {
       for (const [dest, sources] of cuts) {
@@ -131,15 +156,12 @@ class Stage {
       }
     }
     const lines = [...pairs.values()].flatMap(([src, dest]) => {
-      const [from, to] = [this.#places.get(src), this.#places.get(dest)];
-      if (!from || !to) return [];
-      const at = (share) => [from[0] + (to[0] - from[0]) * share, from[1] + (to[1] - from[1]) * share];
-      const [[x1, y1], [x2, y2]] = [at(0.12), at(0.88)];
+      if (!this.#places.has(src) || !this.#places.has(dest)) return [];
+      const [[x1, y1], [x2, y2]] = this.#between(src, dest);
       return [svg("line", { x1, y1, x2, y2 })];
     });
     this.#cuts.classList.toggle("haze", lines.length > CLEAR_CUTS);
     this.#cuts.replaceChildren(...lines);
-    const conditions = new Map(faults.flatMap(({ struck }) => struck));
     for (const [name, group] of this.#nodes) {
       const condition = conditions.get(name);
       group.classList.toggle("down", ["killed", "wiped"].includes(condition));

@@ -1,4 +1,4 @@
-// The state of the chosen node at the moment of the film, and what its last change was.
+// The state of the chosen node at the selected moment, and what its last change was.
 
 class States {
   // The newest version of the files that this page reads.
@@ -56,21 +56,11 @@ class States {
       this.#known.set(name,
         type === "error" ? `${file} cannot be loaded: it belongs beside this page.`
         : version > States.VERSION ? `${file} is of version ${version}; this page reads version ${States.VERSION}.`
-        : { changes, leftOut, texts: States.#some(changes) });
+        : { changes, leftOut, texts: [] });
       this.#shown = null;
       this.show(...this.#wanted);
     };
     document.head.append(script);
-  }
-
-  static #some(changes) {
-    const texts = [];
-    let text = "";
-    changes.forEach((change, place) => {
-      text = States.#changed(text, change);
-      if (place % States.STRIDE === 0) texts.push(text);
-    });
-    return texts;
   }
 
   static #changed(text, [, from, to, instead]) {
@@ -80,9 +70,11 @@ class States {
   // The text after the change with this number; none before the first.
   static #text(states, place) {
     if (place < 0) return "";
+    const { changes, texts } = states;
+    const after = (from, past) => changes.slice(from * States.STRIDE, past).reduce(States.#changed, texts[from - 1] ?? "");
     const kept = Math.floor(place / States.STRIDE);
-    const later = states.changes.slice(kept * States.STRIDE + 1, place + 1);
-    return later.reduce(States.#changed, states.texts[kept]);
+    while (texts.length < kept) texts.push(after(texts.length, (texts.length + 1) * States.STRIDE));
+    return after(kept, place + 1);
   }
 
   // The number of the last change by a time, or -1.
@@ -102,9 +94,8 @@ globalThis.states = (_, changes, leftOut, version) => States.arrived.set(documen
 
 // A state as Rust's `Debug` or JSON writes it, broken into lines, for the page. What `before` does
 // not have is marked, and what only `before` has is crossed out. Other texts stay as they are.
-function compared(text, before) {
-  // A longer group has a line for each of its items, unless they are plain values.
-  const WIDTH = 50;
+// A group that is longer than `width` has a line for each of its items, unless they are plain values.
+function compared(text, before, width = 40) {
   // No more items of a group are crossed out.
   const GONE = 10;
   const runs = [];
@@ -133,7 +124,7 @@ function compared(text, before) {
 
   const writeGroup = (group, other, indent) => {
     const { others, gone } = counterparts(group.items, other);
-    const isBroken = group.length > WIDTH && group.items.some(({ pieces, name }) => name || pieces.some((it) => typeof it !== "string"));
+    const isBroken = group.length > width && group.items.some(({ pieces, name }) => name || pieces.some((it) => typeof it !== "string"));
     const inner = `${indent}  `;
     const [begin, between, end] = isBroken ? [`\n${inner}`, `,\n${inner}`, `\n${indent}`] : [group.padding, ", ", group.padding];
     const kind = other === null ? "mark" : "";

@@ -1,0 +1,41 @@
+//! The legends that say what the colours of a picture mean.
+
+use maud::{Markup, html};
+
+/// The shape of a sample of a colour.
+#[derive(Clone, Copy)]
+pub(super) enum Swatch {
+    Box,
+    Outline,
+    Line,
+    Dashes,
+    Dot,
+    Cross,
+}
+
+impl Swatch {
+    fn path(self) -> &'static str {
+        match self {
+            Self::Box => "M1 2h12v8h-12z",
+            Self::Outline => "M0 1h14v10h-14zM2 3v6h10v-6z",
+            Self::Line => "M0 5h14v2h-14z",
+            Self::Dashes => "M0 5h4v2h-4zM7 5h4v2h-4z",
+            Self::Dot => "M3 6a4 4 0 0 0 8 0a4 4 0 0 0-8 0",
+            Self::Cross => "M4 1l8 8-1.4 1.4-8-8zM12 2.4l-8 8-1.4-1.4 8-8z",
+        }
+    }
+}
+
+/// Returns a legend. Each entry has a shape, the class of its colour in `page.css`, and a meaning.
+pub(super) fn view(entries: &[(Swatch, &str, &str)]) -> Markup {
+    html! {
+        ul.legend {
+            @for (swatch, colour, meaning) in entries {
+                li {
+                    svg class=(colour) viewBox="0 0 14 12" aria-hidden="true" { path d=(swatch.path()) {} }
+                    (meaning)
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,166 @@
+// The operations around the selected moment as bars, with a lane for each client. The axis keeps the
+// order of invocations and completions, and stretches time so that each label fits its bar.
+
+class Bars {
+  // Number of operations in the picture, without the cited ones.
+  static WINDOW = 120;
+  static LANE = 32;
+  static HEIGHT = 22;
+  static AXIS = 24;
+  // Minimum distance between two entries of the history.
+  static STEP = 7;
+  static LETTERS = 32;
+  #root;
+  #view;
+  #operations;
+  #player;
+  #conflict;
+  #drawn = [];
+  #key;
+  #places = new Map();
+
+  // `conflict` has the entries of the operations that the first reason cites. The first one is wrong.
+  constructor(root, operations, conflict, player) {
+    this.#root = root;
+    this.#view = root.querySelector(".bars");
+    this.#operations = operations;
+    this.#player = player;
+    this.#conflict = [...new Set(conflict.map((entry) => operations.find(entry)).filter(Boolean))];
+    const only = root.querySelector(".only-key");
+    only.hidden = !operations.hasKeys;
+    only.addEventListener("input", () => this.redraw());
+  }
+
+  redraw() {
+    this.#drawn = [];
+    this.follow();
+  }
+
+  // Shows the selected operation, or those at the selected time.
+  follow() {
+    if (this.#root.hidden) return;
+    const operations = this.#operations;
+    const { operation, time } = this.#player;
+    const isLimited = operations.hasKeys && this.#root.querySelector(".only-key input").checked;
+    operations.key = isLimited ? operation?.key ?? operations.key ?? operations.at(time).key : null;
+    this.#root.querySelector(".only-key span").textContent = isLimited ? `Only key ${operations.key}` : "Only one key";
+    const { shown } = operations;
+    const place = operation ? shown.indexOf(operation) : Math.max(shown.findLastIndex(({ start }) => start <= time), 0);
+    const near = shown.slice(Math.max(place - 5, 0), place + 6);
+    const isNew = this.#key !== operations.key || !near.every((it) => this.#drawn.includes(it));
+    if (isNew) {
+      const first = Math.max(Math.min(place - Bars.WINDOW / 2, shown.length - Bars.WINDOW), 0);
+      const isCited = (it) => this.#conflict.includes(it) && this.#conflict.includes(shown[place]);
+      this.#key = operations.key;
+      this.#draw(shown.filter((it, i) => (first <= i && i < first + Bars.WINDOW) || isCited(it)));
+    }
+    this.#showCursor(operation, shown[place], time, isNew);
+  }
+
+  // Returns the entries of the history that belong to operations, in order, each with its place on the axis.
+  #layOut(operations, widthOf) {
+    const entries = operations.flatMap((operation) => [
+      { operation, order: operation.index, time: operation.start },
+      ...(operation.end === null ? [] : [{ operation, order: operation.completion, time: operation.end, isEnd: true }]),
+    ]).sort((a, b) => a.order - b.order);
+    const places = new Map();
+    let x = 8;
+    for (const entry of entries) {
+      const { operation, isEnd } = entry;
+      x = Math.max(x + Bars.STEP, isEnd ? places.get(operation).left + widthOf(operation) : 0);
+      entry.x = x;
+      if (isEnd) places.get(operation).right = x;
+      else places.set(operation, { left: x });
+    }
+    // An operation without a completion may take effect at any later time.
+    const end = Math.max(x, ...[...places].map(([operation, { left }]) => left + widthOf(operation))) + 2 * Bars.STEP;
+    places.forEach((place) => (place.right ??= end));
+    return { entries, places, end };
+  }
+
+  // Returns the operations of the conflict that should be visible together: the first one, and the others
+  // that may have taken effect.
+  get #together() {
+    return this.#conflict.filter((it, place) => place === 0 || it.outcome !== "fail");
+  }
+
+  // Returns the layout. If the conflict fits only so, the bars within it give up their labels, the failed
+  // ones first.
+  #fitted(operations, room) {
+    const label = (it) => Math.min(this.#operations.label(it).length, Bars.LETTERS) * LETTER + 14;
+    const together = this.#together.filter((it) => operations.includes(it));
+    const fits = ({ places }) => together.every((one) => together.every((other) => places.get(one).right - places.get(other).left < room));
+    const [first, last] = [Math.min, Math.max].map((pick) => pick(...together.map(({ index }) => index)));
+    const isWithin = (it) => !this.#conflict.includes(it) && it.completion > first && it.index < last;
+    const layouts = [() => false, (it) => isWithin(it) && it.outcome === "fail", isWithin]
+      .map((isBare) => this.#layOut(operations, (it) => (isBare(it) ? Bars.STEP : label(it))));
+    return layouts.find(fits) ?? layouts[0];
+  }
+
+  #draw(operations) {
+    const { LANE, HEIGHT, AXIS } = Bars;
+    const lanes = [...new Set(operations.map(({ process }) => process))].sort(new Intl.Collator("en", { numeric: true }).compare);
+    const names = this.#view.querySelector(".processes");
+    names.replaceChildren(...lanes.map((lane) => element("div", `process ${lane}`)));
+    const room = this.#view.clientWidth - names.offsetWidth;
+    const { entries, places, end } = this.#fitted(operations, room - 30);
+    const [width, height] = [Math.max(end + 8, room), AXIS + lanes.length * LANE];
+    places.forEach((place, { process }) => (place.top = AXIS + lanes.indexOf(process) * LANE + (LANE - HEIGHT) / 2));
+    this.#drawn = operations;
+    this.#places = places;
+
+    let free = 0;
+    const ticks = entries.flatMap(({ x, time }) => {
+      if (x < free || x + 60 > width) return [];
+      free = x + 100;
+      return [svg("line", { class: "tick", x1: x, x2: x, y1: 6, y2: height }), svg("text", { class: "time", x: x + 4, y: 15 }, moment(time))];
+    });
+    const [wrong, ...others] = this.#together;
+    const links = others.filter((it) => places.has(wrong) && places.has(it)).map((it) => Bars.#link(places.get(it), places.get(wrong)));
+    const bars = operations.map((it) => {
+      const { left, right, top } = places.get(it);
+      const text = this.#operations.label(it);
+      const letters = Math.floor((right - left - 13) / LETTER);
+      const bar = svg("g", { class: `operation ${it.outcome}${it === wrong ? " conflict" : it.isCited ? " cited" : ""}`, "data-index": it.index },
+        svg("title", {}, `operation ${it.index}: ${text}, ${it.outcome}, ${moment(it.start)}${it.end === null ? "" : ` to ${moment(it.end)}`}`),
+        svg("rect", { x: left, y: top, width: right - left, height: HEIGHT, rx: 4 }),
+        ...(letters >= 4 ? [svg("text", { x: left + 6, y: top + 15 }, shorten(text, letters))] : []),
+      );
+      bar.addEventListener("click", () => this.#player.select(it));
+      return bar;
+    });
+    const picture = this.#view.querySelector("svg");
+    resize(picture, width, height);
+    picture.replaceChildren(...ticks, svg("rect", { class: "cursor", y: AXIS - 4, height }), ...links, ...bars);
+  }
+
+  // Returns a curve between the bars of two operations.
+  static #link(one, other) {
+    const [from, to] = one.left < other.left ? [one, other] : [other, one];
+    const [y1, y2] = [from, to].map(({ top }) => top + Bars.HEIGHT / 2);
+    // Within a lane, the curve passes above the bars between the two.
+    const lift = y1 === y2 ? Bars.LANE * 0.7 : 0;
+    return svg("path", { class: "link", d: `M${from.right} ${y1}C${from.right + 24} ${y1 - lift} ${to.left - 24} ${y2 - lift} ${to.left} ${y2}` });
+  }
+
+  // Shades the selected operation or, without one, draws a line at the time. `last` began last by then.
+  #showCursor(operation, last, time, isNew) {
+    const places = this.#places;
+    const passed = [...places].flatMap(([it, { left, right }]) => (it.start > time ? [] : [it.end !== null && it.end <= time ? right : left]));
+    const x = Math.max(...passed, places.get(last).left - Bars.STEP) + 2;
+    const { left, right } = places.get(operation) ?? { left: x, right: x + 2 };
+    const cursor = this.#view.querySelector(".cursor");
+    cursor.setAttribute("x", left);
+    cursor.setAttribute("width", right - left);
+    cursor.classList.toggle("line", !operation);
+
+    const view = this.#view;
+    const room = view.clientWidth - view.querySelector(".processes").offsetWidth;
+    const cited = this.#together.includes(operation) ? this.#together.map((it) => places.get(it)).filter(Boolean) : [];
+    const all = [Math.min(left, ...cited.map((it) => it.left)), Math.max(right, ...cited.map((it) => it.right))];
+    const [from, to] = all[1] - all[0] < room ? all : [left, Math.min(right, left + room - 20)];
+    if (isNew || from < view.scrollLeft || to > view.scrollLeft + room) view.scrollLeft = (from + to - room) / 2;
+    const { top } = places.get(operation ?? last);
+    if (top < view.scrollTop || top + Bars.LANE > view.scrollTop + view.clientHeight) view.scrollTop = top - view.clientHeight / 2;
+  }
+}

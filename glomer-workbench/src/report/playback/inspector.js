@@ -1,0 +1,148 @@
+// The details of the selected moment: its operation, its message, and the state and log of its node.
+
+class Inspector {
+  // Number of messages and log lines that are shown of a node.
+  static MESSAGES = 8;
+  static LINES = 20;
+  // A longer body is not broken into lines.
+  static LONG_BODY = 4000;
+  #root;
+  #run;
+  #states;
+  #keys = new Map();
+
+  // `choose` is called with the name of the node that the user picks, or with null for that of each event.
+  constructor(root, run, choose) {
+    this.#root = root;
+    this.#run = run;
+    this.#states = new States(this.#find(".state-now"), run.scene.states, run.folder);
+    const nodes = this.#find(".node select");
+    const named = run.names.filter((_, place) => run.kinds[place] !== "client");
+    nodes.append(...named.map((name) => new Option(name, name)));
+    nodes.addEventListener("input", () => choose(nodes.value || null));
+  }
+
+  #find(selector) {
+    return this.#root.querySelector(selector);
+  }
+
+  // Fills a box, unless it has the content of this key already.
+  #fill(selector, key, content) {
+    if (this.#keys.get(selector) === key) return false;
+    this.#keys.set(selector, key);
+    this.#find(selector).replaceChildren(...content());
+    return true;
+  }
+
+  showError(text) {
+    this.#fill(".event", text, () => [element("p", text)]);
+  }
+
+  // Shows an operation, or nothing for null.
+  showOperation(operation) {
+    this.#fill(".operation-now", operation, () => {
+      if (!operation) return [];
+      const { index, process, f, value, result, error, outcome, start, end } = operation;
+      const heading = element("h3", f);
+      heading.append(element("span", outcome, `tag ${outcome}`));
+      const line = element("p", `Operation ${index} of process ${process}, ${moment(start)} to ${end === null ? "the end" : moment(end)}. `);
+      line.append(Object.assign(element("a", "In the history"), { href: "#history" }));
+      const facts = element("dl", "", "facts");
+      for (const [name, text] of Object.entries({ value, result: result !== value && result, error })) {
+        if (text) facts.append(element("dt", name), element("dd", text));
+      }
+      return [heading, line, facts];
+    });
+  }
+
+  // Shows the message or timer of an event. A message that the network duplicated has several arrows.
+  showEvent(arrows, step) {
+    const [arrow] = arrows;
+    const isNew = this.#fill(".event", `${step} ${arrow?.sent}`, () => {
+      if (!arrow) return [];
+      const what = isTimer(arrow) ? "timer" : arrow.sent === step ? "sent" : isLost(arrow) ? "dropped" : arrow.fate;
+      const heading = element("h3", saying(arrow)[0]);
+      heading.append(element("span", what, `tag ${what === "dropped" ? "fail" : ""}`));
+      const lines = arrows.map((it) => element("p", `${way(it, this.#run.names)}. ${isTimer(it) ? "Event" : `Message ${it.id}, event`} ${count(step)}.`));
+      if (isTimer(arrow)) return [heading, ...lines];
+      const body = document.createElement("pre");
+      const isCut = !arrow.body.endsWith("}");
+      body.append(...(isCut || arrow.body.length > Inspector.LONG_BODY ? [arrow.body] : compared(arrow.body, "", 100)));
+      return [heading, ...lines, body];
+    });
+    if (isNew) this.#showChanges(arrow);
+  }
+
+  // Shows the commands that repeat the run with another fate of a message.
+  #showChanges(arrow) {
+    const { names, scene, folder } = this.#run;
+    const box = this.#find(".changes");
+    box.hidden = !(arrow?.number && scene.replay);
+    if (box.hidden) return box.lastChild.replaceChildren();
+    const link = [names[arrow.src], names[arrow.dest], arrow.number].join(":");
+    const changes = [isLost(arrow) ? [`deliver:${link}`, "arrived"] : [`drop:${link}`, "been lost"], [`delay:${link}:1`, "been 1 s late"]];
+    box.lastChild.replaceChildren(...changes.flatMap(([change, said]) => [element("p", `What if it had ${said}?`), whatIf(change, scene.replay, folder)]));
+  }
+
+  // Shows the state, the log and the last messages of a node, up to an event and its time. `arrows` are
+  // those near the event. `isChosen` says whether the user has picked the node.
+  showNode(name, isChosen, arrows, step, time) {
+    const { scene } = this.#run;
+    this.#find(".node").hidden = name === null;
+    this.#fill(".node h2", name, () => [name ?? ""]);
+    this.#find(".node select").value = isChosen ? name : "";
+    this.#states.show(name, time);
+    this.#fill(".stateless", name, () => (scene.states?.[name] ? [] : [`The run has no states of ${name}.`]));
+    this.#showLog(name, time);
+    this.#fill(".node-now", `${name} ${step}`, () => this.#lastMessages(name, arrows, step));
+  }
+
+  // Shows the last lines up to a time, and marks those of that time.
+  #showLog(name, time) {
+    const { lines = [], isCut } = this.#run.scene.logs?.find(({ node }) => node === name) ?? {};
+    const past = lines.findLastIndex(([at]) => at <= time) + 1;
+    const isNew = this.#fill(".log-now", `${name} ${past} ${lines[past - 1]?.[0] === time}`, () => {
+      const shown = lines.slice(Math.max(past - Inspector.LINES, 0), past);
+      const text = document.createElement("pre");
+      text.append(...shown.map(([at, line]) => {
+        const row = element(at === time ? "mark" : "div", "");
+        row.append(element("span", `${moment(at)} `, "size"), line);
+        return row;
+      }));
+      const note = element("p", isCut ? "The page has only a part of this log. " : shown.length ? "" : "No lines up to this moment. ");
+      if (note.textContent) note.append(Object.assign(element("a", "All logs"), { href: `${this.#page()}#logs` }));
+      return [element("h3", "Log"), ...(shown.length ? [text] : []), note];
+    });
+    const text = isNew && this.#find(".log-now pre");
+    if (text) text.scrollTop = text.scrollHeight;
+  }
+
+  // Returns the address of the run's own page, relative to this page.
+  #page() {
+    return this.#root.closest(".compare") ? `${this.#run.folder}index.html` : "";
+  }
+
+  #lastMessages(name, arrows, last) {
+    const { names } = this.#run;
+    const place = names.indexOf(name);
+    const own = arrows
+      .filter((arrow) => (arrow.src === place || arrow.dest === place) && !isTimer(arrow))
+      .flatMap((arrow) => [
+        ...(arrow.src === place ? [{ step: arrow.sent, at: arrow.sentAt, text: `to ${names[arrow.dest]}`, arrow }] : []),
+        ...(arrow.dest === place && arrow.ended !== null && !isLost(arrow) ? [{ step: arrow.ended, at: arrow.endedAt, text: `from ${names[arrow.src]}`, arrow }] : []),
+      ])
+      .filter(({ step }) => step <= last)
+      .sort((a, b) => b.step - a.step)
+      .slice(0, Inspector.MESSAGES);
+    if (!own.length) return [];
+    const list = document.createElement("ul");
+    list.append(...own.map(({ step, at, text, arrow }) => {
+      const item = document.createElement("li");
+      item.title = `${text}: ${shorten(saying(arrow)[1], 80)}${isLost(arrow) ? ` (${FATES[arrow.fate]})` : ""}`;
+      item.classList.toggle("lost", isLost(arrow));
+      item.append(Object.assign(element("a", moment(at)), { href: `${this.#page()}#event-${step}` }), ` ${item.title}`);
+      return item;
+    }));
+    return [element("h3", "Last messages"), list];
+  }
+}

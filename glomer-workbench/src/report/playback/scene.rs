@@ -1,0 +1,228 @@
+//! The data that the scripts of a page need besides the messages.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+use std::path::Path;
+
+use maud::{Markup, PreEscaped, html};
+use serde::Serialize;
+
+use super::logs::{self, TimedLog};
+use super::opening::Opening;
+use super::states;
+use crate::edn::Edn;
+use crate::faults::period::FaultPeriod;
+use crate::outcome::explanation::fields::ValueFields;
+use crate::report::lamport::{Diagram, json};
+use crate::report::operations::Pair;
+use crate::report::text::shorten;
+use crate::report::{ReportInput, edn_view};
+use crate::verdict::Reason;
+
+/// Maximum number of operations in the page, without those that the verdict refers to.
+const MOST_OPERATIONS: usize = 10_000;
+/// Number of operations before and after each operation of the conflict that the page has, too, and the
+/// maximum number of such places.
+const AROUND: usize = 200;
+const MOST_CONFLICTING: usize = 20;
+/// Maximum length of a value on the page, and of one in an operation that the explanation cites.
+const LONGEST_VALUE: usize = 60;
+const LONGEST_CITED: usize = 1_000;
+/// With more operations, the time line has columns with their numbers instead of bars.
+const MOST_BARS: usize = 1_000;
+const COLUMNS: usize = 300;
+
+/// The data that the scripts need besides the messages. Times are in ns.
+#[derive(Serialize)]
+struct Scene<'a> {
+    workload: &'a str,
+    verdict: String,
+    /// The time of the last event or operation.
+    end: i64,
+    faults: Vec<Fault<'a>>,
+    operations: Vec<Operation<'a>>,
+    /// Numbers of ok, unknown and failed operations over time, if there are many.
+    activity: Vec<[usize; 3]>,
+    /// The steps of the messages that the explanation cites, with their times.
+    marks: &'a [(usize, i64)],
+    /// The first reason why the run is not valid.
+    reason: Option<&'a str>,
+    /// The step at which the page opens, unless it has a conflict.
+    opening: Option<usize>,
+    conflict: &'a [usize],
+    /// The value that a node lacks, which the page follows.
+    follow: Option<String>,
+    fields: ValueFields,
+    /// The command that repeats the run, if messages have stable names, as in virtual time.
+    replay: Option<&'a str>,
+    logs: Vec<TimedLog<'a>>,
+    /// The files with the states of nodes, by the names of the nodes.
+    states: BTreeMap<&'a str, String>,
+}
+
+#[derive(Serialize)]
+struct Fault<'a> {
+    kind: &'a str,
+    start: i64,
+    stop: Option<i64>,
+    /// The nodes whose messages each node drops.
+    cuts: Vec<(&'a str, Vec<&'a str>)>,
+    /// The effect of the fault on nodes: `killed`, `paused`, …
+    struck: Vec<(&'a str, &'a str)>,
+}
+
+/// An operation. The fields are: index, process, function, value, start, end, outcome, result,
+/// whether the explanation cites it, the index of its completion, and its error.
+#[derive(Serialize)]
+struct Operation<'a>(
+    usize,
+    String,
+    &'a str,
+    String,
+    i64,
+    Option<i64>,
+    &'static str,
+    String,
+    bool,
+    Option<usize>,
+    String,
+);
+
+/// Returns the data as an element of the page. `dir` has the logs.
+///
+/// # Errors
+/// If a log cannot be read.
+pub(in crate::report) fn scene(
+    dir: &Path,
+    run: &ReportInput<'_>,
+    operations: &[Pair<'_>],
+    faults: &[FaultPeriod<'_>],
+    diagram: &Diagram,
+    opening: &Opening<'_>,
+) -> io::Result<Markup> {
+    let clock = run.options.iter().find(|(name, _)| name == "clock");
+    let is_virtual = clock.is_some_and(|(_, clock)| clock == "virtual");
+    let first = run.results.why.reasons().first();
+    let last = run.history.0.last().map_or(0, |op| op.time);
+    let end = last.max(run.journal.last());
+    let scene = Scene {
+        workload: run.workload.name(),
+        verdict: run.results.validity.to_string(),
+        end,
+        faults: faults.iter().map(fault).collect(),
+        operations: chosen(run, operations, opening.conflict),
+        activity: activity(operations, end),
+        marks: &diagram.marks,
+        reason: first.map(Reason::headline),
+        opening: opening.step,
+        conflict: opening.conflict,
+        follow: first.and_then(|reason| followed(reason.missing()?.0)),
+        fields: ValueFields::new(run.workload.value_fields(), run.journal),
+        replay: is_virtual.then_some(run.replay),
+        logs: logs::timed(dir, run.logs, opening.time(diagram, operations))?,
+        states: states::files(dir, run.logs),
+    };
+    Ok(html! { script #scene type="application/json" { (PreEscaped(json(&scene))) } })
+}
+
+/// Returns the numbers of operations by outcome in equal parts of the time up to `end`. Returns nothing if
+/// the time line has room for a bar for each operation.
+fn activity(operations: &[Pair<'_>], end: i64) -> Vec<[usize; 3]> {
+    if operations.len() <= MOST_BARS {
+        return Vec::new();
+    }
+    let mut columns = vec![[0; 3]; COLUMNS];
+    for pair in operations {
+        let share = pair.invocation.time as f64 / end.max(1) as f64;
+        let column = ((share * COLUMNS as f64) as usize).min(COLUMNS - 1);
+        columns[column][pair.outcome() as usize] += 1;
+    }
+    columns
+}
+
+/// Returns the text to follow a value. Messages have parts of a value that is not a number or text in
+/// any form.
+fn followed(value: &Edn) -> Option<String> {
+    match value {
+        Edn::Int(number) => Some(number.to_string()),
+        Edn::String(text) => Some(text.clone()),
+        _ => None,
+    }
+}
+
+fn fault<'a>(period: &FaultPeriod<'a>) -> Fault<'a> {
+    Fault {
+        kind: period.kind,
+        start: period.start,
+        stop: period.stop,
+        cuts: period
+            .cut_links()
+            .map(|(node, others)| (node, others.collect()))
+            .collect(),
+        struck: period.struck().collect(),
+    }
+}
+
+/// Returns the operations for the page: the first ones, all that the verdict refers to, and those around
+/// the conflict.
+fn chosen<'a>(
+    run: &ReportInput<'_>,
+    operations: &[Pair<'a>],
+    conflict: &[usize],
+) -> Vec<Operation<'a>> {
+    let reasons = run.results.why.reasons().iter();
+    let cited: BTreeSet<usize> = reasons.flat_map(Reason::operations).copied().collect();
+    let in_results = edn_view::operations(&run.results.map);
+    let is_among = |entries: &BTreeSet<usize>, pair: &Pair<'_>| {
+        let mut ops = [Some(pair.invocation), pair.completion]
+            .into_iter()
+            .flatten();
+        ops.any(|op| entries.contains(&op.index))
+    };
+    let place_of = |index: &usize| operations.partition_point(|it| it.invocation.index < *index);
+    let conflict: Vec<usize> = conflict
+        .iter()
+        .take(MOST_CONFLICTING)
+        .map(place_of)
+        .collect();
+    let shown = operations.iter().enumerate().filter(|(place, pair)| {
+        *place < MOST_OPERATIONS
+            || is_among(&cited, pair)
+            || is_among(&in_results, pair)
+            || conflict.iter().any(|it| it.abs_diff(*place) <= AROUND)
+    });
+    shown
+        .map(|(_, pair)| operation(pair, is_among(&cited, pair)))
+        .collect()
+}
+
+fn operation<'a>(pair: &Pair<'a>, is_cited: bool) -> Operation<'a> {
+    let most = if is_cited {
+        LONGEST_CITED
+    } else {
+        LONGEST_VALUE
+    };
+    let text = |value: Option<&Edn>| {
+        let value = value.filter(|value| !value.is_nil());
+        value.map_or_else(String::new, |it| {
+            shorten(&it.to_string(), most).into_owned()
+        })
+    };
+    let Pair {
+        invocation,
+        completion,
+    } = *pair;
+    Operation(
+        invocation.index,
+        invocation.process.to_string(),
+        &invocation.f,
+        text(Some(&invocation.value)),
+        invocation.time,
+        completion.map(|op| op.time),
+        pair.outcome().name(),
+        text(completion.map(|op| &op.value)),
+        is_cited,
+        completion.map(|op| op.index),
+        text(completion.and_then(|op| op.error.as_ref())),
+    )
+}

@@ -1,0 +1,188 @@
+//! `index.html`: one screen with the time line, the explanation, a main pane with tabs, and the details of
+//! the selected moment.
+
+use maud::{DOCTYPE, Markup, PreEscaped, html};
+
+use super::page::{self, PageParts};
+use super::{ReportInput, STYLE, lamport, playback, why};
+
+/// The scripts of this page alone. The last one needs all others.
+pub(super) const SCRIPT: &str = include_str!("page.js");
+pub(super) const START: &str = include_str!("start.js");
+const OWN_STYLE: &str = include_str!("screen.css");
+
+/// Policy of all pages. They load only messages, so that the texts of nodes cannot load anything.
+pub(super) const POLICY: &str =
+    "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline' 'self' file:";
+
+/// The meaning of orange.
+const CITED: &str = "in Why";
+
+/// A tab of the main pane.
+struct Tab {
+    name: &'static str,
+    title: &'static str,
+    /// Ids of the sections that the tab shows.
+    sections: Vec<&'static str>,
+    /// Whether the tab has nothing to select, and so takes the room of the details.
+    is_wide: bool,
+}
+
+/// Returns the page.
+pub(super) fn html(run: &ReportInput<'_>, shown: &PageParts<'_>) -> String {
+    let verdict = run.results.validity;
+    let page = html! {
+        (DOCTYPE)
+        html lang="en" {
+            head {
+                meta charset="utf-8";
+                meta name="viewport" content="width=device-width, initial-scale=1";
+                meta name="color-scheme" content="light dark";
+                meta http-equiv="Content-Security-Policy" content=(POLICY);
+                title { (run.workload) ": " (verdict) " · glomer" }
+                style { (PreEscaped(STYLE)) (PreEscaped(playback::STYLE)) (PreEscaped(OWN_STYLE)) }
+            }
+            body {
+                header class=(verdict) {
+                    p.brand { "glomer" }
+                    h1 { (run.workload) " " span.badge { (verdict) } }
+                    p.closing { (run.ending.closing_line()) }
+                    (keys())
+                }
+                main {
+                    section #time { (playback::controls(CITED)) }
+                    (panes(run, shown))
+                }
+                (shown.diagram.data())
+                (shown.scene)
+                script {
+                    (PreEscaped(SCRIPT))
+                    @for script in [lamport::READER, lamport::SCRIPT, playback::SCRIPT, START] { (PreEscaped(script)) }
+                }
+            }
+        }
+    };
+    page.into_string()
+}
+
+fn keys() -> Markup {
+    let keys = [
+        ("← →", "Previous or next event"),
+        ("↑ ↓", "The same, within the shown lanes"),
+        ("Shift ← →", "Where the message was sent, or ended"),
+        ("Home End", "First or last event"),
+        ("N n", "Previous or next marked message"),
+        ("Space", "Play or pause"),
+    ];
+    html! {
+        details.menu.keys {
+            summary { "Keys" }
+            dl {
+                @for (names, action) in keys {
+                    dt { @for name in names.split(' ') { kbd { (name) } } }
+                    dd { (action) }
+                }
+            }
+        }
+    }
+}
+
+fn panes(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
+    let sections = sections(run, shown);
+    let tabs = tabs(&sections);
+    let has_conflict = !shown.opening.conflict.is_empty();
+    let mut conflict = (tabs.iter()).filter(|tab| has_conflict && tab.name == "operations");
+    let first = conflict.next().unwrap_or(&tabs[0]);
+    html! {
+        div.panes.wide[first.is_wide] {
+            div.side {
+                section #why { (why::view(run, shown)) }
+                @if !shown.diagram.is_empty() {
+                    section #follow {
+                        h2 { "Follow a value" }
+                        (playback::follow())
+                        (playback::followed())
+                    }
+                }
+            }
+            div.main {
+                nav {
+                    @for tab in &tabs {
+                        a href={ "#" (tab.name) } data-shows=(tab.sections.join(" ")) data-wide[tab.is_wide]
+                            aria-current=[(tab.name == first.name).then_some("page")] { (tab.title) }
+                    }
+                }
+                div.sections {
+                    noscript { p.note { "The diagrams need JavaScript. The tables follow." } }
+                    @for (id, content) in &sections {
+                        section id=(id) hidden[!first.sections.contains(id)] { (content) }
+                    }
+                }
+                section #selected aria-label="The selected event" { (playback::inspector()) }
+            }
+        }
+    }
+}
+
+/// Returns the sections of the main pane that are not empty, with their ids.
+fn sections(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Vec<(&'static str, Markup)> {
+    let mut sections = Vec::new();
+    if !shown.operations.is_empty() {
+        sections.push(("operations", playback::bars()));
+    }
+    if !shown.diagram.is_empty() {
+        sections.push(("messages", shown.diagram.view()));
+        let film = html! { (playback::stage()) div.status { (playback::stage_legend(CITED)) } };
+        sections.push(("film", film));
+    }
+    if !run.history.0.is_empty() {
+        sections.push(("history", page::history(run, shown.operations)));
+    }
+    sections.push(("overview", page::overview(run, shown)));
+    if shown.operations.iter().any(|it| it.completion.is_some()) {
+        let latency = page::plot("Latency", "latency.svg", shown.latency);
+        let rate = page::plot("Rate", "rate.svg", shown.rate);
+        sections.extend([("latency", latency), ("rate", rate)]);
+    }
+    if !shown.faults.is_empty() {
+        sections.push(("faults", page::faults(shown)));
+    }
+    sections.push(("results", page::results(run)));
+    sections.push(("logs", page::logs(shown.logs)));
+    sections
+}
+
+/// Returns the tabs for these sections.
+fn tabs(sections: &[(&'static str, Markup)]) -> Vec<Tab> {
+    let has = |wanted: &str| sections.iter().any(|(id, _)| *id == wanted);
+    let below_bars = if has("messages") {
+        "messages"
+    } else {
+        "history"
+    };
+    let tabs = [
+        ("messages", "Messages", vec!["messages"], false),
+        (
+            "operations",
+            "Operations",
+            vec!["operations", below_bars],
+            false,
+        ),
+        ("film", "Film", vec!["film"], false),
+        ("history", "History", vec!["history"], false),
+        ("overview", "Overview", vec!["overview"], true),
+        ("plots", "Plots", vec!["latency", "rate"], true),
+        ("faults", "Faults", vec!["faults"], true),
+        ("results", "Results", vec!["results"], true),
+        ("logs", "Node logs", vec!["logs"], true),
+    ];
+    let tabs = tabs
+        .into_iter()
+        .map(|(name, title, sections, is_wide)| Tab {
+            name,
+            title,
+            sections,
+            is_wide,
+        });
+    tabs.filter(|tab| has(tab.sections[0])).collect()
+}
