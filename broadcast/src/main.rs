@@ -1,11 +1,12 @@
 //! The broadcast node: challenges 3a to 3e of Gossip Glomers.
 
 use glomer_runtime::prelude::*;
-use glomer_spread::{News, Spread};
-use std::collections::BTreeMap;
+use glomer_spread::Spread;
+use std::collections::{BTreeMap, BTreeSet};
 
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Parts)]
 pub(crate) struct State {
+    #[part]
     messages: Spread<u64>,
 }
 
@@ -20,17 +21,12 @@ fn broadcast(state: &mut State, cx: &Context, message: u64) {
 }
 
 #[handler("read", reply = "messages")]
-fn read(state: &State) -> Vec<u64> {
-    state.messages.iter().copied().collect()
+fn read(state: &State) -> &BTreeSet<u64> {
+    state.messages.as_set()
 }
 
 #[handler("topology")]
 fn topology(_: &State, topology: BTreeMap<String, Vec<String>>) {}
-
-#[handler("spread")]
-fn hear(state: &mut State, cx: &Context, Body(news): Body<News<u64>>) {
-    state.messages.receive(cx, news);
-}
 
 fn main() -> std::process::ExitCode {
     glomer_runtime::Stdio::new().disk_or_memory().run::<State>()

@@ -92,7 +92,7 @@ fn values_of_other_nodes_are_on_the_disk_within_a_second() {
     cluster.partition(["n2"], ["n0", "n1"]);
     cluster.crash("n2");
     cluster.restart("n2");
-    assert_eq!(cluster.call("n2", Read {}), Ok(vec![7]));
+    assert_eq!(cluster.call("n2", Read {}), Ok([7].into()));
 }
 
 /// The duration of a write to the disk.

@@ -5,17 +5,15 @@
 //! `Spread` is such a set. A node accepts an element at once, also during a partition,
 //! and sends it to the others.
 
+use std::collections::BTreeSet;
+
 use glomer_runtime::prelude::*;
-use glomer_spread::{News, Spread};
+use glomer_spread::Spread;
 
-#[derive(Default)]
+#[derive(Default, Parts)]
 struct State {
+    #[part]
     elements: Spread<i64>,
-}
-
-#[handler("init")]
-fn init(state: &mut State, cx: &Context) {
-    state.elements.start(cx);
 }
 
 #[handler("add")]
@@ -24,13 +22,8 @@ fn add(state: &mut State, cx: &Context, element: i64) {
 }
 
 #[handler("read", reply = "value")]
-fn read(state: &State) -> Vec<i64> {
-    state.elements.iter().copied().collect()
-}
-
-#[handler("spread")]
-fn hear(state: &mut State, cx: &Context, Body(news): Body<News<i64>>) {
-    state.elements.receive(cx, news);
+fn read(state: &State) -> &BTreeSet<i64> {
+    state.elements.as_set()
 }
 
 /// Runs the node on standard input and output.

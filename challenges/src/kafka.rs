@@ -68,7 +68,9 @@ async fn send(
                 state.with(|state| state.learn(&key, offset, slot));
                 return Ok(offset);
             }
-            Err(error) if error.code() == 22 => read_slot(state, cx, &key, offset).await?,
+            Err(error) if error.code() == Error::PRECONDITION_FAILED => {
+                read_slot(state, cx, &key, offset).await?
+            }
             Err(error) => return Err(error),
         };
     }
@@ -127,7 +129,9 @@ async fn commit_offsets(
             let raise = || kv.cas_or_create(&name, from, offset);
             known = match cx.retry(Backoff::default(), raise).await {
                 Ok(()) => Some(offset),
-                Err(error) if error.code() == 22 => read_committed(cx, &key).await?,
+                Err(error) if error.code() == Error::PRECONDITION_FAILED => {
+                    read_committed(cx, &key).await?
+                }
                 Err(error) => return Err(error),
             };
         }

@@ -8,7 +8,7 @@
 //! also during a partition.
 
 use glomer_runtime::prelude::*;
-use glomer_spread::{News, Spread};
+use glomer_spread::Spread;
 use serde::{Deserialize, Serialize};
 
 /// An addition. The fields of its name come first, so that they determine the order.
@@ -20,8 +20,9 @@ struct Addition {
     delta: i64,
 }
 
-#[derive(Default)]
+#[derive(Default, Parts)]
 struct State {
+    #[part]
     additions: Spread<Addition>,
     run: u32,
     number: u32,
@@ -30,7 +31,6 @@ struct State {
 #[handler("init")]
 fn init(state: &mut State, cx: &Context) {
     state.run = cx.rng().next_u64() as u32;
-    state.additions.start(cx);
 }
 
 #[handler("add")]
@@ -48,11 +48,6 @@ fn add(state: &mut State, cx: &Context, delta: i64) {
 #[handler("read", reply = "value")]
 fn read(state: &State) -> i64 {
     state.additions.iter().map(|addition| addition.delta).sum()
-}
-
-#[handler("spread")]
-fn hear(state: &mut State, cx: &Context, Body(news): Body<News<Addition>>) {
-    state.additions.receive(cx, news);
 }
 
 /// Runs the node on standard input and output.

@@ -7,16 +7,12 @@
 //! ```
 //! use glomer_runtime::prelude::*;
 //! use glomer_runtime::sim::{Cluster, secs};
-//! use glomer_spread::{News, Spread};
+//! use glomer_spread::Spread;
 //!
-//! #[derive(Default)]
+//! #[derive(Default, Parts)]
 //! struct State {
+//!     #[part]
 //!     values: Spread<u64>,
-//! }
-//!
-//! #[handler("init")]
-//! fn init(state: &mut State, cx: &Context) {
-//!     state.values.start(cx);
 //! }
 //!
 //! #[handler("add")]
@@ -29,12 +25,6 @@
 //!     state.values.iter().copied().collect()
 //! }
 //!
-//! // Messages between the sets of two nodes.
-//! #[handler("spread")]
-//! fn hear(state: &mut State, cx: &Context, Body(news): Body<News<u64>>) {
-//!     state.values.receive(cx, news);
-//! }
-//!
 //! let mut cluster = Cluster::<State>::new(5).start();
 //! cluster.partition(["n0", "n1"], ["n2", "n3", "n4"]);
 //! cluster.call("n0", Add { element: 7 }).unwrap();
@@ -43,6 +33,10 @@
 //! cluster.run_for(secs(2));
 //! assert_eq!(cluster.call("n4", Read {}).unwrap(), [7]);
 //! ```
+//!
+//! As a [part](macro@glomer_runtime::Parts), the set starts with the node and handles the messages
+//! of the type `spread`. To store it, call [`start_on_disk`](Spread::start_on_disk) in the node's
+//! `init` handler.
 //!
 //! The set needs no configuration. It measures the round trip times of the network, and adapts to
 //! them and to the load. The constant [`STRETCH`] limits how long it may delay a value to save
@@ -84,7 +78,9 @@ mod storage;
 mod timing;
 mod wire;
 
+use std::collections::BTreeSet;
 use std::fmt;
+use std::time::Duration;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -93,7 +89,7 @@ use self::engine::Engine;
 pub use self::news::News;
 use self::storage::LOG;
 pub use self::timing::STRETCH;
-use glomer_runtime::{Context, Error, Message};
+use glomer_runtime::{Body, Context, Error, Message, Timer, handlers};
 
 /// A grow-only set that every node of the cluster eventually holds.
 ///
@@ -102,7 +98,8 @@ use glomer_runtime::{Context, Error, Message};
 /// # Several sets in one node
 ///
 /// Each set needs its own type of message, and its own log on the disk. The defaults are `spread`
-/// for both. Name the others when they start:
+/// for both, so only one set can be a `#[part]`. Give each other set a handler that calls
+/// [`receive`](Self::receive), and name its message when the set starts:
 ///
 /// ```
 /// use glomer_runtime::prelude::*;
@@ -145,13 +142,34 @@ use glomer_runtime::{Context, Error, Message};
 /// ```
 pub struct Spread<T> {
     engine: Option<Engine<T>>,
+    /// The message that starts a part, unless something else starts it first.
+    starter: Option<Timer>,
+}
+
+#[handlers]
+impl<T> Spread<T>
+where
+    T: Ord + Clone + Serialize + DeserializeOwned,
+{
+    /// Starts the set after the owner's `init`, which may still choose a disk.
+    #[handler("init")]
+    fn init(&mut self, cx: &Context) {
+        let mut alarm = News::<T>::new(0);
+        alarm.alarm = true;
+        self.starter = Some(cx.timer(Duration::ZERO, alarm));
+    }
+
+    #[handler("spread", from = nodes)]
+    fn hear(&mut self, cx: &Context, Body(news): Body<News<T>>) {
+        self.receive(cx, news);
+    }
 }
 
 impl<T> Spread<T>
 where
     T: Ord + Clone + Serialize + DeserializeOwned,
 {
-    /// Starts the set. Call this function when the node starts.
+    /// Starts the set. Call this function when the node starts, unless the set is a `#[part]`.
     ///
     /// A restarted node without a disk has lost its values. It announces itself, and the other
     /// nodes send the values again.
@@ -215,6 +233,7 @@ where
             engine.insert(cx, value.clone());
         }
         self.engine = Some(engine);
+        self.starter = None;
         Ok(())
     }
 
@@ -224,31 +243,38 @@ where
         self.started(cx).insert(cx, value)
     }
 
-    /// Handles news from another node. Call this function in the handler of `spread`.
+    /// Handles news from another node. Unless the set is a `#[part]`, call this function in the
+    /// handler of `spread`.
     pub fn receive(&mut self, cx: &Context, news: News<T>) {
         self.started(cx).receive(cx, news);
     }
 
     fn started(&mut self, cx: &Context) -> &mut Engine<T> {
+        self.starter = None;
         self.engine.get_or_insert_with(|| Engine::start(cx))
+    }
+
+    /// Returns the values on this node. A handler can reply with them without a clone.
+    pub fn as_set(&self) -> &BTreeSet<T> {
+        match &self.engine {
+            Some(engine) => engine.holdings.set(),
+            None => const { &BTreeSet::new() },
+        }
     }
 
     /// Iterates over the values on this node, in order.
     pub fn iter(&self) -> impl Iterator<Item = &T> {
-        let engine = self.engine.iter();
-        engine.flat_map(|engine| engine.holdings.set().iter())
+        self.as_set().iter()
     }
 
     /// Returns whether this node holds a value.
     pub fn contains(&self, value: &T) -> bool {
-        let engine = self.engine.as_ref();
-        engine.is_some_and(|engine| engine.holdings.set().contains(value))
+        self.as_set().contains(value)
     }
 
     /// Returns the number of values on this node.
     pub fn len(&self) -> usize {
-        let engine = self.engine.as_ref();
-        engine.map_or(0, |engine| engine.holdings.set().len())
+        self.as_set().len()
     }
 
     /// Returns whether this node holds no values.
@@ -259,7 +285,10 @@ where
 
 impl<T> Default for Spread<T> {
     fn default() -> Self {
-        Self { engine: None }
+        Self {
+            engine: None,
+            starter: None,
+        }
     }
 }
 

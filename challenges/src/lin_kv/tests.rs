@@ -1,5 +1,4 @@
 use super::*;
-use std::collections::BTreeMap;
 
 use glomer_runtime::sim::{self, Cluster, Latency, Program, Turn, check, ms, secs};
 use glomer_workbench::Test;
@@ -9,7 +8,7 @@ use serde_json::json;
 
 use crate::faults::{all, network, storm};
 
-fn cluster(nodes: usize, seed: u64) -> Cluster<Raft> {
+fn cluster(nodes: usize, seed: u64) -> Cluster<State> {
     let latency = Latency::exponential(ms(10));
     Cluster::new(nodes)
         .seed(seed)
@@ -19,15 +18,15 @@ fn cluster(nodes: usize, seed: u64) -> Cluster<Raft> {
 }
 
 /// No term has two leaders, also where no client notices the second one.
-fn one_leader(leaders: &mut BTreeMap<u64, String>, turn: &Turn<'_, Raft>) {
-    let term = turn.state.term;
-    if turn.state.leads(term) {
+fn one_leader(leaders: &mut BTreeMap<u64, String>, turn: &Turn<'_, State>) {
+    let term = turn.state.raft.term();
+    if turn.state.raft.leads(term) {
         let first = leaders.entry(term).or_insert(turn.node.to_owned());
         assert_eq!(first, turn.node, "two leaders in term {term}");
     }
 }
 
-fn succeeded(cluster: &Cluster<Raft>) -> usize {
+fn succeeded(cluster: &Cluster<State>) -> usize {
     let done = |operation: &&sim::Operation| matches!(operation.result, Some(Ok(_)));
     cluster.history().iter().filter(done).count()
 }
@@ -38,7 +37,7 @@ fn linearizable_on_a_bad_network() {
         storm(LinKv::default(), network())
             .always(one_leader)
             .nodes(nodes)
-            .run::<Raft>()
+            .run::<State>()
             .assert_valid();
     }
 }
@@ -48,7 +47,7 @@ fn linearizable_after_any_single_deviation() {
     Test::new(LinKv::default())
         .exhaustive(1)
         .always(one_leader)
-        .run::<Raft>()
+        .run::<State>()
         .assert_valid();
 }
 
@@ -56,7 +55,7 @@ fn linearizable_after_any_single_deviation() {
 fn linearizable_when_nodes_are_paused_and_restarted() {
     storm(LinKv::default(), all())
         .tolerate_unknown()
-        .run::<Raft>()
+        .run::<State>()
         .assert_valid();
 }
 
@@ -69,7 +68,7 @@ fn killed() -> Test {
 
 #[test]
 fn linearizable_when_any_nodes_are_killed() {
-    killed().run::<Raft>().assert_valid();
+    killed().run::<State>().assert_valid();
 }
 
 /// A node that has lost its disk must not vote as if it had never voted.
@@ -78,14 +77,14 @@ fn linearizable_when_disks_are_wiped() {
     let faults: Faults = (Kill, Wipe, Partition).into();
     storm(LinKv::default(), faults)
         .tolerate_unknown()
-        .run::<Raft>()
+        .run::<State>()
         .assert_valid();
 }
 
 /// Writes a key, kills all nodes at once, and returns the answers afterwards.
 fn all_killed(seed: u64, program: Program) -> Vec<Result<Value, Error>> {
     let nodes = ["n0", "n1", "n2"];
-    let mut cluster = Cluster::<Raft>::new(3)
+    let mut cluster = Cluster::<State>::new(3)
         .seed(seed)
         .latency(Latency::exponential(ms(10)))
         .disk_latency(Latency::exponential(ms(2)));
@@ -119,7 +118,7 @@ fn all_killed(seed: u64, program: Program) -> Vec<Result<Value, Error>> {
 #[test]
 fn values_survive_a_kill_of_all_nodes_at_once() {
     check(0..50, |seed| {
-        let answers = all_killed(seed, Program::of::<Raft>());
+        let answers = all_killed(seed, Program::of::<State>());
         assert_eq!(answers, vec![Ok(json!(seed)); 3]);
     });
 }
@@ -127,7 +126,7 @@ fn values_survive_a_kill_of_all_nodes_at_once() {
 #[test]
 fn without_a_disk_a_kill_of_all_nodes_loses_values() {
     for seed in 0..50 {
-        let answers = all_killed(seed, Program::of::<Raft>().in_memory());
+        let answers = all_killed(seed, Program::of::<State>().in_memory());
         assert!(
             answers.iter().all(Result::is_err),
             "seed {seed}: {answers:?}"
@@ -163,12 +162,12 @@ fn available_after_a_partition() {
 }
 
 /// Writes a value to a key through this node, and asserts that it succeeds.
-fn put(cluster: &mut Cluster<Raft>, node: &str, value: u64) {
+fn put(cluster: &mut Cluster<State>, node: &str, value: u64) {
     let (key, value) = (json!("kept"), json!(value));
     assert_eq!(cluster.call(node, Write { key, value }), Ok(()), "{node}");
 }
 
-fn get(cluster: &mut Cluster<Raft>, node: &str) -> Result<Value, Error> {
+fn get(cluster: &mut Cluster<State>, node: &str) -> Result<Value, Error> {
     let key = json!("kept");
     cluster.call(node, Read { key })
 }
@@ -211,7 +210,7 @@ fn a_wiped_node_does_not_vote() {
         cluster.run_for(secs(10));
         for node in ["n1", "n2"] {
             let error = get(&mut cluster, node).unwrap_err();
-            assert_ne!(error.code(), Error::key_does_not_exist("").code(), "{node}");
+            assert_ne!(error.code(), Error::KEY_DOES_NOT_EXIST, "{node}");
         }
         cluster.restart("n0");
         cluster.run_for(secs(5));
@@ -324,7 +323,7 @@ fn a_node_far_behind_gets_a_snapshot_instead_of_the_log() {
 
 #[test]
 fn many_requests_share_a_message() {
-    let mut cluster = Cluster::<Raft>::new(3)
+    let mut cluster = Cluster::<State>::new(3)
         .seed(1)
         .latency(Latency::constant(ms(50)))
         .start();
@@ -338,4 +337,22 @@ fn many_requests_share_a_message() {
     assert_eq!(succeeded(&cluster), 1000);
     let appends = cluster.traffic().since(&before).by_type["append"];
     assert!(appends.messages < 40, "{appends:?}");
+}
+
+#[test]
+fn a_node_without_a_majority_replies_before_its_client_gives_up() {
+    let mut cluster = cluster(3, 1);
+    cluster.run_for(secs(3));
+    let leader = cluster.state("n0", |state| state.raft.leader()).unwrap();
+    for node in ["n0", "n1", "n2"].into_iter().filter(|it| *it != leader) {
+        cluster.crash(node);
+    }
+    // The leader first logs the writes, and then resigns.
+    for is_definite in [false, true] {
+        let (key, value, asked) = (json!(1), json!(2), cluster.now());
+        let error = cluster.call(&leader, Write { key, value }).unwrap_err();
+        assert!(cluster.now() - asked < secs(1), "{error}");
+        assert_eq!(error.is_definite(), is_definite, "{error}");
+        cluster.run_for(secs(2));
+    }
 }

@@ -5,4 +5,5 @@ mod cost;
 mod disk;
 mod faults;
 mod healing;
+mod part;
 mod support;

@@ -18,12 +18,14 @@ async fn add(state: &Shared<State>, cx: &Context, delta: u64) -> Result<(), Erro
     cx.retry(Backoff::default(), async || {
         match kv.cas_or_create(cx.node_id(), before, total).await {
             // An earlier try succeeded, or the total of an earlier addition is not stored yet.
-            Err(error) if error.code() == 22 => match kv.read::<u64>(cx.node_id()).await? {
-                stored if stored >= total => Ok(()),
-                _ => Err(Error::temporarily_unavailable(
-                    "an earlier addition comes first",
-                )),
-            },
+            Err(error) if error.code() == Error::PRECONDITION_FAILED => {
+                match kv.read::<u64>(cx.node_id()).await? {
+                    stored if stored >= total => Ok(()),
+                    _ => Err(Error::temporarily_unavailable(
+                        "an earlier addition comes first",
+                    )),
+                }
+            }
             result => result,
         }
     })

@@ -12,7 +12,9 @@ async fn add(_: &Shared<State>, cx: &Context, delta: u64) -> Result<(), Error> {
         let sum: u64 = kv.read_or("sum", 0).await?;
         match kv.cas_or_create("sum", sum, sum + delta).await {
             // Another node was faster.
-            Err(error) if error.code() == 22 => Err(Error::temporarily_unavailable("later")),
+            Err(error) if error.code() == Error::PRECONDITION_FAILED => {
+                Err(Error::temporarily_unavailable("later"))
+            }
             result => result,
         }
     })

@@ -7,7 +7,7 @@ use std::collections::VecDeque;
 use glomer_runtime::prelude::*;
 use serde::{Deserialize, Serialize};
 
-use super::machine::{Command, Machine};
+use super::replica::{Command, Replica, StateMachine};
 
 /// The name of the log on the disk.
 const LOG: &str = "log";
@@ -22,41 +22,49 @@ const KEPT: usize = 1000;
 const BATCH: usize = 500;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct Entry {
-    pub(crate) term: u64,
-    pub(crate) command: Command,
+pub(super) struct Entry<C> {
+    pub(super) term: u64,
+    pub(super) command: Command<C>,
 }
 
 /// The position of an entry. Like in Raft, the term is compared first.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(crate) struct Position {
-    pub(crate) term: u64,
-    pub(crate) index: u64,
+pub(super) struct Position {
+    pub(super) term: u64,
+    pub(super) index: u64,
 }
 
-#[derive(Default)]
-pub(crate) struct Log {
+pub(super) struct Log<M: StateMachine> {
     /// The last dropped entry. The first entry of all has index 1.
     base: Position,
-    entries: VecDeque<Entry>,
+    entries: VecDeque<Entry<M::Change>>,
 }
 
-impl Log {
+impl<M: StateMachine> Default for Log<M> {
+    fn default() -> Self {
+        Self {
+            base: Position::default(),
+            entries: VecDeque::new(),
+        }
+    }
+}
+
+impl<M: StateMachine> Log<M> {
     /// Loads the log, the snapshot, and the position of its last entry from the disk.
-    pub(crate) fn load(cx: &Context) -> Result<(Self, Machine, Position), Error> {
+    pub(super) fn load(cx: &Context) -> Result<(Self, Replica<M>, Position), Error> {
         let disk = cx.disk();
         let base = disk.load(BASE)?.unwrap_or_default();
-        let (machine, applied) = disk.load(MACHINE)?.unwrap_or_default();
+        let (replica, applied) = disk.load(MACHINE)?.unwrap_or_default();
         let entries = disk.entries(LOG, ..)?.into_iter();
         let entries = entries.map(|(_, entry)| entry).collect();
         let log = Self { base, entries };
         log.cut_before(cx, base);
-        Ok((log, machine, applied))
+        Ok((log, replica, applied))
     }
 
     /// Replaces the log by a snapshot. `base` is its last entry.
-    pub(crate) fn install(cx: &Context, base: Position, machine: &Machine) -> Self {
-        cx.disk().put(MACHINE, &(machine, base));
+    pub(super) fn install(cx: &Context, base: Position, replica: &Replica<M>) -> Self {
+        cx.disk().put(MACHINE, &(replica, base));
         cx.disk().cut(LOG, ..);
         let entries = VecDeque::new();
         let log = Self { base, entries };
@@ -70,12 +78,12 @@ impl Log {
         cx.disk().cut(LOG, ..base.index + 1);
     }
 
-    pub(crate) fn last(&self) -> Position {
+    pub(super) fn last(&self) -> Position {
         let index = self.base.index + self.entries.len() as u64;
         self.position(index).unwrap_or(self.base)
     }
 
-    pub(crate) fn push(&mut self, cx: &Context, entry: Entry) {
+    pub(super) fn push(&mut self, cx: &Context, entry: Entry<M::Change>) {
         cx.disk().append(LOG, &entry);
         self.entries.push_back(entry);
     }
@@ -85,7 +93,7 @@ impl Log {
     }
 
     /// Returns the position of the entry with this index, if known.
-    pub(crate) fn position(&self, index: u64) -> Option<Position> {
+    pub(super) fn position(&self, index: u64) -> Option<Position> {
         if index == self.base.index {
             return Some(self.base);
         }
@@ -93,18 +101,18 @@ impl Log {
         Some(Position { term, index })
     }
 
-    pub(crate) fn get(&self, index: u64) -> Option<&Entry> {
+    pub(super) fn get(&self, index: u64) -> Option<&Entry<M::Change>> {
         self.entries.get(self.offset(index)?)
     }
 
     /// Returns the entries after this index, newest first.
-    pub(crate) fn newest_after(&self, index: u64) -> impl Iterator<Item = &Entry> {
+    pub(super) fn newest_after(&self, index: u64) -> impl Iterator<Item = &Entry<M::Change>> {
         let known = self.offset(index + 1).unwrap_or(0);
         self.entries.iter().skip(known).rev()
     }
 
     /// Returns the entries after this index, up to the maximum for one message.
-    pub(crate) fn batch_after(&self, index: u64) -> Vec<Entry> {
+    pub(super) fn batch_after(&self, index: u64) -> Vec<Entry<M::Change>> {
         let from = self.offset(index + 1).unwrap_or(0);
         self.entries
             .iter()
@@ -116,11 +124,11 @@ impl Log {
 
     /// Adds entries that follow `previous`. Returns the last index up to which the log matches
     /// that of the sender, or `None` if the log does not contain `previous`.
-    pub(crate) fn extend(
+    pub(super) fn extend(
         &mut self,
         cx: &Context,
         previous: Position,
-        entries: Vec<Entry>,
+        entries: Vec<Entry<M::Change>>,
     ) -> Option<u64> {
         // Entries before the base are applied, so they are the same on all nodes.
         let known = previous.index <= self.base.index;
@@ -147,7 +155,7 @@ impl Log {
     }
 
     /// Drops old entries that this state machine has applied. On the disk, drops many at a time.
-    pub(crate) fn compact(&mut self, cx: &Context, machine: &Machine, applied: u64) {
+    pub(super) fn compact(&mut self, cx: &Context, replica: &Replica<M>, applied: u64) {
         while let Some(oldest) = self.position(self.base.index + 1)
             && oldest.index + KEPT as u64 <= applied
         {
@@ -157,7 +165,7 @@ impl Log {
         if cx.disk().range(LOG).start + (KEPT as u64) < self.base.index {
             let applied = self.position(applied);
             cx.disk()
-                .put(MACHINE, &(machine, applied.unwrap_or(self.base)));
+                .put(MACHINE, &(replica, applied.unwrap_or(self.base)));
             self.cut_before(cx, self.base);
         }
     }

@@ -23,7 +23,7 @@ use serde::{Deserialize, Serialize};
 const FORMATION: &str = "formation";
 
 /// The run of each voting member.
-pub(crate) type Roster = BTreeMap<String, u64>;
+pub(super) type Roster = BTreeMap<String, u64>;
 
 /// The agreement of a new cluster on its first roster.
 ///
@@ -36,11 +36,11 @@ pub(crate) type Roster = BTreeMap<String, u64>;
 /// nodes are silent. No protocol can distinguish this from a new cluster.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct Formation {
+pub(super) struct Formation {
     /// The first run of each node. After the formation, the first members.
-    pub(crate) roster: Roster,
+    pub(super) roster: Roster,
     /// Whether this node knows that the cluster exists.
-    pub(crate) is_over: bool,
+    pub(super) is_over: bool,
     /// The nodes that have noted the same runs.
     #[serde(skip)]
     agreed: BTreeSet<String>,
@@ -48,12 +48,12 @@ pub(crate) struct Formation {
 
 impl Formation {
     /// Reads the formation from the disk; a new node has an empty one.
-    pub(crate) fn load(cx: &Context) -> Result<Formation, Error> {
+    pub(super) fn load(cx: &Context) -> Result<Formation, Error> {
         Ok(cx.disk().load(FORMATION)?.unwrap_or_default())
     }
 
     /// Notes the run of a node, unless an earlier one is known.
-    pub(crate) fn meet(&mut self, cx: &Context, node: &str, run: u64) {
+    pub(super) fn meet(&mut self, cx: &Context, node: &str, run: u64) {
         if !self.is_over && !self.roster.contains_key(node) {
             self.roster.insert(node.to_owned(), run);
             self.agreed.clear();
@@ -62,7 +62,7 @@ impl Formation {
     }
 
     /// Compares the notes of another node. The cluster begins when `enough` nodes agree.
-    pub(crate) fn compare(&mut self, cx: &Context, other: Formation, enough: usize) {
+    pub(super) fn compare(&mut self, cx: &Context, other: Formation, enough: usize) {
         if other.is_over {
             // This node may be one of the first members, although it has heard of no agreement.
             if !self.is_over || self.roster.is_empty() {
@@ -80,14 +80,14 @@ impl Formation {
     }
 
     /// Begins the cluster if enough nodes agree, this one included.
-    pub(crate) fn begin(&mut self, cx: &Context, enough: usize) {
+    pub(super) fn begin(&mut self, cx: &Context, enough: usize) {
         if !self.is_over && self.agreed.len() + 1 >= enough {
             self.end(cx, self.roster.clone());
         }
     }
 
     /// Ends the formation with the first members, as far as they are known.
-    pub(crate) fn end(&mut self, cx: &Context, members: Roster) {
+    pub(super) fn end(&mut self, cx: &Context, members: Roster) {
         self.roster = members;
         self.is_over = true;
         cx.disk().put(FORMATION, self);

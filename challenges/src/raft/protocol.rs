@@ -2,14 +2,14 @@
 //! Search of an Understandable Consensus Algorithm", and Ongaro's thesis for pre-votes and reads.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::mem;
 use std::time::Duration;
+use std::{fmt, mem};
 
 use glomer_runtime::prelude::*;
+use serde::{Deserialize, Serialize};
 
-use super::Requests;
 use super::log::{Entry, Log, Position};
-use super::machine::{Command, Machine};
+use super::replica::{Command, OpenOrders, Order, Replica, StateMachine};
 use super::roster::{Formation, Roster};
 
 /// The interval of the leader's heartbeats, and its timeout for the answer to an append.
@@ -31,15 +31,20 @@ const RUN: &str = "run";
 const VOTE: &str = "vote";
 const MEMBERS: &str = "members";
 
-/// The state of a node.
+/// A request from a node to the leader.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) enum Request<C, Q> {
+    Query(Q),
+    Order(Order<C>),
+}
+
+/// The part of a node that replicates the state machine `M`.
 #[derive(Default)]
-pub(crate) struct Raft {
+pub struct Raft<M: StateMachine> {
     me: String,
     nodes: usize,
     /// The random number of the node's disk; see [`roster`](super::roster).
     run: u64,
-    /// The random number of this start of the node, which identifies its requests.
-    session: u64,
     formation: Formation,
     /// The last committed roster that this node has applied. It is also on the disk, since the state
     /// machine there is older.
@@ -47,7 +52,7 @@ pub(crate) struct Raft {
     started: Duration,
     greeted: Option<Duration>,
 
-    pub(crate) term: u64,
+    term: u64,
     voted_for: Option<String>,
     role: Role,
     leader: Option<String>,
@@ -56,12 +61,24 @@ pub(crate) struct Raft {
     /// The time at which to stand for election.
     deadline: Duration,
 
-    log: Log,
+    log: Log<M>,
     /// The index up to which the log is committed and applied.
     commit: u64,
-    pub(crate) machine: Machine,
+    replica: Replica<M>,
 
-    pub(crate) requests: Requests,
+    pub(super) orders: OpenOrders,
+}
+
+impl<M: StateMachine> fmt::Debug for Raft<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Raft")
+            .field("term", &self.term)
+            .field("leader", &self.leader)
+            .field("last", &self.log.last())
+            .field("commit", &self.commit)
+            .field("machine", &self.replica.machine)
+            .finish_non_exhaustive()
+    }
 }
 
 #[derive(Default)]
@@ -105,27 +122,28 @@ struct Follower {
 
 /// A read that waits until a majority has confirmed the leader after its start.
 #[derive(Clone, Copy)]
-pub(crate) struct Ticket {
+struct Ticket {
     term: u64,
     round: u64,
     index: u64,
 }
 
-impl Raft {
+impl<M: StateMachine> Raft<M> {
     // Functions for the requests of clients.
 
-    pub(crate) fn session(&self) -> u64 {
-        self.session
+    /// Returns the current term.
+    pub fn term(&self) -> u64 {
+        self.term
     }
 
     /// Returns the leader, as far as this node knows.
-    pub(crate) fn leader(&self) -> Option<String> {
+    pub fn leader(&self) -> Option<String> {
         self.leader.clone()
     }
 
     /// Appends a command to the log if this node is the leader. Returns the term in which it must
     /// be committed.
-    pub(crate) fn propose(&mut self, cx: &Context, command: Command) -> Option<u64> {
+    fn propose(&mut self, cx: &Context, command: Command<M::Change>) -> Option<u64> {
         let Role::Leader(_) = self.role else {
             return None;
         };
@@ -137,12 +155,12 @@ impl Raft {
     }
 
     /// Returns whether this node has been the leader since the start of this term.
-    pub(crate) fn leads(&self, term: u64) -> bool {
+    pub fn leads(&self, term: u64) -> bool {
         self.term == term && matches!(self.role, Role::Leader(_))
     }
 
     /// Starts a read if this node is the leader.
-    pub(crate) fn begin_read(&mut self, cx: &Context) -> Option<Ticket> {
+    fn begin_read(&mut self, cx: &Context) -> Option<Ticket> {
         let Role::Leader(leadership) = &mut self.role else {
             return None;
         };
@@ -160,7 +178,7 @@ impl Raft {
 
     /// Returns whether the read can use the state machine now. Returns `None` if this can no longer
     /// be confirmed.
-    pub(crate) fn is_confirmed(&self, ticket: Ticket) -> Option<bool> {
+    fn is_confirmed(&self, ticket: Ticket) -> Option<bool> {
         let Role::Leader(leadership) = &self.role else {
             return None;
         };
@@ -320,7 +338,7 @@ impl Raft {
                     let entries = self.log.batch_after(previous.index);
                     cx.send(
                         node,
-                        Append {
+                        Append::<M> {
                             term,
                             previous,
                             entries,
@@ -330,7 +348,7 @@ impl Raft {
                     );
                 }
                 None => {
-                    let machine = self.machine.clone();
+                    let machine = self.replica.clone();
                     let applied = self.log.position(commit).unwrap_or_default();
                     cx.send(
                         node,
@@ -365,7 +383,7 @@ impl Raft {
         while self.commit < index
             && let Some(entry) = self.log.get(self.commit + 1)
         {
-            self.machine.apply(&entry.command);
+            self.replica.apply(&entry.command);
             self.commit += 1;
             if let Command::Roster(roster) = &entry.command {
                 members = Some(roster.clone());
@@ -374,7 +392,7 @@ impl Raft {
         if let Some(members) = members {
             self.set_members(cx, members);
         }
-        self.log.compact(cx, &self.machine, self.commit);
+        self.log.compact(cx, &self.replica, self.commit);
     }
 
     /// Accepts the sender as the leader of this term. Returns `false` if the term is over.
@@ -397,238 +415,277 @@ impl Raft {
     }
 }
 
-#[handler("init")]
-fn init(raft: &mut Raft, cx: &Context) -> Result<(), Error> {
-    raft.me = cx.node_id().to_owned();
-    raft.nodes = cx.node_ids().len();
-    raft.session = cx.rng().next_u64();
-    let disk = cx.disk();
-    match disk.load(RUN)? {
-        Some(run) => raft.run = run,
-        None => {
-            raft.run = cx.rng().next_u64();
-            disk.put(RUN, &raft.run);
+#[handlers]
+impl<M: StateMachine> Raft<M> {
+    #[handler("init")]
+    fn init(&mut self, cx: &Context) -> Result<(), Error> {
+        self.me = cx.node_id().to_owned();
+        self.nodes = cx.node_ids().len();
+        self.orders.session = cx.rng().next_u64();
+        let disk = cx.disk();
+        match disk.load(RUN)? {
+            Some(run) => self.run = run,
+            None => {
+                self.run = cx.rng().next_u64();
+                disk.put(RUN, &self.run);
+            }
+        }
+        self.started = cx.now();
+        self.formation = Formation::load(cx)?;
+        self.formation.meet(cx, cx.node_id(), self.run);
+        self.formation.begin(cx, self.nodes);
+        (self.term, self.voted_for) = disk.load(VOTE)?.unwrap_or_default();
+        let applied;
+        (self.log, self.replica, applied) = Log::load(cx)?;
+        self.commit = applied.index;
+        self.members = disk.load(MEMBERS)?.unwrap_or_default();
+        self.postpone_election(cx);
+        self.greet_all(cx);
+        Ok(())
+    }
+
+    fn greet_all(&mut self, cx: &Context) {
+        self.greeted = Some(cx.now());
+        for peer in cx.peers() {
+            cx.send(peer, Greet { run: self.run });
         }
     }
-    raft.started = cx.now();
-    raft.formation = Formation::load(cx)?;
-    raft.formation.meet(cx, cx.node_id(), raft.run);
-    raft.formation.begin(cx, raft.nodes);
-    (raft.term, raft.voted_for) = disk.load(VOTE)?.unwrap_or_default();
-    let applied;
-    (raft.log, raft.machine, applied) = Log::load(cx)?;
-    raft.commit = applied.index;
-    raft.members = disk.load(MEMBERS)?.unwrap_or_default();
-    raft.postpone_election(cx);
-    greet_all(raft, cx);
-    Ok(())
-}
 
-fn greet_all(raft: &mut Raft, cx: &Context) {
-    raft.greeted = Some(cx.now());
-    for peer in cx.peers() {
-        cx.send(peer, Greet { run: raft.run });
-    }
-}
-
-#[handler("greet")]
-fn greet(raft: &mut Raft, cx: &Context, run: u64) {
-    raft.formation.meet(cx, cx.sender(), run);
-    let formation = raft.formation.clone();
-    cx.send(cx.sender(), Greeted { formation });
-    if raft.leads(raft.term) && raft.roster().get(cx.sender()) != Some(&run) {
-        let mut roster = raft.roster().clone();
-        roster.insert(cx.sender().to_owned(), run);
-        raft.propose(cx, Command::Roster(roster));
-    }
-}
-
-/// Handles the answer to a greeting: what the sender knows about the formation.
-#[handler("greeted")]
-fn greeted(raft: &mut Raft, cx: &Context, formation: Formation) {
-    if raft.voice().is_none() {
-        let is_patient = cx.now() < raft.started + WAIT_FOR_ALL;
-        let majority = raft.nodes / 2 + 1;
-        let enough = if is_patient { raft.nodes } else { majority };
-        raft.formation.compare(cx, formation, enough);
-        // Elect the first leader of a new cluster soon.
-        let soon = ELECTION.mul_f64(cx.rng().unit() / 2.0);
-        raft.deadline = cx.now() + soon;
-    }
-}
-
-#[every("20ms")]
-fn tick(raft: &mut Raft, cx: &Context) {
-    if raft.voice().is_none() {
-        if raft
-            .greeted
-            .is_none_or(|greeted| greeted + GREETING <= cx.now())
-        {
-            greet_all(raft, cx);
+    #[handler("greet", from = nodes)]
+    fn greet(&mut self, cx: &Context, run: u64) {
+        self.formation.meet(cx, cx.sender(), run);
+        let formation = self.formation.clone();
+        cx.send(cx.sender(), Greeted { formation });
+        if self.leads(self.term) && self.roster().get(cx.sender()) != Some(&run) {
+            let mut roster = self.roster().clone();
+            roster.insert(cx.sender().to_owned(), run);
+            self.propose(cx, Command::Roster(roster));
         }
-    } else if let Role::Leader(Leadership { since, .. }) = raft.role {
-        raft.replicate(cx);
-        // A leader without a majority resigns.
-        let heard = raft.majority(cx.now(), |follower| follower.heard);
-        if heard.max(since) + 2 * ELECTION < cx.now() {
-            raft.follow(cx, raft.term);
-            raft.postpone_election(cx);
+    }
+
+    /// Handles the answer to a greeting: what the sender knows about the formation.
+    #[handler("greeted", from = nodes)]
+    fn greeted(&mut self, cx: &Context, formation: Formation) {
+        if self.voice().is_none() {
+            let is_patient = cx.now() < self.started + WAIT_FOR_ALL;
+            let majority = self.nodes / 2 + 1;
+            let enough = if is_patient { self.nodes } else { majority };
+            self.formation.compare(cx, formation, enough);
+            // Elect the first leader of a new cluster soon.
+            let soon = ELECTION.mul_f64(cx.rng().unit() / 2.0);
+            self.deadline = cx.now() + soon;
         }
-    } else if raft.deadline <= cx.now() {
-        raft.stand(cx, true);
     }
-}
 
-#[handler("request_vote")]
-fn request_vote(raft: &mut Raft, cx: &Context, term: u64, trial: bool, last: Position) {
-    let Some(run) = raft.voice() else { return };
-    let leader_lives = raft.heard.is_some_and(|heard| cx.now() < heard + ELECTION);
-    if leader_lives || matches!(raft.role, Role::Leader(_)) {
-        return;
+    #[every("20ms")]
+    fn tick(&mut self, cx: &Context) {
+        if self.voice().is_none() {
+            if self
+                .greeted
+                .is_none_or(|greeted| greeted + GREETING <= cx.now())
+            {
+                self.greet_all(cx);
+            }
+        } else if let Role::Leader(Leadership { since, .. }) = self.role {
+            self.replicate(cx);
+            // A leader without a majority resigns.
+            let heard = self.majority(cx.now(), |follower| follower.heard);
+            if heard.max(since) + 2 * ELECTION < cx.now() {
+                self.follow(cx, self.term);
+                self.postpone_election(cx);
+            }
+        } else if self.deadline <= cx.now() {
+            self.stand(cx, true);
+        }
     }
-    if !trial && term > raft.term {
-        raft.follow(cx, term);
-    }
-    let candidate = cx.sender();
-    let complete = last >= raft.log.last();
-    let granted = if trial {
-        complete && term > raft.term
-    } else {
-        let free = raft
-            .voted_for
-            .as_ref()
-            .is_none_or(|voted_for| voted_for == candidate);
-        complete && term == raft.term && free
-    };
-    if granted && !trial {
-        raft.vote(cx, term, Some(candidate));
-        raft.postpone_election(cx);
-    }
-    let term = if granted { term } else { raft.term };
-    cx.send(
-        candidate,
-        Vote {
-            term,
-            trial,
-            granted,
-            run,
-        },
-    );
-}
 
-#[handler("vote")]
-fn vote(raft: &mut Raft, cx: &Context, term: u64, trial: bool, granted: bool, run: u64) {
-    if !granted && term > raft.term {
-        return raft.follow(cx, term);
-    }
-    let counts = raft.roster().get(cx.sender()) == Some(&run);
-    let asked = raft.term + u64::from(trial);
-    if let Role::Candidate { trial: role, votes } = &mut raft.role
-        && granted
-        && counts
-        && (*role, asked) == (trial, term)
-    {
-        votes.insert(cx.sender().to_owned());
-        raft.count_votes(cx);
-    }
-}
-
-/// Handles new entries and heartbeats.
-#[handler("append")]
-fn append(
-    raft: &mut Raft,
-    cx: &Context,
-    term: u64,
-    previous: Position,
-    entries: Vec<Entry>,
-    commit: u64,
-    round: u64,
-) {
-    let mut matched = None;
-    if raft.heed_leader(cx, term) {
-        matched = raft.log.extend(cx, previous, entries);
-        raft.commit_to(cx, matched.unwrap_or(0).min(commit));
-    }
-    answer(raft, cx, round, matched);
-}
-
-/// Handles a snapshot, for a node that needs entries that no longer exist.
-#[handler("install")]
-fn install(
-    raft: &mut Raft,
-    cx: &Context,
-    term: u64,
-    applied: Position,
-    machine: Machine,
-    round: u64,
-) {
-    let mut matched = None;
-    if raft.heed_leader(cx, term) {
-        if raft.log.extend(cx, applied, Vec::new()).is_some() {
-            raft.commit_to(cx, applied.index);
+    #[handler("request_vote", from = nodes)]
+    fn request_vote(&mut self, cx: &Context, term: u64, trial: bool, last: Position) {
+        let Some(run) = self.voice() else { return };
+        let leader_lives = self.heard.is_some_and(|heard| cx.now() < heard + ELECTION);
+        if leader_lives || matches!(self.role, Role::Leader(_)) {
+            return;
+        }
+        if !trial && term > self.term {
+            self.follow(cx, term);
+        }
+        let candidate = cx.sender();
+        let complete = last >= self.log.last();
+        let granted = if trial {
+            complete && term > self.term
         } else {
-            raft.log = Log::install(cx, applied, &machine);
-            raft.set_members(cx, machine.roster.clone());
-            raft.machine = machine;
-            raft.commit = applied.index;
+            let free = self
+                .voted_for
+                .as_ref()
+                .is_none_or(|voted_for| voted_for == candidate);
+            complete && term == self.term && free
+        };
+        if granted && !trial {
+            self.vote(cx, term, Some(candidate));
+            self.postpone_election(cx);
         }
-        matched = Some(applied.index);
+        let term = if granted { term } else { self.term };
+        cx.send(
+            candidate,
+            Vote {
+                term,
+                trial,
+                granted,
+                run,
+            },
+        );
     }
-    answer(raft, cx, round, matched);
-}
 
-fn answer(raft: &Raft, cx: &Context, round: u64, matched: Option<u64>) {
-    let run = raft.voice();
-    let last = raft.log.last().index;
-    let term = raft.term;
-    cx.send(
-        cx.sender(),
-        Appended {
-            term,
-            run,
-            round,
-            matched,
-            last,
-        },
-    );
-}
-
-#[handler("appended")]
-fn appended(
-    raft: &mut Raft,
-    cx: &Context,
-    term: u64,
-    run: Option<u64>,
-    round: u64,
-    matched: Option<u64>,
-    last: u64,
-) {
-    if term > raft.term {
-        return raft.follow(cx, term);
-    }
-    let Role::Leader(leadership) = &mut raft.role else {
-        return;
-    };
-    let Some(follower) = leadership.followers.get_mut(cx.sender()) else {
-        return;
-    };
-    if term < raft.term {
-        return;
-    }
-    if mem::replace(&mut follower.run, run) != run {
-        // A new run of the node has none of the previous entries.
-        (follower.matched, follower.confirmed) = (0, 0);
-    }
-    follower.heard = cx.now();
-    follower.unanswered &= round < follower.asked;
-    follower.confirmed = follower.confirmed.max(round);
-    match matched {
-        Some(index) => {
-            follower.matched = follower.matched.max(index);
-            follower.next = follower.next.max(follower.matched + 1);
+    #[handler("vote", from = nodes, message = Vote)]
+    fn count_vote(&mut self, cx: &Context, term: u64, trial: bool, granted: bool, run: u64) {
+        if !granted && term > self.term {
+            return self.follow(cx, term);
         }
-        None => follower.next = (last + 1).min(follower.next - 1).max(1),
+        let counts = self.roster().get(cx.sender()) == Some(&run);
+        let asked = self.term + u64::from(trial);
+        if let Role::Candidate { trial: role, votes } = &mut self.role
+            && granted
+            && counts
+            && (*role, asked) == (trial, term)
+        {
+            votes.insert(cx.sender().to_owned());
+            self.count_votes(cx);
+        }
     }
-    raft.advance(cx);
-    raft.replicate(cx);
+
+    /// Handles new entries and heartbeats.
+    #[handler("append", from = nodes)]
+    fn append(
+        &mut self,
+        cx: &Context,
+        term: u64,
+        previous: Position,
+        entries: Vec<Entry<M::Change>>,
+        commit: u64,
+        round: u64,
+    ) {
+        let mut matched = None;
+        if self.heed_leader(cx, term) {
+            matched = self.log.extend(cx, previous, entries);
+            self.commit_to(cx, matched.unwrap_or(0).min(commit));
+        }
+        self.answer(cx, round, matched);
+    }
+
+    /// Handles a snapshot, for a node that needs entries that no longer exist.
+    #[handler("install", from = nodes)]
+    fn install(
+        &mut self,
+        cx: &Context,
+        term: u64,
+        applied: Position,
+        machine: Replica<M>,
+        round: u64,
+    ) {
+        let mut matched = None;
+        if self.heed_leader(cx, term) {
+            if self.log.extend(cx, applied, Vec::new()).is_some() {
+                self.commit_to(cx, applied.index);
+            } else {
+                self.log = Log::install(cx, applied, &machine);
+                self.set_members(cx, machine.roster.clone());
+                self.replica = machine;
+                self.commit = applied.index;
+            }
+            matched = Some(applied.index);
+        }
+        self.answer(cx, round, matched);
+    }
+
+    fn answer(&self, cx: &Context, round: u64, matched: Option<u64>) {
+        let run = self.voice();
+        let last = self.log.last().index;
+        let term = self.term;
+        cx.send(
+            cx.sender(),
+            Appended {
+                term,
+                run,
+                round,
+                matched,
+                last,
+            },
+        );
+    }
+
+    #[handler("appended", from = nodes)]
+    fn appended(
+        &mut self,
+        cx: &Context,
+        term: u64,
+        run: Option<u64>,
+        round: u64,
+        matched: Option<u64>,
+        last: u64,
+    ) {
+        if term > self.term {
+            return self.follow(cx, term);
+        }
+        let Role::Leader(leadership) = &mut self.role else {
+            return;
+        };
+        let Some(follower) = leadership.followers.get_mut(cx.sender()) else {
+            return;
+        };
+        if term < self.term {
+            return;
+        }
+        if mem::replace(&mut follower.run, run) != run {
+            // A new run of the node has none of the previous entries.
+            (follower.matched, follower.confirmed) = (0, 0);
+        }
+        follower.heard = cx.now();
+        follower.unanswered &= round < follower.asked;
+        follower.confirmed = follower.confirmed.max(round);
+        match matched {
+            Some(index) => {
+                follower.matched = follower.matched.max(index);
+                follower.next = follower.next.max(follower.matched + 1);
+            }
+            None => follower.next = (last + 1).min(follower.next - 1).max(1),
+        }
+        self.advance(cx);
+        self.replicate(cx);
+    }
+
+    /// Executes a request as the leader.
+    #[handler("execute", reply = "answer", from = nodes)]
+    pub(super) async fn execute(
+        this: &Shared<Self>,
+        cx: &Context,
+        request: Request<M::Change, M::Query>,
+    ) -> Result<M::Answer, Error> {
+        let no_leader = || Error::temporarily_unavailable("this node does not lead");
+        match request {
+            Request::Query(query) => {
+                let ticket = this
+                    .with(|raft| raft.begin_read(cx))
+                    .ok_or_else(no_leader)?;
+                let confirmed = |raft: &mut Self| match raft.is_confirmed(ticket) {
+                    Some(true) => Some(Ok(raft.replica.machine.query(&query))),
+                    Some(false) => None,
+                    None => Some(Err(no_leader())),
+                };
+                this.until(confirmed).await
+            }
+            Request::Order(order) => {
+                let id = order.id;
+                let command = Command::Order(order);
+                let term = this
+                    .with(|raft| raft.propose(cx, command))
+                    .ok_or_else(no_leader)?;
+                let applied = |raft: &mut Self| match raft.replica.answer(id) {
+                    Some(answer) => Some(answer),
+                    None if raft.leads(term) => None,
+                    None => Some(Err(no_leader())),
+                };
+                this.until(applied).await
+            }
+        }
+    }
 }

@@ -1,0 +1,140 @@
+//! The state that every node computes from the log: the state machine, the voting members, and the
+//! answers to changes that may be repeated.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Debug;
+
+use glomer_runtime::Error;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+use super::roster::Roster;
+
+/// A type that nodes can send and store.
+pub trait Data: Clone + Debug + Serialize + DeserializeOwned + 'static {}
+
+impl<T: Clone + Debug + Serialize + DeserializeOwned + 'static> Data for T {}
+
+/// A deterministic state machine. The same changes must give the same state and answers on every node.
+pub trait StateMachine: Data + Default {
+    /// A request that may change the state. It gets an entry in the log.
+    type Change: Data;
+    /// A request that only reads.
+    type Query: Data;
+    /// The result of a change or a query.
+    type Answer: Data;
+
+    /// Applies a committed change.
+    fn apply(&mut self, change: &Self::Change) -> Self::Answer;
+
+    /// Answers a query.
+    fn query(&self, query: &Self::Query) -> Self::Answer;
+}
+
+/// The content of a log entry.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) enum Command<C> {
+    /// A change that a client requested.
+    Order(Order<C>),
+    /// The voting members from now on. It is the first entry of every term.
+    Roster(Roster),
+}
+
+/// A change that takes effect only once, even if the log contains it several times.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct Order<C> {
+    pub(super) id: Id,
+    /// The lowest number of the session whose answer is still needed.
+    oldest: u64,
+    change: C,
+}
+
+/// The id of a request: the session of the node that received it, and a number. A session lasts
+/// from the start to the end of a node.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(super) struct Id {
+    session: u64,
+    number: u64,
+}
+
+/// The changes that this node has requested, and that have no answer yet.
+#[derive(Debug, Default)]
+pub(super) struct OpenOrders {
+    /// The random number of this start of the node.
+    pub(super) session: u64,
+    last: u64,
+    open: BTreeSet<u64>,
+}
+
+impl OpenOrders {
+    pub(super) fn begin<C>(&mut self, change: C) -> Order<C> {
+        self.last += 1;
+        let (session, number) = (self.session, self.last);
+        self.open.insert(number);
+        let id = Id { session, number };
+        let oldest = self.open.first().copied().unwrap_or(number);
+        Order { id, oldest, change }
+    }
+
+    pub(super) fn end(&mut self, id: Id) {
+        self.open.remove(&id.number);
+    }
+}
+
+/// The result of all applied entries.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(bound = "")]
+pub(super) struct Replica<M: StateMachine> {
+    pub(super) roster: Roster,
+    #[serde(rename = "values")]
+    pub(super) machine: M,
+    sessions: BTreeMap<u64, Session<M::Answer>>,
+}
+
+/// The answers to changes that may be repeated. Messages can be duplicated, and a node repeats a
+/// request without an answer.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Session<A> {
+    /// No node repeats changes with lower numbers.
+    oldest: u64,
+    answers: BTreeMap<u64, A>,
+}
+
+impl<M: StateMachine> Default for Replica<M> {
+    fn default() -> Self {
+        Self {
+            roster: Roster::new(),
+            machine: M::default(),
+            sessions: BTreeMap::new(),
+        }
+    }
+}
+
+impl<M: StateMachine> Replica<M> {
+    pub(super) fn apply(&mut self, command: &Command<M::Change>) {
+        match command {
+            Command::Roster(roster) => self.roster = roster.clone(),
+            Command::Order(order) if self.answer(order.id).is_some() => {}
+            Command::Order(Order { id, oldest, change }) => {
+                let session = self.sessions.entry(id.session).or_insert(Session {
+                    oldest: 0,
+                    answers: BTreeMap::new(),
+                });
+                session
+                    .answers
+                    .insert(id.number, self.machine.apply(change));
+                session.oldest = session.oldest.max(*oldest);
+                session.answers = session.answers.split_off(&session.oldest);
+            }
+        }
+    }
+
+    /// Returns the result of an order, or `None` if it is not applied.
+    pub(super) fn answer(&self, id: Id) -> Option<Result<M::Answer, Error>> {
+        let session = self.sessions.get(&id.session)?;
+        if id.number < session.oldest {
+            return Some(Err(Error::crash("the sender no longer waits for this")));
+        }
+        session.answers.get(&id.number).cloned().map(Ok)
+    }
+}
