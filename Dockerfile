@@ -1,7 +1,7 @@
 # The glomer command in a container, for systems other than Linux: see docs/how-to/any-language.md.
 FROM rust:1-slim-bookworm AS build
 COPY . /glomer
-RUN cargo install --path /glomer/glomer-workbench --root /installed
+RUN cargo install --locked --path /glomer/glomer-workbench --root /installed
 
 # Nodes run in here, too: add what yours need, such as python3.
 FROM debian:bookworm-slim

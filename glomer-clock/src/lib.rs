@@ -35,7 +35,9 @@
 //! | `getrandom`, `/dev/urandom`, the random bytes of a new process | bytes from the seed |
 //! | the number of its first process (`getpid`) | a number from the seed |
 //! | time stamps of the last 1,000 files that it opened for writing | the time of the last change |
+//! | the number of cores | two, also in a container with a smaller quota |
 //! | the number of the processor | always the first |
+//! | `/tmp/hsperfdata_*`, where JVMs share counters | the error "permission denied", after which a JVM keeps its counters in memory |
 //! | `io_uring` | the error "not supported", after which common runtimes use `epoll` |
 //!
 //! Only one thread runs at a time. Threads switch at system calls, in an order that depends on the
@@ -51,6 +53,7 @@
 //! - Time stamps of folders, and of files that the program did not open for writing.
 //! - Random numbers from the processor itself (`RDRAND`), which `std::random_device` of C++ uses.
 //! - The numbers of child processes and threads.
+//! - The processors that `/proc/cpuinfo` and `/proc/stat` list.
 //!
 //! # Requirements
 //!
@@ -59,15 +62,17 @@
 //! - A real-time signal without a handler ends its process with the status of `SIGKILL`.
 
 mod error;
-#[cfg_attr(
-    not(all(
-        target_os = "linux",
-        any(target_arch = "x86_64", target_arch = "aarch64")
-    )),
-    path = "elsewhere.rs"
-)]
+#[cfg(all(
+    target_os = "linux",
+    any(target_arch = "x86_64", target_arch = "aarch64")
+))]
 mod tracer;
 mod turn;
+#[cfg(not(all(
+    target_os = "linux",
+    any(target_arch = "x86_64", target_arch = "aarch64")
+)))]
+mod unsupported;
 
 use std::fmt;
 use std::process::{Command, Stdio};
@@ -76,6 +81,11 @@ use std::time::Duration;
 pub use error::Error;
 use tracer::Tracer;
 pub use turn::{GRID, Turn};
+#[cfg(not(all(
+    target_os = "linux",
+    any(target_arch = "x86_64", target_arch = "aarch64")
+)))]
+use unsupported as tracer;
 
 /// The limit of a turn in processor time, after which [`Program::turn`] returns an error.
 pub const TURN_LIMIT: Duration = Duration::from_secs(10);

@@ -2,6 +2,12 @@
 
 use std::collections::BTreeSet;
 use std::process::Command;
+use std::thread;
+use std::time::Duration;
+
+use glomer_clock::Program;
+use nix::sched::{CpuSet, sched_getcpu, sched_setaffinity};
+use nix::unistd::Pid;
 
 use super::support::{self, Run, build, build_c, build_go, command, repeated, run, source, tool};
 
@@ -119,4 +125,26 @@ fn java_repeats() {
     let run = repeated(|| command(&java, &["-cp", classes.to_str().unwrap(), "Ticks"]));
     assert_eq!(code(&run), Some(0));
     assert_eq!(seconds(&run)[..3], [1, 2, 3], "{run:?}");
+
+    // A JVM with the same seed has the same process number, after which JVMs name a shared file.
+    let start = || command(&java, &["-cp", classes.to_str().unwrap(), "Ticks"]);
+    let mut other = Program::spawn(start(), 1).unwrap();
+    let mut now = Duration::ZERO;
+    while now < Duration::from_millis(500) {
+        now = other.turn(now, b"").unwrap().next.unwrap();
+    }
+    assert_eq!(support::run(start(), 1, 60), run);
+}
+
+#[test]
+fn a_program_sees_two_cores_on_a_machine_with_one() {
+    let program = build_c("cores");
+    let bound = thread::spawn(move || {
+        let mut one = CpuSet::new();
+        one.set(sched_getcpu().unwrap()).unwrap();
+        sched_setaffinity(Pid::from_raw(0), &one).unwrap();
+        run(command(&program, &[]), 1, 1)
+    });
+    let run = bound.join().unwrap();
+    assert_eq!((run.text().as_str(), code(&run)), ("2 2 2\n", Some(0)));
 }

@@ -68,6 +68,22 @@ fn child_processes_belong_to_the_program() {
 }
 
 #[test]
+fn the_tracer_keeps_no_file_for_an_ended_child() {
+    // Other tests have handles of their own, so this counts only those of ended processes.
+    let handles_of_ended = || {
+        let files = fs::read_dir("/proc/self/fdinfo").unwrap();
+        let files = files.filter_map(|file| fs::read_to_string(file.ok()?.path()).ok());
+        files.filter(|about| about.contains("Pid:\t-1")).count()
+    };
+    let script = "for _ in $(seq 100); do (:); done; echo done; read -r _";
+    let mut program = Program::spawn(shell(script), 1).unwrap();
+    let turn = program.turn(Duration::ZERO, b"").unwrap();
+    assert_eq!((output(&turn), turn.exit), ("done\n", None));
+    let handles = handles_of_ended();
+    assert!(handles < 20, "{handles}");
+}
+
+#[test]
 fn signals_interrupt_waits() {
     let script = "trap 'echo trapped; exit 3' TERM; (sleep 5; kill $$) & sleep 100 & wait";
     let ended = run(shell(script), 1, 60);

@@ -158,3 +158,9 @@ fn very_short_sleeps_share_turns() {
     }
     assert!((90..=110).contains(&turns), "{turns} turns in {now:?}");
 }
+
+/// The search for loops runs single instructions, with a flag that the program must not keep.
+#[test]
+fn a_program_that_saves_its_flags_survives_the_search_for_loops() {
+    assert_eq!(output("flags"), "done\n");
+}

@@ -21,8 +21,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use tokio::runtime::Runtime;
 
-use self::support::{PATIENCE, Server};
+use self::support::{Server, TIMEOUT};
 
+// The bench starts servers as the tests do, and Cargo has no other way to share code between them.
 #[path = "../tests/nats/support/mod.rs"]
 #[expect(
     dead_code,
@@ -232,7 +233,7 @@ async fn wait_until_ready(client: &Client, subject: &'static str) {
     let start = Instant::now();
     loop {
         let answer = client.request(subject, BODY.into()).await;
-        assert!(start.elapsed() < PATIENCE, "{subject}: {answer:?}");
+        assert!(start.elapsed() < TIMEOUT, "{subject}: {answer:?}");
         // The carrier answers with an error until the node is ready.
         if answer.is_ok_and(|answer| String::from_utf8_lossy(&answer.payload).contains("echo_ok")) {
             return;

@@ -4,10 +4,12 @@ use std::borrow::Cow;
 use std::future::ready;
 use std::net::IpAddr;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use async_nats::{AuthError, ConnectOptions, Event, ServerAddr};
+use tokio::sync::Notify;
 use tokio::time::timeout;
 
 use crate::Result;
@@ -109,6 +111,8 @@ impl ServerArgs {
         let was_connected = AtomicBool::new(false);
         let refusals = RefusalSender::default();
         let (refused, prefix) = (refusals.clone(), self.inbox_prefix.clone());
+        let lame_duck = Arc::new(Notify::new());
+        let announced = Arc::clone(&lame_duck);
         let options = self
             .options()?
             .name(name)
@@ -118,6 +122,9 @@ impl ServerArgs {
             .retain_servers_order()
             .reconnect_delay_callback(delay)
             .event_callback(move |event| {
+                if event == Event::LameDuckMode {
+                    announced.notify_one();
+                }
                 let refusal = match &event {
                     Event::ServerError(error) => Refusal::read(error, &prefix),
                     _ => None,
@@ -144,7 +151,7 @@ impl ServerArgs {
             )
             .into());
         }
-        let nats = Nats::new(client, refusals);
+        let nats = Nats::new(client, refusals, lame_duck);
         // Without a right to its inboxes, each request would time out.
         let urls = self.urls();
         timeout(FIRST_REPLY, nats.round_trip())
@@ -154,6 +161,21 @@ impl ServerArgs {
             })?
             .map_err(|error| format!("no replies from the server at {urls}: {error}"))?;
         Ok(nats)
+    }
+
+    /// Returns these options with all other servers that a connection has learned of.
+    ///
+    /// # Errors
+    /// Returns an error if the connection is closed for good.
+    pub(crate) async fn with_discovered(&self, nats: &Nats) -> Result<ServerArgs> {
+        let pool = nats.client.server_pool().await?.into_iter();
+        let given = self.servers();
+        let others = pool.map(|server| server.addr);
+        let others = others.filter(|server| !given.contains(server));
+        Ok(ServerArgs {
+            server: given.iter().cloned().chain(others).collect(),
+            ..self.clone()
+        })
     }
 
     /// Returns whether a server is given.
@@ -300,10 +322,11 @@ fn log_event(event: &Event, was_connected: &AtomicBool) {
         Event::SlowConsumer(_) => {
             tracing::warn!("some messages were dropped, because they arrived too fast");
         }
+        Event::LameDuckMode => tracing::warn!("the NATS server will soon end (lame duck mode)"),
         // This includes each failed attempt to reconnect.
         Event::ClientError(error) => tracing::debug!("NATS: {error}"),
         // This process closed the connection itself.
-        Event::Closed => {}
+        Event::Draining | Event::Closed => {}
         other => tracing::warn!("NATS: {other}"),
     }
 }

@@ -12,16 +12,13 @@ use tokio::time::{sleep_until, timeout};
 use crate::Result;
 use crate::carrier::{Carrier, Identity, Order};
 use crate::inbound::Inbound;
-use crate::nats::{Nats, Refusal, Refusals};
+use crate::nats::{CLOSE_TIMEOUT, Nats, Refusal, Refusals};
 
 /// The time for other carriers to object before a node starts.
 const SETTLE: Duration = Duration::from_millis(250);
 
 /// The maximum number of messages to receive before other work.
 const BATCH: usize = 1024;
-
-/// The timeout for the last messages to arrive and to be published.
-const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The subscriptions of a carrier, and its outgoing messages.
 pub(crate) struct Connection {
@@ -30,6 +27,8 @@ pub(crate) struct Connection {
     node: Inbound,
     /// Whether it no longer receives messages for the node.
     has_stopped: bool,
+    /// The number of messages that it has published since then.
+    published_since_stop: usize,
     control: Subscriber,
     /// The announcements of carriers.
     presence: Subscriber,
@@ -69,6 +68,7 @@ impl Connection {
             inbox_subject,
             nats,
             has_stopped: false,
+            published_since_stop: 0,
             // `Pending` makes the carrier announce itself at the first check.
             state: State::Pending,
             settles: None,
@@ -155,6 +155,7 @@ impl Connection {
             && let Poll::Ready(ready) = self.nats.client.poll_ready_unpin(&mut cx)
         {
             ready?;
+            self.published_since_stop += usize::from(self.has_stopped);
             if let Some(message) = carrier.next_unsent()
                 && let Err(error) = self.nats.client.start_send_unpin(message)
             {
@@ -201,16 +202,21 @@ impl Connection {
     pub(crate) async fn stop_receiving(&mut self, carrier: &mut Carrier) -> Result<()> {
         self.has_stopped = true;
         let start = self.start;
-        let left = self
-            .node
-            .leave(|message| carrier.receive(start.elapsed(), message));
-        // Without a connection, this would never end.
-        timeout(CLOSE_TIMEOUT, left).await.unwrap_or(Ok(()))
+        let take = |message| carrier.receive(start.elapsed(), message);
+        if !self.node.leave(take).await? {
+            let id = &carrier.identity().id;
+            tracing::warn!(
+                "the server did not confirm that {id} stops receiving: messages in flight to it \
+                 may be lost"
+            );
+        }
+        Ok(())
     }
 
     /// Publishes the remaining messages, and waits until the server has them.
     pub(crate) async fn close(mut self, carrier: &mut Carrier) {
-        let now = self.now();
+        let (now, connects) = (self.now(), self.nats.connects());
+        let count = self.published_since_stop + carrier.unsent_count();
         let last = async {
             while self.nats.client.connection_state() == State::Connected
                 && let Some(message) = carrier.next_unsent()
@@ -220,8 +226,13 @@ impl Connection {
             carrier.drop_unsent(now);
             self.nats.round_trip().await.ok()
         };
-        if timeout(CLOSE_TIMEOUT, last).await.is_err() {
-            tracing::warn!("some messages could not be published before the end");
+        let is_confirmed = matches!(timeout(CLOSE_TIMEOUT, last).await, Ok(Some(())));
+        if !is_confirmed || self.nats.connects() != connects {
+            let id = &carrier.identity().id;
+            tracing::warn!(
+                "the server did not confirm the last messages of {id}, which may be lost: {count} \
+                 since it began to end, and those in flight before"
+            );
         }
     }
 }

@@ -1,38 +1,28 @@
 //! A subscription that can end without losing messages.
 //!
-//! `async_nats` discards a subscription as soon as it asks the server to end it, and drops the
-//! messages that the server has already sent. A limit avoids this: the server ends a subscription
-//! after a given number of messages, and the client keeps it until all of them have arrived. So
-//! [`Inbound::leave`] sets a limit slightly above the current number of messages, and publishes the
-//! missing ones itself.
+//! `unsubscribe` and `drain` of `async_nats` discard a subscription without waiting for the server,
+//! and so drop the messages in flight. `unsubscribe_after` keeps the subscription until a number of
+//! messages has arrived. A server takes a number that it cannot parse for none, and ends the
+//! subscription at once. So with such a number, the server stops sending while the client still
+//! reads. The tests of rolling restarts check that the server does so.
 
 use std::pin::pin;
-use std::sync::atomic::Ordering;
 
-use async_nats::{Client, Message, Subscriber};
+use async_nats::{Message, Subscriber};
 use futures_util::{FutureExt, StreamExt};
+use tokio::task::unconstrained;
+use tokio::time::timeout;
 
 use crate::Result;
-use crate::nats::Nats;
+use crate::nats::{CLOSE_TIMEOUT, Nats};
 
-/// The distance between the current number of messages and the limit. Fewer messages must arrive
-/// while the client sends the limit to the server.
-const MARGIN: u64 = 256;
-
-/// The body of a message that fills up the subscription. Another member of the queue group may get
-/// it, and answers that it does not know the type.
-const FILLER: &str = r#"{"type":"leaving"}"#;
+/// A number of messages that no client reaches, with more than the nine digits that a server parses.
+const UNREACHABLE: u64 = u64::MAX;
 
 /// The messages on a subject, or the share of this member in a queue group.
 pub(crate) struct Inbound {
     nats: Nats,
-    subject: String,
-    group: Option<String>,
     subscriber: Subscriber,
-    /// The number of the client's connection at the time of the subscription.
-    connection: u64,
-    /// The number of messages received so far.
-    taken: u64,
 }
 
 impl Inbound {
@@ -41,21 +31,14 @@ impl Inbound {
     /// # Errors
     /// Returns an error if the connection is closed for good.
     pub(crate) async fn open(nats: &Nats, subject: String, group: Option<&str>) -> Result<Inbound> {
-        // Read the number first, so that a connection lost in between counts as another one.
         let client = &nats.client;
-        let connection = connection(client);
-        let group = group.map(str::to_owned);
-        let subscriber = match group.clone() {
-            Some(group) => client.queue_subscribe(subject.clone(), group).await?,
-            None => client.subscribe(subject.clone()).await?,
+        let subscriber = match group {
+            Some(group) => client.queue_subscribe(subject, group.to_owned()).await?,
+            None => client.subscribe(subject).await?,
         };
         Ok(Inbound {
             nats: nats.clone(),
-            subject,
-            group,
             subscriber,
-            connection,
-            taken: 0,
         })
     }
 
@@ -63,76 +46,38 @@ impl Inbound {
     ///
     /// Dropping the future loses no message.
     pub(crate) async fn next(&mut self) -> Option<Message> {
-        let message = self.subscriber.next().await?;
-        self.taken += 1;
-        Some(message)
+        self.subscriber.next().await
     }
 
     /// Returns the next message if it has arrived.
     pub(crate) fn arrived(&mut self) -> Option<Message> {
-        self.next().now_or_never().flatten()
+        // Tokio would otherwise report no message once the task has worked for a while.
+        unconstrained(self.next()).now_or_never().flatten()
     }
 
-    /// Ends the subscription, and passes all remaining messages to `take`.
-    ///
-    /// Waits for the server, so use a timeout. Messages passed to `take` before the timeout are not
-    /// lost.
+    /// Ends the subscription in one round trip, and passes all remaining messages to `take`.
+    /// Returns whether the server has confirmed the end. If not, messages in flight may be lost.
     ///
     /// # Errors
     /// Returns an error if the connection is closed for good.
-    pub(crate) async fn leave(&mut self, mut take: impl FnMut(Message)) -> Result<()> {
-        if connection(&self.nats.client) != self.connection {
-            // The server counts messages per connection, and the client does not.
-            let group = self.group.as_deref();
-            let new = Inbound::open(&self.nats, self.subject.clone(), group).await?;
-            let mut old = std::mem::replace(self, new);
-            while let Some(message) = old.arrived() {
-                take(message);
-            }
-        }
-        // Messages arrive in order. So after a round trip, all earlier ones have arrived.
+    pub(crate) async fn leave(&mut self, mut take: impl FnMut(Message)) -> Result<bool> {
         let nats = self.nats.clone();
-        let mut round_trip = pin!(nats.round_trip());
-        loop {
-            tokio::select! {
-                biased;
-                Some(message) = self.next() => take(message),
-                done = &mut round_trip => break done?,
+        let connects = nats.connects();
+        let leave = async {
+            self.subscriber.unsubscribe_after(UNREACHABLE).await?;
+            // Messages arrive in order. So after a round trip, the last one has arrived.
+            let mut round_trip = pin!(nats.round_trip());
+            loop {
+                tokio::select! {
+                    Some(message) = self.next() => take(message),
+                    done = &mut round_trip => return done,
+                }
             }
-        }
+        };
+        let in_time = timeout(CLOSE_TIMEOUT, leave).await.ok().transpose()?;
         while let Some(message) = self.arrived() {
             take(message);
         }
-        let inbox = nats.client.new_inbox();
-        let mut answers = nats.client.subscribe(inbox.clone()).await?;
-        let limit = self.taken + MARGIN;
-        self.subscriber.unsubscribe_after(limit).await?;
-        for _ in 0..MARGIN {
-            self.fill(&inbox).await?;
-        }
-        loop {
-            tokio::select! {
-                biased;
-                message = self.next() => match message {
-                    Some(message) if message.reply.as_deref() == Some(inbox.as_str()) => {}
-                    Some(message) => take(message),
-                    None => return Ok(()),
-                },
-                // Another member of the group got the message.
-                Some(_) = answers.next() => self.fill(&inbox).await?,
-            }
-        }
+        Ok(in_time.is_some() && nats.connects() == connects)
     }
-
-    async fn fill(&self, inbox: &str) -> Result<()> {
-        let (subject, inbox) = (self.subject.clone(), inbox.to_owned());
-        let client = &self.nats.client;
-        let sent = client.publish_with_reply(subject, inbox, FILLER.into());
-        Ok(sent.await?)
-    }
-}
-
-/// Returns the number of the client's connection.
-fn connection(client: &Client) -> u64 {
-    client.statistics().connects.load(Ordering::Relaxed)
 }

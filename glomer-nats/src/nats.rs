@@ -5,19 +5,25 @@
 
 use std::fmt;
 use std::future::pending;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use async_nats::{Client, ServerError};
 use bytes::Bytes;
 use futures_util::StreamExt;
-use tokio::sync::broadcast;
 use tokio::sync::broadcast::error::RecvError;
+use tokio::sync::{Notify, broadcast};
 use tokio::time::sleep;
 
 use crate::Result;
 
 /// The time after which a message to this client itself is sent again.
 const ROUND_TRIP: Duration = Duration::from_secs(1);
+
+/// The timeout for each of the two round trips with which a process ends: after it stops receiving,
+/// and after its last message.
+pub(crate) const CLOSE_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// The number of refusals that are kept for a slow receiver.
 const UNREAD: usize = 256;
@@ -27,11 +33,22 @@ const UNREAD: usize = 256;
 pub(crate) struct Nats {
     pub(crate) client: Client,
     refusals: RefusalSender,
+    /// Notified when the server announces its end (lame duck mode).
+    pub(crate) lame_duck: Arc<Notify>,
 }
 
 impl Nats {
-    pub(crate) fn new(client: Client, refusals: RefusalSender) -> Self {
-        Self { client, refusals }
+    pub(crate) fn new(client: Client, refusals: RefusalSender, lame_duck: Arc<Notify>) -> Self {
+        Self {
+            client,
+            refusals,
+            lame_duck,
+        }
+    }
+
+    /// Returns how often the client has connected. Each lost connection may lose messages.
+    pub(crate) fn connects(&self) -> u64 {
+        self.client.statistics().connects.load(Ordering::Relaxed)
     }
 
     /// Returns all refusals from now on.

@@ -1,14 +1,11 @@
 //! Waits for the signals that end the command.
 
-use std::fs;
 use std::future::pending;
+use std::process::Command;
 
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::Result;
-
-/// The bit of SIGHUP in the signal masks of `/proc`.
-const HANGUP: u64 = 1;
 
 /// Waits for Ctrl-C, SIGTERM, or the end of the terminal.
 pub(crate) async fn wait() -> Result<()> {
@@ -28,10 +25,11 @@ pub(crate) async fn wait() -> Result<()> {
     }
 }
 
-/// Returns whether the process ignores the end of its terminal, as with `nohup`.
+/// Returns whether the process ignores the end of its terminal, as with `nohup`. A shell inherits
+/// that, and then survives the signal. Without a shell, the signal keeps its effect.
 fn ignores_hangup() -> bool {
-    let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
-    let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
-    let mask = mask.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok());
-    mask.is_some_and(|mask| mask & HANGUP != 0)
+    let shell = Command::new("/bin/sh")
+        .args(["-c", "kill -HUP $$"])
+        .status();
+    shell.ok().is_none_or(|status| status.success())
 }

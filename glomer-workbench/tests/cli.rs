@@ -298,6 +298,7 @@ fn several_runs_have_consecutive_seeds_and_one_exit_code() {
     assert_eq!(kept, 3, "not two runs and the link `latest`");
 }
 
+#[cfg(target_os = "linux")] // The node does not speak the clock protocol.
 #[test]
 fn runs_with_too_few_transactions_are_unknown() {
     let place = Place::new();
@@ -472,7 +473,7 @@ fn wrong_usage_is_explained_and_ends_with_255() {
 fn without_concurrency_each_workload_has_enough_clients() {
     let place = Place::new();
     let node = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/nodes/lin_kv.py");
-    let script = format!("#!/bin/sh\nexec python3 {node}\n");
+    let script = format!("#!/bin/sh\nexec python3 '{node}'\n");
     fs::write(place.path("node.sh"), script).unwrap();
     let options = "test --bin node.sh --time-limit 1 --rate 20";
     let output = place.glomer(&options.split(' ').collect::<Vec<_>>());
@@ -709,7 +710,12 @@ fn interrupted(place: &Place, signal: Signal, command: &mut Command) -> (Option<
 fn an_interrupted_run_stores_its_results_and_ends_with_255() {
     for signal in [Signal::SIGINT, Signal::SIGQUIT, Signal::SIGHUP] {
         let place = Place::new();
-        let mut glomer = Command::new(env!("CARGO_BIN_EXE_glomer"));
+        // Under `nohup`, the command would inherit that SIGHUP is ignored. A shell cannot undo that.
+        let start = "import os, signal, sys
+signal.signal(signal.SIGHUP, signal.SIG_DFL)
+os.execv(sys.argv[1], sys.argv[1:])";
+        let mut glomer = Command::new("python3");
+        glomer.args(["-c", start, env!("CARGO_BIN_EXE_glomer")]);
         let (code, printed) = interrupted(&place, signal, &mut glomer);
         if signal != Signal::SIGHUP {
             assert!(printed.iter().any(|line| line.contains("was interrupted")));
@@ -755,7 +761,6 @@ fn a_disk_survives_kills_but_not_wipes_and_a_valid_run_deletes_it() {
     });
 }
 
-#[cfg(target_os = "linux")]
 #[test]
 fn an_ignored_signal_does_not_interrupt_a_run() {
     let place = Place::new();
@@ -958,7 +963,7 @@ fn a_valid_run_suggests_on_time_delivery() {
     let node = place.path("txn.sh");
     fs::write(
         &node,
-        format!("#!/bin/sh\nexec python3 {} register\n", nodes.display()),
+        format!("#!/bin/sh\nexec python3 '{}' register\n", nodes.display()),
     )
     .unwrap();
     fs::set_permissions(&node, fs::Permissions::from_mode(0o755)).unwrap();
@@ -1036,7 +1041,7 @@ const SCHEDULE: &str = r#"{
 
 /// Replays a schedule with 1 GB of address space and 10 s of processor time.
 fn replay_with_limits(place: &Place, file: &str) -> Output {
-    let limited = "ulimit -v 1000000; ulimit -t 10; exec \"$0\" \"$@\"";
+    let limited = "ulimit -v 1000000 2>/dev/null; ulimit -t 10; exec \"$0\" \"$@\"";
     let glomer = env!("CARGO_BIN_EXE_glomer");
     Command::new("sh")
         .args(["-c", limited, glomer, "test", "-w", "echo"])

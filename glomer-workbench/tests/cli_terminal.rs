@@ -14,6 +14,19 @@ for line in sys.stdin:
     print(json.dumps({'src': asked['dest'], 'dest': asked['src'], 'body': body}), flush=True)
 ";
 
+/// Runs a program in a terminal, and prints its output. `pty.spawn` would hang on macOS before
+/// Python 3.10. At the end, a read fails on Linux, and is empty on macOS.
+const TERMINAL: &str = "
+import contextlib, os, pty, sys
+child, terminal = pty.fork()
+if child == 0:
+    os.execv(sys.argv[1], sys.argv[1:])
+with contextlib.suppress(OSError):
+    while output := os.read(terminal, 4096):
+        sys.stdout.buffer.write(output)
+sys.exit(os.waitpid(child, 0)[1] != 0)
+";
+
 /// Returns the terminal output of a short run with these additional options.
 fn terminal_output(options: &[&str], no_color: Option<&str>) -> String {
     let place = tempfile::tempdir().unwrap();
@@ -22,10 +35,7 @@ fn terminal_output(options: &[&str], no_color: Option<&str>) -> String {
     fs::set_permissions(&node, fs::Permissions::from_mode(0o755)).unwrap();
     let mut command = Command::new("python3");
     command
-        .args([
-            "-c",
-            "import pty, sys; sys.exit(pty.spawn(sys.argv[1:]) >> 8)",
-        ])
+        .args(["-c", TERMINAL])
         .arg(env!("CARGO_BIN_EXE_glomer"))
         .args("test -w echo --bin node.py --node-count 1 --time-limit 1 --rate 20 -q".split(' '))
         .args(options)

@@ -1,5 +1,6 @@
 //! The memory of a node stays bounded for any input. Measured on a process, on systems with
 //! `/proc`.
+#![cfg(target_os = "linux")]
 
 use std::fs;
 use std::io::{BufRead, Read, Write};

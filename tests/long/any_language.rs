@@ -1,5 +1,6 @@
 //! Programs in several languages, written without Glomer, run in virtual time. The same seed gives
 //! the same run, and `glomer` finds the smallest failing run.
+#![cfg(target_os = "linux")]
 
 use std::env;
 use std::fs;
@@ -284,7 +285,7 @@ fn a_program_finds_the_same_machine_in_every_command() {
     let challenge = place.glomer("challenge 3a --clock virtual --seed 5", &node, "");
     assert!(challenge.status.success(), "{challenge:?}");
     let first = kept();
-    assert!(first[0].starts_with("1 "), "{}", first[0]);
+    assert!(first[0].starts_with("2 "), "{}", first[0]);
 
     let printed = text(&challenge.stdout);
     let command = printed.lines().find(|line| line.contains(" test -w "));

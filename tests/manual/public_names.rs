@@ -1,6 +1,6 @@
 //! Examples and documentation use only documented names.
 
-use std::process::Command;
+use std::fs;
 
 use super::readme::{read, root};
 
@@ -55,22 +55,37 @@ fn shown(file: &str, text: String) -> String {
     lines.collect::<Vec<_>>().join("\n")
 }
 
+/// Returns the files below a folder of the workspace, which may be a download without git.
+fn files(folder: &str) -> Vec<String> {
+    let mut found = Vec::new();
+    for entry in fs::read_dir(root().join(folder))
+        .unwrap()
+        .map(Result::unwrap)
+    {
+        let name = entry.file_name().to_string_lossy().into_owned();
+        if !entry.file_type().unwrap().is_dir() {
+            found.push(format!("{folder}{name}"));
+        } else if ![".git", "store", "target"].contains(&name.as_str()) {
+            found.extend(files(&format!("{folder}{name}/")));
+        }
+    }
+    found
+}
+
 #[test]
 fn examples_and_documentation_use_only_documented_names() {
-    let listed = Command::new("git")
-        .args(["ls-files", "*.md", "*/src/*.rs", "*/examples/*.rs"])
+    let is_shown = |file: &String| {
+        let is_code = file.contains("/src/") || file.contains("/examples/");
         // This module is hidden itself, and says what replaces it.
-        .arg(":!glomer-runtime/src/spread.rs")
-        .current_dir(root())
-        .output()
-        .unwrap();
-    assert!(listed.status.success(), "{listed:?}");
-    let files = String::from_utf8(listed.stdout).unwrap();
+        file != "glomer-runtime/src/spread.rs"
+            && (file.ends_with(".md") || is_code && file.ends_with(".rs"))
+    };
+    let files: Vec<String> = files("").into_iter().filter(is_shown).collect();
     let mut count = 0;
     for (name, library) in CRATES {
         let library = read(library);
         let hidden = hidden(&library);
-        for file in files.lines() {
+        for file in &files {
             let text = shown(file, read(file));
             for path in text.split(&format!("{name}::")).skip(1) {
                 for used in first_names(path) {

@@ -7,6 +7,7 @@ mod disk;
 mod explained;
 mod failing;
 mod life;
+mod machines;
 mod replay;
 mod same_run;
 mod stdio;

@@ -5,16 +5,15 @@ use std::process::Command;
 
 /// Runs a program in a terminal of this width, and prints its output.
 const TERMINAL: &str = "
-import fcntl, os, pty, struct, sys, termios
+import contextlib, fcntl, os, pty, struct, sys, termios
 child, terminal = pty.fork()
 if child == 0:
     fcntl.ioctl(1, termios.TIOCSWINSZ, struct.pack('HHHH', 24, int(sys.argv[1]), 0, 0))
     os.execv(sys.argv[2], sys.argv[2:])
-while True:
-    try:
-        sys.stdout.buffer.write(os.read(terminal, 4096))
-    except OSError:
-        break
+# At the end, a read fails on Linux, and is empty on macOS.
+with contextlib.suppress(OSError):
+    while output := os.read(terminal, 4096):
+        sys.stdout.buffer.write(output)
 ";
 
 /// Returns the output of a command in a terminal. Checks that only single words exceed its width.
@@ -38,14 +37,13 @@ fn output(place: &Path, width: usize, args: &str) -> String {
 #[test]
 fn a_failed_run_fits_into_the_terminal() {
     let place = tempfile::tempdir().unwrap();
-    let run = format!(
-        "test -q -w broadcast --bin {} --node-count 3 --time-limit 5 --rate 10 --latency 10 \
-         --nemesis partition --nemesis-interval 1 --clock virtual --seed 1",
-        env!("CARGO_BIN_EXE_flood")
-    );
+    let node = place.path().join("flood");
+    std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_flood"), node).unwrap();
+    let run = "test -q -w broadcast --bin flood --node-count 3 --time-limit 5 --rate 10 --latency 10 \
+               --nemesis partition --nemesis-interval 1 --clock virtual --seed 1";
     for (width, args) in [
-        (80, &*run),
-        (60, &run),
+        (80, run),
+        (60, run),
         (80, "explain"),
         (60, "explain store/latest/smallest"),
         (80, "check store/latest"),

@@ -505,7 +505,8 @@ fn options_for_virtual_time_are_refused_in_real_time() {
     let place = Place::new();
     for option in ["--turn-latency 5", "--jobs 2", "--nemesis skew"] {
         let output = Command::new(COMMAND)
-            .args(format!("test -w echo --bin {PROBE} {option}").split(' '))
+            .args(["test", "-w", "echo", "--bin", PROBE])
+            .args(option.split(' '))
             .current_dir(place.0.path())
             .output()
             .unwrap();

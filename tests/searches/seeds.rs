@@ -291,8 +291,9 @@ fn a_stored_run_can_be_shrunk_later_and_replayed_in_real_time() {
         (PLANTED, planted, Some(1)),
         (BROADCAST, "", Some(0)),
     ] {
-        let args = format!("test -w broadcast --bin {node} {schedule} {node_args}");
-        let (code, text) = place.glomer(&args.split_whitespace().collect::<Vec<_>>());
+        let mut args = vec!["test", "-w", "broadcast", "--bin", node];
+        args.extend(schedule.split(' ').chain(node_args.split_whitespace()));
+        let (code, text) = place.glomer(&args);
         assert_eq!(code, expected, "{text}");
         assert_eq!(
             place.kept("history.edn").matches(":f :broadcast").count(),

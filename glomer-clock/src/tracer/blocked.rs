@@ -10,18 +10,18 @@ use nix::unistd::Pid;
 use super::arch::Registers;
 use super::stops::{self, Stop};
 use super::tasks::{Resume, State};
-use super::{Tracer, still_there};
+use super::{Tracer, ignore_killed};
 
 impl Tracer {
     /// Lets a thread wait in the kernel, while others run. It is at the start of a system call, or
     /// just before.
     pub(super) fn block(&mut self, tid: Pid, is_at_start: bool) -> io::Result<()> {
         self.set(tid, State::Blocked);
-        still_there(ptrace::syscall(tid, None))?;
+        ignore_killed(ptrace::syscall(tid, None))?;
         if !is_at_start {
             match stops::wait_for(tid)? {
-                Stop::Call => still_there(ptrace::syscall(tid, None))?,
-                stop => return self.see_to(tid, stop),
+                Stop::Call => ignore_killed(ptrace::syscall(tid, None))?,
+                stop => return self.handle_stop(tid, stop),
             }
         }
         // By then, the call has done what others may notice, such as taking a number for a file.
@@ -48,18 +48,18 @@ impl Tracer {
             }
             self.now = self.now.max(until);
             any = true;
-            still_there(ptrace::interrupt(tid))?;
+            ignore_killed(ptrace::interrupt(tid))?;
             let stop = stops::wait_for(tid)?;
             let result = Registers::of(tid).map_or(0, |registers| registers.result());
             match (stop, begun) {
                 (Stop::Call, Some(mut begun)) if result < 0 => {
                     begun.answer(-i64::from(error));
-                    still_there(begun.set(tid))?;
+                    ignore_killed(begun.set(tid))?;
                     let task = &mut self.tasks[index];
                     task.state = State::Ready(Resume::default());
                     (task.begun, task.limit) = (None, None);
                 }
-                (stop, _) => self.see_to(tid, stop)?,
+                (stop, _) => self.handle_stop(tid, stop)?,
             }
         }
         Ok(any)
@@ -78,7 +78,7 @@ impl Tracer {
             let mut any = self.output.take()?;
             for tid in blocked {
                 if let Some(stop) = self.stop_of_blocked(tid) {
-                    self.see_to(tid, stop)?;
+                    self.handle_stop(tid, stop)?;
                     any = true;
                 }
             }

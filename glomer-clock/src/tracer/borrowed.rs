@@ -82,7 +82,7 @@ impl Borrowed {
     }
 
     /// Restores the code and the registers.
-    pub(super) fn give_back(mut self) -> io::Result<()> {
+    pub(super) fn restore(mut self) -> io::Result<()> {
         if !self.signals.is_empty() {
             let free = (self.registers.stack() - RED_ZONE - 8) & !15;
             let blocked = self.block(u64::MAX, free)?;

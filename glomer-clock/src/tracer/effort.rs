@@ -39,7 +39,7 @@ impl Tracer {
 
 /// Returns the processor time that the running processes and this thread have ever used.
 fn used(processes: &[Process]) -> Duration {
-    let alive = processes.iter().filter(|process| !process.is_dead);
+    let alive = processes.iter().filter(|process| !process.is_dead());
     let used: u64 = alive.map(|process| ticks_of(process.pid.as_raw())).sum();
     of_this_thread() + TICK * used as u32
 }

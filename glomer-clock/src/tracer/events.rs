@@ -15,7 +15,7 @@ use super::arch::{Registers, old};
 use super::signals::Signals;
 use super::stops::Stop;
 use super::tasks::{For, LOOK_AFTER, Process, Restart, Resume, State, Task, Wait};
-use super::{Tracer, effort, filter, image, memory, still_there, vdso};
+use super::{Tracer, effort, filter, ignore_killed, image, memory, vdso};
 
 /// The computing time after which a thread is preempted if others could run.
 const PREEMPT_AFTER: Duration = Duration::from_millis(200);
@@ -24,30 +24,30 @@ const PREEMPT_AFTER: Duration = Duration::from_millis(200);
 const FIRST_PREEMPT_AFTER: Duration = Duration::from_secs(1);
 
 impl Tracer {
-    pub(super) fn see_to(&mut self, tid: Pid, stop: Stop) -> io::Result<()> {
+    pub(super) fn handle_stop(&mut self, tid: Pid, stop: Stop) -> io::Result<()> {
         match stop {
             Stop::Event(event) => match event {
-                libc::PTRACE_EVENT_SECCOMP => self.called(tid),
+                libc::PTRACE_EVENT_SECCOMP => self.handle_call_entry(tid),
                 libc::PTRACE_EVENT_CLONE | libc::PTRACE_EVENT_FORK | libc::PTRACE_EVENT_VFORK => {
-                    self.has_started(tid, event)
+                    self.handle_clone(tid, event)
                 }
-                libc::PTRACE_EVENT_EXEC => self.has_begun_a_program(tid),
-                libc::PTRACE_EVENT_EXIT => self.ends(tid),
-                libc::PTRACE_EVENT_STOP => self.has_stopped(tid),
-                _ => still_there(ptrace::cont(tid, None)),
+                libc::PTRACE_EVENT_EXEC => self.handle_exec(tid),
+                libc::PTRACE_EVENT_EXIT => self.handle_exit_event(tid),
+                libc::PTRACE_EVENT_STOP => self.handle_first_stop(tid),
+                _ => ignore_killed(ptrace::cont(tid, None)),
             },
-            Stop::Call => self.has_called(tid),
-            Stop::Signal(libc::SIGSTOP) => self.was_found_running(tid),
-            Stop::Signal(signal) => self.gets_signal(tid, signal),
+            Stop::Call => self.handle_call_exit(tid),
+            Stop::Signal(libc::SIGSTOP) => self.handle_watch_interrupt(tid),
+            Stop::Signal(signal) => self.handle_signal(tid, signal),
             Stop::Ended(status) => {
-                self.has_ended(tid, status);
+                self.handle_exit(tid, status);
                 Ok(())
             }
         }
     }
 
     /// Adds a new thread or process.
-    fn has_started(&mut self, parent: Pid, event: i32) -> io::Result<()> {
+    fn handle_clone(&mut self, parent: Pid, event: i32) -> io::Result<()> {
         let tid = Pid::from_raw(ptrace::getevent(parent)? as i32);
         let Some(process) = self.task(parent).map(|task| task.process) else {
             return Ok(());
@@ -64,6 +64,7 @@ impl Tracer {
             let parent = self.process(process);
             let stops_at_stat = parent.as_ref().is_some_and(|it| it.stops_at_stat);
             let (page, shown) = parent.map_or((0, None), |it| (it.page, it.shown));
+            self.forget_reaped();
             // A process that ended long ago may have had the same number.
             self.processes.retain(|process| process.pid != tid);
             self.processes.push(Process {
@@ -86,7 +87,7 @@ impl Tracer {
                 registers: Registers::of(parent)?,
                 turn: self.began,
                 until: None,
-                what: For::Borrower(tid),
+                what: For::VforkChild(tid),
                 blocked: None,
             }))
         } else {
@@ -97,7 +98,7 @@ impl Tracer {
     }
 
     /// Handles the stop of a new thread before its first instruction.
-    fn has_stopped(&mut self, tid: Pid) -> io::Result<()> {
+    fn handle_first_stop(&mut self, tid: Pid) -> io::Result<()> {
         match self.task(tid) {
             Some(task) => task.state = State::Ready(Resume::default()),
             None => self.early.push(tid),
@@ -105,7 +106,7 @@ impl Tracer {
         Ok(())
     }
 
-    fn has_begun_a_program(&mut self, pid: Pid) -> io::Result<()> {
+    fn handle_exec(&mut self, pid: Pid) -> io::Result<()> {
         // The kernel ended all other threads of the process, and gave this one the number of the
         // process.
         self.tasks
@@ -128,15 +129,15 @@ impl Tracer {
                 self.tasks.push(Task::new(pid, pid, state));
             }
         }
-        self.return_memory(pid);
+        self.resume_vfork_parent(pid);
         Ok(())
     }
 
     /// Continues the parent of a process that ran on its memory (`vfork`).
-    fn return_memory(&mut self, pid: Pid) {
+    fn resume_vfork_parent(&mut self, pid: Pid) {
         for task in &mut self.tasks {
             if let State::Waits(wait) = &task.state
-                && matches!(wait.what, For::Borrower(borrower) if borrower == pid)
+                && matches!(wait.what, For::VforkChild(child) if child == pid)
             {
                 task.state = State::Ready(Resume::default());
             }
@@ -144,7 +145,7 @@ impl Tracer {
     }
 
     /// Handles a thread that is about to end.
-    fn ends(&mut self, tid: Pid) -> io::Result<()> {
+    fn handle_exit_event(&mut self, tid: Pid) -> io::Result<()> {
         // `SYS_exit` ends one thread. All other ends concern the whole process.
         let is_alone = Registers::of(tid).is_ok_and(|registers| registers.call() == libc::SYS_exit);
         let process = self.task(tid).map(|task| task.process);
@@ -166,10 +167,10 @@ impl Tracer {
                 task.state = State::Runs;
             }
         }
-        still_there(ptrace::cont(tid, None))
+        ignore_killed(ptrace::cont(tid, None))
     }
 
-    fn has_ended(&mut self, tid: Pid, status: ExitStatus) {
+    fn handle_exit(&mut self, tid: Pid, status: ExitStatus) {
         self.tasks.retain(|task| task.tid != tid);
         if tid == self.root {
             self.exit = Some(status);
@@ -177,11 +178,11 @@ impl Tracer {
         self.early.retain(|early| *early != tid);
         self.late.retain(|(late, _)| *late != tid);
         if let Some(process) = self.process(tid) {
-            process.is_dead = true;
+            process.handle = None;
             process.alarm = None;
             self.timers.end_of(tid);
             self.signals_sent = true;
-            self.return_memory(tid);
+            self.resume_vfork_parent(tid);
             self.wake_parent(tid);
         }
         // Threads that join another one wait for a value in memory.
@@ -189,17 +190,17 @@ impl Tracer {
     }
 
     /// Handles a process that has ended without an event.
-    pub(super) fn is_gone(&mut self, process: Pid) {
+    pub(super) fn handle_silent_exit(&mut self, process: Pid) {
         self.tasks.retain(|task| task.process != process);
-        self.has_ended(process, ExitStatus::default());
+        self.handle_exit(process, ExitStatus::default());
     }
 
     /// Handles a thread at the end of a system call, or at the start of one that blocks in the
     /// kernel.
-    fn has_called(&mut self, tid: Pid) -> io::Result<()> {
+    fn handle_call_exit(&mut self, tid: Pid) -> io::Result<()> {
         let now = self.now;
         let Some(task) = self.task(tid) else {
-            return still_there(ptrace::cont(tid, None));
+            return ignore_killed(ptrace::cont(tid, None));
         };
         let begun = task.begun.take();
         task.limit = None;
@@ -214,22 +215,22 @@ impl Tracer {
             return Ok(());
         };
         if let Some(registers) = end.with_arguments_of(&begun) {
-            still_there(registers.set(tid))?;
+            ignore_killed(registers.set(tid))?;
         }
         let (arguments, result) = (begun.arguments(), end.result());
         match begun.call() {
             libc::SYS_openat | old::SYS_open => {
                 if result >= 0 {
-                    self.has_opened(tid, result)?;
+                    self.handle_open_exit(tid, result)?;
                 }
                 // Time stamps must not change the order of threads.
                 if ran && end.with_arguments_of(&begun).is_none() {
                     self.set(tid, State::Runs);
-                    still_there(ptrace::cont(tid, None))?;
+                    ignore_killed(ptrace::cont(tid, None))?;
                 }
             }
             libc::SYS_sysinfo if result >= 0 => {
-                let uptime = vdso::shows(7, now) / 1_000_000_000;
+                let uptime = vdso::clock_value(7, now) / 1_000_000_000;
                 memory::write(tid, arguments[0], &uptime.to_ne_bytes())?;
             }
             libc::SYS_kill
@@ -240,7 +241,9 @@ impl Tracer {
             | libc::SYS_pidfd_send_signal => self.signals_sent = true,
             call if result < 0 => {
                 // A signal interrupted the call. Some calls return the remaining time.
-                if let (Some(until), Some((at, unit))) = (until, Self::rest(call, arguments)) {
+                if let (Some(until), Some((at, unit))) =
+                    (until, Self::remaining_time_argument(call, arguments))
+                {
                     memory::write(tid, at, &memory::time((until - now).max(0), unit))?;
                 }
             }
@@ -250,18 +253,18 @@ impl Tracer {
     }
 
     /// Handles a thread that gets a signal.
-    fn gets_signal(&mut self, tid: Pid, signal: i32) -> io::Result<()> {
-        if signal == libc::SIGSEGV && self.reads_counter(tid)? {
+    fn handle_signal(&mut self, tid: Pid, signal: i32) -> io::Result<()> {
+        if signal == libc::SIGSEGV && self.emulate_counter_read(tid)? {
             return Ok(());
         }
         let Some(task) = self.task(tid) else {
             return Ok(());
         };
         if let Some(info) = task.original(signal) {
-            still_there(ptrace::setsiginfo(tid, &info))?;
+            ignore_killed(ptrace::setsiginfo(tid, &info))?;
         }
         let Ok(standard) = Signal::try_from(signal) else {
-            return self.gets_real_time_signal(tid, signal);
+            return self.handle_real_time_signal(tid, signal);
         };
         task.state = State::Ready(Resume {
             signal: Some(standard),
@@ -277,7 +280,7 @@ impl Tracer {
     }
 
     /// Handles a thread that the watch interrupted because it ran for long.
-    fn was_found_running(&mut self, tid: Pid) -> io::Result<()> {
+    fn handle_watch_interrupt(&mut self, tid: Pid) -> io::Result<()> {
         self.is_slow = true;
         let limit = match self.unrepeatable {
             None => FIRST_PREEMPT_AFTER,
@@ -287,19 +290,19 @@ impl Tracer {
             return Ok(());
         };
         let (slept, others_wait) = (
-            self.beat.takes_sleep(),
+            self.beat.take_slept(),
             self.tasks.iter().any(Task::is_ready),
         );
         let Some(task) = self.task(tid) else {
-            return still_there(ptrace::cont(tid, None));
+            return ignore_killed(ptrace::cont(tid, None));
         };
         if task.is_blocked() {
-            return still_there(ptrace::syscall(tid, None));
+            return ignore_killed(ptrace::syscall(tid, None));
         }
         if let Some(call) = registers.interrupted_call(tid) {
             if filter::stops_at(call) {
                 task.restarts = Some(Restart { call, slept });
-                return still_there(ptrace::cont(tid, None));
+                return ignore_killed(ptrace::cont(tid, None));
             }
             if slept {
                 // It waits for something that the tracer does not know.
@@ -320,26 +323,26 @@ impl Tracer {
         if computed >= limit && others_wait {
             task.state = State::Ready(Resume::default());
             self.last = None;
-            self.is_unrepeatable(&format!(
+            self.mark_unrepeatable(&format!(
                 "a thread computed for {limit:?} while others could run, and was preempted"
             ));
             return Ok(());
         }
-        still_there(ptrace::cont(tid, None))
+        ignore_killed(ptrace::cont(tid, None))
     }
 
     /// Emulates an instruction that reads the processor's counter. Returns `false` for any other
     /// `SIGSEGV`.
-    fn reads_counter(&mut self, tid: Pid) -> io::Result<bool> {
+    fn emulate_counter_read(&mut self, tid: Pid) -> io::Result<bool> {
         let Some(process) = self.task(tid).map(|task| task.process) else {
             return Ok(false);
         };
         let registers = Registers::of(tid)?;
-        let counter = vdso::shows(1, self.now) as u64;
+        let counter = vdso::clock_value(1, self.now) as u64;
         if registers.read_counter(tid, counter).is_none() {
             return Ok(false);
         }
-        let counter = vdso::shows(1, self.time_for(process)) as u64;
+        let counter = vdso::clock_value(1, self.time_for(process)) as u64;
         let Some(after) = registers.read_counter(tid, counter) else {
             return Ok(false);
         };

@@ -57,6 +57,8 @@ const ALWAYS: &[i64] = &[
     SYS_rt_sigsuspend,
     SYS_rt_sigtimedwait,
     SYS_rt_tgsigqueueinfo,
+    SYS_sched_getaffinity,
+    SYS_sched_setaffinity,
     SYS_sched_yield,
     old::SYS_select,
     SYS_semop,

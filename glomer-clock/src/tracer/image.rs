@@ -44,7 +44,7 @@ pub(super) fn prepare(pid: Pid, rng: &mut Rng, number: Option<u64>) -> io::Resul
         thread.call(libc::SYS_prctl, &[libc::PR_SET_NO_NEW_PRIVS as u64, 1])?;
         filter::install(&mut thread, number, page)?;
     }
-    thread.give_back()?;
+    thread.restore()?;
     for (kind, value, at) in auxiliary(pid, stack)? {
         match kind {
             AT_RANDOM => {

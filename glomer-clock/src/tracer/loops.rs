@@ -15,7 +15,7 @@ use nix::unistd::Pid;
 use super::arch::Registers;
 use super::stops::{self, Stop};
 use super::tasks::{For, State, Wait};
-use super::{Tracer, effort, still_there};
+use super::{Tracer, effort, ignore_killed};
 
 /// The number of instructions to look at.
 const STEPS: usize = 3_000;
@@ -25,7 +25,7 @@ const FEW_STEPS: usize = 200;
 /// The limit of a look in processor time. Emulated processors need milliseconds for each instruction.
 const LIMIT: Duration = Duration::from_millis(250);
 /// The number of instructions between two looks at that time.
-const UNSEEN: usize = 100;
+const STEPS_PER_TIME_CHECK: usize = 100;
 
 /// The time after which a thread in a loop runs on in any case, in nanoseconds. It doubles each
 /// time, up to [`LONGEST`].
@@ -54,9 +54,9 @@ impl Tracer {
                 if let Some(task) = self.task(tid) {
                     task.loops = 0;
                 }
-                still_there(ptrace::cont(tid, None))
+                ignore_killed(ptrace::cont(tid, None))
             }
-            Activity::Stopped(stop) => self.see_to(tid, stop),
+            Activity::Stopped(stop) => self.handle_stop(tid, stop),
             Activity::Waits(registers) => {
                 let (now, turn, resumed) = (self.now, self.began, self.resumed);
                 let Some(task) = self.task(tid) else {
@@ -79,7 +79,7 @@ impl Tracer {
 
     /// Lets a thread that waits in a loop go around again, if other threads have run since it last
     /// did. Returns whether there was any.
-    pub(super) fn go_around(&mut self) -> io::Result<bool> {
+    pub(super) fn retry_loop(&mut self) -> io::Result<bool> {
         let resumed = self.resumed;
         let task = self.tasks.iter_mut().find(|task| {
             let wait = task.wait().map(|wait| &wait.what);
@@ -91,7 +91,7 @@ impl Tracer {
         task.state = State::Runs;
         task.loops = task.loops.saturating_sub(1);
         let (tid, process) = (task.tid, task.process);
-        self.show_time(process);
+        self.write_clock_page(process);
         self.look_for_loop(tid, false)?;
         if self.task(tid).is_none_or(|task| task.wait().is_none()) {
             self.resumed += 1;
@@ -114,16 +114,20 @@ fn activity(tid: Pid, steps: usize) -> io::Result<Activity> {
     let worked = || effort::of_this_thread() + effort::of_thread(tid);
     let began = worked();
     while seen.len() < steps {
-        if seen.len() % UNSEEN == 0 && worked() - began > LIMIT {
+        if seen.len() % STEPS_PER_TIME_CHECK == 0 && worked() - began > LIMIT {
             break;
         }
-        still_there(ptrace::step(tid, None))?;
-        match stops::wait_for(tid)? {
-            // The watch may also stop the thread.
-            Stop::Signal(libc::SIGTRAP | libc::SIGSTOP) => {}
-            stop => return Ok(Activity::Stopped(stop)),
+        ignore_killed(ptrace::step(tid, None))?;
+        let stop = stops::wait_for(tid)?;
+        let Stop::Signal(signal) = stop else {
+            return Ok(Activity::Stopped(stop));
+        };
+        let mut now = Registers::of(tid)?;
+        now.hide_step(&seen[seen.len() - 1], tid)?;
+        // The watch may also stop the thread.
+        if !matches!(signal, libc::SIGTRAP | libc::SIGSTOP) {
+            return Ok(Activity::Stopped(stop));
         }
-        let now = Registers::of(tid)?;
         let visits = places.entry(now.instruction()).or_default();
         let is_same = |length: &usize| seen[seen.len() - length].equals(&now);
         length = length.filter(is_same).or_else(|| {

@@ -40,14 +40,14 @@ use pipes::{Input, Output};
 use rng::Rng;
 use stops::Stop;
 use tasks::{LOOK_AFTER, Process, Resume, State, Task};
-use watch::Beat;
+use watch::Heartbeat;
 
 pub(crate) const IS_SUPPORTED: bool = true;
 
 /// The number of stops between two looks at the real time.
-const STOPS_UNSEEN: u32 = 256;
+const STOPS_PER_TIME_CHECK: u32 = 256;
 /// A thread that could continue lets others run with a probability of 1 in this number.
-const PATIENCE: usize = 2;
+const SWITCH_ODDS: usize = 2;
 
 /// A program in virtual time.
 pub(crate) struct Tracer {
@@ -85,7 +85,7 @@ pub(crate) struct Tracer {
     bytes: Rng,
     input: Input,
     output: Output,
-    beat: Arc<Beat>,
+    beat: Arc<Heartbeat>,
     /// Whether a process may have files that report signals (`signalfd`).
     has_signal_files: bool,
     /// Whether a signal may have to interrupt a wait.
@@ -116,13 +116,13 @@ impl Tracer {
             if self.tasks.iter().any(Task::runs) {
                 self.event().map_err(lost)?;
                 stops += 1;
-                if self.is_slow || stops % STOPS_UNSEEN == 0 {
+                if self.is_slow || stops % STOPS_PER_TIME_CHECK == 0 {
                     self.is_slow = false;
                     if began.elapsed() >= limit {
                         return Ok(None);
                     }
                 }
-            } else if !self.go_on().map_err(lost)? {
+            } else if !self.schedule().map_err(lost)? {
                 break;
             }
         }
@@ -143,7 +143,7 @@ impl Tracer {
     }
 
     /// Lets a thread run, if one can. No thread may run at the time of the call.
-    fn go_on(&mut self) -> io::Result<bool> {
+    fn schedule(&mut self) -> io::Result<bool> {
         if self.signals_sent && self.interrupt_wait()? {
             return Ok(true);
         }
@@ -151,7 +151,7 @@ impl Tracer {
             self.resume(index)?;
             return Ok(true);
         }
-        if self.go_around()? {
+        if self.retry_loop()? {
             return Ok(true);
         }
         // The order matters: first the clock, then timers, then input.
@@ -161,7 +161,7 @@ impl Tracer {
         if self.input.feed()? {
             self.wait_for_end_of_input()?;
         }
-        Ok(self.wake_readers()? || self.wait_for_blocked()? || self.go_ahead())
+        Ok(self.wake_readers()? || self.wait_for_blocked()? || self.skip_short_sleeps())
     }
 
     /// Selects the thread that runs next at random.
@@ -174,7 +174,7 @@ impl Tracer {
         let last = self.last.take();
         let last = ready().find(|index| Some(self.tasks[*index].tid) == last);
         if let Some(last) = last
-            && (count == 1 || self.order.below(PATIENCE) > 0)
+            && (count == 1 || self.order.below(SWITCH_ODDS) > 0)
         {
             return Some(last);
         }
@@ -193,13 +193,13 @@ impl Tracer {
         self.resumed += 1;
         let (tid, process) = (task.tid, task.process);
         self.last = Some(tid);
-        self.show_time(process);
+        self.write_clock_page(process);
         let resumed = if to_exit {
             ptrace::syscall(tid, signal)
         } else {
             ptrace::cont(tid, signal)
         };
-        still_there(resumed)
+        ignore_killed(resumed)
     }
 
     /// Waits until a thread stops or ends, and handles the event.
@@ -208,28 +208,28 @@ impl Tracer {
         let runs = |late: &(Pid, Stop)| self.tasks.iter().any(|it| it.tid == late.0 && it.runs());
         if let Some(index) = self.late.iter().position(runs) {
             let (tid, stop) = self.late.remove(index);
-            return self.see_to(tid, stop);
+            return self.handle_stop(tid, stop);
         }
         let Some(task) = self.tasks.iter().find(|task| task.runs()) else {
             return Ok(());
         };
         let (tid, process) = (task.tid, task.process);
-        self.beat.waits_for(tid);
+        self.beat.begin_wait(tid);
         // All threads that can run now are in one process, or end anyway.
         let stop = match self.group(process) {
             Some(group) => stops::of_group(group),
             None => Ok(None),
         };
-        self.beat.rests();
+        self.beat.clear_wait();
         let Some((tid, stop)) = stop? else {
-            self.is_gone(process);
+            self.handle_silent_exit(process);
             return Ok(());
         };
         if self.task(tid).is_some_and(|task| task.is_blocked()) {
             self.late.push((tid, stop));
             return Ok(());
         }
-        self.see_to(tid, stop)
+        self.handle_stop(tid, stop)
     }
 
     /// Returns the process group of a process.
@@ -255,13 +255,13 @@ impl Tracer {
         }
     }
 
-    fn is_unrepeatable(&mut self, why: &str) {
+    fn mark_unrepeatable(&mut self, why: &str) {
         self.unrepeatable.get_or_insert_with(|| why.to_owned());
     }
 }
 
 /// Ignores the error for a thread that was killed. Its end arrives as an event.
-fn still_there(result: nix::Result<()>) -> io::Result<()> {
+fn ignore_killed(result: nix::Result<()>) -> io::Result<()> {
     match result {
         Err(Errno::ESRCH) => Ok(()),
         result => Ok(result?),

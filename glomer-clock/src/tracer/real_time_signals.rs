@@ -70,7 +70,7 @@ impl Action {
 
 impl Tracer {
     /// Handles a thread that has stopped for a real-time signal.
-    pub(super) fn gets_real_time_signal(&mut self, tid: Pid, signal: i32) -> io::Result<()> {
+    pub(super) fn handle_real_time_signal(&mut self, tid: Pid, signal: i32) -> io::Result<()> {
         let Some(task) = self.task(tid) else {
             return Ok(());
         };
@@ -118,7 +118,7 @@ impl Tracer {
         thread.raise(stand_in)?;
         thread.block(!bit(stand_in), free)?;
         let mut registers = thread.registers;
-        thread.give_back()?;
+        thread.restore()?;
         // The calls above made the kernel forget an interrupted call.
         if let Some(ended) = task.ended.take()
             && registers.interrupted_call(tid).is_some()
@@ -151,7 +151,7 @@ impl Tracer {
             blocked |= bit(signal);
         }
         thread.block(blocked | action.blocked, free)?;
-        thread.give_back()
+        thread.restore()
     }
 }
 

@@ -46,7 +46,7 @@ impl Tracer {
             match effect {
                 // A thread that was killed stops once more before it ends.
                 Effect::None => match stops::now(tid) {
-                    Some(stop) => self.see_to(tid, stop)?,
+                    Some(stop) => self.handle_stop(tid, stop)?,
                     None => continue,
                 },
                 Effect::Kills => self.tasks[index].state = State::Runs,
@@ -124,7 +124,7 @@ impl Signals {
         let unnoticed = self.ignored | HARMLESS & !self.caught | bit(libc::SIGSTOP);
         let noticed = self.pending & !wait.blocked.unwrap_or(self.blocked) & !unnoticed;
         match &wait.what {
-            For::Borrower(_) | For::Lock { .. } => Effect::None,
+            For::VforkChild(_) | For::Lock { .. } => Effect::None,
             For::Signals(wanted) if self.pending & wanted != 0 => Effect::Interrupts,
             For::Files(files) if self.pending & files.signals != 0 => Effect::Arrives,
             _ if noticed != 0 => Effect::Interrupts,

@@ -20,7 +20,7 @@ use super::image;
 use super::pipes::{Input, Output};
 use super::rng::Rng;
 use super::tasks::{Process, Resume, State, Task};
-use super::watch::Beat;
+use super::watch::Heartbeat;
 use crate::Error;
 
 /// Waits until the process is traced, and then replaces itself by the program. Ends if the tracer
@@ -124,7 +124,7 @@ impl Tracer {
             bytes,
             input,
             output,
-            beat: Beat::new(),
+            beat: Heartbeat::new(),
             has_signal_files: false,
             signals_sent: false,
             is_slow: false,

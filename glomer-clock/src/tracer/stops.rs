@@ -92,14 +92,14 @@ pub(super) fn is_asleep(tid: Pid) -> bool {
 
 /// Kills processes and everything that they are about to start, and waits for their ends.
 pub(super) fn kill_all(processes: &[Process]) {
-    let alive = || processes.iter().filter(|process| !process.is_dead);
+    let alive = || processes.iter().filter(|process| !process.is_dead());
     let groups: BTreeSet<i32> = alive()
         .filter_map(|process| getpgid(Some(process.pid)).ok())
         .map(Pid::as_raw)
         .collect();
-    for process in alive() {
+    for handle in processes.iter().filter_map(|it| it.handle.as_ref()) {
         // A handle stays that of its process, when another process gets the number.
-        let _ = pidfd_send_signal(&process.handle, Signal::KILL);
+        let _ = pidfd_send_signal(handle, Signal::KILL);
     }
     for group in groups {
         let Some(group) = rustix::process::Pid::from_raw(group) else {

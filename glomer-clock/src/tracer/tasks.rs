@@ -16,8 +16,9 @@ pub(super) const LOOK_AFTER: Duration = Duration::from_millis(20);
 /// A process of the program.
 pub(super) struct Process {
     pub(super) pid: Pid,
-    /// A handle to duplicate the files of the process, and to send signals to it.
-    pub(super) handle: OwnedFd,
+    /// A handle to duplicate the files of the process, and to send signals to it. `None` after
+    /// the process has ended. Its parent may still ask for the status then.
+    pub(super) handle: Option<OwnedFd>,
     pub(super) parent: Option<Pid>,
     /// Its process group, once the tracer has asked for it.
     pub(super) group: Option<Pid>,
@@ -35,15 +36,13 @@ pub(super) struct Process {
     pub(super) alarm: Option<(i64, i64)>,
     /// Whether the process stops at calls such as `stat`.
     pub(super) stops_at_stat: bool,
-    /// Whether the process ended. Its parent may still ask for the status.
-    pub(super) is_dead: bool,
 }
 
 impl Process {
     pub(super) fn new(pid: Pid, handle: OwnedFd, parent: Option<Pid>, page: u64) -> Process {
         Process {
             pid,
-            handle,
+            handle: Some(handle),
             parent,
             group: None,
             page,
@@ -53,8 +52,11 @@ impl Process {
             asked: 0,
             alarm: None,
             stops_at_stat: false,
-            is_dead: false,
         }
+    }
+
+    pub(super) fn is_dead(&self) -> bool {
+        self.handle.is_none()
     }
 }
 
@@ -166,7 +168,7 @@ pub(super) enum For {
     Signals(u64),
     /// The process that runs on the memory of its parent until it starts a program or ends
     /// (`vfork`).
-    Borrower(Pid),
+    VforkChild(Pid),
 }
 
 /// Files that a thread waits for.

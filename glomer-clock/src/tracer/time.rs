@@ -26,7 +26,7 @@ const GROWTH: i64 = 1_000;
 impl Process {
     /// Returns the time that the clock of a process shows, if it shows any, or an earlier one if both
     /// are in the past. The process must not run.
-    fn shows(&mut self, now: i64) -> Option<i64> {
+    fn page_time(&mut self, now: i64) -> Option<i64> {
         let shown = self.shown?;
         if now > shown + vdso::FARTHEST {
             return Some(shown);
@@ -56,13 +56,13 @@ impl Tracer {
     pub(super) fn catch_up(&mut self, pid: Pid) {
         let now = self.now;
         if let Some(process) = self.process(pid) {
-            let shows = process.shows(now);
+            let shows = process.page_time(now);
             self.now = now.max(shows.unwrap_or(0));
         }
     }
 
     /// Shows the time to a process that is about to run.
-    pub(super) fn show_time(&mut self, pid: Pid) {
+    pub(super) fn write_clock_page(&mut self, pid: Pid) {
         if self.ran != pid {
             self.catch_up(self.ran);
             self.ran = pid;
@@ -76,7 +76,7 @@ impl Tracer {
             process.looked = None;
             return;
         }
-        let shows = process.shows(now);
+        let shows = process.page_time(now);
         let now = now.max(shows.unwrap_or(0));
         if shows != Some(now) {
             process.shown = Some(now);
@@ -124,7 +124,7 @@ impl Tracer {
 
     /// Ends very short sleeps at once, up to [`GRID`] ahead of time. Go's monitor thread sleeps so
     /// before it lets other threads handle a message.
-    pub(super) fn go_ahead(&mut self) -> bool {
+    pub(super) fn skip_short_sleeps(&mut self) -> bool {
         let end = self.began.saturating_add(GRID.as_nanos() as i64);
         let is_moment = |task: &Task| {
             let wait = task.wait();

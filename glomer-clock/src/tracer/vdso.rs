@@ -29,7 +29,7 @@ pub(super) const UPTIME: i64 = 1_000 * 1_000_000_000;
 pub(super) const EPOCH: i64 = 1_704_067_200 * 1_000_000_000;
 
 /// Returns the value of a clock at a time, both in nanoseconds.
-pub(super) fn shows(clock: u64, now: i64) -> i64 {
+pub(super) fn clock_value(clock: u64, now: i64) -> i64 {
     match clock as i32 {
         0 | 5 | 8 | 11 => EPOCH + now,
         1 | 4 | 6 | 7 | 9 => UPTIME + now,
@@ -48,7 +48,7 @@ pub(super) fn page(now: i64) -> [u8; 192] {
     page[8..16].copy_from_slice(&most.to_ne_bytes());
     for clock in 0..8 {
         let at = 64 + 16 * clock as usize;
-        page[at..at + 16].copy_from_slice(&memory::time(shows(clock, now), 1));
+        page[at..at + 16].copy_from_slice(&memory::time(clock_value(clock, now), 1));
     }
     page
 }

@@ -53,8 +53,10 @@ impl Tracer {
                 self.now = self.now.max(due);
                 let process = &mut self.processes[index];
                 process.alarm = (interval > 0).then_some((self.now + interval, interval));
-                // Sending fails only if the process has ended.
-                let _ = pidfd_send_signal(&process.handle, Signal::ALARM);
+                if let Some(handle) = &process.handle {
+                    // Sending fails only if the process has ended.
+                    let _ = pidfd_send_signal(handle, Signal::ALARM);
+                }
                 self.signals_sent = true;
                 any = true;
             }
@@ -167,7 +169,11 @@ impl Tracer {
                 super::calls::Finish::Done(result) => Some(result),
             },
             (
-                For::Pause | For::Loop { .. } | For::Child(_) | For::Signals(_) | For::Borrower(_),
+                For::Pause
+                | For::Loop { .. }
+                | For::Child(_)
+                | For::Signals(_)
+                | For::VforkChild(_),
                 _,
             ) => None,
         };

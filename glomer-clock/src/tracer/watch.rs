@@ -17,7 +17,7 @@ const INTERVAL: Duration = Duration::from_millis(10);
 /// The thread that a tracer waits for. The lower half contains its number, or 0. The upper half
 /// counts the waits of the tracer.
 #[derive(Debug, Default)]
-pub(super) struct Beat {
+pub(super) struct Heartbeat {
     state: AtomicU64,
     /// Whether the thread slept in the kernel when it was interrupted.
     slept: AtomicBool,
@@ -25,9 +25,9 @@ pub(super) struct Beat {
     interrupts: AtomicBool,
 }
 
-impl Beat {
-    pub(super) fn new() -> Arc<Beat> {
-        let beat = Arc::new(Beat::default());
+impl Heartbeat {
+    pub(super) fn new() -> Arc<Heartbeat> {
+        let beat = Arc::new(Heartbeat::default());
         let (tracers, wake) = watched();
         let mut tracers = tracers.lock().unwrap_or_else(PoisonError::into_inner);
         tracers.push((Arc::downgrade(&beat), 0));
@@ -35,19 +35,19 @@ impl Beat {
         beat
     }
 
-    pub(super) fn waits_for(&self, thread: Pid) {
+    pub(super) fn begin_wait(&self, thread: Pid) {
         let count = (self.state.load(Ordering::Relaxed) >> 32) + 1;
         let thread = thread.as_raw() as u64 & 0xffff_ffff;
         self.state.store(count << 32 | thread, Ordering::Relaxed);
     }
 
     /// Returns whether the thread slept in the kernel when it was interrupted.
-    pub(super) fn takes_sleep(&self) -> bool {
+    pub(super) fn take_slept(&self) -> bool {
         self.slept.swap(false, Ordering::Relaxed)
     }
 
     /// Ends the wait. After that, the thread is not interrupted any more.
-    pub(super) fn rests(&self) {
+    pub(super) fn clear_wait(&self) {
         let count = self.state.load(Ordering::Relaxed) >> 32;
         self.state.store(count << 32, Ordering::SeqCst);
         while self.interrupts.load(Ordering::SeqCst) {
@@ -68,7 +68,7 @@ impl Beat {
 }
 
 /// The tracers, each with its last known state.
-type Watched = (Mutex<Vec<(Weak<Beat>, u64)>>, Condvar);
+type Watched = (Mutex<Vec<(Weak<Heartbeat>, u64)>>, Condvar);
 
 fn watched() -> &'static Watched {
     static WATCHED: OnceLock<Watched> = OnceLock::new();

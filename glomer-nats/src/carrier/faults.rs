@@ -94,7 +94,7 @@ impl LinkFaults {
     }
 
     /// Returns what happens to a message from `src`.
-    pub(super) fn fate(&mut self, src: &str, is_client: bool) -> LinkOutcome {
+    pub(super) fn outcome(&mut self, src: &str, is_client: bool) -> LinkOutcome {
         let Self { faults, rng, .. } = self;
         if self.until.is_none() {
             return LinkOutcome::Arrives(Duration::ZERO, None);

@@ -92,8 +92,8 @@ impl Carrier {
         }
         let is_client = !message::is_service(src)
             && !self.identity.nodes.iter().any(|node| node.as_str() == src);
-        match self.links.fate(src, is_client) {
-            LinkOutcome::Lost(why) => self.lose(now, &line, sent, why),
+        match self.links.outcome(src, is_client) {
+            LinkOutcome::Lost(why) => self.drop_message(now, &line, sent, why),
             LinkOutcome::Arrives(after, again) => {
                 for after in again.into_iter().chain([after]) {
                     if after.is_zero() {
@@ -108,7 +108,7 @@ impl Carrier {
 
     fn delay(&mut self, now: Duration, after: Duration, line: Bytes, sent: Option<u64>) {
         if self.is_full(line.len()) {
-            return self.lose(now, &line, sent, Drop::Unread);
+            return self.drop_message(now, &line, sent, Drop::Unread);
         }
         self.last_msg_id += 1;
         self.delayed_bytes += line.len();
@@ -127,7 +127,7 @@ impl Carrier {
     /// Passes a message to the node.
     pub(super) fn deliver(&mut self, now: Duration, line: &[u8], sent: Option<u64>) {
         if self.life != Life::Ready {
-            return self.lose(now, line, sent, Drop::Down);
+            return self.drop_message(now, line, sent, Drop::Down);
         }
         if self.is_full(line.len()) {
             let id = &self.identity.id;
@@ -137,7 +137,7 @@ impl Carrier {
                     UNREAD >> 20
                 )
             });
-            return self.lose(now, line, sent, Drop::Unread);
+            return self.drop_message(now, line, sent, Drop::Unread);
         }
         message::push_line(line, &mut self.unread);
         self.unread.push(b'\n');
@@ -148,7 +148,7 @@ impl Carrier {
         }
     }
 
-    fn lose(&mut self, now: Duration, line: &[u8], sent: Option<u64>, why: Drop) {
+    fn drop_message(&mut self, now: Duration, line: &[u8], sent: Option<u64>, why: Drop) {
         self.metrics.dropped(why);
         if self.journal.is_some() {
             self.clock = self.clock.max(sent.unwrap_or(0)) + 1;

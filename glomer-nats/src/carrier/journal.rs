@@ -7,7 +7,7 @@ use serde_json::value::RawValue;
 use crate::control::{Entry, Event, Page};
 
 /// The maximum size of the journal, in bytes of messages.
-const KEPT: usize = 64 << 20;
+const MAX_BYTES: usize = 64 << 20;
 
 /// The approximate size of an entry without its message.
 const ENTRY: usize = 128;
@@ -30,7 +30,7 @@ impl Journal {
             event,
             message: message.to_owned(),
         });
-        while self.size > KEPT
+        while self.size > MAX_BYTES
             && let Some(oldest) = self.entries.pop_front()
         {
             self.size -= size(&oldest.message);

@@ -191,10 +191,10 @@ impl Carrier {
     /// Returns an error if this carrier must end.
     pub(crate) fn handle_presence(&mut self, message: Message) -> Result<bool> {
         if let Ok(other) = serde_json::from_slice::<Presence>(&message.payload) {
-            if let Some(conflict) = self.presence.yields_to(&other) {
+            if let Some(conflict) = self.presence.conflict_with(&other) {
                 return Err(conflict.into());
             }
-            if let Some(conflict) = other.yields_to(&self.presence) {
+            if let Some(conflict) = other.conflict_with(&self.presence) {
                 tracing::warn!("a carrier on {} was refused: {conflict}", other.host);
             }
             if other.incarnation == self.presence.incarnation {
@@ -262,6 +262,11 @@ impl Carrier {
 
     pub(crate) fn has_unsent(&self) -> bool {
         !self.unsent.is_empty()
+    }
+
+    /// Returns the number of messages that wait to be published.
+    pub(crate) fn unsent_count(&self) -> usize {
+        self.unsent.len()
     }
 
     /// Takes the next message to publish.

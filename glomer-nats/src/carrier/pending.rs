@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 /// The maximum number of clients in each of the two generations.
-const MOST: usize = 32 * 1024;
+const MAX_CLIENTS: usize = 32 * 1024;
 
 /// The minimum time for which a client is stored, unless there are too many.
 const STORED_FOR: Duration = Duration::from_secs(60);
@@ -29,7 +29,7 @@ pub(super) struct PendingRequest {
 
 impl PendingRequests {
     pub(super) fn add(&mut self, now: Duration, reply: &str, msg_id: Option<&str>) {
-        if self.young.len() >= MOST || now - self.rotated > STORED_FOR {
+        if self.young.len() >= MAX_CLIENTS || now - self.rotated > STORED_FOR {
             self.rotated = now;
             self.old = std::mem::take(&mut self.young);
         }

@@ -20,7 +20,7 @@ pub(crate) struct Presence {
 
 impl Presence {
     /// Returns the reason if this carrier must end because of the other one.
-    pub(crate) fn yields_to(&self, other: &Self) -> Option<String> {
+    pub(crate) fn conflict_with(&self, other: &Self) -> Option<String> {
         let Self { id, nodes, .. } = self;
         let theirs = format!(
             "the carrier of {} on {} (process {})",

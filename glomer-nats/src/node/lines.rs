@@ -31,7 +31,7 @@ pub(super) enum Line {
 
 impl Lines {
     /// Returns the buffer to read into.
-    pub(super) fn room(&mut self) -> &mut BytesMut {
+    pub(super) fn buffer(&mut self) -> &mut BytesMut {
         self.buffer.reserve(BATCH);
         &mut self.buffer
     }

@@ -119,7 +119,7 @@ impl Node {
             let reads = !self.carrier.is_backed_up();
             if let Some(process) = &mut self.process {
                 if process.is_idle() {
-                    self.carrier.swap_unread(process.room());
+                    self.carrier.swap_unread(process.buffer());
                 }
                 if ends.is_some() {
                     process.end_input();

@@ -92,7 +92,7 @@ impl Process {
     }
 
     /// Returns the buffer for new input. Use it only when the process is [idle](Self::is_idle).
-    pub(super) fn room(&mut self) -> &mut Vec<u8> {
+    pub(super) fn buffer(&mut self) -> &mut Vec<u8> {
         self.written = 0;
         &mut self.writing
     }
@@ -104,7 +104,7 @@ impl Process {
         let writes = self.written < self.writing.len() && self.stdin.is_some();
         let reads = reads && self.stdout.is_some();
         tokio::select! {
-            read = async { self.stdout.as_mut()?.read_buf(self.lines.room()).await.ok() }, if reads => {
+            read = async { self.stdout.as_mut()?.read_buf(self.lines.buffer()).await.ok() }, if reads => {
                 if read.is_none_or(|read| read == 0) {
                         // A process may close its output and continue to run.
                     self.stdout = None;
@@ -151,7 +151,7 @@ impl Process {
         };
         let rest = async {
             while stdout
-                .read_buf(self.lines.room())
+                .read_buf(self.lines.buffer())
                 .await
                 .is_ok_and(|read| read > 0)
             {}

@@ -114,7 +114,7 @@ async fn open_stream(
     replicas: Option<u8>,
 ) -> Result<Config, String> {
     let name = config.name.clone();
-    config.num_replicas = replicas.map_or(MOST_REPLICAS, usize::from);
+    config.num_replicas = replicas.map_or(MAX_REPLICAS, usize::from);
     // A new cluster has no leader yet.
     let mut retries = Retries::until(Instant::now() + START);
     let mut waits = false;
@@ -138,7 +138,7 @@ async fn open_stream(
                     config.num_replicas
                 ));
             }
-            if !may_pass(&error) {
+            if !is_transient(&error) {
                 let advice = advice(&error);
                 return Err(format!(
                     "the server refuses the stream {name}: {error}. {advice}"
@@ -161,7 +161,7 @@ async fn open_stream(
 
 /// Returns whether the next attempt may succeed. While servers start, they report errors of their own
 /// (5xx), or too few others. Another instance of the services may create the stream first.
-fn may_pass(error: &JetStreamError) -> bool {
+fn is_transient(error: &JetStreamError) -> bool {
     match error.error_code() {
         ErrorCode::CLUSTER_NO_PEERS
         | ErrorCode::STREAM_NAME_EXIST
@@ -231,7 +231,7 @@ fn check(stream: &Config, options: &Options) -> Result<(), String> {
 const START: Duration = Duration::from_secs(20);
 
 /// The maximum number of replicas. With fewer servers, a stream has one replica on each.
-const MOST_REPLICAS: usize = 3;
+const MAX_REPLICAS: usize = 3;
 
 /// The error of a server (since 2.12) for an append while another one to the same key is in flight.
 /// Others answer [`ErrorCode::STREAM_WRONG_LAST_SEQUENCE`].

@@ -126,7 +126,7 @@ impl<L: Log> Linear<L> {
                     Err(LoadError::Unavailable(_)) if retries.wait().await => continue,
                     Err(error) => {
                         for waiting in requests {
-                            waiting.answer(unavailable(error.why()));
+                            waiting.answer(unavailable(error.reason()));
                         }
                         return None;
                     }
@@ -228,7 +228,7 @@ impl Round {
     async fn append(mut self, log: &impl Log, key: &str, retries: &mut Retries) -> RoundResult {
         // The reason why the outcome of an append in this round is unknown, if it is.
         let mut unknown = None;
-        let mut may_pass = true;
+        let mut is_transient = true;
         let (latest, mut ours) = loop {
             let why = match log.append(key, Some(self.expected), &self.after).await {
                 Appended::At(sequence) => {
@@ -245,13 +245,13 @@ impl Round {
                     }
                     Ok(_) => "another append to the key is in flight".to_owned(),
                     Err(error) => {
-                        may_pass = matches!(error, LoadError::Unavailable(_));
-                        error.why().to_owned()
+                        is_transient = matches!(error, LoadError::Unavailable(_));
+                        error.reason().to_owned()
                     }
                 },
                 Appended::Refused(why) => why,
                 Appended::Forbidden(why) => {
-                    may_pass = false;
+                    is_transient = false;
                     why
                 }
                 Appended::Unknown(why) => {
@@ -259,7 +259,7 @@ impl Round {
                     why
                 }
             };
-            if !may_pass || !retries.wait().await {
+            if !is_transient || !retries.wait().await {
                 for request in self.requests {
                     let reply = match &unknown {
                         Some(unknown) if request.changes => outcome_unknown(unknown),

@@ -55,7 +55,7 @@ pub(super) enum LoadError {
 
 impl LoadError {
     /// Returns the reason as text.
-    pub(super) fn why(&self) -> &str {
+    pub(super) fn reason(&self) -> &str {
         match self {
             LoadError::Unavailable(why) | LoadError::Unreadable(why) => why,
         }

@@ -4,8 +4,8 @@
 //! send the same replies and error codes. Each service of a cluster has a stream of
 //! JetStream, and keeps nothing else. So any number of instances may run at once, on any machines:
 //! they are one queue group, and each request goes to one of them. An instance that is killed loses
-//! the requests that it had taken. An instance that gets SIGTERM answers them first, so a rolling
-//! restart loses none.
+//! the requests that it had taken. An instance that gets SIGTERM answers them first. The
+//! [deployment](crate::deployment) page says what a rolling restart promises.
 //!
 //! ```sh
 //! glomer-nats services --server nats://10.0.0.1,nats://10.0.0.2,nats://10.0.0.3 --cluster shop
@@ -81,6 +81,7 @@ mod tso;
 mod version;
 
 use std::borrow::Cow;
+use std::pin::pin;
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
@@ -102,11 +103,11 @@ use self::linear::Linear;
 use self::lww::LastWrite;
 pub(crate) use self::options::Options;
 use self::reply::error;
-use self::serve::CLOSE_TIMEOUT;
+use self::serve::Stopped;
 use self::tso::Timestamps;
 use crate::cluster_args::ClusterArgs;
 use crate::inbound::Inbound;
-use crate::nats::{Nats, Refusals};
+use crate::nats::{CLOSE_TIMEOUT, Nats, Refusals};
 use crate::subject::SERVICES;
 use crate::{Cluster, Result};
 
@@ -126,24 +127,59 @@ pub(crate) struct Args {
     place: ClusterArgs,
 }
 
+/// The name of the connections in the list of a server.
+const CONNECTION: &str = "glomer-nats services";
+
 /// Runs the services until a signal ends the process.
 pub(crate) async fn run(args: Args) -> Result<ExitCode> {
     let cluster = args.place.cluster();
-    let nats = args.place.server.connect("glomer-nats services").await?;
+    let nats = args.place.server.connect(CONNECTION).await?;
     let mut services = Services::start(&nats, &cluster, &args.options).await?;
+    let mut signal = pin!(crate::signals::wait());
     tracing::info!(
         "the services of the cluster {} run: {}",
         cluster.name(),
         SERVICES.join(", ")
     );
-    let mut done = Ok(());
-    tokio::select! {
-        signal = crate::signals::wait() => signal?,
-        error = services.failed() => done = Err(error),
-    }
+    let done = loop {
+        let nats = services.nats.clone();
+        let successor = tokio::select! {
+            signal = &mut signal => break signal,
+            error = services.failed() => break Err(error),
+            successor = successor(&nats, &args) => successor,
+        };
+        let stopped = std::mem::replace(&mut services, successor).stop().await;
+        // This fails only if the connection is closed already.
+        let _ = nats.client.drain().await;
+        if stopped.is_err() {
+            break stopped;
+        }
+        let server = services.nats.client.server_info().server_name;
+        tracing::info!("the services have moved to the server {server}");
+    };
     // Always reply to the remaining requests.
-    done = done.and(services.stop().await);
-    done.map(|()| ExitCode::SUCCESS)
+    done.and(services.stop().await).map(|()| ExitCode::SUCCESS)
+}
+
+/// Waits until the server announces its end, and starts the services on another server. The old
+/// connection works meanwhile, so it can end without losing requests.
+async fn successor(nats: &Nats, args: &Args) -> Services {
+    loop {
+        nats.lame_duck.notified().await;
+        let start = async {
+            // A server in lame duck mode accepts no connections.
+            let servers = args.place.server.with_discovered(nats).await?;
+            let other = servers.connect(CONNECTION).await?;
+            Services::start(&other, &args.place.cluster(), &args.options).await
+        };
+        match start.await {
+            Ok(services) => return services,
+            Err(error) => tracing::warn!(
+                "the services cannot move to another server, so requests in flight may be lost \
+                 when this one ends: {error}"
+            ),
+        }
+    }
 }
 
 /// Returns the name of a service's stream.
@@ -177,7 +213,7 @@ pub(crate) struct Services {
     nats: Nats,
     refusals: Refusals,
     stop: watch::Sender<bool>,
-    serving: JoinSet<Result<()>>,
+    serving: JoinSet<Result<Stopped>>,
 }
 
 impl Services {
@@ -222,7 +258,7 @@ impl Services {
                 ended = self.serving.join_next() => return match ended {
                     Some(Ok(Err(error))) => error,
                     Some(Err(panic)) => panic.into(),
-                    Some(Ok(Ok(()))) | None => "a service has ended".into(),
+                    Some(Ok(Ok(_))) | None => "a service has ended".into(),
                 },
             };
             if !refusal.is_publish() {
@@ -236,19 +272,31 @@ impl Services {
     }
 
     /// Stops accepting requests. Returns when the arrived requests are answered, and the server has
-    /// the answers.
+    /// the answers. Warns if the server does not confirm that.
     ///
     /// # Errors
     /// Returns an error if a request could not be handled.
     pub(crate) async fn stop(mut self) -> Result<()> {
+        let connects = self.nats.connects();
         // The services may have ended with the connection.
         let _ = self.stop.send(true);
-        let mut done = Ok(());
+        let (mut done, mut answered, mut is_confirmed) = (Ok(()), 0, true);
         while let Some(served) = self.serving.join_next().await {
-            done = done.and(served.map_err(Into::into).flatten());
+            match served.map_err(Into::into).flatten() {
+                Ok(stopped) => {
+                    answered += stopped.answered;
+                    is_confirmed &= stopped.is_confirmed;
+                }
+                Err(error) => done = done.and(Err(error)),
+            }
         }
-        // Without a connection, this would never end.
-        let _ = timeout(CLOSE_TIMEOUT, self.nats.round_trip()).await;
+        let flushed = timeout(CLOSE_TIMEOUT, self.nats.round_trip()).await;
+        if !(is_confirmed && matches!(flushed, Ok(Ok(()))) && self.nats.connects() == connects) {
+            tracing::warn!(
+                "the server did not confirm the end of the services: their last {answered} replies \
+                 may be lost, and so may requests and replies that were in flight"
+            );
+        }
         done
     }
 }

@@ -1,20 +1,23 @@
 //! Handles the requests of a service, from its start to its end.
 
-use std::time::Duration;
-
 use async_nats::Message;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
-use tokio::time::timeout;
 
 use crate::Result;
 use crate::inbound::Inbound;
 
-/// The time limit for the server to confirm the end.
-pub(super) const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
-
 /// The number of requests that a service handles at once. More wait in the subscription.
 const AT_ONCE: usize = 1024;
+
+/// The end of a service.
+#[derive(Debug)]
+pub(super) struct Stopped {
+    /// The number of requests that the service answered after it began to stop.
+    pub(super) answered: usize,
+    /// Whether the server has confirmed that it sends no more requests.
+    pub(super) is_confirmed: bool,
+}
 
 /// Handles requests, each in a task, until it must stop. Then handles those that have arrived.
 ///
@@ -25,7 +28,7 @@ pub(super) async fn serve_requests<F>(
     mut requests: Inbound,
     mut stop: watch::Receiver<bool>,
     answer: impl Fn(Message) -> F,
-) -> Result<()>
+) -> Result<Stopped>
 where
     F: Future<Output = ()> + Send + 'static,
 {
@@ -44,20 +47,23 @@ where
     let rest = requests.leave(|request| {
         tasks.spawn(answer(request));
     });
-    // Without a connection it does not end.
-    if let Ok(left) = timeout(CLOSE_TIMEOUT, rest).await {
-        left?;
+    let is_confirmed = rest.await?;
+    let answered = tasks.len();
+    while let Some(task) = tasks.join_next().await {
+        done = done.and(task);
     }
-    while let Some(answered) = tasks.join_next().await {
-        done = done.and(answered);
-    }
-    Ok(done?)
+    done?;
+    Ok(Stopped {
+        answered,
+        is_confirmed,
+    })
 }
 
 #[cfg(test)]
 mod tests {
     use std::io::{BufRead, BufReader, Write};
     use std::net::TcpListener;
+    use std::sync::Arc;
     use std::thread;
 
     use super::*;
@@ -84,10 +90,10 @@ mod tests {
             }
         });
         let client = async_nats::connect(address).await.unwrap();
-        Nats::new(client, RefusalSender::default())
+        Nats::new(client, RefusalSender::default(), Arc::default())
     }
 
-    async fn serve<F>(nats: &Nats, answer: impl Fn(Message) -> F) -> Result<()>
+    async fn serve<F>(nats: &Nats, answer: impl Fn(Message) -> F) -> Result<Stopped>
     where
         F: Future<Output = ()> + Send + 'static,
     {

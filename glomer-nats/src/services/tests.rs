@@ -16,7 +16,7 @@ use tokio::time::sleep;
 
 /// The probability of each fault.
 #[derive(Clone, Copy)]
-struct Weather {
+struct FaultRates {
     stale: f64,
     refused: f64,
     unknown: f64,
@@ -24,7 +24,7 @@ struct Weather {
 
 #[derive(Clone)]
 struct Unreliable {
-    weather: Weather,
+    rates: FaultRates,
     rng: Arc<Mutex<Rng>>,
     log: Arc<Mutex<Written>>,
 }
@@ -52,9 +52,9 @@ impl Written {
 }
 
 impl Unreliable {
-    fn new(seed: u64, weather: Weather) -> Unreliable {
+    fn new(seed: u64, rates: FaultRates) -> Unreliable {
         Unreliable {
-            weather,
+            rates,
             rng: Arc::new(Mutex::new(Rng::seeded(seed))),
             log: Arc::default(),
         }
@@ -77,10 +77,10 @@ impl Unreliable {
 impl Log for Unreliable {
     async fn load(&self, key: &str) -> Result<Record, LoadError> {
         self.delay().await;
-        if self.chance(self.weather.refused) {
+        if self.chance(self.rates.refused) {
             return Err(LoadError::Unavailable("nobody is there".to_owned()));
         }
-        let stale = self.chance(self.weather.stale);
+        let stale = self.chance(self.rates.stale);
         let found = {
             let log = self.log.lock().unwrap();
             let records = log.records.get(key).map_or(&[][..], Vec::as_slice);
@@ -96,10 +96,10 @@ impl Log for Unreliable {
 
     async fn append(&self, key: &str, expected: Option<u64>, record: &Record) -> Appended {
         self.delay().await;
-        if self.chance(self.weather.refused) {
+        if self.chance(self.rates.refused) {
             return Appended::Refused("nobody is there".to_owned());
         }
-        let unknown = self.chance(self.weather.unknown);
+        let unknown = self.chance(self.rates.unknown);
         if unknown && self.chance(0.5) {
             // The append is in flight, and may arrive after all clients have given up.
             if self.chance(0.7) {
@@ -136,13 +136,13 @@ fn simulate<F: Future>(run: F) -> F::Output {
 /// read the log directly.
 fn clients(seed: u64, plain_reads: bool) -> TypedHistory<Op, Answer> {
     let rng = Rng::seeded(seed);
-    let weather = Weather {
+    let rates = FaultRates {
         stale: rng.unit() * 0.5,
         refused: rng.unit() * 0.2,
         unknown: rng.unit() * 0.3,
     };
     simulate(async {
-        let log = Unreliable::new(seed, weather);
+        let log = Unreliable::new(seed, rates);
         let timeout = Duration::from_millis(100);
         let store = |n| Linear::new(log.clone(), format!("instance {n}"), timeout);
         let instances = [store(0), store(1)];
@@ -191,7 +191,7 @@ fn plain_reads_of_the_log_are_not() {
 
 #[test]
 fn a_log_that_works_answers_all_that_is_asked() {
-    let fine = Weather {
+    let fine = FaultRates {
         stale: 0.3,
         refused: 0.0,
         unknown: 0.0,
@@ -228,13 +228,13 @@ fn a_log_that_works_answers_all_that_is_asked() {
 #[test]
 fn no_timestamp_repeats_or_decreases() {
     for seed in 0..50 {
-        let weather = Weather {
+        let rates = FaultRates {
             stale: 0.0,
             refused: 0.2,
             unknown: 0.3,
         };
         let stamps = simulate(async {
-            let log = Unreliable::new(seed, weather);
+            let log = Unreliable::new(seed, rates);
             let oracle = Timestamps::new(log, Duration::from_millis(500));
             let mut stamps = Vec::new();
             for _ in 0..50 {
@@ -271,7 +271,7 @@ impl Log for Broken {
 
 #[test]
 fn a_key_is_served_again_after_its_task_failed() {
-    let fine = Weather {
+    let fine = FaultRates {
         stale: 0.0,
         refused: 0.0,
         unknown: 0.0,
@@ -298,7 +298,7 @@ fn a_key_is_served_again_after_its_task_failed() {
 
 #[test]
 fn a_value_that_no_record_can_hold_is_refused_and_nothing_else() {
-    let fine = Weather {
+    let fine = FaultRates {
         stale: 0.0,
         refused: 0.0,
         unknown: 0.0,

@@ -13,7 +13,7 @@ const CONDITIONS: (i64, i64, i64) = (2, 11, 0);
 /// also with `sync_interval: always`.
 const SYNCS: (i64, i64, i64) = (2, 15, 1);
 
-fn is_since(client: &Client, (major, minor, patch): (i64, i64, i64)) -> bool {
+fn is_at_least(client: &Client, (major, minor, patch): (i64, i64, i64)) -> bool {
     client.is_server_compatible(major, minor, patch)
 }
 
@@ -21,7 +21,7 @@ fn is_since(client: &Client, (major, minor, patch): (i64, i64, i64)) -> bool {
 pub(super) fn check(client: &Client, options: &Options) -> Result<()> {
     let server = client.server_info();
     let (version, is_alone) = (&server.version, server.cluster.is_none());
-    if !is_alone && options.replicas != Some(1) && !is_since(client, CONDITIONS) {
+    if !is_alone && options.replicas != Some(1) && !is_at_least(client, CONDITIONS) {
         return Err(format!(
             "the server is nats-server {version}, and lin-kv needs 2.11.0 in a cluster of servers: \
              older ones may accept two writes of which one excludes the other. Install 2.15.1 or \
@@ -29,7 +29,7 @@ pub(super) fn check(client: &Client, options: &Options) -> Result<()> {
         )
         .into());
     }
-    if !is_since(client, SYNCS) {
+    if !is_at_least(client, SYNCS) {
         tracing::warn!(
             "the server is nats-server {version}, which may lose acknowledged writes when the \
              machine fails, also with `sync_interval: always`: install 2.15.1 or later"

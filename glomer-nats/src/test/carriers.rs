@@ -18,7 +18,7 @@ const REPLY_TIMEOUT: Duration = Duration::from_secs(5);
 const START: Duration = Duration::from_secs(9);
 
 /// The time between two checks whether a node is ready.
-const LOOK: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// All carriers of a cluster.
 #[derive(Clone)]
@@ -86,7 +86,7 @@ impl Carriers {
             if Instant::now() > until {
                 return Err(format!("it is {:?} after {START:?}", status.life).into());
             }
-            sleep(LOOK).await;
+            sleep(POLL_INTERVAL).await;
         }
         Ok(())
     }

@@ -26,7 +26,7 @@ use crate::services::{self, Services};
 use crate::{Cluster, Name, Result, node_args, signals};
 
 /// The time between two checks whether a node is ready.
-const LOOK: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The number of nodes, and their program.
 #[derive(Debug, clap::Args)]
@@ -105,7 +105,7 @@ async fn run_on(
     }
     let introduced = async {
         ready(&nats, &cluster, &names).await?;
-        introduce(place, &names);
+        print_usage(place, &names);
         std::future::pending().await
     };
     let mut done = tokio::select! {
@@ -139,19 +139,20 @@ async fn ready(nats: &Nats, cluster: &Cluster, names: &[Name]) -> Result<()> {
             {
                 break;
             }
-            sleep(LOOK).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
     Ok(())
 }
 
 /// Prints the commands to use the cluster.
-fn introduce(place: &ClusterArgs, names: &[Name]) {
+fn print_usage(place: &ClusterArgs, names: &[Name]) {
     let (first, cluster) = (&names[0], &place.cluster);
     let (count, url) = (names.len(), place.server.urls());
     // Use the name by which the user called the command.
     let me = std::env::args().next();
     let me = me.as_deref().unwrap_or("glomer-nats");
+    let me = shlex::try_quote(me).unwrap_or(me.into());
     println!(
         "{count} nodes and the services run as the cluster {cluster} at {url}. In another terminal:
 

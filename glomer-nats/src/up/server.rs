@@ -26,7 +26,7 @@ const LOG: &str = "nats-server.log";
 const START_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The time between two checks whether the server has started.
-const LOOK: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// A nats-server on loopback. It ends when this value is dropped, and when this process is killed.
 pub(super) struct Server {
@@ -37,7 +37,7 @@ pub(super) struct Server {
 
 /// The file in which the server writes its ports after the start.
 #[derive(Deserialize)]
-struct Listens {
+struct PortsFile {
     nats: Vec<String>,
 }
 
@@ -100,7 +100,7 @@ impl Server {
                     _guarded: guarded,
                 }));
             }
-            sleep(LOOK).await;
+            sleep(POLL_INTERVAL).await;
         }
         Ok(None)
     }
@@ -112,7 +112,7 @@ fn url(folder: &Path) -> Result<Option<String>> {
         let path = entry?.path();
         if path.extension() == Some(OsStr::new("ports"))
         // The server may still be writing the file.
-            && let Ok(listens) = serde_json::from_slice::<Listens>(&fs::read(path)?)
+            && let Ok(listens) = serde_json::from_slice::<PortsFile>(&fs::read(path)?)
         {
             return Ok(listens.nats.into_iter().next());
         }

@@ -80,7 +80,7 @@ fn users_with_inboxes_of_their_own_run_nodes_and_call_them() {
     up.signal(Signal::SIGINT);
     assert_eq!(up.ends(), Some(0));
     let printed = up.prints("");
-    assert!(!printed.contains("could not be published"), "{printed}");
+    assert!(!printed.contains("may be lost"), "{printed}");
     assert!(!printed.contains("Permissions Violation"), "{printed}");
 }
 

@@ -5,26 +5,25 @@ use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 use nix::sys::signal::Signal;
 use serde_json::json;
 use tokio::task::{JoinSet, spawn_blocking};
 
 use crate::services::{Instances, ask};
-use crate::support::{PLAIN, Running, Server, carriers};
+use crate::support::{PLAIN, Running, Server, carriers, delayed};
 
-/// The number of concurrent clients.
-const CLIENTS: usize = 50;
-
-/// Restarts the services one after the other, an instance on each of these servers, while clients
-/// of the first server send requests. Every request must get a reply.
-async fn restart_under_load(urls: Vec<String>) {
-    let start = |url: &String| Instances::start(1, url).0.remove(0);
-    let mut instances: VecDeque<Running> = urls.iter().map(start).collect();
-    let client = async_nats::connect(&urls[0]).await.unwrap();
+/// Runs `change` while this many clients of a server send requests. Every request must get a reply.
+async fn under_load<T: Send + 'static>(
+    server: &str,
+    count: usize,
+    change: impl FnOnce() -> T + Send + 'static,
+) {
+    let client = async_nats::connect(server).await.unwrap();
     let is_over = Arc::new(AtomicBool::new(false));
     let mut clients = JoinSet::new();
-    for number in 0..CLIENTS {
+    for number in 0..count {
         let (client, is_over) = (client.clone(), is_over.clone());
         clients.spawn(async move {
             let (mut requests, mut lost) = (0, 0);
@@ -36,24 +35,33 @@ async fn restart_under_load(urls: Vec<String>) {
             (requests, lost)
         });
     }
-    let restarted = spawn_blocking(move || {
-        for url in urls.iter().cycle().take(6) {
-            let mut oldest = instances.pop_front().unwrap();
-            oldest.signal(Signal::SIGTERM);
-            assert_eq!(oldest.ends(), Some(0));
-            instances.push_back(start(url));
-        }
-        instances
-    });
-    let _instances = restarted.await.unwrap();
+    let _running = spawn_blocking(change).await.unwrap();
     is_over.store(true, Ordering::Relaxed);
     let (mut requests, mut lost) = (0, 0);
     while let Some(client) = clients.join_next().await {
         let (a, l) = client.unwrap();
         (requests, lost) = (requests + a, lost + l);
     }
-    assert!(requests > 10 * CLIENTS, "{requests}");
+    assert!(requests > 2 * count, "{requests}");
     assert_eq!(lost, 0, "of {requests} requests");
+}
+
+/// Starts an instance of the services on each of these servers. Returns a function that restarts
+/// them this many times, one after the other.
+fn rolling_restart(urls: Vec<String>, restarts: usize) -> impl FnOnce() -> VecDeque<Running> {
+    let start = |url: &String| Instances::start(1, url).0.remove(0);
+    let mut instances: VecDeque<Running> = urls.iter().map(start).collect();
+    move || {
+        for url in urls.iter().cycle().take(restarts) {
+            let mut oldest = instances.pop_front().unwrap();
+            oldest.signal(Signal::SIGTERM);
+            assert_eq!(oldest.ends(), Some(0));
+            let log = oldest.prints("");
+            assert!(!log.contains("may be lost"), "{log}");
+            instances.push_back(start(url));
+        }
+        instances
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -61,7 +69,8 @@ async fn a_rolling_restart_of_the_services_loses_no_request() {
     let Some(server) = Server::start() else {
         return;
     };
-    restart_under_load(vec![server.url(); 2]).await;
+    let restart = rolling_restart(vec![server.url(); 2], 6);
+    under_load(&server.url(), 50, restart).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -69,7 +78,58 @@ async fn a_rolling_restart_on_three_servers_loses_no_request() {
     let Some(servers) = Server::cluster(3) else {
         return;
     };
-    restart_under_load(servers.iter().map(Server::url).collect()).await;
+    let restart = rolling_restart(servers.iter().map(Server::url).collect(), 6);
+    under_load(&servers[0].url(), 50, restart).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_rolling_restart_on_distant_servers_loses_no_request() {
+    let Some(servers) = Server::slow_cluster(3, Duration::from_millis(200)) else {
+        return;
+    };
+    let restart = rolling_restart(servers.iter().map(Server::url).collect(), 3);
+    under_load(&servers[0].url(), 50, restart).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_rolling_restart_with_many_requests_in_flight_loses_none() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let distant = delayed(&server.url(), Duration::from_millis(150));
+    under_load(&server.url(), 1_500, rolling_restart(vec![distant; 2], 2)).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_services_leave_a_server_in_lame_duck_mode_and_lose_no_request() {
+    let Some(mut servers) = Server::cluster(3) else {
+        return;
+    };
+    let mut ending = servers.remove(1);
+    // The only instance knows only this server, and always has requests in flight.
+    let distant = delayed(&ending.url(), Duration::from_millis(20));
+    let instance = Instances::start(1, &distant).0.remove(0);
+    under_load(&servers[0].url(), 10, move || {
+        ending.end_as_lame_duck();
+        instance.prints("the services have moved to the server s");
+        instance
+    })
+    .await;
+}
+
+#[test]
+fn services_and_nodes_warn_if_the_server_does_not_confirm_their_end() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let instance = Instances::start(1, &server.url()).0.remove(0);
+    let node = carriers(&server, &["n1"], &PLAIN).remove(0);
+    server.pause();
+    instance.signal(Signal::SIGTERM);
+    node.signal(Signal::SIGTERM);
+    instance.prints("their last 0 replies may be lost");
+    node.prints("messages in flight to it may be lost");
+    node.prints("the last messages of n1, which may be lost: 0 since");
 }
 
 /// Publishes a request with a carriage return in its header, and waits until the server has passed

@@ -9,7 +9,7 @@ use glomer_runtime::Rng;
 use serde_json::{Value, json};
 
 use crate::registers::{Clients, answered, check};
-use crate::support::{Output, PATIENCE, Running, Server};
+use crate::support::{Output, Running, Server, TIMEOUT};
 
 /// Instances of the services, each in a process. They end with the test.
 pub(crate) struct Instances(pub(crate) Vec<Running>);
@@ -234,7 +234,7 @@ async fn up_to_date_leader(client: &Client) -> usize {
             .await;
         let info = stream.map(|stream| stream.cached_info().cluster.clone());
         assert!(
-            start.elapsed() < 4 * PATIENCE,
+            start.elapsed() < 4 * TIMEOUT,
             "not all servers are up to date: {info:?}"
         );
         if let Ok(Some(info)) = info

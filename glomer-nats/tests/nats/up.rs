@@ -72,13 +72,18 @@ fn a_killed_up_leaves_no_process_and_the_next_one_removes_its_folder() {
     }
     let temporary = TempDir::new().unwrap();
     let start = |program: &[&str]| {
-        let mut command = glomer_nats(&[&["up", "--nodes", "1", "--"], program].concat());
+        // Under `nohup`, the command would inherit that SIGHUP is ignored.
+        let python = "import os, signal as s, sys; s.signal(s.SIGHUP, s.SIG_DFL); \
+                      os.execv(sys.argv[1], sys.argv[1:])";
+        let mut command = std::process::Command::new("python3");
+        command.args(["-c", python, env!("CARGO_BIN_EXE_glomer-nats")]);
+        command.args(["up", "--nodes", "1", "--"]).args(program);
         command.env("TMPDIR", temporary.path());
         Running::of(command)
     };
     // The program continues after the end of its input.
     let script = format!(
-        "echo process $$. >&2; {} {}; sleep 1000",
+        "echo process $$. >&2; {} '{}'; sleep 1000",
         PLAIN[0], PLAIN[1]
     );
     let mut killed = start(&["sh", "-c", &script]);
@@ -162,7 +167,9 @@ fn the_commands_of_the_readme_work() {
     let printed = up.prints("Press Ctrl-C to end all of them");
     // The printed commands must run the same program.
     let me = env!("CARGO_BIN_EXE_glomer-nats");
-    assert!(printed.contains(&format!("    {me} call n1 ")), "{printed}");
+    let mut commands = printed.lines().filter_map(shlex::split);
+    let is_call = |words: Vec<String>| words.iter().take(3).eq(&[me, "call", "n1"]);
+    assert!(commands.any(is_call), "{printed}");
     // Another program may use the default port.
     let url = server_url(&up);
     let server = ["--server", &url];

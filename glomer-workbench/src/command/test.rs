@@ -184,20 +184,18 @@ pub(super) fn interrupt() -> io::Result<Arc<AtomicBool>> {
         flag::register(signal, interrupt.clone())?;
     }
     // A terminal that closes sends this signal more than once, and `nohup` ignores it.
-    if !is_ignored(SIGHUP) {
+    if !ignores_hangup() {
         flag::register(SIGHUP, interrupt.clone())?;
     }
     Ok(interrupt)
 }
 
-/// Returns whether this process ignores a signal, as far as the system reports it.
-fn is_ignored(signal: i32) -> bool {
-    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
-    let mask = status
-        .lines()
-        .find_map(|line| line.strip_prefix("SigIgn:"))
-        .and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok());
-    mask.is_some_and(|mask| mask >> (signal - 1) & 1 == 1)
+/// Returns whether this process ignores `SIGHUP`, which the standard library cannot ask. A shell
+/// inherits that, and then survives the signal. Without a shell, the signal keeps its effect.
+fn ignores_hangup() -> bool {
+    let mut shell = std::process::Command::new("/bin/sh");
+    let status = shell.args(["-c", "kill -HUP $$"]).status();
+    status.ok().is_none_or(|status| status.success())
 }
 
 fn one_run(job: &Job<'_>, seed: u64, number: usize) -> io::Result<Attempt> {

@@ -19,11 +19,11 @@ use mio::{Interest, Registry, Token};
 use nix::errno::Errno;
 #[cfg(target_os = "linux")]
 use nix::sched::{CpuSet, sched_getaffinity, sched_setaffinity};
-use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 use rustix::io::ioctl_fionread;
 
+use super::{open_files, reaper};
 use crate::engine::problem::directory;
 
 /// Number of tries to start a program that is busy, 10 ms apart.
@@ -71,6 +71,7 @@ const READ_AT_ONCE: usize = 256 << 10;
 
 /// The process of a node, in a process group of its own. Pauses and the end of the run also affect
 /// the processes that the node starts, unless they leave the group, for example by `setsid`.
+/// On Linux, those end with this process.
 pub struct NodeProcess {
     child: Child,
     stdin: Sender,
@@ -110,6 +111,7 @@ impl NodeProcess {
     /// If the program cannot be started.
     pub fn spawn(launch: &Launch, disk: &Path, log: File) -> io::Result<NodeProcess> {
         let mut command = launch.command(disk);
+        reaper::tag(&mut command);
         let command = command
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
@@ -121,6 +123,7 @@ impl NodeProcess {
         let (stdin, stdout) = (Sender::from(stdin), Receiver::from(stdout));
         stdin.set_nonblocking(true)?;
         stdout.set_nonblocking(true)?;
+        reaper::register(child.id());
         Ok(NodeProcess {
             child,
             stdin,
@@ -169,7 +172,8 @@ impl NodeProcess {
         !self.unwritten.is_empty()
     }
 
-    /// Returns whether the node has read all its input.
+    /// Returns whether the node has read all its input. macOS does not report the content of a pipe
+    /// at its writing end, so there it returns whether the pipe has accepted all input.
     pub fn has_read_all(&self) -> bool {
         !self.is_unflushed() && ioctl_fionread(&self.stdin).is_ok_and(|count| count == 0)
     }
@@ -251,20 +255,15 @@ impl Drop for NodeProcess {
     /// Kills the process, so that no node outlives its run.
     fn drop(&mut self) {
         self.signal(Signal::SIGKILL);
+        reaper::unregister(self.child.id());
         self.wait();
     }
 }
 
-/// Raises the limit of open files for this number of nodes. Each node needs two pipes, and in
-/// virtual time some files more if it does not speak the clock protocol. The usual limit is 1,024.
+/// Raises the limit of open files for this number of nodes.
+#[deprecated(note = "each run raises the limit itself")]
 pub fn allow_open_files(nodes: usize) {
-    let wanted = 16 * nodes as u64 + 128;
-    if let Ok((soft, hard)) = getrlimit(Resource::RLIMIT_NOFILE)
-        && soft < wanted
-    {
-        // If this fails, the nodes that do not start report the error.
-        let _ = setrlimit(Resource::RLIMIT_NOFILE, wanted.min(hard), hard);
-    }
+    open_files::raise_limit(16 * nodes as u64 + 128);
 }
 
 /// Binds this thread and the processes that it starts to one of the allowed cores; `number` selects
@@ -288,8 +287,9 @@ pub fn stay_on_one_core(_: usize) {}
 
 /// Binds this thread to one core until the value is dropped, unless it is already bound.
 ///
-/// Runtimes such as that of Go start as many threads as there are cores for them. So the same seed
-/// gives the same run only if a node always finds the same number of cores.
+/// Runtimes such as that of Go start as many threads as there are cores for them. So a node that
+/// speaks the clock protocol must always find the same number of cores. For other programs,
+/// `glomer-clock` sets that number.
 #[cfg(target_os = "linux")]
 pub(super) struct OneCore {
     /// The cores to return to.

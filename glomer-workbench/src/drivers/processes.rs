@@ -15,6 +15,7 @@ use super::alarm::Alarm;
 use super::disks::Disks;
 use super::logs::NodeLogs;
 use super::node_names;
+use super::open_files::{OpenFiles, PER_NODE};
 use super::process::{self, Launch, NodeProcess, ReadState, describe};
 use super::progress::Progress;
 use super::run::{Run, Timing};
@@ -51,7 +52,7 @@ pub fn run(
 ) -> io::Result<Run> {
     super::fits(&plan, Needs::Nothing)?;
     let nodes = &node_names(&plan)?;
-    process::allow_open_files(nodes.len());
+    let _files = OpenFiles::reserve(nodes.len(), PER_NODE, |text| progress.print_always(text));
     let disks = Disks::new(logs, nodes)?;
     let spool = Spool::new(logs, &plan);
     let logs = NodeLogs::new(logs, nodes)?;

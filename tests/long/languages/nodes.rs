@@ -28,9 +28,9 @@ macro_rules! nodes {
 
 pub(crate) const NODES: &[Node] = nodes! {
     "Glomer, by the clock protocol", "ln",
-        concat!("ln -s ", env!("CARGO_BIN_EXE_long-broadcast"), " node"), "";
+        concat!("ln -s '", env!("CARGO_BIN_EXE_long-broadcast"), "' node"), "";
     "C++", "c++", "c++ -std=c++17 -O2 -pthread -o node SOURCES/broadcast.cpp", "";
-    "Rust, tokio", "ln", concat!("ln -s ", env!("CARGO_BIN_EXE_tokio-broadcast"), " node"), "";
+    "Rust, tokio", "ln", concat!("ln -s '", env!("CARGO_BIN_EXE_tokio-broadcast"), "' node"), "";
     "Go", "go", "go build -o node SOURCES/broadcast.go", "";
     // The compiler also writes files beside its source.
     "OCaml", "ocamlopt", "cp SOURCES/broadcast.ml . && ocamlopt -I +unix -I +str -I +threads \
@@ -60,7 +60,7 @@ impl Node {
         }
         let path = folder.join("node");
         let fill = |command: &str| {
-            let command = command.replace("SOURCES", SOURCES);
+            let command = command.replace("SOURCES", &format!("'{SOURCES}'"));
             command.replace("FOLDER", &folder.display().to_string())
         };
         let mut build = Command::new("sh");

@@ -64,10 +64,14 @@ fn run(command: &Path, place: &Path, args: &[&str]) -> Output {
 }
 
 fn cargo(place: &Path, args: &str) {
+    cargo_into(TARGET.1.as_ref(), place, args);
+}
+
+fn cargo_into(target: &Path, place: &Path, args: &str) {
     let output = Command::new(CARGO)
         .args(args.split(' '))
         .current_dir(place)
-        .env(TARGET.0, TARGET.1)
+        .env(TARGET.0, target)
         .output()
         .unwrap();
     assert!(

@@ -6,7 +6,7 @@ use std::process::Command;
 
 use serde_json::Value;
 
-use super::{CLONE, cargo};
+use super::{CLONE, cargo_into};
 
 /// The published packages.
 const PACKAGES: [&str; 8] = [
@@ -24,9 +24,8 @@ const PACKAGES: [&str; 8] = [
 pub(super) fn unpacked_in(place: &Path) -> [PathBuf; 8] {
     let packed = place.join("packed");
     let packages = PACKAGES.map(|name| format!("--package {name}")).join(" ");
-    let args =
-        format!("package {packages} --no-verify --offline --allow-dirty --quiet --target-dir");
-    cargo(CLONE.as_ref(), &format!("{args} {}", packed.display()));
+    let args = format!("package {packages} --no-verify --offline --allow-dirty --quiet");
+    cargo_into(&packed, CLONE.as_ref(), &args);
     PACKAGES.map(|name| {
         let folder = format!("{name}-{}", env!("CARGO_PKG_VERSION"));
         // An earlier run may have left files that no longer exist in the package.
@@ -61,8 +60,16 @@ fn every_package_has_licences_readme_and_changelog_and_no_tests() {
             // A package without its own file has the one of the workspace.
             let clone = Path::new(CLONE);
             let own = fs::read(clone.join(name).join(file));
-            let expected = own.unwrap_or_else(|_| fs::read(clone.join(file)).unwrap());
+            let common = clone.join(file.replace("README", "docs/crates/README"));
+            let expected = own.unwrap_or_else(|_| fs::read(common).unwrap());
             assert!(of_package == expected, "{}", package.display());
+        }
+        // Relative links would be dead on crates.io and docs.rs.
+        for page in ["README.md", "src/guide/clock.md"] {
+            let text = fs::read_to_string(package.join(page)).unwrap_or_default();
+            for link in text.split("](").skip(1) {
+                assert!(link.starts_with("https://"), "{name}/{page}: {link}");
+            }
         }
         assert!(!package.join("tests").exists(), "{}", package.display());
         let manifest = fs::read_to_string(package.join("Cargo.toml")).unwrap();

@@ -1,5 +1,7 @@
 //! x86-64.
 
+use std::io;
+
 use nix::libc::{self, user_regs_struct};
 use nix::sys::ptrace;
 use nix::unistd::Pid;
@@ -29,6 +31,11 @@ pub(in crate::tracer) mod old {
 /// The bytes of the instructions that read the processor's time-stamp counter.
 const RDTSC: [u8; 2] = [0x0f, 0x31];
 const RDTSCP: [u8; 3] = [0x0f, 0x01, 0xf9];
+
+/// The last byte of the instruction that pushes the flags.
+const PUSHF: u8 = 0x9c;
+/// The flag that makes the processor stop after each instruction.
+const TRAP_FLAG: u64 = 1 << 8;
 
 /// The registers of a stopped thread.
 #[derive(Clone, Copy)]
@@ -147,6 +154,36 @@ impl Registers {
         after.0.rax = nanos & 0xffff_ffff;
         after.0.rdx = nanos >> 32;
         Some(after)
+    }
+
+    /// Removes the traces of a single step from the state `before` to this one. A program that kept
+    /// the trap flag of the step would later die of `SIGTRAP`.
+    pub(in crate::tracer) fn hide_step(&mut self, before: &Registers, tid: Pid) -> io::Result<()> {
+        if before.0.eflags & TRAP_FLAG != 0 {
+            return Ok(());
+        }
+        if self.0.eflags & TRAP_FLAG != 0 {
+            // From a `popf` on, the kernel takes its own flag for that of the program.
+            self.0.eflags &= !TRAP_FLAG;
+            self.set(tid)?;
+        }
+        let length = self.0.rip.wrapping_sub(before.0.rip);
+        let has_pushed = matches!(before.0.rsp.wrapping_sub(self.0.rsp), 2 | 8);
+        if !has_pushed || !(1..=2).contains(&length) {
+            return Ok(());
+        }
+        let code = &mut [0; 2][..length as usize];
+        memory::read(tid, before.0.rip, code)?;
+        // `pushf` may have a prefix for the size of its operand.
+        if matches!(code, [PUSHF] | [0x66 | 0x40..=0x4f, PUSHF]) {
+            let flags = u16::from_ne_bytes(memory::read_exact(tid, self.0.rsp)?);
+            memory::write(
+                tid,
+                self.0.rsp,
+                &(flags & !(TRAP_FLAG as u16)).to_ne_bytes(),
+            )?;
+        }
+        Ok(())
     }
 
     /// Returns whether two states of a thread are the same, apart from registers for floating-point

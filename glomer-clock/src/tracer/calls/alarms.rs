@@ -25,7 +25,7 @@ impl Tracer {
         let now = self.now;
         let alarm = self.process(call.pid).and_then(|process| process.alarm);
         let (left, interval) = alarm.map_or((0, 0), |(due, interval)| (due - now, interval));
-        memory::write(call.pid, at, &both(interval, left, 1_000))?;
+        memory::write(call.pid, at, &encode_timer(interval, left, 1_000))?;
         Ok(Answer::Done(0))
     }
 
@@ -49,7 +49,7 @@ impl Tracer {
 }
 
 /// Returns an interval and a time as `itimerspec`, or as `itimerval` with `unit` 1,000.
-pub(super) fn both(interval: i64, time: i64, unit: i64) -> [u8; 32] {
+pub(super) fn encode_timer(interval: i64, time: i64, unit: i64) -> [u8; 32] {
     let mut bytes = [0; 32];
     bytes[..16].copy_from_slice(&memory::time(interval, unit));
     bytes[16..].copy_from_slice(&memory::time(time, unit));

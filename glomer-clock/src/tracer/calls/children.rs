@@ -5,7 +5,7 @@ use std::io;
 use std::os::fd::AsRawFd;
 
 use nix::libc;
-use nix::unistd::{Pid, getpgid};
+use nix::unistd::{Pid, getpgid, getsid};
 
 use super::{Answer, Call};
 use crate::tracer::Tracer;
@@ -40,6 +40,20 @@ impl Tracer {
         Ok(self.wait_for_child(call, children, options))
     }
 
+    /// Removes the ended processes whose status their parents have taken, unless a group or a
+    /// session still has their number.
+    pub(in crate::tracer) fn forget_reaped(&mut self) {
+        let alive = self.processes.iter().filter(|process| !process.is_dead());
+        let leaders: Vec<Pid> = alive
+            .flat_map(|process| [getpgid(Some(process.pid)), getsid(Some(process.pid))])
+            .flatten()
+            .collect();
+        self.processes.retain(|process| {
+            let is_zombie = || process.parent.is_some_and(|of| is_child(process.pid, of));
+            !process.is_dead() || leaders.contains(&process.pid) || is_zombie()
+        });
+    }
+
     /// Returns the process behind a file descriptor for processes.
     fn process_of(&mut self, call: &Call, number: u64) -> io::Result<Option<Pid>> {
         let Some(file) = self.file(call.pid, number) else {
@@ -59,9 +73,9 @@ impl Tracer {
         let (mut any, mut dead) = (false, false);
         for child in children {
             // A dead process disappears after its parent has asked for its status.
-            let exists = !child.is_dead || is_child(child.pid, call.pid);
+            let exists = !child.is_dead() || is_child(child.pid, call.pid);
             any |= exists;
-            dead |= exists && child.is_dead;
+            dead |= exists && child.is_dead();
         }
         if dead || !any || options & libc::WNOHANG as u64 != 0 {
             return Answer::Call;

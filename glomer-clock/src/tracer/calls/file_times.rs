@@ -18,7 +18,7 @@ use crate::tracer::arch::{Registers, old};
 use crate::tracer::borrowed::Borrowed;
 use crate::tracer::stops::{self, Stop};
 use crate::tracer::tasks::State;
-use crate::tracer::{Tracer, filter, memory, still_there, vdso};
+use crate::tracer::{Tracer, filter, ignore_killed, memory, vdso};
 
 /// The system calls that return time stamps.
 pub(super) const STATS: &[i64] = &[
@@ -30,12 +30,12 @@ pub(super) const STATS: &[i64] = &[
 ];
 
 /// The number of files with virtual time stamps. Older ones show real time stamps again.
-const KNOWN: usize = 1_000;
+const MAX_FILES: usize = 1_000;
 /// The number of files that the tracer looks at after each turn. A change of an older file gets the
 /// time at which the program asks.
 const WATCHED: usize = 8;
 /// The number of calls in a row after which a thread pauses. It probably waits for a file.
-const IN_A_ROW: u32 = 1_000;
+const MAX_CONSECUTIVE_STATS: u32 = 1_000;
 
 /// The files that a program has opened for writing, the latest first.
 #[derive(Default)]
@@ -108,7 +108,7 @@ impl WrittenFiles {
             state,
             changed,
         });
-        self.0.truncate(KNOWN);
+        self.0.truncate(MAX_FILES);
         if let Some(file) = self.0.get_mut(WATCHED) {
             file.handle = None;
         }
@@ -146,8 +146,8 @@ impl WrittenFiles {
             },
             now,
         );
-        let time = memory::time(vdso::shows(0, file.changed), 1);
-        let today = (vdso::shows(0, now) / 1_000_000_000) as u64;
+        let time = memory::time(vdso::clock_value(0, file.changed), 1);
+        let today = (vdso::clock_value(0, now) / 1_000_000_000) as u64;
         // The real time is years ahead. The program itself has set a time stamp that is nearer to its own
         // time, or in the real future.
         let real = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
@@ -176,7 +176,7 @@ impl Tracer {
     }
 
     /// Handles a thread at the end of `open`.
-    pub(in crate::tracer) fn has_opened(&mut self, tid: Pid, result: i64) -> io::Result<()> {
+    pub(in crate::tracer) fn handle_open_exit(&mut self, tid: Pid, result: i64) -> io::Result<()> {
         let Some(pid) = self.task(tid).map(|task| task.process) else {
             return Ok(());
         };
@@ -188,7 +188,7 @@ impl Tracer {
                 .written
                 .add(&format!("/proc/{tid}/fd/{result}"), self.now)
         {
-            self.is_unrepeatable(&format!("a file shows its real time stamps: {error}"));
+            self.mark_unrepeatable(&format!("a file shows its real time stamps: {error}"));
         }
         if self.needs_filter(pid)
             && let Some(process) = self.process(pid)
@@ -196,17 +196,17 @@ impl Tracer {
             process.stops_at_stat = true;
             let mut thread = Borrowed::new(tid)?;
             filter::extend(&mut thread, STATS, process.page)?;
-            thread.give_back()?;
+            thread.restore()?;
         }
         Ok(())
     }
 
     /// Executes one of [`STATS`]. The thread runs on, as it does in a program that writes no file.
     pub(super) fn stat(&mut self, tid: Pid, pid: Pid, begun: &Registers) -> io::Result<()> {
-        still_there(ptrace::syscall(tid, None))?;
+        ignore_killed(ptrace::syscall(tid, None))?;
         match stops::wait_for(tid)? {
             Stop::Call => {}
-            stop => return self.see_to(tid, stop),
+            stop => return self.handle_stop(tid, stop),
         }
         let end = Registers::of(tid)?;
         if end.result() == 0 {
@@ -215,11 +215,11 @@ impl Tracer {
         let pause = self.pause(end);
         if let Some(task) = self.task(tid) {
             task.stats += 1;
-            if task.stats == IN_A_ROW {
+            if task.stats == MAX_CONSECUTIVE_STATS {
                 task.state = State::Waits(Box::new(pause));
                 return Ok(());
             }
         }
-        still_there(ptrace::cont(tid, None))
+        ignore_killed(ptrace::cont(tid, None))
     }
 }

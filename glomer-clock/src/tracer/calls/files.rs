@@ -11,19 +11,21 @@ use rustix::fs::{FileType, OFlags, SeekFrom, fcntl_getfl, fstat, major, minor, s
 use rustix::net::sockopt::{Timeout, socket_timeout};
 use rustix::process::{PidfdGetfdFlags, pidfd_getfd};
 
-use super::{Answer, Call};
+use super::{Answer, Call, cores};
 use crate::tracer::tasks::{Awaited, Files, For};
 use crate::tracer::{Tracer, memory, vdso};
 
 /// The major device number of `/dev/random` and `/dev/urandom`.
 const MEMORY_DEVICES: u32 = 1;
+/// The largest size of a memory page, in bytes.
+const LARGEST_PAGE: i64 = 64 << 10;
 
 impl Tracer {
     /// Returns a file of a process.
     pub(in crate::tracer) fn file(&mut self, pid: Pid, number: u64) -> Option<OwnedFd> {
         let process = self.process(pid)?;
         let number = Some(number as i32).filter(|number| *number >= 0)?;
-        pidfd_getfd(&process.handle, number, PidfdGetfdFlags::empty()).ok()
+        pidfd_getfd(process.handle.as_ref()?, number, PidfdGetfdFlags::empty()).ok()
     }
 
     /// Returns the signals that files report to a process. Only the process itself can see them
@@ -71,8 +73,12 @@ impl Tracer {
         let about = fstat(&file)?;
         let is_read = call.number == libc::SYS_read;
         match FileType::from_raw_mode(about.st_mode) {
-            // The files of `/proc` report a size of 0.
-            FileType::RegularFile if about.st_size == 0 && is_read => self.read_proc(call, &file),
+            // The files of `/proc` report a size of 0, and most of `/sys` that of a page.
+            FileType::RegularFile
+                if is_read && about.st_blocks == 0 && about.st_size <= LARGEST_PAGE =>
+            {
+                self.read_kernel_file(call, &file)
+            }
             FileType::RegularFile | FileType::Directory | FileType::BlockDevice => Ok(Answer::Call),
             FileType::CharacterDevice
                 if is_read
@@ -111,17 +117,21 @@ impl Tracer {
         Ok(Answer::Wait(For::Files(Files { files, signals }), until))
     }
 
-    /// Reads a file about time or with random bytes for a process. The kernel reads all other files.
-    fn read_proc(&mut self, call: &Call, file: &OwnedFd) -> io::Result<Answer> {
+    /// Reads a file about time, cores or random bytes for a process. The kernel reads all other
+    /// files.
+    fn read_kernel_file(&mut self, call: &Call, file: &OwnedFd) -> io::Result<Answer> {
         let path = fs::read_link(format!("/proc/self/fd/{}", file.as_raw_fd()))?;
         let text = match path.to_str() {
             Some("/proc/uptime") => {
-                let hundredths = vdso::shows(7, self.now) / 10_000_000;
+                let hundredths = vdso::clock_value(7, self.now) / 10_000_000;
                 let (seconds, rest) = (hundredths / 100, hundredths % 100);
                 format!("{seconds}.{rest:02} {seconds}.{rest:02}\n")
             }
             Some("/proc/sys/kernel/random/uuid") if tell(file)? == 0 => self.uuid(),
-            _ => return Ok(Answer::Call),
+            path => match path.and_then(cores::file) {
+                Some(text) => text.to_owned(),
+                None => return Ok(Answer::Call),
+            },
         };
         let rest = text.as_bytes().get(tell(file)? as usize..).unwrap_or(b"");
         let [_, at, count, ..] = call.arguments;
@@ -136,4 +146,13 @@ impl Tracer {
 fn signals_in(line: &str) -> u64 {
     let signals = line.strip_prefix("sigmask:").map(str::trim);
     signals.map_or(0, |bits| u64::from_str_radix(bits, 16).unwrap_or(0))
+}
+
+/// Returns whether the path at this address is in the folder where JVMs share their counters.
+///
+/// A JVM names its file after its process number, which two programs with one seed have in common.
+/// The second JVM would print a warning to standard output. Without the folder, a JVM silently keeps
+/// its counters in memory.
+pub(super) fn is_jvm_counters(call: &Call, path: u64) -> bool {
+    memory::read_exact(call.pid, path).is_ok_and(|start| &start == b"/tmp/hsperfdata_")
 }

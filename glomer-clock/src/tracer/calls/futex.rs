@@ -59,7 +59,7 @@ impl Tracer {
         }
         let time = memory::read_time(call.pid, at, 1)?;
         self.catch_up(call.pid);
-        Ok(Some(time.saturating_sub(vdso::shows(clock, 0))))
+        Ok(Some(time.saturating_sub(vdso::clock_value(clock, 0))))
     }
 
     /// Locks a mutex with priorities. It contains the number of the thread that holds it.

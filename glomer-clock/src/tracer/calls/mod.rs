@@ -3,6 +3,7 @@
 mod alarms;
 mod children;
 mod clocks;
+mod cores;
 mod file_times;
 mod files;
 mod futex;
@@ -20,7 +21,7 @@ use nix::unistd::Pid;
 
 use super::arch::{Registers, old};
 use super::tasks::{For, Resume, State, Task, Wait};
-use super::{Tracer, memory, still_there, stops};
+use super::{Tracer, ignore_killed, memory, stops};
 
 pub(super) use file_times::WrittenFiles;
 pub(super) use numbers::{NUMBERED, number};
@@ -29,7 +30,7 @@ pub(super) use timers::Timers;
 
 /// The number of system calls that only pass the time after which a thread pauses until the time
 /// advances. It probably waits for that.
-const IDLES: u32 = 100;
+const MAX_IDLE_CALLS: u32 = 100;
 /// The number of such calls after which the tracer looks whether other threads can read.
 const LOOK_FOR_READERS: u32 = 10;
 
@@ -68,13 +69,13 @@ fn failed(error: i32) -> Answer {
 
 impl Tracer {
     /// Handles a thread at the start of a system call that the filter selects.
-    pub(super) fn called(&mut self, tid: Pid) -> io::Result<()> {
+    pub(super) fn handle_call_entry(&mut self, tid: Pid) -> io::Result<()> {
         let Ok(mut registers) = Registers::of(tid) else {
             // The thread was killed.
             return Ok(());
         };
         let Some(task) = self.task(tid) else {
-            return still_there(ptrace::cont(tid, None));
+            return ignore_killed(ptrace::cont(tid, None));
         };
         let pid = task.process;
         task.ended = None;
@@ -128,13 +129,13 @@ impl Tracer {
             }
             // The speed of the machine must not change the order of threads.
             Answer::Call if restarts.is_some() && !is_changed => {
-                return still_there(ptrace::cont(tid, None));
+                return ignore_killed(ptrace::cont(tid, None));
             }
             Answer::CallToExit if restarts.is_some() && !is_changed => {
                 if let Some(task) = self.task(tid) {
                     task.begun = Some(registers);
                 }
-                return still_there(ptrace::syscall(tid, None));
+                return ignore_killed(ptrace::syscall(tid, None));
             }
             Answer::Call | Answer::CallToExit if is_changed => {
                 if let Some(task) = self.task(tid) {
@@ -142,7 +143,7 @@ impl Tracer {
                 }
                 let mut changed = registers;
                 changed.replace_call(call.number, call.arguments);
-                still_there(changed.set(tid))?;
+                ignore_killed(changed.set(tid))?;
                 State::Ready(Resume::TO_EXIT)
             }
             Answer::Block(limit) => {
@@ -151,7 +152,7 @@ impl Tracer {
                 }
                 let mut changed = registers;
                 changed.replace_call(call.number, without_timeout(&call));
-                still_there(changed.set(tid))?;
+                ignore_killed(changed.set(tid))?;
                 return self.block(tid, true);
             }
             Answer::Call => State::Ready(Resume::default()),
@@ -160,15 +161,15 @@ impl Tracer {
                     task.begun = Some(registers);
                     let mut changed = registers;
                     changed.replace_call(call.number, call.arguments);
-                    still_there(changed.set(tid))?;
+                    ignore_killed(changed.set(tid))?;
                 }
                 self.set(tid, State::Runs);
                 for process in &mut self.processes {
                     process.group = None;
                 }
-                still_there(ptrace::syscall(tid, None))?;
+                ignore_killed(ptrace::syscall(tid, None))?;
                 let stop = stops::wait_for(tid)?;
-                return self.see_to(tid, stop);
+                return self.handle_stop(tid, stop);
             }
             Answer::CallToExit => {
                 if let Some(task) = self.task(tid) {
@@ -178,12 +179,12 @@ impl Tracer {
             }
             Answer::Done(result) => {
                 registers.answer(result);
-                still_there(registers.set(tid))?;
+                ignore_killed(registers.set(tid))?;
                 State::Ready(Resume::default())
             }
             Answer::DoneLater(result) => {
                 registers.answer(result);
-                still_there(registers.set(tid))?;
+                ignore_killed(registers.set(tid))?;
                 State::Waits(Box::new(self.pause(registers)))
             }
             Answer::Wait(what, until) => wait(what, until, None),
@@ -209,7 +210,7 @@ impl Tracer {
                 return self.sleep(call, Some(first), third);
             }
             libc::SYS_clock_nanosleep => return self.sleep(call, None, third),
-            libc::SYS_sched_yield => return Ok(self.yields(call)),
+            libc::SYS_sched_yield => return Ok(self.handle_yield(call)),
             libc::SYS_futex => return self.futex(call),
             old::SYS_select => return self.select(call, 1_000),
             libc::SYS_pselect6 => return self.select(call, 1),
@@ -230,6 +231,8 @@ impl Tracer {
         }
         match call.number {
             libc::SYS_sysinfo => Ok(Answer::CallToExit),
+            old::SYS_open if files::is_jvm_counters(call, first) => Ok(failed(libc::EACCES)),
+            libc::SYS_openat if files::is_jvm_counters(call, second) => Ok(failed(libc::EACCES)),
             old::SYS_open => Ok(self.open(call, second)),
             libc::SYS_openat => Ok(self.open(call, third)),
             old::SYS_epoll_wait => {
@@ -286,6 +289,9 @@ impl Tracer {
                 }
                 Ok(Answer::Done(0))
             }
+            libc::SYS_sched_getaffinity => cores::affinity(call),
+            // The cores that the program names may not exist.
+            libc::SYS_sched_setaffinity => Ok(Answer::Done(0)),
             // It would show the real processor. The C library then asks with `getcpu`.
             libc::SYS_rseq => Ok(failed(libc::ENOSYS)),
 
@@ -333,7 +339,7 @@ impl Tracer {
     }
 
     /// Lets other threads run.
-    fn yields(&mut self, call: &Call) -> Answer {
+    fn handle_yield(&mut self, call: &Call) -> Answer {
         self.last = None;
         self.idle(call, Answer::Call)
     }
@@ -350,8 +356,8 @@ impl Tracer {
             // It may wait for a thread that reads. If this fails, it does so again later.
             let _ = self.wake_readers();
         }
-        let works = |task: &Task| task.is_ready() && task.idles < IDLES;
-        if idles < IDLES || idles < 100 * IDLES && self.tasks.iter().any(works) {
+        let works = |task: &Task| task.is_ready() && task.idles < MAX_IDLE_CALLS;
+        if idles < MAX_IDLE_CALLS || idles < 100 * MAX_IDLE_CALLS && self.tasks.iter().any(works) {
             return answer;
         }
         match answer {

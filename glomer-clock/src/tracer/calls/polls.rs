@@ -167,7 +167,8 @@ impl Tracer {
     /// Writes the remaining time of a wait, if its call returns it.
     fn write_rest(&self, pid: Pid, wait: &Wait) -> io::Result<()> {
         if let Some(until) = wait.until
-            && let Some((at, unit)) = Self::rest(wait.registers.call(), wait.registers.arguments())
+            && let Some((at, unit)) =
+                Self::remaining_time_argument(wait.registers.call(), wait.registers.arguments())
         {
             memory::write(pid, at, &memory::time((until - self.now).max(0), unit))?;
         }
@@ -175,7 +176,10 @@ impl Tracer {
     }
 
     /// Returns where a system call returns the remaining time, and its unit.
-    pub(in crate::tracer) fn rest(call: i64, arguments: [u64; 6]) -> Option<(u64, i64)> {
+    pub(in crate::tracer) fn remaining_time_argument(
+        call: i64,
+        arguments: [u64; 6],
+    ) -> Option<(u64, i64)> {
         let (index, unit) = match call {
             libc::SYS_nanosleep => (1, 1),
             libc::SYS_clock_nanosleep if arguments[1] & 1 == 0 => (3, 1),
@@ -221,7 +225,7 @@ fn finish_events(pid: Pid, files: &Files, arguments: [u64; 6]) -> io::Result<i64
 
 fn finish_poll(pid: Pid, files: &Files, arguments: [u64; 6]) -> io::Result<i64> {
     let [at, count, ..] = arguments;
-    let mut found = look_at(files)?.into_iter();
+    let mut found = ready_events(files)?.into_iter();
     let mut bytes = read(pid, at, 8 * count)?;
     let mut ready = 0;
     for (number, _, result) in entries(&mut bytes) {
@@ -239,7 +243,7 @@ fn finish_poll(pid: Pid, files: &Files, arguments: [u64; 6]) -> io::Result<i64> 
 
 fn finish_select(pid: Pid, files: &Files, arguments: [u64; 6]) -> io::Result<i64> {
     let count = arguments[0];
-    let mut found = look_at(files)?.into_iter();
+    let mut found = ready_events(files)?.into_iter();
     let mut ready = 0;
     for (at, _, ends) in sets(arguments) {
         let mut bits = read(pid, at, size_of_set(count))?;
@@ -257,7 +261,7 @@ fn finish_select(pid: Pid, files: &Files, arguments: [u64; 6]) -> io::Result<i64
 }
 
 /// Returns the events of files.
-fn look_at(files: &Files) -> io::Result<Vec<u16>> {
+fn ready_events(files: &Files) -> io::Result<Vec<u16>> {
     let files = files.files.iter();
     let mut files: Vec<PollFd<'_>> = files
         .map(|waited| PollFd::new(&waited.file, waited.events))

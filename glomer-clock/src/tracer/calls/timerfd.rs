@@ -12,7 +12,7 @@ use nix::libc;
 use nix::unistd::Pid;
 use rustix::time::{Itimerspec, TimerfdTimerFlags, Timespec, timerfd_gettime, timerfd_settime};
 
-use super::alarms::both;
+use super::alarms::encode_timer;
 use super::{Answer, Call, failed};
 use crate::tracer::wakes::is_readable;
 use crate::tracer::{Tracer, memory, vdso};
@@ -49,7 +49,7 @@ impl Tracer {
         }
         self.catch_up(call.pid);
         if old != 0 {
-            memory::write(call.pid, old, &self.left(Some(id)))?;
+            memory::write(call.pid, old, &self.remaining(Some(id)))?;
         }
         let is_absolute = flags & libc::TFD_TIMER_ABSTIME as u64 != 0;
         let due = (time > 0).then(|| self.deadline(time, is_absolute));
@@ -80,18 +80,18 @@ impl Tracer {
         let [number, at, ..] = call.arguments;
         let file = self.file(call.pid, number);
         self.catch_up(call.pid);
-        let left = self.left(file.and_then(|file| id_of(&file)));
+        let left = self.remaining(file.and_then(|file| id_of(&file)));
         memory::write(call.pid, at, &left)?;
         Ok(Answer::Done(0))
     }
 
     /// Returns the interval of a timer and the remaining time.
-    fn left(&self, id: Option<i64>) -> [u8; 32] {
+    fn remaining(&self, id: Option<i64>) -> [u8; 32] {
         let mut timers = self.timers.files.iter();
         let timer = timers.find(|timer| Some(timer.id) == id);
         let interval = timer.map_or(0, |timer| timer.interval);
         let left = timer.and_then(|timer| timer.due);
-        both(interval, left.map_or(0, |due| (due - self.now).max(1)), 1)
+        encode_timer(interval, left.map_or(0, |due| (due - self.now).max(1)), 1)
     }
 
     /// Expires the timers that are due. Returns whether there were any.
@@ -131,7 +131,7 @@ impl Tracer {
         if let Some(file) = self.file(pid, number).filter(is_it) {
             return Some(file);
         }
-        let alive = self.processes.iter().filter(|process| !process.is_dead);
+        let alive = self.processes.iter().filter(|process| !process.is_dead());
         let alive: Vec<Pid> = alive.map(|process| process.pid).collect();
         for pid in alive {
             for entry in fs::read_dir(format!("/proc/{pid}/fd"))

@@ -9,7 +9,7 @@ use nix::libc;
 use nix::sys::ptrace;
 use nix::unistd::Pid;
 
-use super::alarms::both;
+use super::alarms::encode_timer;
 use super::timerfd::FileTimer;
 use super::{Answer, Call};
 use crate::tracer::arch::Registers;
@@ -83,7 +83,7 @@ impl Tracer {
             .and_then(|timer| timer.due)
             .map_or(0, |due| (due - now).max(1));
         let interval = timer.map_or(0, |timer| timer.interval);
-        memory::write(call.pid, at, &both(interval, left, 1))?;
+        memory::write(call.pid, at, &encode_timer(interval, left, 1))?;
         Ok(Answer::Done(0))
     }
 
@@ -125,7 +125,7 @@ impl Tracer {
             return Ok(());
         };
         let at = page + vdso::FREE;
-        memory::write(pid, at, &both(0, 1, 1))?;
+        memory::write(pid, at, &encode_timer(0, 1, 1))?;
         let before = self.pending(pid);
         let arguments = [id, 0, at, 0, 0, 0];
         if self.call_for(pid, libc::SYS_timer_settime, arguments)? {
@@ -155,7 +155,7 @@ impl Tracer {
             let wait = task.wait().map(|wait| &wait.what);
             task.process == pid
                 && wait.is_some_and(|it| {
-                    !matches!(it, For::Pause | For::Loop { .. } | For::Borrower(_))
+                    !matches!(it, For::Pause | For::Loop { .. } | For::VforkChild(_))
                 })
         });
         let Some(task) = task else {
@@ -174,13 +174,13 @@ impl Tracer {
         match stops::wait_for(tid)? {
             Stop::Call => {}
             stop => {
-                self.see_to(tid, stop)?;
+                self.handle_stop(tid, stop)?;
                 return Ok(false);
             }
         }
         if let (Some(until), Some((at, unit))) = (
             wait.until,
-            Self::rest(wait.registers.call(), wait.registers.arguments()),
+            Self::remaining_time_argument(wait.registers.call(), wait.registers.arguments()),
         ) {
             memory::write(pid, at, &memory::time((until - self.now).max(0), unit))?;
         }

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 use tokio::time::timeout;
 
-use super::{PATIENCE, Running, Server};
+use super::{Running, Server, TIMEOUT};
 
 /// The command of the Python node.
 pub(crate) const PLAIN: [&str; 2] = [
@@ -91,7 +91,7 @@ impl TestClient {
             assert_eq!(answers.next().await.unwrap().payload, "back");
             then();
             let answers = answers.take(times).collect::<Vec<_>>();
-            let answers = timeout(PATIENCE, answers).await.expect("a reply to each");
+            let answers = timeout(TIMEOUT, answers).await.expect("a reply to each");
             for answer in answers {
                 assert!(!answer.payload.is_empty(), "no subscriber");
             }

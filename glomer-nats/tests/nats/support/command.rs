@@ -14,7 +14,7 @@ use tokio::time::timeout;
 use wait_timeout::ChildExt;
 
 /// The time limit for everything. It is far longer than necessary.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(30);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The output of a command that has ended.
 #[derive(Debug)]
@@ -28,15 +28,12 @@ pub(crate) struct Output {
 pub(crate) fn until(what: &str, mut condition: impl FnMut() -> bool) {
     let start = Instant::now();
     while !condition() {
-        assert!(
-            start.elapsed() < PATIENCE,
-            "not within {PATIENCE:?}: {what}"
-        );
+        assert!(start.elapsed() < TIMEOUT, "not within {TIMEOUT:?}: {what}");
     }
 }
 
 /// Removes variables from the environment that select a server or colors.
-fn alone(command: &mut Command) -> &mut Command {
+fn clean_environment(command: &mut Command) -> &mut Command {
     command.env_remove("NATS_URL").env("NO_COLOR", "1")
 }
 
@@ -59,11 +56,11 @@ impl Output {
     /// Runs the command to its end.
     pub(crate) fn of(args: &[&str]) -> Self {
         let mut command = glomer_nats(args);
-        alone(&mut command);
+        clean_environment(&mut command);
         let mut command = tokio::process::Command::from(command);
         command.kill_on_drop(true);
         let output = Runtime::new().unwrap().block_on(async {
-            let ended = timeout(4 * PATIENCE, command.output()).await;
+            let ended = timeout(4 * TIMEOUT, command.output()).await;
             ended.unwrap_or_else(|_| panic!("the command did not end: {args:?}"))
         });
         let output = output.unwrap();
@@ -100,7 +97,7 @@ impl Running {
 
     /// Starts another command.
     pub(crate) fn of(mut command: Command) -> Self {
-        let mut child = alone(&mut command)
+        let mut child = clean_environment(&mut command)
             .stderr(Stdio::piped())
             .stdout(Stdio::piped())
             .spawn()
@@ -129,7 +126,7 @@ impl Running {
         let (printed, over) = self
             .printed
             .more
-            .wait_timeout_while(printed, PATIENCE, |printed| !printed.contains(text))
+            .wait_timeout_while(printed, TIMEOUT, |printed| !printed.contains(text))
             .unwrap();
         assert!(
             !over.timed_out(),
@@ -148,7 +145,7 @@ impl Running {
 
     /// Waits for the end, and returns the exit code, or `None` if a signal ended it.
     pub(crate) fn ends(&mut self) -> Option<i32> {
-        let ended = self.child.wait_timeout(4 * PATIENCE).unwrap();
+        let ended = self.child.wait_timeout(4 * TIMEOUT).unwrap();
         ended.expect("the command ends").code()
     }
 }

@@ -7,11 +7,12 @@ use std::hash::{BuildHasher, RandomState};
 use std::net::TcpListener;
 use std::process::Command;
 use std::sync::Mutex;
+use std::time::Duration;
 
 use nix::sys::signal::Signal;
 use tempfile::TempDir;
 
-use super::Running;
+use super::{Running, delayed};
 
 /// An address that other hosts cannot reach.
 const LOOPBACK: &str = "127.0.0.1";
@@ -71,13 +72,27 @@ impl Server {
 
     /// Starts a cluster of servers with more options.
     pub(crate) fn cluster_with(count: usize, more: &[&str]) -> Option<Vec<Self>> {
+        Self::linked(count, more, None)
+    }
+
+    /// Starts a cluster of servers with this delay between them, in each direction.
+    pub(crate) fn slow_cluster(count: usize, delay: Duration) -> Option<Vec<Self>> {
+        Self::linked(count, &[], Some(delay))
+    }
+
+    fn linked(count: usize, more: &[&str], delay: Option<Duration>) -> Option<Vec<Self>> {
         if !available() {
             return None;
         }
         let routes: Vec<String> = (0..count)
             .map(|_| format!("nats://127.0.0.1:{}", free_port()))
             .collect();
-        let all = routes.join(",");
+        let advertise = |route: &String| match delay {
+            Some(delay) => delayed(route, delay),
+            None => route.replace("nats://", ""),
+        };
+        let advertised: Vec<String> = routes.iter().map(advertise).collect();
+        let all = format!("nats://{}", advertised.join(",nats://"));
         // A unique name keeps servers of other tests out, if they use the same ports.
         let cluster = format!("tested-{:x}", random());
         let member = |(number, route): (usize, &String)| {
@@ -86,6 +101,7 @@ impl Server {
                 ("--name", &name),
                 ("--cluster_name", &cluster),
                 ("--cluster", route),
+                ("--cluster_advertise", &advertised[number]),
                 ("--routes", &all),
             ];
             let options = options.map(|(option, value)| [option.to_owned(), value.clone()]);
@@ -116,6 +132,13 @@ impl Server {
     /// Pauses the process, which keeps its connections but sends nothing.
     pub(crate) fn pause(&self) {
         self.process.as_ref().unwrap().signal(Signal::SIGSTOP);
+    }
+
+    /// Ends the process in lame duck mode, and waits for its end.
+    pub(crate) fn end_as_lame_duck(&mut self) {
+        let mut process = self.process.take().unwrap();
+        process.signal(Signal::SIGUSR2);
+        process.ends();
     }
 
     /// Kills the process, like a power failure.

@@ -1,15 +1,16 @@
 //! Finds out whether the programs of a command speak the clock protocol.
 
-use std::fs::{self, File};
+use std::fs;
 use std::io;
 use std::path::{Path, absolute};
-use std::process::Stdio;
 use std::sync::OnceLock;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use glomer_clock::{Program, Turn};
+use glomer_clock::Error;
 use serde_json::Value;
 
+use super::trial::{Response, Trial};
 use super::{RunControl, StateUse, run_as};
 use crate::drivers::logs::STDERR_LINES;
 use crate::drivers::process::{Launch, describe};
@@ -82,11 +83,20 @@ pub fn run_any(
         return Ok(run);
     };
     // Nodes have another current directory.
-    let trial = absolute(logs.with_extension("trial"))?;
-    fs::create_dir_all(&trial)?;
-    let support = detect(launch, &trial);
-    let last_output = last_lines(&trial.join(LOG), STDERR_LINES);
-    fs::remove_dir_all(trial)?;
+    let folder = absolute(logs.with_extension("trial"))?;
+    fs::create_dir_all(&folder)?;
+    let trial = Trial {
+        launch,
+        folder: &folder,
+        interrupt: control.interrupt,
+    };
+    let support = detect(&trial);
+    let last_output = last_lines(&trial.log(), STDERR_LINES);
+    fs::remove_dir_all(&folder)?;
+    if control.interrupt.load(Ordering::Relaxed) {
+        run.problem = Some(Problem::interrupted());
+        return Ok(run);
+    }
     let support = match support? {
         Ok(support) => support,
         Err(failure) => {
@@ -125,46 +135,55 @@ fn is_of_node(line: &[u8]) -> bool {
     wire::read(line, |message| message.dest == "c0").unwrap_or(true)
 }
 
-/// Name of the file for the standard error of a program under trial.
-const LOG: &str = "log";
+const CLOCK_TURN: &str = concat!(
+    r#"{"src":"clock","dest":"n0","body":{"type":"clock","msg_id":1,"now":0,"messages":0,"seed":0}}"#,
+    "\n"
+);
+const INIT: &str = concat!(
+    r#"{"src":"c0","dest":"n0","body":{"type":"init","msg_id":1,"node_id":"n0","node_ids":["n0"]}}"#,
+    "\n"
+);
+
+/// The kind of a program. If it is not a node, what it did instead: it ended, or wrote something in
+/// its first turn.
+type Detected = Result<ClockSupport, Option<FirstTurnFailure>>;
 
 /// Starts a program that did not end its first turn in time, and finds out whether it is slow, or a
-/// node that does not speak the clock protocol. If neither is true, returns what the program did
-/// instead: it ended, or wrote something in its first turn.
+/// node that does not speak the clock protocol.
 ///
 /// # Errors
-/// If no program can run in virtual time on this machine.
-fn detect(
-    launch: &Launch,
-    folder: &Path,
-) -> io::Result<Result<ClockSupport, Option<FirstTurnFailure>>> {
-    let first_turn = |line: &str| -> io::Result<Turn> {
-        let log = File::create(folder.join(LOG))?;
-        let mut program = Program::spawn_with(launch.command(folder), 0, Stdio::from(log))?;
-        let turn = program.turn(Duration::ZERO, format!("{line}\n").as_bytes());
-        // If a program does not rest, the run reports that later, with the name of the node.
-        Ok(turn.unwrap_or_default())
+/// If the program is such a node, and this machine cannot run it in virtual time.
+fn detect(trial: &Trial<'_>) -> io::Result<Detected> {
+    let no_tracer = match trial.traced(CLOCK_TURN)? {
+        Ok(clock) => return classify(&clock, || Ok(trial.traced(INIT)??)),
+        Err(error @ (Error::Unsupported | Error::Forbidden { .. })) => error,
+        Err(error) => return Err(error.into()),
     };
-    let clock_turn = first_turn(
-        r#"{"src":"clock","dest":"n0","body":{"type":"clock","msg_id":1,"now":0,"messages":0,"seed":0}}"#,
-    )?;
-    let mut lines = clock_turn.output.split(|byte| *byte == b'\n');
+    // A node that ignores the turn replies to `init`, so the trial need not wait for its timeout.
+    let is_reply = |line: &[u8]| is_clock_reply(line) || is_of_node(line);
+    let clock = trial.in_real_time(&[CLOCK_TURN, INIT].concat(), is_reply)?;
+    match classify(&clock, || trial.in_real_time(INIT, is_of_node))? {
+        Ok(ClockSupport::None) => Err(no_tracer.into()),
+        detected => Ok(detected),
+    }
+}
+
+/// Returns the kind of a program from its responses to a first turn and to `init`.
+fn classify(clock: &Response, init: impl FnOnce() -> io::Result<Response>) -> io::Result<Detected> {
+    let mut lines = clock.output.split(|byte| *byte == b'\n');
     if lines.any(is_clock_reply) {
         return Ok(Ok(ClockSupport::ClockProtocol));
     }
-    let init_turn = first_turn(
-        r#"{"src":"c0","dest":"n0","body":{"type":"init","msg_id":1,"node_id":"n0","node_ids":["n0"]}}"#,
-    )?;
-    let output = init_turn.output.trim_ascii_end();
-    let mut lines = output.split(|byte| *byte == b'\n');
-    if init_turn.exit.is_none() && lines.any(is_of_node) {
-        return Ok(Ok(ClockSupport::None));
-    }
-    if let Some(status) = init_turn.exit {
+    let init = init()?;
+    if let Some(status) = init.exit {
         let status = describe(status);
         return Ok(Err(Some(FirstTurnFailure::Ended { status })));
     }
-    let line = clock_turn.output.split(|byte| *byte == b'\n').next();
+    let mut lines = init.output.trim_ascii_end().split(|byte| *byte == b'\n');
+    if lines.any(is_of_node) {
+        return Ok(Ok(ClockSupport::None));
+    }
+    let line = clock.output.split(|byte| *byte == b'\n').next();
     let line = line.filter(|line| !line.is_empty()).map(excerpt);
     Ok(Err(line.map(|line| FirstTurnFailure::Wrote { line })))
 }

@@ -10,6 +10,7 @@ mod nodes;
 mod state_checks;
 mod state_lines;
 mod traced;
+mod trial;
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -29,7 +30,8 @@ use super::deliveries::DelayedDeliveries;
 use super::disks::Disks;
 use super::logs::{LOG, NodeLogs};
 use super::node_names;
-use super::process::{self, Launch, OneCore};
+use super::open_files::{OpenFiles, PER_NODE, PER_TRACED_NODE};
+use super::process::{Launch, OneCore};
 use super::progress::Progress;
 use super::run::{Run, Timing};
 use super::spool::Spool;
@@ -103,7 +105,15 @@ fn run_as(
     super::fits(&plan, Needs::VirtualTime)?;
     let _core = OneCore::bind();
     let names = node_names(&plan)?;
-    process::allow_open_files(names.len());
+    let per_node = match support {
+        ClockSupport::ClockProtocol | ClockSupport::Unknown => PER_NODE,
+        ClockSupport::None => PER_TRACED_NODE,
+    };
+    let _files = OpenFiles::reserve(names.len(), per_node, |text| {
+        if let Some(progress) = &control.progress {
+            progress.print_always(text);
+        }
+    });
     let disks = Disks::new(folder, &names)?;
     let spool = Spool::new(folder, &plan);
     let logs = NodeLogs::new(folder, &names)?;

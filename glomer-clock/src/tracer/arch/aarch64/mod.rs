@@ -162,6 +162,11 @@ impl Registers {
         Some(after)
     }
 
+    /// Does nothing, because a program cannot see a single step on this processor.
+    pub(in crate::tracer) fn hide_step(&mut self, _: &Registers, _: Pid) -> std::io::Result<()> {
+        Ok(())
+    }
+
     /// Returns whether two states of a thread are the same, apart from registers for floating-point
     /// numbers.
     pub(in crate::tracer) fn equals(&self, other: &Registers) -> bool {

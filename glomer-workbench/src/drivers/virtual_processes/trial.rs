@@ -1,0 +1,84 @@
+//! Starts a program outside of a run, to see how it responds to its first lines.
+
+use std::fs::File;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::process::{ExitStatus, Stdio};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use glomer_clock::{Error, Program, TURN_LIMIT};
+
+use crate::drivers::process::{LINE_LIMIT, Launch, NodeProcess, ReadState};
+
+/// Interval at which a trial in real time looks at the program.
+const LOOK_INTERVAL: Duration = Duration::from_millis(10);
+
+/// A program to try out.
+pub(super) struct Trial<'a> {
+    pub(super) launch: &'a Launch,
+    /// The folder for its disk and its log.
+    pub(super) folder: &'a Path,
+    pub(super) interrupt: &'a AtomicBool,
+}
+
+/// The output of a program, and its status if it has ended.
+#[derive(Default)]
+pub(super) struct Response {
+    pub(super) output: Vec<u8>,
+    pub(super) exit: Option<ExitStatus>,
+}
+
+impl Trial<'_> {
+    /// Returns the file with the standard error of the last start.
+    pub(super) fn log(&self) -> PathBuf {
+        self.folder.join("log")
+    }
+
+    /// Runs the program under `glomer-clock` until it waits. The inner error says why that is
+    /// impossible.
+    pub(super) fn traced(&self, input: &str) -> io::Result<Result<Response, Error>> {
+        let log = Stdio::from(File::create(self.log())?);
+        let program = Program::spawn_with(self.launch.command(self.folder), 0, log);
+        Ok(program.map(|mut program| {
+            // If a program does not rest, the run reports that later, with the name of the node.
+            let turn = program.turn(Duration::ZERO, input.as_bytes());
+            let turn = turn.unwrap_or_default();
+            Response {
+                output: turn.output,
+                exit: turn.exit,
+            }
+        }))
+    }
+
+    /// Runs the program until it writes a line that `is_last` accepts, it ends, or the timeout of a
+    /// turn has passed.
+    pub(super) fn in_real_time(
+        &self,
+        input: &str,
+        is_last: impl Fn(&[u8]) -> bool,
+    ) -> io::Result<Response> {
+        let log = File::create(self.log())?;
+        let mut process = NodeProcess::spawn(self.launch, self.folder, log)?;
+        process.output().extend_from_slice(input.as_bytes());
+        process.flush();
+        let (began, mut buffer) = (Instant::now(), Vec::new());
+        let mut response = Response::default();
+        while began.elapsed() < TURN_LIMIT && !self.interrupt.load(Ordering::Relaxed) {
+            // Look at the status first, so that the output before the end is read, too.
+            response.exit = process.exit_status();
+            let mut is_done = response.exit.is_some();
+            let state = process.read_lines(&mut buffer, |line| {
+                is_done |= is_last(line);
+                response.output.extend_from_slice(line);
+                response.output.push(b'\n');
+            });
+            if is_done || state == ReadState::TooLong || response.output.len() > LINE_LIMIT {
+                break;
+            }
+            thread::sleep(LOOK_INTERVAL);
+        }
+        Ok(response)
+    }
+}

@@ -1,0 +1,143 @@
+//! The command on other machines: with many cores, few open files, or without `ptrace`.
+
+use std::fs;
+use std::io::Read;
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Output, Stdio};
+use std::sync::mpsc;
+use std::thread;
+use std::time::Duration;
+
+use glomer_tests::place::{Place, stderr};
+
+const COMMAND: &str = env!("CARGO_BIN_EXE_workbench");
+const FLOOD: &str = env!("CARGO_BIN_EXE_flood");
+
+fn script(place: &Place, text: &str) -> PathBuf {
+    let path = place.0.path().join("node");
+    fs::write(&path, text).unwrap();
+    fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).unwrap();
+    path
+}
+
+#[test]
+fn a_search_with_many_jobs_stays_within_the_limit_of_open_files() {
+    let place = Place::new();
+    let options =
+        "--node-count 12 --time-limit 1 --rate 5 --latency 10 --seed 1 --runs 16 --jobs 16";
+    let search = place.command(Path::new(FLOOD), options);
+    // The command can raise the first limit, but not the second.
+    for (limit, is_hard) in [("-Sn", false), ("-n", true)] {
+        let output = Command::new("sh")
+            .args(["-c", &format!(r#"ulimit {limit} 256 && exec "$0" "$@""#)])
+            .arg(search.get_program())
+            .args(search.get_args())
+            .current_dir(place.0.path())
+            .output()
+            .unwrap();
+        let printed = stderr(&output);
+        assert!(printed.contains("16 runs: 16 valid"), "{printed}");
+        if is_hard {
+            let warning = "permits only 256 open files";
+            assert_eq!(printed.matches(warning).count(), 1, "{printed}");
+        }
+    }
+}
+
+/// A node that outlives its input, with two children. On Linux, the second one leaves the process
+/// group. All hold a named pipe open as long as they live.
+const PARENT: &str = r#"#!/bin/sh
+exec 3>"$1"
+sleep 600 &
+$(command -v setsid) sh -c 'echo >&3; exec sleep 600' &
+exec sleep 600
+"#;
+
+#[test]
+fn nodes_and_their_children_end_with_a_killed_command() {
+    let place = Place::new();
+    let alive = place.0.path().join("alive");
+    assert!(
+        Command::new("mkfifo")
+            .arg(&alive)
+            .status()
+            .unwrap()
+            .success()
+    );
+    let mut run = Command::new(COMMAND)
+        .args("test -w echo --node-count 1 --bin".split(' '))
+        .args([&script(&place, PARENT), Path::new("--"), &alive])
+        .current_dir(place.0.path())
+        .stderr(Stdio::null())
+        .spawn()
+        .unwrap();
+    let (ended, has_ended) = mpsc::channel();
+    thread::spawn(move || {
+        let mut nodes = fs::File::open(alive).unwrap();
+        nodes.read_exact(&mut [0]).unwrap();
+        run.kill().unwrap();
+        run.wait().unwrap();
+        ended.send(nodes.read_to_end(&mut Vec::new()).unwrap())
+    });
+    assert_eq!(has_ended.recv_timeout(Duration::from_secs(120)), Ok(0));
+}
+
+/// Runs a short test of a node where `glomer-clock` is not available, as on macOS or in Docker.
+fn without_tracer(place: &Place, node: &str) -> Output {
+    let mut test = place.command(
+        &script(place, node),
+        "--node-count 1 --time-limit 1 --seed 1",
+    );
+    // The filter applies to one thread and to the processes that it starts.
+    let run = thread::spawn(move || {
+        #[cfg(target_os = "linux")]
+        {
+            use seccompiler::{BpfProgram, SeccompAction, SeccompFilter, apply_filter};
+
+            let (allow, forbid) = (SeccompAction::Allow, SeccompAction::Errno(1));
+            let here = std::env::consts::ARCH.try_into().unwrap();
+            let filter =
+                SeccompFilter::new([(libc::SYS_ptrace, vec![])].into(), allow, forbid, here);
+            apply_filter(&BpfProgram::try_from(filter.unwrap()).unwrap()).unwrap();
+        }
+        test.output().unwrap()
+    });
+    run.join().unwrap()
+}
+
+#[test]
+fn a_node_that_starts_slowly_needs_no_tracer() {
+    // `cat` empties the pipe at once, so the node seems to have read its turn, as always on macOS.
+    let node = format!("#!/bin/sh\ncat | {{ sleep 1; exec '{FLOOD}'; }}\n");
+    let output = without_tracer(&Place::new(), &node);
+    assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
+}
+
+#[test]
+fn without_a_tracer_a_node_that_fails_at_its_start_shows_its_output() {
+    let node = "#!/bin/sh\necho 'panicked: no config' >&2\nexit 101\n";
+    let printed = stderr(&without_tracer(&Place::new(), node));
+    assert!(
+        printed.contains("n0 ended at its start: exit code 101"),
+        "{printed}"
+    );
+    assert!(printed.contains("panicked: no config"), "{printed}");
+    assert!(!printed.contains("virtual time"), "{printed}");
+}
+
+#[test]
+fn without_a_tracer_a_node_without_the_clock_protocol_is_refused() {
+    let reply = r#"{"src":"n0","dest":"c0","body":{"type":"init_ok","in_reply_to":1}}"#;
+    // Libraries ignore a message of an unknown type, or end.
+    for unknown in [":", "exit 1"] {
+        let node = format!(
+            "#!/bin/sh\nwhile read -r line; do\n\
+             case $line in *init*) echo '{reply}' ;; *) {unknown} ;; esac\ndone\n"
+        );
+        let output = without_tracer(&Place::new(), &node);
+        let printed = stderr(&output);
+        assert_eq!(output.status.code(), Some(255), "{printed}");
+        assert!(printed.contains("(--clock real)"), "{printed}");
+    }
+}
