@@ -212,6 +212,18 @@ impl Reason {
         self
     }
 
+    /// Returns whether the last line says that Maelstrom would accept this.
+    #[doc(hidden)]
+    pub fn is_accepted_by_maelstrom(&self) -> bool {
+        self.is_accepted_by_maelstrom
+    }
+
+    /// Removes that line.
+    #[doc(hidden)]
+    pub fn forget_maelstrom(&mut self) {
+        self.is_accepted_by_maelstrom = false;
+    }
+
     /// Sets the text that groups runs that fail in the same way. Needed only if their headlines
     /// differ in more than numbers.
     #[must_use]

@@ -32,7 +32,6 @@ fn every_seed_runs_once() {
         assert!(seen.lock().unwrap().insert(seed), "{seed} ran twice");
     });
     assert_eq!(seen.into_inner().unwrap(), (0..100).collect());
-    check([], |_| panic!("no seed must run"));
 }
 
 #[test]
@@ -104,4 +103,54 @@ fn an_environment_variable_selects_one_seed() {
     assert!(!output.status.success());
     let expected = "GLOMER_SEED=the last one: not a seed; give a number such as 42";
     assert!(text.contains(expected), "{text}");
+}
+
+#[test]
+#[should_panic(expected = "`check` got no seeds")]
+fn a_check_without_seeds_fails() {
+    check([], |_| {});
+}
+
+#[test]
+#[ignore = "another test runs it in a process of its own, and reads its warnings"]
+fn idle_faults() {
+    let mut cluster = Cluster::<()>::new(2).start();
+    cluster.drop_next("n0", "n1", "Double");
+    cluster.delay_next("n0", "n1", "double", std::time::Duration::ZERO);
+    let _ = cluster.hold_next("n1", "n0", "double");
+    cluster.partition(["n0"], ["n1"]);
+    cluster.partition_one_way(["n0"], ["n1"]);
+    cluster.set_loss(0.5);
+    cluster.set_duplicate(0.5);
+    cluster.slow(2.0);
+    cluster.call("n0", Double { n: 1 }).unwrap();
+    cluster.drop_next("n0", "c1", "double_ok");
+    cluster.call("n0", Double { n: 1 }).unwrap_err();
+    cluster.crash("n1");
+    cluster.pause("n1");
+}
+
+#[test]
+fn faults_that_did_nothing_are_named_although_the_test_passes() {
+    let mut test = Command::new(std::env::current_exe().unwrap());
+    let output = test
+        .args(["--ignored", "--exact", "sim_check::idle_faults"])
+        .output()
+        .unwrap();
+    let warnings = String::from_utf8(output.stderr).unwrap();
+    assert!(output.status.success(), "{warnings}");
+    for warning in [
+        r#"`drop_next` matched no message: after the call, n0 sent no message of the type "Double" to n1"#,
+        "`delay_next` matched no message",
+        "`hold_next` matched no message",
+        "`partition` affected no message",
+        "`partition_one_way` affected no message",
+        "`set_loss` affected no message",
+        "`set_duplicate` affected no message",
+        "`slow` affected no message",
+        "`pause` has no effect: n1 is down",
+    ] {
+        assert!(warnings.contains(warning), "{warning} is not in {warnings}");
+    }
+    assert!(!warnings.contains("double_ok"), "{warnings}");
 }

@@ -321,10 +321,7 @@ fn runs_with_too_few_transactions_are_unknown() {
         printed.contains("0 valid, 0 invalid, 2 unknown"),
         "{printed}"
     );
-    assert!(
-        printed.contains("2 of the unknown runs are inconclusive"),
-        "{printed}"
-    );
+    assert!(printed.contains("2 of 2 runs showed nothing"), "{printed}");
 }
 
 #[test]

@@ -19,7 +19,7 @@ fn report(test: &str) -> PathBuf {
     let program = std::env::current_exe().unwrap();
     let programs = program.parent().and_then(Path::parent).unwrap();
     assert!(programs.starts_with(tests), "{programs:?}");
-    programs.join(format!("glomer-reports/tests.failing.{test}"))
+    programs.join(format!("glomer-reports/processes.failing.{test}"))
 }
 
 #[test]

@@ -13,6 +13,7 @@ mod same_run;
 mod stdio;
 mod terminal;
 mod timeouts;
+mod verdicts;
 mod virtual_time;
 mod what_if;
 mod why;

@@ -224,9 +224,8 @@ fn functions_for_another_state_are_named_at_start_and_in_errors() {
         };
         assert!(line.starts_with("glomer warn: "), "{line}");
         assert!(line.contains("forgetful.rs:"), "{line}");
-        let states =
-            "uses the state type `()`, but this node has the state type `forgetful::State`";
-        assert!(line.ends_with(states), "{line}");
+        let remedy = "it has no state parameter; add the parameter `_: &State`";
+        assert!(line.ends_with(remedy), "{line}");
     }
     assert!(lines_about(&stderr, "write").is_empty(), "{stderr}");
 }

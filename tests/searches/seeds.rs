@@ -158,10 +158,7 @@ fn a_search_counts_inconclusive_runs() {
     let output = place.test(&place.node(&[]), options);
     let printed = stderr(&output);
     assert_eq!(output.status.code(), Some(0), "{printed}");
-    assert!(
-        printed.contains(" of the unknown runs are inconclusive"),
-        "{printed}"
-    );
+    assert!(printed.contains(" showed nothing"), "{printed}");
     assert_eq!(place.stored_runs(), 0);
 }
 

@@ -2,6 +2,7 @@
 
 pub mod flood;
 pub mod place;
+pub mod scenarios;
 mod wire;
 
 pub use wire::Wire;

@@ -11,7 +11,8 @@ use glomer_runtime::{Action as NodeAction, Output};
 use super::deliveries::{ArrivedMessage, DelayedDeliveries};
 use super::node_errors::NodeErrors;
 use super::node_records::NodeRecords;
-use super::run::{Run, Timing};
+use super::run::{Incident, Run, Timing};
+use super::timers::Timers;
 use super::virtual_time::{VirtualNodes, drive};
 use crate::engine::Engine;
 use crate::engine::problem::{Problem, ProblemKind};
@@ -42,6 +43,7 @@ pub fn run_with(
     let mut host = Host::new(seed, names.map(|(number, name)| (name, program(number))));
     host.set_known_seed(known);
     host.set_log_level(Level::Error);
+    host.set_invariants(invariants);
     for node in 0..plan.setting.nodes.len() {
         host.set_disk_latency(node, plan.disk_latency);
     }
@@ -56,7 +58,9 @@ pub fn run_with(
         turns: Vec::new(),
         stopped: Vec::new(),
         output: Output::default(),
-        invariants,
+        timers: Timers::default(),
+        violation: None,
+        first_error: None,
     };
     let mut engine = Engine::new(plan);
     engine.change_messages(changes);
@@ -75,7 +79,15 @@ pub fn run_with(
         turns,
         unrepeatable: None,
     };
-    Run::of(engine, node_errors, timing)
+    let mut run = Run::of(engine, node_errors, timing);
+    nodes.timers.finish(&mut run);
+    run.checked_states = nodes.host.checked_states();
+    let timed = |(now, incident)| Incident {
+        time: run.time_of(now),
+        ..incident
+    };
+    (run.violation, run.first_error) = (nodes.violation.map(timed), nodes.first_error.map(timed));
+    run
 }
 
 struct InProcess<'a> {
@@ -88,7 +100,10 @@ struct InProcess<'a> {
     /// Errors that each node reported.
     errors: Vec<NodeErrors>,
     output: Output,
-    invariants: Vec<Invariant>,
+    timers: Timers,
+    /// The incidents of the run, with times since its start.
+    violation: Option<(Duration, Incident)>,
+    first_error: Option<(Duration, Incident)>,
 }
 
 impl VirtualNodes for InProcess<'_> {
@@ -190,17 +205,34 @@ impl VirtualNodes for InProcess<'_> {
 impl InProcess<'_> {
     /// Checks all invariants after a turn of a node.
     fn check_invariants(&mut self, now: Duration, node: usize) -> Result<(), Box<Problem>> {
-        for invariant in &mut self.invariants {
-            if let Err(Violation { message, place, .. }) = invariant.check(&self.host, now, node) {
-                let kind = ProblemKind::Invariant { message, place };
-                return Err(Box::new(Problem::of(&self.host.names()[node], kind)));
-            }
-        }
-        Ok(())
+        let Err(violation) = self.host.check_invariants(now, node) else {
+            return Ok(());
+        };
+        let Violation {
+            message,
+            place,
+            node,
+            step,
+            states,
+            ..
+        } = violation;
+        let problem = Problem::of(&node, ProblemKind::Invariant { message, place });
+        let incident = Incident {
+            time: 0,
+            node,
+            step,
+            states,
+        };
+        self.violation = Some((now, incident));
+        Err(Box::new(problem))
     }
 
     /// Hands over the messages and log lines of a node.
     fn forward_output(&mut self, now: Duration, node: usize, sent: &mut dyn FnMut(usize, &[u8])) {
+        if self.records.is_some() {
+            let timers = self.host.take_timers(node);
+            self.timers.add(now, &self.host.names()[node], timers);
+        }
         let was_running = self.host.is_running(node);
         self.host.swap_output(now, node, &mut self.output);
         if was_running && !self.host.is_running(node) {
@@ -218,6 +250,15 @@ impl InProcess<'_> {
             let name = &self.host.names()[node];
             if record.level == Level::Error {
                 self.errors[node].report(name, &record.text);
+                self.first_error.get_or_insert_with(|| {
+                    let incident = Incident {
+                        time: 0,
+                        node: name.clone(),
+                        step: None,
+                        states: self.host.state_excerpts(node),
+                    };
+                    (now, incident)
+                });
             } else {
                 self.errors[node].note(name, &record.to_string());
             }

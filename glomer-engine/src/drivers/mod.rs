@@ -10,8 +10,9 @@ pub mod node_errors;
 pub mod node_records;
 pub mod run;
 pub mod states;
+pub mod timers;
 pub mod virtual_time;
 
 pub use drawn::SearchSettings;
 pub use drawn::{clients_per_node, turn_latency};
-pub use run::{Run, Timing};
+pub use run::{Incident, Run, Timing};

@@ -24,6 +24,8 @@ use crate::edn::Edn;
 
 /// Start of a line that reports an error.
 const MARK: &str = "glomer error: ";
+/// Start of a warning of a Glomer node, and the words of a warning about a function that never runs.
+const UNUSED: [&str; 2] = ["glomer warn: ", " never runs, because "];
 /// Maximum number of causes of a node. Further ones are counted together.
 const MOST_CAUSES: usize = 20;
 /// Maximum number of bytes that are read of a line.
@@ -41,10 +43,12 @@ pub struct NodeErrors {
     pub causes: Vec<Cause>,
     /// The other lines, by node.
     pub others: Vec<OtherLines>,
+    /// The warnings of nodes about functions that never run, each once.
+    pub unused_functions: Vec<String>,
 }
 
 /// The errors of a node that have the same cause.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Cause {
     /// Name of the node.
     pub node: String,
@@ -99,6 +103,13 @@ impl NodeErrors {
 
     /// Adds a line that reports no error.
     pub fn note(&mut self, node: &str, line: &str) {
+        let [mark, words] = UNUSED;
+        if let Some(warning) = line.strip_prefix(mark).filter(|it| it.contains(words))
+            && self.unused_functions.len() < MOST_CAUSES
+            && !self.unused_functions.iter().any(|known| known == warning)
+        {
+            self.unused_functions.push(warning.to_owned());
+        }
         let known = self.others.iter().position(|lines| lines.node == node);
         let place = known.unwrap_or_else(|| {
             self.others.push(OtherLines {

@@ -4,6 +4,7 @@ use std::fmt;
 use std::time::Duration;
 
 use hdrhistogram::Histogram;
+use serde::{Deserialize, Serialize};
 
 use super::node_errors::NodeErrors;
 use crate::engine::journal::Journal;
@@ -34,6 +35,25 @@ pub struct Run {
     pub hits: Hits,
     /// Operations and faults of the run, for a replay.
     pub schedule: Schedule,
+    /// For each invariant: the number of states that it checked, or why it checked none.
+    pub checked_states: Vec<Result<u64, String>>,
+    /// The turn after which an invariant did not hold.
+    pub violation: Option<Incident>,
+    /// The first turn in which a node reported an error, if the driver knows it.
+    pub first_error: Option<Incident>,
+}
+
+/// A turn of a node in which something went wrong.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Incident {
+    /// Time in ns, on the scale of the history.
+    pub time: i64,
+    /// Name of the node.
+    pub node: String,
+    /// The message or the timer that the node handled, in words.
+    pub step: Option<String>,
+    /// Names of nodes, this one first, with the start of their states as text.
+    pub states: Vec<(String, String)>,
 }
 
 impl fmt::Debug for Run {
@@ -69,7 +89,16 @@ impl Run {
             startup,
             hits,
             schedule,
+            checked_states: Vec::new(),
+            violation: None,
+            first_error: None,
         }
+    }
+
+    /// Converts a time since the start of the run to the scale of the history, in ns.
+    pub(super) fn time_of(&self, now: Duration) -> i64 {
+        let nanos = |time: Duration| i64::try_from(time.as_nanos()).unwrap_or(i64::MAX);
+        nanos(now) - nanos(self.startup)
     }
 
     /// Returns a run of which only the history and the messages are known.
@@ -85,6 +114,9 @@ impl Run {
             startup: Duration::ZERO,
             hits: Hits::default(),
             schedule: Schedule::default(),
+            checked_states: Vec::new(),
+            violation: None,
+            first_error: None,
         }
     }
 }

@@ -46,6 +46,18 @@ pub struct NetEvent {
     pub body: Arc<str>,
 }
 
+/// A timer that a node ran: a periodic function, a delayed message to itself, the timeout of a request,
+/// or the end of a sleep.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TimerEvent {
+    /// Time in ns, on the scale of [`NetEvent::time`].
+    pub time: i64,
+    /// Name of the node.
+    pub node: String,
+    /// The timer and the function that ran, in words.
+    pub what: String,
+}
+
 /// Numbers of messages of one kind, by the rules of Maelstrom's `net.checker`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Counts {
@@ -102,6 +114,7 @@ pub struct Journal {
     whole: usize,
     missing_replies: Vec<MissingReply>,
     verdict: Option<Verdict>,
+    timers: Vec<TimerEvent>,
 }
 
 impl Journal {
@@ -112,6 +125,8 @@ impl Journal {
     pub const WHOLE_BYTES: usize = 32 << 20;
     /// Length to which further long bodies are cut. A body up to this length is always whole.
     pub const EXCERPT_BYTES: usize = 512;
+    /// Maximum number of timers. Later ones are left out.
+    pub const MOST_TIMERS: usize = 50_000;
 
     /// Returns the events in memory, oldest first. These are the first events of the run.
     pub fn events(&self) -> &[NetEvent] {
@@ -208,6 +223,19 @@ impl Journal {
     /// Adds the events that the driver took.
     pub(super) fn add_stored(&mut self, stored: Box<dyn StoredEvents>) {
         self.stored = Some(stored);
+    }
+
+    /// Returns the timers that nodes ran, in order. Only a run that gets a page has them, and only of nodes
+    /// that report them.
+    pub fn timers(&self) -> &[TimerEvent] {
+        &self.timers
+    }
+
+    /// Adds a timer, unless the journal has [`MOST_TIMERS`](Journal::MOST_TIMERS).
+    pub fn add_timer(&mut self, timer: TimerEvent) {
+        if self.timers.len() < Journal::MOST_TIMERS {
+            self.timers.push(timer);
+        }
     }
 
     /// Returns the first request of each type to which a node wrote something other than a reply.

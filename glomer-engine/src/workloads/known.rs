@@ -57,7 +57,8 @@ impl Workloads {
 
 impl AnyWorkload {
     /// Returns whether Maelstrom has a workload of this name.
-    pub(crate) fn is_maelstroms(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_maelstroms(&self) -> bool {
         Workloads::default().get(self.name()).is_ok()
     }
 }

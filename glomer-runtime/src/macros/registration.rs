@@ -1,6 +1,6 @@
 //! What the attributes register: single functions, and the methods and parts of a type.
 
-use std::any::Any;
+use std::any::{Any, TypeId};
 use std::fmt;
 
 use super::erased::{AnyEvery, AnyHandler, AnyShared, AnyShow, StateType, typed};
@@ -67,6 +67,14 @@ impl Registration {
             location: every.location,
             state: StateType::of::<S>,
         }
+    }
+}
+
+impl Registration {
+    /// Returns the name and the position of a function that has no state parameter.
+    pub(crate) fn without_state(&self) -> Option<String> {
+        let is_stateless = (self.state)().id == TypeId::of::<()>();
+        is_stateless.then(|| format!("`{}` at {}", self.name, self.location))
     }
 }
 

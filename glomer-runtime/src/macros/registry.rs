@@ -245,6 +245,17 @@ impl Registry {
         self.others().filter(move |it| !is_node((it.state)()))
     }
 
+    /// Returns whether a function is in the folder of one of this node's functions, or below it.
+    pub(crate) fn is_nearby(&self, other: &Registration) -> bool {
+        let mut own = registered()
+            .into_iter()
+            .filter(|it| (it.state)().id == self.state.id);
+        own.any(|it| {
+            let folder = it.location.file.trim_end_matches(|c| c != '/' && c != '\\');
+            other.location.file.starts_with(folder)
+        })
+    }
+
     /// Explains that this node has no handler for a message: lists the types that it handles, and
     /// handlers of other nodes.
     pub(crate) fn explain_missing(&self, message: &str) -> String {

@@ -1,42 +1,95 @@
 //! Runs what is due: timers, and tasks that can continue.
 
 use std::task::Poll;
+use std::time::Duration;
+use std::vec;
 
+use super::step::Step;
 use super::{MAX_TURNS, Node};
 use crate::core::{TimerAction, TimerKey};
 use crate::message::{Error, read};
 use crate::panic;
 
+/// The timers that a node has yet to run in this turn.
+pub(crate) struct DueTimers {
+    keys: vec::IntoIter<TimerKey>,
+    /// The number of steps that tasks may still take.
+    turns: usize,
+}
+
+impl DueTimers {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.keys.as_slice().is_empty()
+    }
+}
+
 impl<S: 'static> Node<S> {
-    /// Runs these timers, and all tasks that can continue.
-    pub(super) fn run_timers(&mut self, due: Vec<TimerKey>) {
+    /// Sets the time, and returns the timers that must run before a line, if there are any.
+    pub(crate) fn overdue_timers(&mut self, now: Duration) -> Option<DueTimers> {
+        if now <= self.core.now.get() {
+            return None;
+        }
+        self.advance(now);
+        let overdue = self.core.timers.overdue(now);
+        if overdue.is_empty() {
+            return None;
+        }
+        self.begin_timers(overdue)
+    }
+
+    /// Sets the time, and returns the timers that are due. Returns `None` if the node has ended.
+    pub(crate) fn due_timers(&mut self, now: Duration) -> Option<DueTimers> {
+        self.advance(now);
+        self.begin_timers(self.core.timers.due(now))
+    }
+
+    fn begin_timers(&mut self, due: Vec<TimerKey>) -> Option<DueTimers> {
         self.core.tasks.begin_round();
-        if self.is_over() {
-            return;
+        (!self.is_over()).then(|| DueTimers {
+            turns: MAX_TURNS + due.len(),
+            keys: due.into_iter(),
+        })
+    }
+
+    /// Runs these timers, and all tasks that can continue.
+    pub(crate) fn run_timers(&mut self, mut due: DueTimers) {
+        while !due.is_empty() {
+            self.run_next_timer(&mut due);
         }
-        let mut turns = MAX_TURNS + due.len();
-        for key in due {
-            if self.is_over() {
-                return;
+        self.run_tasks(&mut due.turns);
+    }
+
+    /// Runs the first of these timers, and the tasks that can continue after it. Returns what ran, or
+    /// `None` if the timer was cancelled or runs no code of the user.
+    pub(crate) fn run_next_timer(&mut self, due: &mut DueTimers) -> Option<Step> {
+        let key = due.keys.next().filter(|_| !self.is_over())?;
+        let step = match self.core.timers.take(key)? {
+            TimerAction::RunEvery(index) => {
+                self.run_every(index, key.0);
+                self.core.life.is_ready.get().then_some(Step::Every(index))
             }
-            let Some(timer) = self.core.timers.take(key) else {
-                continue;
-            };
-            match timer {
-                TimerAction::RunEvery(index) => self.run_every(index, key.0),
-                TimerAction::Handle(line) if !self.core.life.is_ready.get() => {
-                    self.core.life.early_messages.borrow_mut().push(line);
-                }
-                TimerAction::Handle(line) => {
-                    if let Ok(envelope) = read::read(&line) {
-                        self.dispatch(&envelope);
-                    }
-                }
-                other => self.core.fire(other),
+            TimerAction::Handle(line) if !self.core.life.is_ready.get() => {
+                self.core.life.early_messages.borrow_mut().push(line);
+                None
             }
-            self.run_tasks(&mut turns);
-        }
-        self.run_tasks(&mut turns);
+            TimerAction::Handle(line) => {
+                if let Ok(envelope) = read::read(&line) {
+                    self.dispatch(&envelope);
+                }
+                Some(Step::Timer(line))
+            }
+            other => {
+                let step = match other {
+                    TimerAction::FailRpc(msg_id) => Some(Step::Timeout(msg_id)),
+                    TimerAction::Wake(_) => Some(Step::Sleep),
+                    _ => None,
+                };
+                self.core.fire(other);
+                step
+            }
+        };
+        self.run_tasks(&mut due.turns);
+        step.inspect(|step| self.record_timer(step))
     }
 
     pub(super) fn run_tasks(&mut self, turns: &mut usize) {

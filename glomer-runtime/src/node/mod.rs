@@ -5,9 +5,12 @@ mod due;
 mod init;
 mod periodic;
 mod states;
+mod step;
 
+pub(crate) use self::due::DueTimers;
 pub use self::states::StateBudget;
 pub(crate) use self::states::StateChanges;
+pub(crate) use self::step::Step;
 
 use std::any::Any;
 use std::fmt;
@@ -101,6 +104,8 @@ pub struct Node<S: 'static> {
     room: Room,
     /// The shared names of all nodes, which the node uses if `init` has the same ones.
     names: Option<Rc<[String]>>,
+    /// The timers that ran, in words; `None` unless the driver asked for them.
+    recorded_timers: Option<Vec<String>>,
 }
 
 /// Creates the state of a node.
@@ -198,6 +203,7 @@ impl<S: 'static> Node<S> {
             lines: 0,
             room: Room::default(),
             names: None,
+            recorded_timers: None,
         })
     }
 
@@ -212,7 +218,8 @@ impl<S: 'static> Node<S> {
     /// This is for drivers that run the only node of a process. Tests may run nodes of several
     /// state types.
     pub fn warn_of_other_states(&self) {
-        for other in self.registry.strays() {
+        let strays = self.registry.strays();
+        for other in strays.filter(|other| other.without_state().is_none()) {
             self.core.log(Level::Warn, || {
                 format!(
                     "{other}, but this node has the state type `{}`",
@@ -220,6 +227,37 @@ impl<S: 'static> Node<S> {
                 )
             });
         }
+        for warning in self.stateless_functions(false) {
+            self.core.log(Level::Warn, || warning);
+        }
+    }
+
+    /// Returns a warning for each function without a state parameter, which this node never runs.
+    /// With `only_nearby`, the function must be in the folder of one of this node's functions, or below it.
+    pub(crate) fn stateless_functions(&self, only_nearby: bool) -> Vec<String> {
+        let path = self.registry.state.name;
+        let module = path.split('<').next().unwrap_or_default().rfind("::");
+        let state = module.map_or(path, |end| &path[end + 2..]);
+        let others = self.registry.others();
+        let others = others.filter(|it| !only_nearby || self.registry.is_nearby(it));
+        let stateless = others.filter_map(|it| it.without_state());
+        let warning = |function| {
+            format!(
+                "{function} never runs, because it has no state parameter; add the parameter \
+                 `_: &{state}`"
+            )
+        };
+        stateless.map(warning).collect()
+    }
+
+    /// Returns the type of the state.
+    pub(crate) fn state_type(&self) -> StateType {
+        self.registry.state
+    }
+
+    /// Returns whether the waiting output has writes.
+    pub(crate) fn has_writes(&self) -> bool {
+        self.core.output.borrow().has_writes()
     }
 
     /// Makes the node hold messages to other nodes until these can receive them.
@@ -321,12 +359,8 @@ impl<S: 'static> Node<S> {
     ///
     /// Overdue timers run first, as in a [turn](Self::begin).
     pub fn handle(&mut self, now: Duration, line: &[u8]) {
-        if now > self.core.now.get() {
-            self.advance(now);
-            let overdue = self.core.timers.overdue(now);
-            if !overdue.is_empty() {
-                self.run_timers(overdue);
-            }
+        if let Some(overdue) = self.overdue_timers(now) {
+            self.run_timers(overdue);
         }
         self.core.tasks.begin_round();
         if self.is_over() {
@@ -370,8 +404,9 @@ impl<S: 'static> Node<S> {
     /// This takes a bounded time, even if handlers and tasks cause new work without end. New work
     /// waits for the next tick, and the [deadline](Self::deadline) is then now.
     pub fn tick(&mut self, now: Duration) {
-        self.advance(now);
-        self.run_timers(self.core.timers.due(now));
+        if let Some(due) = self.due_timers(now) {
+            self.run_timers(due);
+        }
     }
 
     /// Begins a turn of the node. The driver then passes the new lines to [`receive`](Self::receive),

@@ -126,11 +126,12 @@ impl<S> Builder<S> {
         self
     }
 
-    /// Adds an invariant, which must hold after every turn of a node. `check` panics if it does not,
-    /// and then the test fails at that moment.
+    /// Adds an invariant, which must hold after every message and every timer of a node. `check`
+    /// panics if it does not, and then the test fails at that moment.
     ///
     /// `check` gets a memory for the whole run, which starts with its default value, and the node
-    /// after its turn. Nodes with another state type than that of the [`Turn`] are not checked.
+    /// after its turn. Nodes with another state type than that of the [`Turn`] are not checked. If no
+    /// node has that type, [`start`](Builder::start) panics.
     pub fn always<M: Default + 'static, T: 'static>(
         mut self,
         check: impl Fn(&mut M, &Turn<'_, T>) + 'static,

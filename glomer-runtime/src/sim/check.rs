@@ -40,7 +40,7 @@ pub fn state_budget() -> StateBudget {
 /// ```
 ///
 /// # Panics
-/// If the test panics for a seed, or if `GLOMER_SEED` is not a number.
+/// If the test panics for a seed, if there are no seeds, or if `GLOMER_SEED` is not a number.
 #[track_caller]
 pub fn check<I>(seeds: I, test: impl Fn(u64) + Sync)
 where
@@ -49,6 +49,11 @@ where
     if let Some(seed) = chosen_seed() {
         return test(seed);
     }
+    let mut seeds = seeds.into_iter().peekable();
+    assert!(
+        seeds.peek().is_some(),
+        "`check` got no seeds, so the test would not run; give it a range such as 0..100"
+    );
     let Some((seed, report)) = find_seed(seeds, |seed| panic::catch(|| test(seed)).err()) else {
         return;
     };

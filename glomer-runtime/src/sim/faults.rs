@@ -5,8 +5,9 @@ use std::time::Duration;
 use super::cluster::Cluster;
 use super::disk::Health;
 use super::latency::Latency;
-use super::network::{Handling, Held};
+use super::network::{Dropped, Fate, Handling, Held};
 use super::outages::OutageKind;
+use super::warning::warn;
 
 impl<S> Cluster<S> {
     /// Partitions two groups: messages between them are dropped when they arrive. All other links
@@ -24,6 +25,7 @@ impl<S> Cluster<S> {
             self.simulation.addresses(other),
         ];
         self.simulation.network.partition(&groups);
+        self.expect(Fate::Dropped(Dropped::Partition), "partition");
         self.simulation
             .note_cut(OutageKind::Partition, [&groups[0], &groups[1]]);
         let [one, other] = groups.map(|group| self.simulation.names(&group));
@@ -47,10 +49,18 @@ impl<S> Cluster<S> {
                 self.simulation.network.block(*src, *dest);
             }
         }
+        self.expect(Fate::Dropped(Dropped::Partition), "partition_one_way");
         self.simulation.note_cut(OutageKind::OneWay, [&from, &to]);
         let (from, to) = (self.simulation.names(&from), self.simulation.names(&to));
         self.simulation
             .fault(format!("partition, one way: {from} → {to}"));
+    }
+
+    /// Notes a fault, so that the cluster warns if no message has this fate afterwards.
+    fn expect(&mut self, fate: Fate, method: &'static str) {
+        if !self.simulation.idle_faults.contains(&(fate, method)) {
+            self.simulation.idle_faults.push((fate, method));
+        }
     }
 
     /// Ends all partitions.
@@ -65,6 +75,9 @@ impl<S> Cluster<S> {
     #[track_caller]
     pub fn set_loss(&mut self, p: f64) {
         self.simulation.network.set_loss(p);
+        if p > 0.0 {
+            self.expect(Fate::Dropped(Dropped::Loss), "set_loss");
+        }
         self.simulation.fault(format!("loss: {p}"));
     }
 
@@ -73,6 +86,9 @@ impl<S> Cluster<S> {
     #[track_caller]
     pub fn set_duplicate(&mut self, p: f64) {
         self.simulation.network.set_duplicate(p);
+        if p > 0.0 {
+            self.expect(Fate::Delivered, "set_duplicate");
+        }
         self.simulation.fault(format!("duplicates: {p}"));
     }
 
@@ -80,6 +96,9 @@ impl<S> Cluster<S> {
     #[track_caller]
     pub fn slow(&mut self, factor: f64) {
         self.simulation.network.slow(factor);
+        if factor != 1.0 {
+            self.expect(Fate::Delivered, "slow");
+        }
         self.simulation.fault(format!("slow: {factor}"));
     }
 
@@ -101,7 +120,8 @@ impl<S> Cluster<S> {
             .fault(format!("latency {from} → {to}: {latency}"));
     }
 
-    /// Drops the next message of this type on a link, independently of other faults.
+    /// Drops the next message of this type on a link, independently of other faults. If no such message
+    /// follows, the cluster prints a warning at its end.
     ///
     /// ```
     /// use glomer_runtime::prelude::*;
@@ -181,6 +201,8 @@ impl<S> Cluster<S> {
             self.simulation
                 .outages
                 .begin(self.simulation.now, OutageKind::Paused(index));
+        } else {
+            warn(&format!("`pause` has no effect: {node} is down"));
         }
         self.simulation.fault(format!("pause: {node}"));
     }

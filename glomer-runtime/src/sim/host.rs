@@ -6,8 +6,8 @@ use super::latency::Latency;
 use super::program::Program;
 use crate::core::{Contents, Output};
 use crate::log::{Level, Record};
-use crate::macros::StartError;
-use crate::node::{AnyNode, OVER, StateBudget, StateChanges};
+use crate::macros::{StartError, StateType};
+use crate::node::{AnyNode, DueTimers, OVER, StateBudget, StateChanges, Step};
 use crate::rng::Rng;
 use crate::watch::{Watch, during};
 use std::any::{Any, type_name};
@@ -17,7 +17,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 /// The real time after which the watchdog reports a handler and ends the process.
-const PATIENCE: Duration = Duration::from_secs(10);
+const HANDLER_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Returns the seed of a node's incarnation. It is the same in a [`Host`] and in a process of its
 /// own. It has 53 bits, so that JSON parsers of all languages read it exactly.
@@ -84,6 +84,17 @@ pub struct Host {
     waiting: usize,
     /// `None` unless the host follows the states of nodes.
     state_budget: Option<StateBudget>,
+    /// `None` unless someone looks at the nodes between their steps.
+    observer: Option<Box<dyn Observer>>,
+    /// The last step of any node, until the observer has seen it.
+    unseen: Option<(usize, Step)>,
+}
+
+/// Looks at the nodes of a host after each of their steps: a message or a timer.
+pub(super) trait Observer: Any {
+    /// Looks at the nodes after a step of this one. `step` is `None` at the end of a turn whose steps the
+    /// observer has seen, or that had none.
+    fn observe(&mut self, host: &Host, now: Duration, node: usize, step: Option<&Step>);
 }
 
 impl fmt::Debug for Host {
@@ -111,7 +122,7 @@ struct Member {
     waiting: bool,
     disk: SimulatedDisk,
     /// The log records of a node that ended itself.
-    last_words: Vec<Record>,
+    final_log: Vec<Record>,
     states: Option<StateChanges>,
 }
 
@@ -131,7 +142,7 @@ impl Host {
                     alarm: None,
                     waiting: false,
                     disk: SimulatedDisk::new(Latency::default(), disk_seed(seed, &name)),
-                    last_words: Vec::new(),
+                    final_log: Vec::new(),
                     states: None,
                 };
                 (name, member)
@@ -141,7 +152,7 @@ impl Host {
             seed,
             watch: Watch {
                 prefix: "\nglomer warning: ",
-                limit: PATIENCE,
+                limit: HANDLER_TIMEOUT,
                 ends_process: true,
                 seed: Some(seed),
             },
@@ -151,6 +162,8 @@ impl Host {
             alarms: BTreeSet::new(),
             waiting: 0,
             state_budget: None,
+            observer: None,
+            unseen: None,
         }
     }
 
@@ -190,6 +203,9 @@ impl Host {
         } else {
             started.set_disk(member.disk.contents().clone());
         }
+        if self.state_budget.is_some() {
+            started.record_timers();
+        }
         member.states = self.state_budget.map(StateChanges::new);
         member.node = Some(started);
         Ok(())
@@ -227,12 +243,7 @@ impl Host {
         let member = &mut self.members[node];
         member.paused = false;
         for line in std::mem::take(&mut member.inbox) {
-            if let Some(running) = &mut member.node {
-                running.begin(member.clock.at(now));
-                during(self.watch, &self.names[node], &line, || {
-                    running.receive(&line);
-                });
-            }
+            self.receive(now, node, &line);
         }
         self.tick(now, node);
     }
@@ -242,18 +253,51 @@ impl Host {
     /// Delivers a line without its line feed. A node that is down never receives it.
     pub fn deliver(&mut self, now: Duration, node: usize, line: &[u8]) {
         let member = &mut self.members[node];
-        let Some(running) = &mut member.node else {
+        if member.node.is_none() {
             return;
-        };
+        }
         if member.paused {
             member.inbox.push_back(line.to_owned());
         } else {
-            running.begin(member.clock.at(now));
-            during(self.watch, &self.names[node], line, || {
-                running.receive(line);
-            });
+            self.receive(now, node, line);
             self.update_alarm(now, node);
         }
+    }
+
+    /// Lets a node handle a line, after its overdue timers.
+    fn receive(&mut self, now: Duration, node: usize, line: &[u8]) {
+        let shown = self.members[node].clock.at(now);
+        if self.observer.is_some() {
+            let running = self.members[node].node.as_mut();
+            if let Some(overdue) = running.and_then(|running| running.overdue_timers(shown)) {
+                self.run_timers(now, node, overdue);
+            }
+            self.show_last_step(now);
+            self.unseen = Some((node, Step::Message(line.to_owned())));
+        }
+        self.run(node, line, |running| running.handle(shown, line));
+    }
+
+    /// Runs the timers of a node. The observer sees the nodes between them.
+    fn run_timers(&mut self, now: Duration, node: usize, mut due: DueTimers) {
+        while self.observer.is_some() && !due.is_empty() {
+            self.show_last_step(now);
+            let step = self.run(node, &[], |running| running.run_next_timer(&mut due));
+            self.unseen = step.flatten().map(|step| (node, step));
+        }
+        self.run(node, &[], |running| running.run_timers(due));
+    }
+
+    /// Runs code of a node under the watchdog, unless the node is down.
+    fn run<R>(
+        &mut self,
+        node: usize,
+        line: &[u8],
+        code: impl FnOnce(&mut AnyNode) -> R,
+    ) -> Option<R> {
+        let running = self.members[node].node.as_mut()?;
+        let name = &self.names[node];
+        Some(during(self.watch, name, line, || code(running)))
     }
 
     /// Lets a node do what is due.
@@ -267,9 +311,9 @@ impl Host {
         let shown = member.clock.at(now);
         if let Some(running) = &mut member.node
             && running.deadline().is_some_and(|due| due <= shown)
+            && let Some(due) = running.due_timers(shown)
         {
-            running.begin(shown);
-            during(self.watch, &self.names[node], &[], || running.end());
+            self.run_timers(now, node, due);
         }
         self.update_alarm(now, node);
     }
@@ -318,15 +362,15 @@ impl Host {
     fn end(&mut self, node: usize, why: &str) {
         let member = &mut self.members[node];
         let log = member.node.as_mut().map(|running| running.take_log());
-        member.last_words.extend(log.unwrap_or_default());
-        member.last_words.push(Record::new(Level::Warn, why));
+        member.final_log.extend(log.unwrap_or_default());
+        member.final_log.push(Record::new(Level::Warn, why));
         self.kill(node);
     }
 
     /// Takes the new log records of a node.
     pub fn take_log(&mut self, node: usize) -> Vec<Record> {
         let member = &mut self.members[node];
-        let mut records = std::mem::take(&mut member.last_words);
+        let mut records = std::mem::take(&mut member.final_log);
         records.extend(
             member
                 .node
@@ -431,7 +475,51 @@ impl Host {
 
     /// Returns whether the disk of a node has made all writes durable.
     pub(super) fn is_durable(&self, node: usize) -> bool {
-        !self.members[node].disk.is_busy()
+        let member = &self.members[node];
+        !member.disk.is_busy() && !member.node.as_ref().is_some_and(AnyNode::has_writes)
+    }
+
+    /// Returns the state type of a node, unless the node is down.
+    pub(super) fn state_type(&self, node: usize) -> Option<StateType> {
+        self.members[node].node.as_ref().map(AnyNode::state_type)
+    }
+
+    /// Describes a step of a node, unless the node is down.
+    pub(super) fn describe(&self, node: usize, step: &Step) -> Option<String> {
+        Some(self.members[node].node.as_ref()?.describe(step))
+    }
+
+    pub(super) fn set_observer(&mut self, observer: impl Observer) {
+        self.observer = Some(Box::new(observer));
+    }
+
+    pub(super) fn observer<O: Observer>(&mut self) -> Option<&mut O> {
+        let observer: &mut dyn Any = self.observer.as_deref_mut()?;
+        observer.downcast_mut()
+    }
+
+    /// Shows the nodes to the observer at the end of a turn, after the output of the node was taken.
+    pub(super) fn show_turn(&mut self, now: Duration, node: usize) {
+        let is_last = self.unseen.as_ref().is_some_and(|(last, _)| *last == node);
+        self.show_last_step(now);
+        if !is_last {
+            self.show(now, node, None);
+        }
+    }
+
+    /// Shows the last step to the observer. That waits until the next step or the end of the turn, so that
+    /// a turn with a single step is shown only once.
+    fn show_last_step(&mut self, now: Duration) {
+        if let Some((node, step)) = self.unseen.take() {
+            self.show(now, node, Some(&step));
+        }
+    }
+
+    fn show(&mut self, now: Duration, node: usize, step: Option<&Step>) {
+        if let Some(mut observer) = self.observer.take() {
+            observer.observe(self, now, node, step);
+            self.observer = Some(observer);
+        }
     }
 
     /// Returns the state of a node as text, like
@@ -451,6 +539,31 @@ impl Host {
     pub fn changed_state(&mut self, node: usize) -> Option<&str> {
         let member = &mut self.members[node];
         member.states.as_mut()?.change(member.node.as_ref()?)
+    }
+
+    /// Takes the descriptions of the timers that a node has run, if the host follows states.
+    #[doc(hidden)]
+    pub fn take_timers(&mut self, node: usize) -> Vec<String> {
+        let running = self.members[node].node.as_mut();
+        running.map(AnyNode::take_timers).unwrap_or_default()
+    }
+
+    /// Returns the states of the first nodes as text, each cut to one or two lines, with their names. The
+    /// state of `first` comes first.
+    #[doc(hidden)]
+    pub fn state_excerpts(&self, first: usize) -> Vec<(String, String)> {
+        const NODES: usize = 5;
+        const LENGTH: usize = 160;
+        let others = (0..self.members.len()).filter(|other| *other != first);
+        let excerpt = |node: usize| {
+            let mut state = self.state_text(node)?;
+            if let Some((end, _)) = state.char_indices().nth(LENGTH) {
+                state.replace_range(end.., "…");
+            }
+            Some((self.names[node].clone(), state))
+        };
+        let nodes = [first].into_iter().chain(others);
+        nodes.filter_map(excerpt).take(NODES).collect()
     }
 
     /// Sets the alarm of a node after a tick or a line.

@@ -1,12 +1,14 @@
-//! Invariants: what must hold after every turn of a node.
+//! Invariants: what must hold after every message and every timer of a node.
 
 use std::any::Any;
 use std::fmt;
 use std::time::Duration;
 
-use super::host::Host;
+use super::host::{Host, Observer};
+use crate::macros::StateType;
+use crate::node::Step;
 
-/// A node after a turn, in which it handled a message or did what was due. See
+/// A node after a turn, in which it handled a message or ran a timer. See
 /// [`Builder::always`](super::Builder::always).
 #[non_exhaustive]
 pub struct Turn<'a, S> {
@@ -45,11 +47,17 @@ impl<S: 'static> Turn<'_, S> {
     }
 }
 
-/// Checks a node of a host after a turn.
-type TurnCheck = dyn FnMut(&Host, Duration, usize);
+/// Checks a node of a host after a turn. Returns whether the node had a state to check.
+type TurnCheck = dyn FnMut(&Host, Duration, usize) -> bool;
 
 /// An invariant of a run, with its memory.
-pub struct Invariant(Box<TurnCheck>);
+pub struct Invariant {
+    check: Box<TurnCheck>,
+    /// The type of the states that it checks; `None` for any type.
+    state: Option<StateType>,
+    /// The number of states that it has checked.
+    checked: u64,
+}
 
 impl fmt::Debug for Invariant {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -65,6 +73,12 @@ pub struct Violation {
     pub message: String,
     /// The place of the assertion in the source.
     pub place: String,
+    /// The name of the node that had the turn.
+    pub node: String,
+    /// The message or the timer that the node had just handled, in words.
+    pub step: Option<String>,
+    /// The names of up to five nodes, this one first, with the start of their states as text.
+    pub states: Vec<(String, String)>,
 }
 
 impl Invariant {
@@ -74,7 +88,8 @@ impl Invariant {
         check: impl Fn(&mut M, &Turn<'_, S>) + 'static,
     ) -> Invariant {
         let mut memory = M::default();
-        Invariant(Box::new(move |host, now, node| {
+        let check = move |host: &Host, now: Duration, node: usize| {
+            let mut is_checked = false;
             let mut look = |state: &dyn Any| {
                 if let Some(state) = state.downcast_ref() {
                     let turn = Turn {
@@ -85,17 +100,31 @@ impl Invariant {
                         host,
                     };
                     check(&mut memory, &turn);
+                    is_checked = true;
                 }
             };
             host.look_at(node, &mut look);
-        }))
+            is_checked
+        };
+        Invariant {
+            check: Box::new(check),
+            state: Some(StateType::of::<S>()),
+            checked: 0,
+        }
     }
 
     /// Creates an invariant for nodes of any state type. `check` gets all nodes, the time, and the number of
     /// the node that had a turn.
     #[doc(hidden)]
-    pub fn of_host(check: impl FnMut(&Host, Duration, usize) + 'static) -> Invariant {
-        Invariant(Box::new(check))
+    pub fn of_host(mut check: impl FnMut(&Host, Duration, usize) + 'static) -> Invariant {
+        Invariant {
+            check: Box::new(move |host, now, node| {
+                check(host, now, node);
+                true
+            }),
+            state: None,
+            checked: 0,
+        }
     }
 
     /// Checks the invariant after a turn of a node.
@@ -103,7 +132,92 @@ impl Invariant {
     /// # Errors
     /// If the invariant does not hold.
     pub fn check(&mut self, host: &Host, now: Duration, node: usize) -> Result<(), Violation> {
-        let checked = crate::panic::catch_parts(|| (self.0)(host, now, node));
-        checked.map_err(|(message, place)| Violation { message, place })
+        let checked = crate::panic::catch_parts(|| (self.check)(host, now, node));
+        self.checked += u64::from(checked != Ok(false));
+        checked.map(drop).map_err(|(message, place)| Violation {
+            message,
+            place,
+            node: host.names()[node].clone(),
+            step: None,
+            states: host.state_excerpts(node),
+        })
+    }
+}
+
+/// The invariants of a host.
+struct Invariants {
+    all: Vec<Invariant>,
+    /// The first violation.
+    violation: Option<Violation>,
+    /// The state types of the nodes that had turns, if an invariant has not checked any state.
+    seen: Vec<&'static str>,
+}
+
+impl Observer for Invariants {
+    fn observe(&mut self, host: &Host, now: Duration, node: usize, step: Option<&Step>) {
+        if self.violation.is_some() {
+            return;
+        }
+        for invariant in &mut self.all {
+            if let Err(violation) = invariant.check(host, now, node) {
+                let step = step.and_then(|step| host.describe(node, step));
+                self.violation = Some(Violation { step, ..violation });
+                return;
+            }
+            if invariant.checked == 0
+                && let Some(state) = host.state_type(node)
+                && !self.seen.contains(&state.name)
+            {
+                self.seen.push(state.name);
+            }
+        }
+    }
+}
+
+impl Host {
+    /// Makes the host check these invariants after each message and each timer of a node.
+    #[doc(hidden)]
+    pub fn set_invariants(&mut self, all: Vec<Invariant>) {
+        if !all.is_empty() {
+            self.set_observer(Invariants {
+                all,
+                violation: None,
+                seen: Vec::new(),
+            });
+        }
+    }
+
+    /// Checks the invariants at the end of a node's turn, after its output was taken.
+    ///
+    /// # Errors
+    /// If an invariant does not hold now, or did not hold after an earlier step of any node.
+    #[doc(hidden)]
+    pub fn check_invariants(&mut self, now: Duration, node: usize) -> Result<(), Violation> {
+        self.show_turn(now, node);
+        let invariants = self.observer::<Invariants>();
+        let violation = invariants.and_then(|it| it.violation.take());
+        violation.map_or(Ok(()), Err)
+    }
+
+    /// Returns for each invariant of a state type the number of states that it has checked, or why it has
+    /// checked none.
+    #[doc(hidden)]
+    pub fn checked_states(&mut self) -> Vec<Result<u64, String>> {
+        let Some(Invariants { all, seen, .. }) = self.observer() else {
+            return Vec::new();
+        };
+        let checked = |invariant: &Invariant| {
+            let wanted = invariant.state?.name;
+            Some(match invariant.checked {
+                0 if seen.is_empty() => Err("no node had a turn".to_owned()),
+                0 => Err(format!(
+                    "the invariant takes a `Turn<{wanted}>`, but the nodes have the state type `{}`; \
+                     give the invariant that type",
+                    seen.join("` or `")
+                )),
+                states => Ok(states),
+            })
+        };
+        all.iter().filter_map(checked).collect()
     }
 }

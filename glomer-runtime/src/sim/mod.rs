@@ -129,7 +129,8 @@
 //! | a node crashes and loses its state | [`crash`](Cluster::crash) | [`restart`](Cluster::restart) |
 //! | a node's disk is slow, full, or lies | [`set_disk_latency`](Cluster::set_disk_latency), [`set_disk_health`](Cluster::set_disk_health) | the same with no latency, or [`Health::Well`] |
 //!
-//! Faults do not affect the messages of clients.
+//! Faults do not affect the messages of clients. A fault that does nothing, such as a `drop_next` that
+//! matches no message, prints a warning, also if the test passes.
 //!
 //! # Many seeds
 //!
@@ -173,8 +174,8 @@
 //!
 //! # Invariants
 //!
-//! An invariant must hold after every turn of every node, not only when a client looks. It has a
-//! memory for the whole run:
+//! An invariant must hold after every message and every timer of every node, not only when a client
+//! looks. It has a memory for the whole run:
 //!
 //! ```
 //! use glomer_runtime::prelude::*;
@@ -281,6 +282,7 @@ mod recorder;
 mod search;
 mod simulation;
 mod traffic;
+mod warning;
 mod world;
 
 #[doc(hidden)]
@@ -315,6 +317,8 @@ pub use program::Program;
 #[doc(hidden)]
 pub use search::{find_first, find_first_on};
 pub use traffic::{Tally, Traffic};
+#[doc(hidden)]
+pub use warning::warn;
 #[doc(hidden)]
 pub use world::World;
 

@@ -383,6 +383,24 @@ impl<T> Network<T> {
         self.changes.unused()
     }
 
+    /// Describes the [arranged](Network::arrange) handlings that matched no message.
+    pub(super) fn unused_handlings(&self) -> impl Iterator<Item = String> {
+        let arranged = self.arranged.iter();
+        let unused = arranged.filter(|it| it.message.is_none() && it.how != Handling::Usual);
+        unused.map(|Arranged { link, kind, how, .. }| {
+            let method = match how {
+                Handling::Drop => "drop_next",
+                Handling::Delay(_) => "delay_next",
+                Handling::Hold | Handling::Usual => "hold_next",
+            };
+            let (src, dest) = (self.name(link.0), self.name(link.1));
+            format!(
+                "`{method}` matched no message: after the call, {src} sent no message of the type \
+                 {kind:?} to {dest}"
+            )
+        })
+    }
+
     /// Sets the handling of the next message that is [sent as](Network::send_as) this type on a
     /// link. Other messages are not affected.
     pub fn arrange(&mut self, src: Address, dest: Address, kind: &str, how: Handling) -> Held {

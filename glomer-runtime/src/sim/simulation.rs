@@ -13,7 +13,7 @@ use super::changes::MessageChange;
 use super::failure::{self, FailedCluster};
 use super::history::{Operation, Pending};
 use super::host::Host;
-use super::invariant::Invariant;
+use super::invariant::{Invariant, Violation};
 use super::journal::Journal;
 use super::latency::Latency;
 use super::network::{self, Address, Delivery, Fate, Network, Role};
@@ -22,6 +22,7 @@ use super::packet::Packet;
 use super::program::Program;
 use super::recorder::{RecordedEvent, Recorder};
 use super::traffic::Counters;
+use super::warning::warn;
 use super::world::World;
 use super::{check, search};
 use crate::core::{Action, Outgoing, Output};
@@ -106,7 +107,9 @@ pub(super) struct Simulation {
     changed_states: VecDeque<(Duration, usize, String)>,
     /// A buffer that each node reuses.
     pub(super) output: Output,
-    invariants: Vec<Invariant>,
+    /// The faults that have affected no message yet, by their names. Each has the fate of a message
+    /// between nodes or services that it affects.
+    pub(super) idle_faults: Vec<(Fate, &'static str)>,
 }
 
 /// A service on the network.
@@ -128,6 +131,7 @@ impl Simulation {
         let nodes = nodes.map(|(number, program)| (format!("n{number}"), program));
         let mut host = Host::new(node_seeds, nodes);
         host.set_known_seed(options.seed);
+        host.set_invariants(options.invariants);
         if failure::is_reported() && !search::searching() {
             host.follow_states(check::state_budget());
         }
@@ -181,7 +185,7 @@ impl Simulation {
             log: VecDeque::new(),
             changed_states: VecDeque::new(),
             output: Output::default(),
-            invariants: options.invariants,
+            idle_faults: Vec::new(),
         };
         for index in 0..simulation.members.len() {
             simulation.boot(index);
@@ -193,6 +197,11 @@ impl Simulation {
                  `init` handler wait for?"
             );
         }
+        // Each node has had a turn by now.
+        let mut checked = simulation.host.checked_states().into_iter();
+        if let Some(why) = checked.find_map(Result::err) {
+            panic!("an invariant would check no state: {why}");
+        }
         simulation
     }
 
@@ -202,7 +211,7 @@ impl Simulation {
     pub(super) fn address(&self, name: &str) -> Address {
         match self.network.lookup(name) {
             Some(address) => address,
-            None => panic!("no one is called {name:?}; {}", self.who_is_here()),
+            None => panic!("no one is called {name:?}; {}", self.known_names()),
         }
     }
 
@@ -212,7 +221,7 @@ impl Simulation {
         assert!(
             index < self.members.len(),
             "{name:?} is not a node; {}",
-            self.who_is_here()
+            self.known_names()
         );
         index
     }
@@ -231,7 +240,7 @@ impl Simulation {
         names.collect::<Vec<_>>().join(" ")
     }
 
-    fn who_is_here(&self) -> String {
+    fn known_names(&self) -> String {
         let services = self.services.iter().map(|it| it.address);
         let services = self.names(&services.collect::<Vec<_>>());
         match self.members.len() {
@@ -411,6 +420,10 @@ impl Simulation {
             packet: packet.clone(),
             fate,
         });
+        let is_client = |address| self.network.role(address) == Role::Client;
+        if !self.idle_faults.is_empty() && !is_client(src) && !is_client(dest) {
+            self.idle_faults.retain(|(other, _)| *other != fate);
+        }
         if fate == Fate::Delivered {
             match self.network.role(dest) {
                 Role::Server => self.receive(dest.index(), packet),
@@ -444,11 +457,11 @@ impl Simulation {
 
     pub(super) fn kill(&mut self, index: usize) {
         self.host.kill(index);
-        self.bury(index);
+        self.note_down(index);
     }
 
     /// Notes that a node is down.
-    fn bury(&mut self, index: usize) {
+    fn note_down(&mut self, index: usize) {
         self.network.take_down(self.members[index]);
         self.outages.end(self.now, &OutageKind::Paused(index));
         self.outages.begin(self.now, OutageKind::Down(index));
@@ -463,7 +476,7 @@ impl Simulation {
     /// Sends the messages of a node, and records its log.
     pub(super) fn collect_output(&mut self, index: usize) {
         let src = self.members[index];
-        self.hear_all(index);
+        self.record_log(index);
         let mut output = std::mem::take(&mut self.output);
         self.host.swap_output(self.now, index, &mut output);
         for action in output.actions() {
@@ -478,8 +491,8 @@ impl Simulation {
         }
         self.output = output;
         if !self.host.is_running(index) {
-            self.hear_all(index);
-            self.bury(index);
+            self.record_log(index);
+            self.note_down(index);
         }
         if let Some(state) = self.host.changed_state(index) {
             if self.changed_states.len() == KEPT_STATES {
@@ -492,29 +505,34 @@ impl Simulation {
     }
 
     fn check_invariants(&mut self, index: usize) {
-        for invariant in &mut self.invariants {
-            if let Err(violation) = invariant.check(&self.host, self.now, index) {
-                panic!(
-                    "{} (an invariant at {}, after a turn of {} at {:?}, with seed {})",
-                    violation.message,
-                    violation.place,
-                    self.host.names()[index],
-                    self.now,
-                    self.seed
-                );
-            }
-        }
+        let Err(violation) = self.host.check_invariants(self.now, index) else {
+            return;
+        };
+        let Violation {
+            message,
+            place,
+            node,
+            step,
+            ..
+        } = violation;
+        let step = step.map(|step| format!("\n{node} had just handled {step}"));
+        panic!(
+            "{message} (an invariant at {place}, after a turn of {node} at {:?}, with seed {}){}",
+            self.now,
+            self.seed,
+            step.unwrap_or_default()
+        );
     }
 
     /// Records the new log records of a node.
-    fn hear_all(&mut self, index: usize) {
+    fn record_log(&mut self, index: usize) {
         for record in self.host.take_log(index) {
-            self.hear(self.members[index], record);
+            self.record_entry(self.members[index], record);
         }
     }
 
     /// Records one log record of a node.
-    fn hear(&mut self, node: Address, record: Record) {
+    fn record_entry(&mut self, node: Address, record: Record) {
         if record.level <= self.log_level || record.is_from_handler {
             if self.log.len() == KEPT_LOG {
                 self.log.pop_front();
@@ -546,7 +564,7 @@ impl Simulation {
             None => panic!(
                 "{} sent a message to {dest:?}, which does not exist; {}; the message: {}",
                 self.network.name(src),
-                self.who_is_here(),
+                self.known_names(),
                 String::from_utf8_lossy(line)
             ),
         }
@@ -659,6 +677,13 @@ impl Drop for Simulation {
     fn drop(&mut self) {
         for unused in self.network.unused_changes() {
             eprintln!("warning: {unused}");
+        }
+        if !std::thread::panicking() {
+            self.network.unused_handlings().for_each(|it| warn(&it));
+            // Among many seeds, a fault may miss in some.
+            for (_, fault) in self.idle_faults.iter().filter(|_| !search::searching()) {
+                warn(&format!("`{fault}` affected no message"));
+            }
         }
         if std::thread::panicking() && !search::searching() && self.recorder.count() > 0 {
             eprint!("{}{}", self.trace(TRACE), self.states());

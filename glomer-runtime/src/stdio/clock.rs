@@ -86,6 +86,9 @@ struct DoneBody<'a> {
     /// The state, if the clock asked for it and it has changed.
     #[serde(skip_serializing_if = "Option::is_none")]
     state: Option<&'a str>,
+    /// The timers that ran in the turn, if the clock asked for the state.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    timers: Vec<String>,
 }
 
 /// Runs the node turn by turn until the input ends.
@@ -103,6 +106,9 @@ pub(super) fn serve(
     let mut now = Duration::ZERO;
     let mut lines = Vec::new();
     let mut states = greeting.state.then(|| StateChanges::new(StateBudget::FULL));
+    if greeting.state {
+        node.record_timers();
+    }
     loop {
         let line = match input.next_line() {
             Some(Line::Whole(line)) => line,
@@ -151,6 +157,7 @@ pub(super) fn serve(
                     .deadline()
                     .and_then(|due| due.as_nanos().try_into().ok()),
                 state: states.as_mut().and_then(|states| states.change(node)),
+                timers: node.take_timers(),
             },
         };
         serde_json::to_writer(&mut lines, &done)?;

@@ -18,6 +18,7 @@ use crate::engine::problem::ProblemKind;
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
 use crate::outcome::case::Case;
+use crate::outcome::judge::judge;
 use crate::outcome::results::Ending;
 use crate::outcome::tested::Tested;
 use crate::report::summary::RunSummary;
@@ -101,11 +102,6 @@ impl Job<'_> {
         let (plan, original) = self.with_messages(&options, plan, logs)?;
         let mut attempt = self.run_and_check(options, plan, logs, progress.as_deref_mut())?;
         attempt.original = original;
-        // In real time, each run keeps the verdict that it has alone, as under Maelstrom.
-        let may_excuse = self.options.is_virtual() || attempt.results.asked_nothing;
-        if self.options.has_many_seeds && may_excuse {
-            attempt.excuse();
-        }
         let is_repeated =
             attempt.has_failed() && !self.fails_with_any_seed(&attempt.run) && !hangs(&attempt.run);
         if is_repeated {
@@ -233,10 +229,10 @@ pub(super) fn hangs(run: &Run) -> bool {
 }
 
 impl Attempt {
-    /// Checks a run.
+    /// Judges a run.
     pub(super) fn of(plan: Plan, run: Run, options: TestOptions) -> Attempt {
         Attempt {
-            tested: Tested::check(plan, run, options.availability),
+            tested: judge(plan, run, options.availability, options.rules),
             options,
             original: None,
         }

@@ -9,6 +9,7 @@ use clap::builder::styling::{AnsiColor, Style};
 use super::attempt::Attempt;
 use crate::history::OpType;
 use crate::outcome::results::Ending;
+use crate::outcome::summary::Summary;
 
 /// Styles for text on standard output. Without a terminal, or if the user turned colors off, the
 /// text stays plain.
@@ -43,15 +44,25 @@ impl Paint {
         lines.collect::<Vec<_>>().join("\n")
     }
 
-    /// Returns the last line of a run, in the color of its verdict.
-    pub(super) fn ending(self, ending: Ending) -> String {
+    /// Returns the last line of a run or a search, in the color of its verdict.
+    pub(super) fn closing(self, summary: &Summary) -> String {
+        match summary
+            .caveat()
+            .filter(|_| summary.ending() == Ending::Valid)
+        {
+            Some(caveat) => self.verdict(Ending::Unknown, &format!("Valid, but {caveat}.")),
+            None => self.verdict(summary.ending(), summary.ending().closing_line()),
+        }
+    }
+
+    fn verdict(self, ending: Ending, line: &str) -> String {
         let color = match ending {
             Ending::Valid => AnsiColor::Green,
             Ending::Unknown => AnsiColor::Yellow,
             Ending::Invalid | Ending::Broken => AnsiColor::Red,
         };
         let style = Style::new().bold().fg_color(Some(color.into()));
-        self.style(style, ending.closing_line())
+        self.style(style, line)
     }
 }
 

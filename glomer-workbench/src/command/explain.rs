@@ -15,6 +15,7 @@ use crate::drivers::logs::{LOG, TIMES};
 use crate::drivers::terminal;
 use crate::outcome::diagram::diagram_within;
 use crate::outcome::results::Ending;
+use crate::outcome::summary::Summary;
 use crate::report::store::NODE_LOGS;
 use crate::report::store::SCHEDULE;
 use crate::report::{self, store};
@@ -75,7 +76,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     if let Some(problems) = attempt.problems() {
         print(&problems)?;
     }
-    if attempt.run.problem.is_none() && !why.is_empty() {
+    if !why.is_empty() {
         print(&format!("{}\n", paint.why(&why.brief())))?;
         if attempt.run.journal.since(0).nth(SHORT).is_none()
             && let Some(diagram) = diagram_within(layout::width(), &attempt.run, &why.messages())
@@ -83,7 +84,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
             print(&format!("{diagram}\n"))?;
         }
     }
-    print(&paint.ending(ending))?;
+    print(&paint.closing(&Summary::of(&attempt)))?;
     print_error(&format!("Full report: {}", page.display()));
     Ok(ending.exit_code())
 }

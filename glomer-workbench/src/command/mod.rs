@@ -6,7 +6,6 @@ mod brief;
 pub mod challenge;
 pub mod check;
 pub mod cli;
-mod ending_counts;
 pub mod explain;
 mod layout;
 mod live_page;

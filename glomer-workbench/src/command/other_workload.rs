@@ -20,7 +20,7 @@ impl Job<'_> {
         let ops = || attempt.run.history.client_ops();
         !self.options.is_given("--workload")
             && matches!(self.nodes, NodeKind::Processes(_))
-            && attempt.has_failed()
+            && attempt.validity() != Validity::True
             && !hangs(&attempt.run)
             && ops().next().is_some()
             && !ops().any(|op| op.kind == OpType::Ok && op.f != "read")

@@ -9,7 +9,7 @@ use super::options::TestOptions;
 use crate::drivers::node_names;
 use crate::drivers::run::Timing;
 use crate::faults::plan::Plan;
-use crate::outcome::{difference, results};
+use crate::outcome::difference;
 
 impl Job<'_> {
     /// Repeats a failed run, and notes the first difference.
@@ -53,7 +53,8 @@ impl Job<'_> {
                  look for iteration over a HashMap or HashSet, threads, and the clock of the \
                  machine, or for std::random_device and the numbers of child processes. {difference}"
             ));
-            attempt.results = results::check_run(&attempt.run, &attempt.expected);
+            let tested = &mut attempt.tested;
+            tested.results.set_timing(&tested.run.timing);
         }
         Ok(())
     }

@@ -76,11 +76,7 @@ impl Job<'_> {
         let mut text = format!("{size}\n");
 
         let why = &attempt.results.why;
-        let explained = match &attempt.run.problem {
-            Some(problem) => problem.to_string(),
-            None => why.brief(),
-        };
-        text += &explained;
+        text += &attempt.why();
         if let Some(diagram) = diagram_within(layout::width(), &attempt.run, &why.messages()) {
             text += &format!("\n\n{diagram}");
         }

@@ -12,6 +12,7 @@ use std::{fs, io, thread};
 use glomer_runtime::sim::find_first_on;
 
 use super::attempt::{Attempt, Job};
+use super::brief::Paint;
 use super::layout::{fitted, print};
 use super::scratch::Scratch;
 use super::search_summary::{SearchSummary, with_articles};
@@ -20,11 +21,16 @@ use crate::drivers::process::{cores, stay_on_one_core};
 use crate::drivers::progress::Progress;
 use crate::drivers::terminal;
 use crate::engine::problem::Problem;
+use crate::outcome::failures::Failures;
 use crate::outcome::results::Ending;
+use crate::outcome::summary::Finding;
 
 /// Maximum number of runs in the store for each kind of failure. The others can be repeated from
 /// their seeds.
 const MOST_OF_A_KIND: u64 = 10;
+
+/// A search until the first failure ends after this many runs if a function has succeeded in none.
+const RUNS_WITHOUT_SUCCESS: u64 = 30;
 
 /// Runs these seeds, stores the runs that fail, and prints the kinds of failures.
 ///
@@ -44,7 +50,8 @@ pub(super) fn run(job: &Job<'_>, seeds: &Seeds) -> io::Result<ExitCode> {
     };
     let folders: Vec<Scratch> = (0..jobs).map(Scratch::new).collect();
     let places = 0..seeds.total().unwrap_or(u64::MAX);
-    let places = places.take_while(|_| !job.interrupt.load(Ordering::Relaxed));
+    let places =
+        places.take_while(|_| !job.interrupt.load(Ordering::Relaxed) && !search.is_in_vain());
     let last = find_first_on(jobs, places, |thread, place| {
         stay_on_one_core(thread);
         let logs = folders[thread].path();
@@ -55,22 +62,44 @@ pub(super) fn run(job: &Job<'_>, seeds: &Seeds) -> io::Result<ExitCode> {
     progress.clear();
     ended?;
     let summary = locked(&search.summary);
-    let mut ending = summary.endings.worst();
-    if job.interrupt.load(Ordering::Relaxed) {
+    let is_interrupted = job.interrupt.load(Ordering::Relaxed);
+    if is_interrupted {
         progress.print_always("\nThe search was interrupted. Its results until then:");
-        ending = Ending::Broken;
     }
     progress.print_always(&fitted(&summary));
+    if let Some(finding) = summary.runs.finding().filter(|_| !is_interrupted) {
+        search.explain(&finding, folders[0].path())?;
+    }
     drop(folders);
     if search.needs_advice.load(Ordering::Relaxed)
         && let Some(advice) = job.advice_on_workload()?
     {
         progress.print_always(&fitted(advice));
     }
+    let (ending, closing) = match is_interrupted {
+        true => (Ending::Broken, Ending::Broken.closing_line().to_owned()),
+        false => (
+            summary.runs.ending(),
+            Paint::of_stdout().closing(&summary.runs),
+        ),
+    };
     if !job.options.json {
-        print(ending.closing_line())?;
+        print(&closing)?;
     }
     Ok(ending.exit_code())
+}
+
+/// Returns the settings that the seed drew, for the line of a run.
+fn drawn(attempt: &Attempt) -> String {
+    match attempt.drawn() {
+        drawn if drawn.is_empty() => drawn,
+        drawn => format!(" ({drawn})"),
+    }
+}
+
+/// Returns the directory of a stored run, for its line.
+fn place(dir: Option<PathBuf>) -> String {
+    dir.map_or_else(String::new, |dir| format!(", in {}", dir.display()))
 }
 
 fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -91,6 +120,35 @@ struct SeedSearch<'a> {
 }
 
 impl SeedSearch<'_> {
+    /// Returns whether a search until the first failure should end, because its runs show nothing.
+    fn is_in_vain(&self) -> bool {
+        let runs = &locked(&self.summary).runs;
+        self.job.options.until_failure
+            && runs.total() >= RUNS_WITHOUT_SUCCESS
+            && runs.finding().is_some()
+    }
+
+    /// Prints why the search fails although no run did, and stores a run that shows it.
+    fn explain(&self, finding: &Finding, logs: &Path) -> io::Result<()> {
+        if logs.exists() {
+            fs::remove_dir_all(logs)?;
+        }
+        let mut attempt = self.job.attempt(finding.seed, logs, None)?;
+        let (_, dir) = self.store(&mut attempt, &finding.text, logs)?;
+        let needs_advice = self.job.may_speak_another_workload(&attempt);
+        self.needs_advice.fetch_or(needs_advice, Ordering::Relaxed);
+        let lines = [
+            format!("\nThe search fails because {}.", finding.text),
+            format!("seed {}{}", finding.seed, drawn(&attempt) + &place(dir)),
+            Failures::of(&attempt.run.history).to_string(),
+            attempt.why(),
+        ];
+        for line in lines {
+            self.progress.print_unless_empty(&fitted(line));
+        }
+        Ok(())
+    }
+
     /// Runs a seed. Returns the run if it ends the search: it counts only if no earlier seed does so.
     fn run_seed(&self, seed: u64, logs: &Path) -> io::Result<Option<Attempt>> {
         if logs.exists() {
@@ -116,8 +174,9 @@ impl SeedSearch<'_> {
             true => self.store_failure(&mut attempt, logs)?,
             false => Vec::new(),
         };
-        let needs_advice = self.job.may_speak_another_workload(&attempt);
-        self.needs_advice.fetch_or(needs_advice, Ordering::Relaxed);
+        if attempt.has_failed() && self.job.may_speak_another_workload(&attempt) {
+            self.needs_advice.store(true, Ordering::Relaxed);
+        }
         // The lock also keeps the lines of a run together.
         let mut summary = locked(&self.summary);
         summary.count(&attempt);
@@ -143,18 +202,15 @@ impl SeedSearch<'_> {
             Some(dir) if count == 1 => self.smallest(attempt, logs, dir)?,
             _ => None,
         };
-        let drawn = match attempt.drawn() {
-            drawn if drawn.is_empty() => drawn,
-            drawn => format!(" ({drawn})"),
-        };
-        let place = dir.map(|dir| format!(", in {}", dir.display()));
-        let (kind, place) = (with_articles(&kind), place.unwrap_or_default());
+        let (kind, drawn, place) = (with_articles(&kind), drawn(attempt), place(dir));
         let problem = attempt
             .run
             .problem
             .as_ref()
             .filter(|problem| !problem.depends_on_the_seed());
-        let smallest = smallest.filter(|_| !options.json);
+        // The first run of each kind has its reason, also if it could not be shrunk.
+        let why = (count == 1 && problem.is_none()).then(|| attempt.why());
+        let smallest = smallest.or(why).filter(|_| !options.json);
         let unrepeatable = attempt.run.timing.unrepeatable();
         let texts = [
             problem.map(|problem| format!("\n{problem}")),

@@ -6,9 +6,9 @@ use std::fmt;
 use std::time::Instant;
 
 use super::attempt::Attempt;
-use super::ending_counts::EndingCounts;
 use crate::engine::Hits;
-use crate::verdict::without_numbers;
+use crate::outcome::results::Ending;
+use crate::outcome::summary::Summary;
 
 /// Maximum number of further seeds that are shown for a kind of failure.
 const SEEDS_SHOWN: usize = 5;
@@ -19,22 +19,12 @@ const WARNINGS_SHOWN: usize = 5;
 pub(super) struct SearchSummary {
     total: Option<u64>,
     began: Instant,
-    pub(super) endings: EndingCounts,
+    pub(super) runs: Summary,
     hits: Hits,
     /// The seeds of each kind of failure, in ascending order.
     kinds: BTreeMap<String, Vec<u64>>,
-    /// Warnings of the runs, by their common part.
-    warnings: BTreeMap<String, Warning>,
     /// The seeds that may not repeat their runs, in ascending order, with the reasons.
     unrepeatable: BTreeMap<u64, String>,
-}
-
-/// A warning that several runs had.
-struct Warning {
-    runs: u64,
-    /// The smallest of their seeds, and the warning of that run.
-    seed: u64,
-    text: String,
 }
 
 impl SearchSummary {
@@ -43,11 +33,9 @@ impl SearchSummary {
         SearchSummary {
             total,
             began: Instant::now(),
-            endings: EndingCounts::default(),
-
+            runs: Summary::default(),
             hits: Hits::default(),
             kinds: BTreeMap::new(),
-            warnings: BTreeMap::new(),
             unrepeatable: BTreeMap::new(),
         }
     }
@@ -55,51 +43,24 @@ impl SearchSummary {
     /// Adds a run.
     pub(super) fn count(&mut self, attempt: &Attempt) {
         let (seed, run) = (attempt.seed, &attempt.run);
-        self.endings.count(attempt);
+        self.runs.add(attempt);
         self.hits += run.hits;
         if attempt.has_failed() {
             let seeds = self.kinds.entry(attempt.main_failure()).or_default();
             seeds.insert(seeds.partition_point(|other| *other < seed), seed);
         }
-        let errors = run.node_errors.causes.iter();
-        let errors =
-            errors.map(|cause| format!("{} reported an error: {}", cause.node, cause.sample));
-        let warnings = attempt.results.warnings.iter().cloned();
-        self.count_warnings(seed, warnings.chain(errors).collect());
         let unrepeatable = run.timing.unrepeatable().map(|why| (seed, why.to_owned()));
         self.unrepeatable.extend(unrepeatable);
     }
 
-    /// Counts the warnings of a run, each kind once.
-    fn count_warnings(&mut self, seed: u64, warnings: Vec<String>) {
-        let mut kinds: BTreeMap<String, String> = BTreeMap::new();
-        for text in warnings {
-            kinds.entry(without_numbers(&text)).or_insert(text);
-        }
-        for (kind, text) in kinds {
-            let runs = match self.warnings.remove(&kind) {
-                Some(known) if known.seed < seed => Warning {
-                    runs: known.runs + 1,
-                    ..known
-                },
-                known => Warning {
-                    runs: known.map_or(1, |known| known.runs + 1),
-                    seed,
-                    text,
-                },
-            };
-            self.warnings.insert(kind, runs);
-        }
-    }
-
     fn per_second(&self) -> f64 {
-        self.endings.total() as f64 / self.began.elapsed().as_secs_f64()
+        self.runs.total() as f64 / self.began.elapsed().as_secs_f64()
     }
 
     /// Returns the progress line.
     pub(super) fn line(&self) -> String {
-        let (endings, rate) = (&self.endings, self.per_second());
-        let done = endings.total();
+        let (runs, rate) = (&self.runs, self.per_second());
+        let done = runs.total();
         let of = self.total.map(|total| format!(" of {total}"));
         let left = self.total.filter(|_| rate > 0.0).map(|total| {
             let left = total.saturating_sub(done) as f64 / rate;
@@ -108,7 +69,7 @@ impl SearchSummary {
         let (of, left) = (of.unwrap_or_default(), left.unwrap_or_default());
         format!(
             "{done}{of} runs | {} | {rate:.1} per s{left}",
-            endings.counts()
+            runs.counts()
         )
     }
 }
@@ -121,25 +82,25 @@ impl fmt::Display for SearchSummary {
         writeln!(
             f,
             "{} ({seconds:.1} s, {:.1} per s)",
-            self.endings,
+            self.runs,
             self.per_second()
         )?;
         write!(f, "Faults struck: {}", self.hits)?;
-        if self.endings.inconclusive > 0 {
-            write!(
-                f,
-                "\n{} of the unknown runs are inconclusive: operations found their node down or no data, \
-                 or no two transactions depend on each other",
-                self.endings.inconclusive
-            )?;
+        if self.runs.ending() == Ending::Valid {
+            write!(f, "\n{}", self.runs.evidence())?;
         }
-        let mut warnings: Vec<&Warning> = self.warnings.values().collect();
-        warnings.sort_by_key(|warnings| (Reverse(warnings.runs), warnings.seed));
-        for Warning { runs, seed, text } in warnings.iter().take(WARNINGS_SHOWN) {
-            write!(
-                f,
-                "\nWarning in {runs} runs, first with seed {seed}: {text}"
-            )?;
+        // The first failure may have ended the search before a fault could strike.
+        for warning in self
+            .runs
+            .warnings()
+            .iter()
+            .filter(|_| self.kinds.is_empty())
+        {
+            write!(f, "\nWarning: {warning}")?;
+        }
+        let warnings = self.runs.warnings_of_runs();
+        for warning in warnings.iter().take(WARNINGS_SHOWN) {
+            write!(f, "\nWarning {warning}")?;
         }
         if warnings.len() > WARNINGS_SHOWN {
             let more = warnings.len() - WARNINGS_SHOWN;

@@ -73,6 +73,9 @@ pub(super) fn read(dir: &Path, workloads: &Workloads) -> io::Result<StoredRun> {
     for reply in summary.missing_replies {
         run.journal.add_missing_reply(reply);
     }
+    if let Some(findings) = summary.findings {
+        options.rules = findings.restore(&mut run);
+    }
     let mut attempt = Attempt::of(plan, run, options);
     // The checks of a test cannot be repeated without its code.
     for text in summary.objections {

@@ -1,6 +1,7 @@
 //! `glomer test`: runs nodes, checks the history, and writes the results.
 
 use std::io;
+use std::path::Path;
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -11,7 +12,6 @@ use signal_hook::flag;
 
 use super::attempt::{Attempt, Job};
 use super::brief::{Paint, brief};
-use super::ending_counts::EndingCounts;
 use super::layout::{fitted, print, print_error};
 use super::options::{GivenArguments, Ignored, TestOptions, with_names};
 use super::program;
@@ -26,9 +26,12 @@ use crate::drivers::{NodeKind, RemoteNodes};
 use crate::edn::Edn;
 use crate::faults::schedule::Schedule;
 use crate::outcome::failures::Failures;
+use crate::outcome::ignored_options::ignored_options;
 use crate::outcome::results::{Ending, FAILURE};
+use crate::outcome::rules::{Role, Rules};
+use crate::outcome::summary::Summary;
 use crate::report::store::RunDir;
-use crate::report::store::SCHEDULE;
+use crate::report::store::{SCHEDULE, SMALLEST};
 use crate::workloads::Workloads;
 
 /// The options of `glomer test`.
@@ -98,6 +101,15 @@ fn schedule(options: &TestOptions, workloads: &Workloads) -> io::Result<Option<A
     {
         print_error(&warning);
     }
+    let plan = match &schedule {
+        Some(schedule) => options.replay(workloads, schedule),
+        None => options.plan(workloads, 0),
+    };
+    let option = |name: &str| format!("--{name}");
+    let is_given = |name: &str| options.is_given(&option(name));
+    for warning in ignored_options(&plan.map_err(io::Error::other)?, is_given, option) {
+        print_error(&warning);
+    }
     Ok(schedule)
 }
 
@@ -141,11 +153,23 @@ fn runs(
     let has_many_seeds = seeds.total() != Some(1);
     // A search stores only a few of its runs.
     let states = !has_many_seeds;
-    let selects_seeds = options.runs.is_some() || options.until_failure || options.seeds.is_some();
+    let is_series = selects_seeds(options);
+    let role = match (&schedule, is_series) {
+        // In real time, each of several runs keeps the verdict that it has alone, as under Maelstrom.
+        (_, true) if !options.is_virtual() => Role::Alone,
+        (Some(_), _) => Role::Replay,
+        (None, true) => Role::Search,
+        (None, false) => Role::Alone,
+    };
     let options = &TestOptions {
         states,
-        has_many_seeds,
-        is_search: selects_seeds && options.is_virtual() && schedule.is_none(),
+        rules: Rules {
+            role,
+            is_shrunk: (options.schedule.as_deref())
+                .is_some_and(|file| file.ends_with(Path::new(SMALLEST).join(SCHEDULE))),
+            ..Rules::default()
+        },
+        is_search: role == Role::Search,
         ..options.clone()
     };
     let job = Job {
@@ -160,19 +184,27 @@ fn runs(
         return search::run(&job, &seeds);
     }
 
-    let mut endings = EndingCounts::default();
+    let mut summary = Summary::default();
     for (number, seed) in (0..).map_while(|place| seeds.get(place)).enumerate() {
         let attempt = one_run(&job, seed, number)?;
-        endings.count(&attempt);
+        summary.add(&attempt);
         let is_last = options.until_failure && attempt.has_failed();
         if is_last || interrupt.load(Ordering::Relaxed) {
             break;
         }
     }
-    if options.runs.is_some() || options.until_failure {
-        print_error(&endings);
+    if is_series {
+        print_error(&summary);
     }
-    Ok(endings.worst().exit_code())
+    if summary.total() > 1 && summary.ending() == Ending::Valid {
+        print_error(&summary.evidence());
+    }
+    Ok(summary.ending().exit_code())
+}
+
+/// Returns whether the options select a series of seeds, which may have a single one.
+fn selects_seeds(options: &TestOptions) -> bool {
+    options.runs.is_some() || options.until_failure || options.seeds.is_some()
 }
 
 /// Returns a flag that signals set when they ask the command to end.
@@ -209,23 +241,31 @@ fn one_run(job: &Job<'_>, seed: u64, number: usize) -> io::Result<Attempt> {
     } = run_and_save(job, seed, &mut progress, |attempt, explain, progress| {
         show(options, number, attempt, explain, progress)
     })?;
-    let (results, ending) = (&attempt.results, attempt.ending());
+    let results = &attempt.results;
     if options.json {
         return Ok(attempt);
     }
     if let Some(smallest) = smallest {
         let paint = Paint::of_stdout();
         print(&format!("{}\n", paint.why(&smallest)))?;
-        print(&paint.ending(ending))?;
+        print(&paint.closing(&Summary::of(&attempt)))?;
     }
     if let Some(difference) = difference {
         progress.print_always(&difference);
     }
     let page = dir.path().join("index.html");
-    progress.print_always(&fitted(format!(
-        "Full report: {}. To repeat the run, add --seed {seed}",
-        page.display()
-    )));
+    // A search draws settings that its seed alone does not repeat.
+    let repeat = match selects_seeds(options) || options.seed.is_some() || job.schedule.is_some() {
+        true => {
+            let file = job.schedule.map(|_| dir.path().join(SCHEDULE));
+            format!(
+                "\nTo repeat the whole run:\n  {}",
+                attempt.command(file.as_deref())
+            )
+        }
+        false => format!(". To repeat the run, add --seed {seed}"),
+    };
+    progress.print_always(&fitted(format!("Full report: {}{repeat}", page.display())));
     // The problem that ended the run is the first and the last message.
     if let Some(problem) = &attempt.run.problem {
         progress.print_always(&fitted(problem.headline()));
@@ -319,14 +359,17 @@ fn show(
     for warning in attempt.results.warnings.iter().skip(run.warnings.len()) {
         progress.print_always(&fitted(warning));
     }
-    if let Some(problem) = &run.problem {
+    let summary = Summary::of(attempt);
+    if ending == Ending::Valid {
+        for warning in summary.warnings() {
+            progress.print_always(&fitted(warning));
+        }
+    }
+    if let Some(problem) = attempt.detailed_problem() {
         progress.print_always(&fitted(format!("\n{problem}")));
     }
-    if options.swarm {
-        progress.print(&fitted(format!(
-            "drawn for this seed: {}",
-            attempt.options.drawn()
-        )));
+    if options.swarm || options.is_search {
+        progress.print(&fitted(format!("drawn for this seed: {}", attempt.drawn())));
     }
     warn_of_unrepeatable(&run.timing, progress);
     if options.json {
@@ -344,15 +387,17 @@ fn show(
     if ending != Ending::Valid {
         progress.print_unless_empty(&fitted(Failures::of(&run.history)));
     }
-    progress.print_unless_empty(&fitted(&run.node_errors));
+    // Otherwise the explanation starts with the errors.
+    if ending == Ending::Valid || !explain {
+        progress.print_unless_empty(&fitted(&run.node_errors));
+    }
     if !explain {
         return Ok(());
     }
     let why = attempt.results.why.brief();
     let paint = Paint::of_stdout();
-    // After a crash, missing data is a consequence.
-    if !why.is_empty() && run.problem.is_none() {
+    if !why.is_empty() {
         print(&format!("{}\n", paint.why(&why)))?;
     }
-    print(&paint.ending(ending))
+    print(&paint.closing(&summary))
 }

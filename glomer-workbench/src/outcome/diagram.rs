@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use glomer_runtime::sim::{Dropped, Lanes, Mark};
 
+use super::incident::first_error;
 use crate::drivers::run::Run;
 use crate::edn::Edn;
 use crate::engine::journal::{EventKind, NetEvent, involves_client};
@@ -50,7 +51,7 @@ pub fn diagram_within(width: usize, run: &Run, explaining: &BTreeSet<u64>) -> Op
             .count();
         all().filter(|event| chosen.contains(&event.id)).collect()
     };
-    if events.is_empty() {
+    if events.is_empty() && run.violation.is_none() {
         return None;
     }
     let mut text = draw(width, run, &events);
@@ -146,10 +147,96 @@ fn chosen<'a>(
     chosen
 }
 
+/// A line of the diagram that is not a message: a fault, a timer, or the failure of a node.
+struct Note {
+    time: i64,
+    /// The node, and the sign in its lane.
+    sign: Option<(String, char)>,
+    text: String,
+}
+
+const TIMER: char = '○';
+const FAILURE: char = '!';
+
+impl Note {
+    fn mark(&self) -> Mark<'_> {
+        let sign = self.sign.as_ref();
+        sign.map_or(Mark::Nothing, |(node, sign)| Mark::Sign(node, *sign))
+    }
+
+    fn is_before(&self, event: &NetEvent) -> bool {
+        match self.sign {
+            Some((_, FAILURE)) => self.time < event.time,
+            _ => self.time <= event.time,
+        }
+    }
+}
+
+/// Returns the notes for these events, in order. A timer has one if its node then sent one of the
+/// messages, or failed.
+fn notes(run: &Run, events: &[Cow<'_, NetEvent>]) -> Vec<Note> {
+    let error = first_error(run);
+    let failures = [
+        (&error, "reports an error"),
+        (&run.violation, "breaks an invariant"),
+    ];
+    let failures = failures
+        .into_iter()
+        .filter_map(|(incident, what)| Some((incident.as_ref()?, what)));
+    let failed = failures.clone().map(|(it, _)| (it.time, &*it.node));
+    let sent = events.iter().filter(|event| event.kind == EventKind::Send);
+    let turns: HashSet<(i64, &str)> = sent
+        .map(|it| (it.time, &*it.src))
+        .chain(failed.clone())
+        .collect();
+    let end = (events.iter().map(|event| event.time))
+        .chain(failed.map(|(time, _)| time))
+        .max();
+
+    let faults = run.history.0.iter();
+    let faults = faults.filter(|op| op.process == Process::Nemesis && op.kind == OpType::Info);
+    // The history has two entries for each: its invocation and its completion.
+    let faults = faults.skip(1).step_by(2).filter(|op| Some(op.time) <= end);
+    let faults = faults.map(|fault| Note {
+        time: fault.time,
+        sign: None,
+        text: format!("== {}: {} ==", fault.f, shortened(&described(&fault.value))),
+    });
+    let timers = run.journal.timers().iter();
+    let timers = timers.filter(|timer| turns.contains(&(timer.time, &timer.node)));
+    let timers = timers.map(|timer| Note {
+        time: timer.time,
+        sign: Some((timer.node.clone(), TIMER)),
+        text: format!("{}: {}", timer.node, shortened(without_place(&timer.what))),
+    });
+    let failures = failures.map(|(incident, what)| Note {
+        time: incident.time,
+        sign: Some((incident.node.clone(), FAILURE)),
+        text: format!("{} {what}", incident.node),
+    });
+    let mut notes: Vec<Note> = faults.chain(timers).chain(failures).collect();
+    notes.sort_by_key(|note| note.time);
+    notes
+}
+
+/// Removes the place in the source from the description of a timer, which then fits into a line.
+fn without_place(timer: &str) -> &str {
+    let end = timer
+        .rfind(" (handler `")
+        .or_else(|| Some(timer.rfind("` at ")? + 1));
+    &timer[..end.unwrap_or(timer.len())]
+}
+
 fn draw(width: usize, run: &Run, events: &[Cow<'_, NetEvent>]) -> String {
+    let notes = notes(run, events);
     let taking_part: HashSet<&str> = events
         .iter()
         .flat_map(|event| [&*event.src, &*event.dest])
+        .chain(
+            notes
+                .iter()
+                .filter_map(|note| Some(&*note.sign.as_ref()?.0)),
+        )
         .collect();
     let nodes = &run.schedule.nodes;
     let mut names: Vec<&str> = nodes.iter().map(String::as_str).collect();
@@ -177,18 +264,11 @@ fn draw(width: usize, run: &Run, events: &[Cow<'_, NetEvent>]) -> String {
         }
     };
 
-    let faults = run
-        .history
-        .0
-        .iter()
-        .filter(|op| op.process == Process::Nemesis && op.kind == OpType::Info);
-    // The history has two entries for each: its invocation and its completion.
-    let mut faults = faults.skip(1).step_by(2).peekable();
+    let mut notes = notes.iter().peekable();
     let mut arrived: HashSet<usize> = HashSet::new();
     for (place, event) in events.iter().enumerate() {
-        while let Some(fault) = faults.next_if(|fault| fault.time <= event.time) {
-            let text = format!("== {}: {} ==", fault.f, shortened(&described(&fault.value)));
-            line(fault.time, Mark::Nothing, &text);
+        while let Some(note) = notes.next_if(|note| note.is_before(event)) {
+            line(note.time, note.mark(), &note.text);
         }
         if arrived.contains(&place) {
             continue;
@@ -216,6 +296,9 @@ fn draw(width: usize, run: &Run, events: &[Cow<'_, NetEvent>]) -> String {
         };
         let text = format!("{src} → {dest} #{} {what}", event.id);
         line(event.time, mark, &text);
+    }
+    for note in notes {
+        line(note.time, note.mark(), &note.text);
     }
     out
 }

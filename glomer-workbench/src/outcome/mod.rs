@@ -8,21 +8,31 @@
 //! 2. [`Explanation`](explanation::Explanation) has the reasons of the verdicts, with the fates of
 //!    messages.
 //! 3. [`Results`](results::Results) has both, and the map that the command prints.
-//! 4. [`Tested`](crate::Tested) has the results, the run and its plan.
+//! 4. [`Tested`](crate::Tested) has the results, the run and its plan. The judge creates it, and decides
+//!    its verdict.
+//! 5. The summary has the verdict on all runs of a search, and its evidence.
 
 #[cfg(feature = "command")]
 pub(crate) mod case;
 pub mod diagram;
 pub mod difference;
+mod evidence;
 pub mod explanation;
 pub(crate) mod failure_kind;
 pub mod failures;
-pub(crate) mod inconclusive;
+#[cfg(feature = "command")]
+pub(crate) mod findings;
+pub(crate) mod ignored_options;
+pub(crate) mod incident;
+mod inconclusive;
 pub(crate) mod journal_body;
+pub(crate) mod judge;
 mod outages;
 pub mod results;
+pub(crate) mod rules;
 pub mod shrink;
 mod silent_nodes;
+pub(crate) mod summary;
 pub(crate) mod tested;
 pub mod verdicts;
 pub(crate) mod what_if;

@@ -26,6 +26,22 @@ impl<'a> Outages<'a> {
         !self.periods.is_empty()
     }
 
+    /// Returns whether any fault was active during an operation.
+    pub(super) fn overlap(&self, invoked: &Op, completed: Option<&Op>) -> bool {
+        self.during(invoked, completed).next().is_some()
+    }
+
+    fn during(
+        &self,
+        invoked: &Op,
+        completed: Option<&Op>,
+    ) -> impl Iterator<Item = &FaultPeriod<'a>> {
+        let (begin, end) = (invoked.time, completed.map_or(i64::MAX, |op| op.time));
+        let periods = self.periods.iter();
+        periods
+            .filter(move |fault| fault.start <= end && fault.stop.is_none_or(|stop| begin <= stop))
+    }
+
     /// Returns whether, during an operation, faults stopped its node or left it without a majority
     /// of nodes.
     pub(super) fn hit(&self, invoked: &Op, completed: Option<&Op>) -> bool {
@@ -35,13 +51,7 @@ impl<'a> Outages<'a> {
         let Some(node) = self.cast.node(process) else {
             return false;
         };
-        let end = completed.map_or(i64::MAX, |op| op.time);
-        let periods = self.periods.iter();
-        let active: Vec<&FaultPeriod<'_>> = periods
-            .filter(|fault| {
-                fault.start <= end && fault.stop.is_none_or(|stop| invoked.time <= stop)
-            })
-            .collect();
+        let active: Vec<&FaultPeriod<'_>> = self.during(invoked, completed).collect();
         let is_stopped = |node: &str| active.iter().any(|fault| fault.stopped(node));
         let is_cut = |a: &str, b: &str| {
             active

@@ -108,6 +108,37 @@ impl Results {
         }
     }
 
+    /// Writes the warnings, the explanation and the verdict to the end of the map.
+    pub(crate) fn update_map(&mut self) {
+        let warnings = Edn::vector(self.warnings.iter().map(String::as_str));
+        let last = [
+            (WARNINGS, (!self.warnings.is_empty()).then_some(warnings)),
+            (WHY, self.why.to_edn()),
+            (
+                "delivery",
+                self.delivery
+                    .filter(|_| self.validity == Validity::True)
+                    .map(Edn::from),
+            ),
+            ("valid?", Some(self.validity.into())),
+        ];
+        for (key, value) in last {
+            if let Edn::Map(entries) = &mut self.map {
+                entries.retain(|(known, _)| known.name() != Some(key));
+            }
+            if let Some(value) = value {
+                self.map.insert(key, value);
+            }
+        }
+    }
+
+    /// Writes the figures of the run's clock to the map again.
+    #[cfg(feature = "command")]
+    pub(crate) fn set_timing(&mut self, of_run: &Timing) {
+        let (key, figures) = timing(of_run);
+        self.map.insert(key, figures);
+    }
+
     /// Returns the operations that the reasons refer to, as indices in the schedule of the run.
     pub(crate) fn operations_of_reasons(&self, run: &Run) -> BTreeSet<usize> {
         let reasons = self.why.reasons().iter();
@@ -143,7 +174,7 @@ pub(crate) fn validity(json: &str) -> serde_json::Result<Option<Validity>> {
     Ok(Validity::of(&Edn::from_json(json)?))
 }
 
-/// Checks a run and returns its results.
+/// Returns the results of the checkers for a run, before the rules of the judge apply.
 pub fn check_run(run: &Run, expected: &Expectations) -> Results {
     let (workload, availability) = (&expected.workload, expected.availability);
     let mut checked = match run.journal.verdict() {
@@ -176,11 +207,8 @@ pub fn check_run(run: &Run, expected: &Expectations) -> Results {
     }
     let of_run = run.warnings.iter().cloned();
     let of_checkers = checked.warnings().map(str::to_owned);
-    let of_nodes = silent_nodes::warnings(&run.history, expected);
+    let of_nodes = silent_nodes::unread(&run.history, expected);
     let warnings: Vec<String> = of_run.chain(of_checkers).chain(of_nodes).collect();
-    if !warnings.is_empty() {
-        map.insert(WARNINGS, Edn::vector(warnings.iter().map(String::as_str)));
-    }
     if let Some(problem) = &run.problem {
         map.insert("problem", problem.to_edn());
         verdicts.push(if problem.is_violation() {
@@ -205,25 +233,19 @@ pub fn check_run(run: &Run, expected: &Expectations) -> Results {
     if asked_nothing {
         why.explain(ASKED_NOTHING);
     }
-    if let Some(why) = why.to_edn() {
-        map.insert(WHY, why);
-    }
     let hides = expected.stale_reads_may_hide && validity == Validity::True;
-    let delivery = hides.then_some(STALE_READS_MAY_HIDE);
-    if let Some(delivery) = delivery {
-        map.insert("delivery", delivery.into());
-    }
-    map.insert("valid?", validity.into());
-    Results {
+    let mut results = Results {
         checked,
         validity,
         why,
         warnings,
         asked_nothing,
-        delivery,
+        delivery: hides.then_some(STALE_READS_MAY_HIDE),
         messages_per_operation: per_operation(run.journal.servers(), invocations(run)),
         map,
-    }
+    };
+    results.update_map();
+    results
 }
 
 /// Returns the failures in the verdicts with this validity: a text, and the reason if the verdict

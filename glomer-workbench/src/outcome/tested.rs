@@ -3,13 +3,15 @@
 use std::fmt;
 use std::panic::AssertUnwindSafe;
 
+use super::evidence::Evidence;
 use super::failure_kind::FailureKind;
 use super::inconclusive::Inconclusive;
-use super::results::{Ending, Expectations, Results, check_run};
-use crate::checker::Availability;
+use super::results::{Ending, Expectations, Results};
+use super::rules::Rules;
 use crate::drivers::node_records::NodeRecords;
 use crate::drivers::run::Run;
 use crate::edn::Edn;
+use crate::engine::problem::Problem;
 use crate::faults::plan::Plan;
 use crate::verdict::{Reason, Validity, merge_validity};
 
@@ -29,8 +31,14 @@ pub struct Tested {
     pub objections: Vec<String>,
     /// Kinds of failures, the most important first, for the comparison with other runs.
     pub(crate) failure_kinds: Vec<FailureKind>,
-    /// Why the run shows nothing, if a search has [excused](Tested::excuse) it.
-    pub(crate) inconclusive: Option<Inconclusive>,
+    /// The rules by which the run was judged.
+    pub(crate) rules: Rules,
+    /// Why the run shows nothing, if the rules excuse that.
+    pub(super) inconclusive: Option<Inconclusive>,
+    /// What the checks examined.
+    pub(super) evidence: Evidence,
+    /// What a valid verdict would hide.
+    pub(super) caveats: Vec<String>,
     /// The logs and states of nodes in this process, if the run gets a page.
     pub(crate) records: Option<NodeRecords>,
     // Tests may catch the panic of `assert_valid`.
@@ -49,35 +57,25 @@ impl fmt::Debug for Tested {
 }
 
 impl Tested {
-    /// Checks the run of a plan. `availability` is the fraction of operations that must succeed.
-    pub(crate) fn check(plan: Plan, run: Run, availability: Option<Availability>) -> Tested {
-        let expected = Expectations::of(&plan, availability);
-        let results = check_run(&run, &expected);
-        let failure_kinds = match &run.problem {
-            // Everything else may only follow from the early end.
-            Some(problem) => vec![FailureKind::new(problem.failure_kind())],
-            None => FailureKind::all(&run, &results, &expected, results.validity, |_| true),
-        };
-        Tested {
-            seed: plan.seed,
-            run,
-            results,
-            objections: Vec::new(),
-            failure_kinds,
-            inconclusive: None,
-            records: None,
-            plan: AssertUnwindSafe(plan),
-            expected: AssertUnwindSafe(expected),
+    /// Notes that this run is a smaller version of another one.
+    pub(super) fn note_shrunk_from(&mut self, whole: &Tested) {
+        if !whole.results.why.names_maelstrom() {
+            self.rules.is_shrunk = true;
+            self.results.why.forget_maelstrom();
+            self.results.update_map();
         }
     }
 
-    /// Makes the verdict unknown if the run is inconclusive. Among many seeds, correct nodes have such
-    /// runs, so they end no search.
-    pub(crate) fn excuse(&mut self) {
-        self.inconclusive = Inconclusive::of(&self.run, &self.results, &self.expected);
-        if self.inconclusive.is_some() {
-            self.set_validity(Validity::Unknown);
-        }
+    /// Returns why an invariant checked no state in a run that came to its end, if one did not.
+    pub(crate) fn idle_invariant(&self) -> Option<&str> {
+        let mut idle = self
+            .run
+            .checked_states
+            .iter()
+            .filter_map(|it| it.as_ref().err());
+        idle.next()
+            .filter(|_| self.run.problem.is_none())
+            .map(String::as_str)
     }
 
     /// Returns whether the run is neither valid nor excused.
@@ -96,21 +94,54 @@ impl Tested {
         if let Some(problem) = &self.run.problem {
             return problem.name().to_owned();
         }
+        if self.idle_invariant().is_some() && self.validity() == Validity::Unknown {
+            return "an invariant checked no state".to_owned();
+        }
         let verdicts = self.results.checked.by_importance();
         let mut failures = super::results::failures(verdicts, self.results.validity).into_iter();
-        failures
-            .next()
-            .map_or_else(|| "valid".to_owned(), |(text, _)| text)
+        let first = failures.next().map(|(text, _)| text);
+        let first = first.or_else(|| self.reasons().next().map(Reason::kind));
+        first.unwrap_or_else(|| "valid".to_owned())
     }
 
-    /// Describes the problems beside those that checkers found, if the run has any.
+    /// Describes the problems that the reasons do not explain in full, if the run has any.
     #[cfg(feature = "command")]
     pub(crate) fn problems(&self) -> Option<String> {
-        // The objections of a test include the problem of its run.
-        match &self.objections[..] {
-            [] => self.run.problem.as_ref().map(ToString::to_string),
-            objections => Some(objections.join("\n")),
-        }
+        let problem = self.detailed_problem().map(ToString::to_string);
+        let all: Vec<String> = problem
+            .into_iter()
+            .chain(self.other_objections().cloned())
+            .collect();
+        (!all.is_empty()).then(|| all.join("\n"))
+    }
+
+    /// Returns the problem that ended the run, unless its reason says all about it.
+    pub(crate) fn detailed_problem(&self) -> Option<&Problem> {
+        self.run
+            .problem
+            .as_ref()
+            .filter(|it| it.name() != "invariant")
+    }
+
+    /// Returns the objections that no reason repeats.
+    fn other_objections(&self) -> impl Iterator<Item = &String> {
+        self.objections.iter().filter(|text| {
+            let first = text.lines().find(|line| !line.is_empty());
+            !first.is_some_and(|line| self.results.why.leads_with(line))
+        })
+    }
+
+    /// Explains why the run is not valid, in the lines of a terminal. Empty for a valid run.
+    pub(crate) fn why(&self) -> String {
+        let why = match self.detailed_problem() {
+            Some(problem) => format!("Why: {}", problem.to_string().trim_end()),
+            None => self.results.why.brief(),
+        };
+        let parts = self.other_objections().cloned().chain([why]);
+        parts
+            .filter(|it| !it.is_empty())
+            .collect::<Vec<_>>()
+            .join("\n")
     }
 
     /// Adds a problem, after which the verdict is at best this validity.
@@ -135,32 +166,19 @@ impl Tested {
         self.results.checked.workload.get(name)
     }
 
-    /// Returns the reasons of the checkers for the verdict, the most important first.
+    /// Returns the reasons for the verdict, the most important first.
     pub fn reasons(&self) -> impl Iterator<Item = &Reason> {
         self.results.why.reasons().iter()
-    }
-}
-
-/// Explains why a run is not valid.
-pub(crate) struct FailureText<'a>(pub(crate) &'a Tested);
-
-impl fmt::Display for FailureText<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for objection in &self.0.objections {
-            writeln!(f, "{objection}")?;
-        }
-        let why = self.0.results.why.brief();
-        if !why.is_empty() {
-            writeln!(f, "{why}")?;
-        }
-        Ok(())
     }
 }
 
 /// Explains why the run is not valid, and shows the results.
 impl fmt::Display for Tested {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        FailureText(self).fmt(f)?;
+        let why = self.why();
+        if !why.is_empty() {
+            writeln!(f, "{why}")?;
+        }
         f.write_str(&self.results.map.shown(WIDTH))
     }
 }

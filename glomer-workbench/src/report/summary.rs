@@ -9,6 +9,7 @@ use std::path::Path;
 use serde::{Deserialize, Serialize};
 
 use crate::engine::journal::MissingReply;
+use crate::outcome::findings::Findings;
 use crate::outcome::results;
 use crate::outcome::tested::Tested;
 use crate::report::store::RunDir;
@@ -50,6 +51,9 @@ pub(crate) struct RunSummary {
     /// Problems that a test found beside its checkers.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) objections: Vec<String>,
+    /// What the judge needs beside the history. Earlier versions did not store it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) findings: Option<Findings>,
     /// The command that repeats the run of a test.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) test_command: Option<String>,
@@ -77,6 +81,7 @@ impl RunSummary {
             remedy: results.why.remedy.as_ref().map(ToString::to_string),
             missing_replies: run.journal.missing_replies().to_vec(),
             objections: tested.objections.clone(),
+            findings: Some(Findings::of(tested)),
             test_command: None,
         }
     }

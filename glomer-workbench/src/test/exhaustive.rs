@@ -20,6 +20,7 @@ use crate::edn::Edn;
 use crate::engine::journal::EventKind;
 use crate::faults::schedule::{NamedEffect, PlannedFault, Schedule};
 use crate::faults::{ChangedFate, Fault, Kill, MessageChange};
+use crate::outcome::summary::Summary;
 use crate::verdict::Validity;
 
 /// By how much a late message is late. Others overtake it, and most timeouts of protocols pass.
@@ -115,13 +116,10 @@ impl Test {
             .as_mut()
             .and_then(|refused| self.examine(refused, program));
         Tests {
-            name: self.plan.workload.name(),
-
-            count,
-            lacked_dependencies: false,
             deviations: Some(deviations),
             refused: refused.map(Box::new),
             smallest: smallest.map(Box::new),
+            ..Tests::new(self.plan.workload.name(), count, Summary::default())
         }
     }
 

@@ -34,15 +34,15 @@ const SHRINK_LIMIT: Duration = Duration::from_secs(30);
 ///
 /// Engine, network, faults, services and checkers are those of the `glomer` command. By default, runs
 /// have 5 nodes and no faults, and last 60 s. Each seed draws what the test does not set: latency,
-/// rate, clients and the time between faults. Two rules differ from the command:
+/// rate, clients and the time between faults. Two rules differ from a search of the command:
 ///
 /// - Requests of clients do not wait behind messages in flight to the same node, as they do under
 ///   Maelstrom. See [`delivery`](Test::delivery).
-/// - A run is unknown, not invalid, if no operation of some function succeeded, or no operation at
-///   all. It still fails the test, unless it is inconclusive.
+/// - A panic of a node fails the test. See [`tolerate_panics`](Test::tolerate_panics).
 ///
-/// As in a search of the command, an inconclusive run does not end the test: operations found too few
-/// nodes or no suitable data, or no two transactions depend on each other.
+/// A run in which too little succeeded to show anything is inconclusive, and does not end the test. The
+/// test fails if a function succeeded in none of its runs. [`Tests::evidence`] says what the runs
+/// examined, and [`Tests::warnings`] names the settings and faults that had no effect.
 ///
 /// ```
 /// use glomer_runtime::prelude::*;
@@ -113,12 +113,14 @@ impl fmt::Debug for Test {
 }
 
 /// The settings that the test sets itself, so that the seeds do not draw them.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 struct Given {
     nodes: bool,
     rate: bool,
     latency: bool,
     nemesis_interval: bool,
+    /// The settings that only some runs use, by the names of their options.
+    options: Vec<&'static str>,
 }
 
 /// Creates an invariant, with a new memory for each run.
@@ -230,6 +232,7 @@ impl Test {
     /// Sets the mean time between two operations of the nemesis. Default: 0.5 to 5 s, which follows from
     /// the seed.
     pub fn nemesis_interval(mut self, interval: Duration) -> Test {
+        self.given.options.push("nemesis-interval");
         self.given.nemesis_interval = true;
         self.plan.nemesis_interval = interval;
         self
@@ -258,24 +261,28 @@ impl Test {
 
     /// Sets the arrangement of the nodes, for workloads that send one to them. Default: a grid.
     pub fn topology(mut self, topology: Topology) -> Test {
+        self.given.options.push("topology");
         self.plan.setting.topology = topology;
         self
     }
 
     /// Sets the number of keys that operations choose from, for workloads with keys.
     pub fn key_count(mut self, count: usize) -> Test {
+        self.given.options.push("key-count");
         self.plan.setting.key_count = Some(count);
         self
     }
 
     /// Sets the maximum number of operations in a transaction. Default: 4.
     pub fn max_txn_length(mut self, length: usize) -> Test {
+        self.given.options.push("max-txn-length");
         self.plan.setting.max_txn_length = length;
         self
     }
 
     /// Sets the maximum number of writes to a key, before another key replaces it. Default: 16.
     pub fn max_writes_per_key(mut self, writes: u64) -> Test {
+        self.given.options.push("max-writes-per-key");
         self.plan.setting.max_writes_per_key = writes;
         self
     }
@@ -286,6 +293,7 @@ impl Test {
         mut self,
         models: impl IntoIterator<Item = ConsistencyModel>,
     ) -> Test {
+        self.given.options.push("consistency-models");
         self.plan.setting.consistency_models = models.into_iter().collect();
         self
     }
@@ -305,6 +313,8 @@ impl Test {
 
     /// Replays the operations and faults of a schedule, with its nodes and clients. Everything else
     /// follows from the seed of the schedule, or from each of the [`seeds`](Test::seeds).
+    ///
+    /// The replay passes once its failure is gone, even if it has too few operations for all checks.
     pub fn schedule(mut self, schedule: Schedule) -> Test {
         self.schedule = Some(Arc::new(schedule));
         self
@@ -339,8 +349,9 @@ impl Test {
         self
     }
 
-    /// Accepts runs whose verdict is unknown. An example is a run in which no operation of some
-    /// function got a reply. At least one run must still be valid.
+    /// Accepts all runs whose verdict is unknown, also if a checker could not read the history or a
+    /// function never succeeded. At least one run must still be valid. Inconclusive runs end no test,
+    /// also without this call.
     pub fn tolerate_unknown(mut self) -> Test {
         self.tolerate_unknown = true;
         self
@@ -353,8 +364,9 @@ impl Test {
         self
     }
 
-    /// Adds an invariant, which must hold after every turn of a node, also where no client looks.
-    /// `check` panics if it does not. The run then ends at that moment and is invalid.
+    /// Adds an invariant, which must hold after every message and every timer of a node, also where no
+    /// client looks. `check` panics if it does not. The run then ends at that moment and is invalid. If no
+    /// node has the state type `S`, the test fails.
     ///
     /// `check` gets a memory for the whole run, which starts with its default value, and the node
     /// after its turn. [`Turn::each_state`] returns the states of the other nodes.

@@ -5,29 +5,79 @@ use std::fmt::{self, Write};
 use std::panic::{self, Location};
 use std::thread;
 
-use glomer_runtime::sim::command_for;
+use glomer_runtime::sim::{command_for, warn};
 
-use crate::drivers::run::Timing;
-use crate::outcome::diagram::diagram;
+use crate::outcome::diagram::diagram_within;
+use crate::outcome::incident::without_backtraces;
+use crate::outcome::rules::ErrorRule;
 use crate::outcome::shrink::Shrunk;
-use crate::outcome::tested::{FailureText, Tested, WIDTH};
+use crate::outcome::summary::Summary;
+use crate::outcome::tested::{Tested, WIDTH};
 use crate::verdict::{Validity, counted};
+
+/// Maximum number of lines with the figures of a checker that gives no reason.
+const FIGURE_LINES: usize = 12;
+
+/// Maximum number of warnings of single runs.
+const WARNINGS_OF_RUNS: usize = 5;
 
 /// The results of a [`Test`](super::Test).
 #[must_use = "call `assert_valid` to check the verdicts"]
 pub struct Tests {
     pub(super) name: &'static str,
-
     pub(super) count: BTreeMap<Validity, usize>,
-    /// Whether the test accepted a run in which no two transactions depend on each other.
-    pub(super) lacked_dependencies: bool,
+    pub(super) summary: Summary,
+    /// Warnings about the test, apart from those of the summary.
+    pub(super) warnings: Vec<String>,
     /// Maximum number of deviations, if the test tried all runs.
     pub(super) deviations: Option<usize>,
     pub(super) refused: Option<Box<Tested>>,
+    /// The settings that the seed of the refused run drew.
+    pub(super) drawn: Vec<String>,
     pub(super) smallest: Option<Box<Shrunk<Tested>>>,
 }
 
 impl Tests {
+    /// Creates the results of a test in which no run failed.
+    pub(super) fn new(
+        name: &'static str,
+        count: BTreeMap<Validity, usize>,
+        summary: Summary,
+    ) -> Tests {
+        Tests {
+            name,
+            count,
+            summary,
+            warnings: Vec::new(),
+            deviations: None,
+            refused: None,
+            drawn: Vec::new(),
+            smallest: None,
+        }
+    }
+
+    /// Returns one line that says what the runs examined, such as `100 runs: 18,204 operations, 412 faults
+    /// (partition), 96,300 states checked by 2 invariants; 3 runs showed nothing`.
+    pub fn evidence(&self) -> String {
+        self.summary.evidence()
+    }
+
+    /// Returns what looks wrong and does not fail the test: settings, faults and functions without an
+    /// effect, many inconclusive runs, and nodes that stopped to complete operations.
+    pub fn warnings(&self) -> Vec<String> {
+        // A failure ends the search, so the other runs say little.
+        if self.refused.is_some() {
+            return self.warnings.clone();
+        }
+        let of_runs = self
+            .summary
+            .warnings_of_runs()
+            .into_iter()
+            .take(WARNINGS_OF_RUNS);
+        let own = self.warnings.iter().cloned();
+        own.chain(self.summary.warnings()).chain(of_runs).collect()
+    }
+
     /// Returns the number of runs with this verdict. Some runs after the first one that is not
     /// valid may be missing.
     pub fn count(&self, validity: Validity) -> usize {
@@ -45,21 +95,31 @@ impl Tests {
         self.smallest.as_deref()
     }
 
-    /// Checks that every run was valid.
+    /// Checks that no run failed. Prints the [evidence](Tests::evidence) and the
+    /// [warnings](Tests::warnings). The warnings also appear if the test passes.
     ///
     /// # Panics
-    /// If a run was invalid or unknown. The message has the smallest such seed, its results, the
-    /// reason, and the command that repeats the run. The panic prints no backtrace, so that the
-    /// explanation comes last.
+    /// If a run failed, a function succeeded in no run, or no run was valid. The message has the smallest
+    /// such seed, the settings that it drew, the reason, and the command that repeats the run. The panic
+    /// prints no backtrace, so that the explanation comes last.
     #[track_caller]
     pub fn assert_valid(self) {
         let Some(tested) = &self.refused else {
+            self.warnings().iter().for_each(|warning| warn(warning));
             assert!(
-                self.count(Validity::True) > 0 || self.lacked_dependencies,
+                self.count(Validity::True) > 0 || self.summary.lacked_dependencies(),
                 "no run was valid, so the test shows nothing: {self}"
             );
+            if self.summary.total() > 0 {
+                eprintln!("{}", self.evidence());
+            }
             return;
         };
+        fail(self.failure(tested))
+    }
+
+    /// Describes the failure of the test.
+    fn failure(&self, tested: &Tested) -> String {
         let verdict = match tested.validity() {
             Validity::Unknown => "unknown",
             _ => "invalid",
@@ -68,12 +128,11 @@ impl Tests {
             "{} is {verdict} with seed {}, the smallest seed that fails: {self}\n",
             self.name, tested.seed
         );
-        let _ = writeln!(text, "\nResults:\n{}", tested.results.map.shown(WIDTH));
-        if let Timing::Virtual { turn_latency, .. } = tested.run.timing {
-            let _ = writeln!(
-                text,
-                "nodes handled messages after a delay of 0 to {turn_latency:?}"
-            );
+        if !self.drawn.is_empty() {
+            let _ = writeln!(text, "The seed drew: {}", self.drawn.join(", "));
+        }
+        for warning in self.warnings.iter().chain(&tested.results.warnings) {
+            let _ = writeln!(text, "Warning: {warning}");
         }
         let errors = tested.run.node_errors.to_string();
         if without_backtraces(&errors) != errors {
@@ -81,40 +140,33 @@ impl Tests {
         }
         #[cfg(feature = "command")]
         if let Some(page) = super::page::write(tested, self.smallest()) {
-            let _ = writeln!(text, "\nReport: {}", page.display());
+            let _ = writeln!(text, "Report: {}", page.display());
         }
-        match &self.smallest {
-            Some(smallest) => {
-                let small = &smallest.outcome;
-                let _ = writeln!(
-                    text,
-                    "\nSmallest run that fails in the same way: {smallest}"
-                );
-                let messages = small.results.why.messages();
-                if let Some(diagram) = diagram(&small.run, &messages) {
-                    let _ = writeln!(text, "\n{diagram}");
-                }
-                let _ = write!(text, "\n{}", FailureText(small));
-            }
-            None => {
-                let _ = write!(text, "\n{}", FailureText(tested));
-            }
+        let shown = self.smallest().map_or(tested, |it| &it.outcome);
+        if let Some(smallest) = &self.smallest {
+            let _ = writeln!(
+                text,
+                "\nSmallest run that fails in the same way: {smallest}"
+            );
+        }
+        if (self.smallest.is_some() || shown.run.violation.is_some())
+            && let Some(diagram) = diagram_within(WIDTH, &shown.run, &shown.results.why.messages())
+        {
+            let _ = writeln!(text, "\n{diagram}");
+        }
+        let workload = &shown.results.checked.workload;
+        if workload.validity() == Validity::False && workload.reasons().is_empty() {
+            let figures = workload.to_edn(&shown.run.history).shown(WIDTH);
+            let lines: Vec<&str> = figures.lines().take(FIGURE_LINES).collect();
+            let _ = writeln!(text, "\n:workload\n{}", lines.join("\n"));
+        }
+        let _ = writeln!(text, "\n{}", shown.why());
+        if shown.rules.errors == ErrorRule::Fail && shown.run.node_errors.total() > 0 {
+            text.push_str("To accept errors of nodes, call `.tolerate_panics()`.\n");
         }
         let _ = write!(text, "To repeat this run: {}", command_for(tested.seed));
-        fail(text)
+        text
     }
-}
-
-/// Removes the backtraces from the errors of nodes, since each has hundreds of lines.
-pub(super) fn without_backtraces(errors: &str) -> String {
-    let is_frame = |line: &&str| {
-        let words = line.trim_start();
-        let number = words.trim_start_matches(|c: char| c.is_ascii_digit());
-        let is_indented = words.len() < line.len();
-        is_indented && (words.starts_with("at ") || number != words && number.starts_with(": "))
-    };
-    let lines: Vec<&str> = errors.lines().filter(|line| !is_frame(line)).collect();
-    lines.join("\n")
 }
 
 /// Panics with this text as its last output. The panic hook would print a backtrace below it.

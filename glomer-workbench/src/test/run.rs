@@ -10,22 +10,23 @@ use std::{env, thread};
 use glomer_runtime::Init;
 use glomer_runtime::sim::{Invariant, Program, StateBudget, find_seed, state_budget};
 
-use super::results::without_backtraces;
 use super::search_cache::SearchCache;
 use super::{Test, Tested, Tests};
-use crate::checker::txn::lacks_dependencies;
 use crate::drivers::node_records::NodeRecords;
 use crate::drivers::{self, SearchSettings, in_process};
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
 use crate::faults::{Faults, MessageChange};
-use crate::history::OpType;
 use crate::outcome::difference;
 use crate::outcome::failure_kind::FailureKind;
-use crate::outcome::inconclusive::Inconclusive;
+use crate::outcome::ignored_options::ignored_options;
+use crate::outcome::incident::without_backtraces;
+use crate::outcome::judge::judge;
+use crate::outcome::rules::{ErrorRule, Role, Rules};
 use crate::outcome::shrink::replays::{Purpose, Replays};
 use crate::outcome::shrink::{Limits, Shrunk};
-use crate::verdict::{Validity, merge_validity, without_numbers};
+use crate::outcome::summary::Summary;
+use crate::verdict::{Validity, counted, without_numbers};
 
 /// Returns the program of the node with a given number.
 pub(super) type Programs<'a> = dyn Fn(usize) -> Program + Sync + 'a;
@@ -60,7 +61,22 @@ impl Test {
     /// If the workload cannot run with these options.
     #[track_caller]
     pub fn run_programs(self, program: impl Fn(usize) -> Program + Sync) -> Tests {
-        self.prepare_and_run(&program)
+        let nodes = self
+            .schedule
+            .as_ref()
+            .map_or(&self.plan.setting.nodes, |it| &it.nodes);
+        let programs = (0..nodes.len()).map(&program);
+        let mut warnings = Program::stateless_functions(programs);
+        let mut plan = self.plan.clone();
+        plan.schedule.clone_from(&self.schedule);
+        warnings.extend(ignored_options(
+            &plan,
+            |option| self.given.options.contains(&option),
+            |option| format!("`{}`", option.replace('-', "_")),
+        ));
+        let mut tests = self.prepare_and_run(&program);
+        tests.warnings.splice(0..0, warnings);
+        tests
     }
 
     #[track_caller]
@@ -111,41 +127,73 @@ impl Test {
     #[track_caller]
     fn search(&self, seeds: Vec<u64>, program: &Programs<'_>) -> Tests {
         let run = |seed| self.run_plan(self.plan_of(seed), program, None);
-        let verdicts = Mutex::new(Vec::new());
+        let judged = Mutex::new((BTreeMap::new(), Summary::default()));
         let refused = find_seed(seeds, |seed| {
             let tested = run(seed);
-            let mut verdicts = verdicts.lock().unwrap_or_else(PoisonError::into_inner);
-            verdicts.push((seed, tested.validity(), tested.inconclusive));
-            let is_tolerated = self.tolerate_unknown && tested.validity() == Validity::Unknown;
+            let (count, summary) = &mut *judged.lock().unwrap_or_else(PoisonError::into_inner);
+            *count.entry(tested.validity()).or_insert(0) += 1;
+            summary.add(&tested);
+            let is_tolerated = self.tolerate_unknown
+                && tested.validity() == Validity::Unknown
+                && tested.idle_invariant().is_none();
             (tested.has_failed() && !is_tolerated).then_some(tested)
         });
-        let verdicts = verdicts
-            .into_inner()
-            .unwrap_or_else(PoisonError::into_inner);
-        let mut count = BTreeMap::new();
-        for (_, validity, _) in &verdicts {
-            *count.entry(*validity).or_insert(0) += 1;
-        }
-        let first_with = |why: Inconclusive| {
-            let found = verdicts.iter().filter(|(.., found)| *found == Some(why));
-            found.map(|(seed, ..)| *seed).min()
-        };
+        let (count, summary) = judged.into_inner().unwrap_or_else(PoisonError::into_inner);
         let mut refused = refused.map(|(_, tested)| tested);
-        // A node that never has data would otherwise fail without an explanation.
-        if refused.is_none() && !self.tolerate_unknown && !count.contains_key(&Validity::True) {
-            refused = first_with(Inconclusive::NoData).map(run);
+        let mut tests = Tests::new(self.plan.workload.name(), count, summary);
+        if refused.is_none()
+            && let Some(finding) = tests.summary.finding()
+        {
+            if self.tolerate_unknown || tests.summary.lacked_dependencies() {
+                tests.warnings.push(finding.text);
+            } else {
+                let mut tested = run(finding.seed);
+                tested
+                    .objections
+                    .push(format!("The test fails because {}.", finding.text));
+                refused = Some(tested);
+            }
         }
         let smallest = refused
             .as_mut()
             .and_then(|refused| self.examine(refused, program));
         Tests {
-            name: self.plan.workload.name(),
-            count,
-            lacked_dependencies: first_with(Inconclusive::NoDependencies).is_some(),
-            deviations: None,
+            drawn: refused
+                .as_ref()
+                .map(|it| self.drawn(it))
+                .unwrap_or_default(),
             refused: refused.map(Box::new),
             smallest: smallest.map(Box::new),
+            ..tests
         }
+    }
+
+    /// Describes the settings that the seed of a run drew.
+    fn drawn(&self, tested: &Tested) -> Vec<String> {
+        let (plan, given) = (&tested.plan, &self.given);
+        let mut drawn = Vec::new();
+        if self.schedule.is_none() {
+            let settings = SearchSettings::of(plan.seed, plan.time_limit);
+            if !given.latency {
+                drawn.push(format!("latency {} ms", settings.latency));
+            }
+            if !given.rate {
+                drawn.push(format!("rate {}", settings.rate));
+            }
+            if self.concurrency.is_none() {
+                drawn.push(counted(plan.setting.concurrency, "client"));
+            }
+            let faults: Vec<&str> = plan.faults.iter().map(|fault| fault.name()).collect();
+            if !faults.is_empty() {
+                let interval = plan.nemesis_interval.as_secs_f64();
+                drawn.push(format!("{} every {interval} s", faults.join(" or ")));
+            }
+        }
+        if self.turn_latency.is_none() {
+            let most = drivers::turn_latency(plan.workload.name(), plan.seed);
+            drawn.push(format!("turn latency up to {} ms", most.as_millis()));
+        }
+        drawn
     }
 
     /// Repeats a failed run for its page, and returns the smallest run that fails in the same way.
@@ -165,6 +213,8 @@ impl Test {
             return None;
         }
         tested.records = again.records;
+        // Only a run for a page records its timers.
+        tested.run.journal = again.run.journal;
         if tested.validity() != Validity::False || self.shrink_turns == 0 || !allows_shrinking() {
             return None;
         }
@@ -287,55 +337,26 @@ impl Test {
             recorded,
         );
         run.schedule.arguments = arguments;
-        let mut tested = Tested::check(plan, run, self.availability);
+        let mut tested = judge(plan, run, self.availability, self.rules());
         tested.records = records;
-        tested.excuse();
-        self.weaken_missing_results(&mut tested);
         self.add_objections(&mut tested);
         tested
     }
 
-    /// Makes a run unknown if its only failure is a function that never succeeded, which Maelstrom calls
-    /// invalid.
-    fn weaken_missing_results(&self, tested: &mut Tested) {
-        let Tested {
-            run,
-            results,
-            expected,
-            ..
-        } = &*tested;
-        if run
-            .problem
-            .as_ref()
-            .is_some_and(|problem| problem.is_violation())
-        {
-            return;
-        }
-        let checked = &results.checked;
-        let stats = match self.deviations {
-            // The few operations of such a run need not include all functions.
-            Some(_) => Validity::True,
-            None => checked.stats.validity().min(Validity::Unknown),
-        };
-        let nothing = !run.history.client_ops().any(|op| op.kind == OpType::Ok);
-        let workload = if nothing || lacks_dependencies(&checked.workload) {
-            Validity::Unknown
-        } else {
-            checked.workload.validity()
-        };
-        let validity = merge_validity([
-            checked.exceptions.validity(),
-            checked.availability.validity(),
-            stats,
-            workload,
-        ]);
-        tested.failure_kinds = FailureKind::all(run, results, expected, Validity::False, |part| {
-            part != "stats"
-        });
-        tested.set_validity(validity);
-        if nothing {
-            let text = "no operation succeeded, so the run shows nothing";
-            tested.objections.push(text.to_owned());
+    fn rules(&self) -> Rules {
+        // The few operations of an exhaustive search need not include all functions, either.
+        let is_replay = self.schedule.is_some() || self.deviations.is_some();
+        Rules {
+            role: if is_replay {
+                Role::Replay
+            } else {
+                Role::Search
+            },
+            errors: match self.tolerate_panics {
+                true => ErrorRule::Tolerate,
+                false => ErrorRule::Fail,
+            },
+            is_shrunk: false,
         }
     }
 
@@ -345,14 +366,8 @@ impl Test {
             tested.object(Validity::Unknown, problem.to_string());
         }
         if tested.run.node_errors.total() > 0 && !self.tolerate_panics {
-            // Compare the causes alone: another run may have them on other nodes and in other
-            // numbers.
-            let causes = tested.run.node_errors.causes.iter();
-            let causes = causes.map(|cause| FailureKind::new(&cause.cause));
-            tested.failure_kinds.extend(causes);
             let errors = without_backtraces(&tested.run.node_errors.to_string());
-            let text = format!("{errors}\n(to accept errors of nodes, call `.tolerate_panics()`)");
-            tested.object(Validity::False, text);
+            tested.object(Validity::False, errors);
         }
         for check in &self.checks {
             if let Err(payload) = panic::catch_unwind(AssertUnwindSafe(|| check(tested))) {

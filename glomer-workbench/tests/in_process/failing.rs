@@ -187,10 +187,11 @@ fn printed(output: &Output) -> String {
 #[test]
 fn a_failure_ends_with_its_explanation_and_a_command_that_repeats_it() {
     let text = printed(&command("forgets_jobs").output().unwrap());
-    let (results, explained) = text
+    let (start, explained) = text
         .split_once("Smallest run that fails in the same way: ")
         .unwrap();
-    assert!(results.contains(":valid? false"), "{text}");
+    assert!(start.contains(" is invalid with seed "), "{text}");
+    assert!(!text.contains(":valid?"), "{text}");
     let size = explained.lines().next().unwrap();
     assert!(size.contains(" → 2 operations, "), "{size}");
     // The diagram shows the lost message, although neither operation refers to it.

@@ -4,6 +4,7 @@ mod disks;
 mod exhaustive;
 mod failing;
 mod invariants;
+mod judge;
 mod shapes;
 mod small;
 
@@ -218,8 +219,7 @@ fn a_failure_names_the_smallest_seed_and_a_command_that_repeats_it() {
     for part in [
         "lin-kv is invalid with seed 0, the smallest seed that fails: ",
         " invalid",
-        ":turn-latency-ms [0.0 2.0]",
-        ":seed 0",
+        " clients, turn latency up to 2 ms\n",
         "To repeat this run: GLOMER_SEED=0 cargo test -p glomer-workbench \
          in_process::a_failure_names_the_smallest_seed_and_a_command_that_repeats_it",
     ] {
@@ -288,7 +288,10 @@ fn a_run_without_replies_is_unknown_and_fails() {
     assert_eq!(tests.refused().unwrap().validity(), Validity::Unknown);
     let text = panic_message(|| echo_test().run::<Mute>().assert_valid());
     assert!(text.contains("echo is unknown with seed 0, the smallest"));
-    assert!(text.contains("no operation succeeded"), "{text}");
+    assert!(
+        text.contains("no `echo` succeeded in any of the 4 runs"),
+        "{text}"
+    );
     let text = panic_message(|| echo_test().seeds([]).run::<EchoNode>().assert_valid());
     assert!(text.starts_with("no run was valid"), "{text}");
     let tests = echo_test().tolerate_unknown().run::<Mute>();
@@ -498,7 +501,7 @@ fn a_failing_run_is_shrunk_and_its_schedule_fails_again() {
         "     seconds n",
         " ×",
         "dropped by a partition",
-        "\nResults:\n",
+        "\nThe seed drew: ",
     ] {
         assert!(text.contains(part), "{part} is not in {text}");
     }

@@ -120,6 +120,9 @@ pub(crate) fn why_seven_is_lost(parts: &mut Parts) {
         startup: Duration::ZERO,
         hits: Hits::default(),
         schedule: Schedule::default(),
+        checked_states: Vec::new(),
+        violation: None,
+        first_error: None,
     };
     let checked = check_history(&parts.workload, &setting, &run.history, None);
     parts.why = Explanation::of_run(

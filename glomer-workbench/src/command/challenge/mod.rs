@@ -30,7 +30,10 @@ use crate::drivers::process::Launch;
 use crate::drivers::progress::Progress;
 use crate::drivers::terminal;
 use crate::drivers::virtual_processes::DetectedClock;
+use crate::outcome::incident::without_backtraces;
 use crate::outcome::results::Ending;
+use crate::outcome::rules::{ErrorRule, Rules};
+use crate::outcome::summary::Summary;
 use crate::workloads::Workloads;
 
 /// The options of `glomer challenge`.
@@ -149,6 +152,15 @@ struct ChallengeResult {
     /// The reasons why the run is not valid.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     why: Vec<String>,
+    /// The errors that nodes reported.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    errors: Vec<String>,
+    /// What looks wrong and does not decide the verdict.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<String>,
+    /// What the runs examined.
+    #[serde(default)]
+    evidence: String,
     /// The command that repeats the run.
     command: String,
     /// Path to the report of the run.
@@ -268,6 +280,10 @@ impl Challenge {
         let options = TestOptions {
             quiet: args.quiet || args.json,
             states: true,
+            rules: Rules {
+                errors: ErrorRule::Fail,
+                ..Rules::default()
+            },
             ..test::options(&words, workloads)?
         };
         options.fit(workloads, None).map_err(io::Error::other)?;
@@ -289,9 +305,9 @@ impl Challenge {
             "{}: {}, with seed {seed}",
             self.name, self.about
         )));
-        let (saved, runs) = self.several(&job, args, seed, &mut progress)?;
+        let (saved, summary) = self.several(&job, args, seed, &mut progress)?;
         progress.clear();
-        let outcome = self.outcome(&saved.attempt, runs, saved.dir.path());
+        let outcome = self.outcome(&saved.attempt, &summary, saved.dir.path());
         let ending = match saved.attempt.ending() {
             Ending::Valid if !outcome.done => Ending::Invalid,
             ending => ending,
@@ -304,14 +320,14 @@ impl Challenge {
     }
 
     /// Runs one seed after the other until a run fails or there are enough. Keeps the last run, and
-    /// returns it with the number of runs.
+    /// returns it with the summary of all.
     fn several(
         &self,
         job: &Job<'_>,
         args: &Args,
         first: u64,
         progress: &mut Progress,
-    ) -> io::Result<(test::SavedRun, u64)> {
+    ) -> io::Result<(test::SavedRun, Summary)> {
         let is_virtual = args.clock == ClockKind::Virtual;
         let many = is_virtual && args.seed.is_none();
         let most = args.runs.unwrap_or(if many { RUNS } else { 1 });
@@ -323,6 +339,7 @@ impl Challenge {
         let scratch = Scratch::new(0);
         let logs = scratch.path();
         let (mut runs, mut turns) = (0, 0);
+        let mut summary = Summary::default();
         let mut attempt = loop {
             if logs.exists() {
                 fs::remove_dir_all(logs)?;
@@ -330,6 +347,7 @@ impl Challenge {
             let seed = first.wrapping_add(runs);
             let attempt = job.attempt(seed, logs, Some(progress))?;
             runs += 1;
+            summary.add(&attempt);
             turns += attempt.run.timing.turns();
             let is_enough = runs == most || turns + turns / runs > most_turns;
             if is_enough || !self.is_done(&attempt) {
@@ -343,7 +361,7 @@ impl Challenge {
             test::warn_of_unrepeatable(&attempt.run.timing, progress);
             Ok(())
         })?;
-        Ok((saved, runs))
+        Ok((saved, summary))
     }
 
     /// Returns how to try more runs, if one run in real time says little.
@@ -390,7 +408,11 @@ impl Challenge {
             .collect()
     }
 
-    fn outcome(&self, attempt: &Attempt, runs: u64, dir: &Path) -> ChallengeResult {
+    fn outcome(&self, attempt: &Attempt, summary: &Summary, dir: &Path) -> ChallengeResult {
+        let warnings = match summary.total() {
+            1 => attempt.results.warnings.clone(),
+            _ => summary.warnings_of_runs(),
+        };
         ChallengeResult {
             challenge: self.name.to_owned(),
             done: self.is_done(attempt),
@@ -399,22 +421,18 @@ impl Challenge {
                 _ => attempt.results.validity.to_string(),
             },
             targets: self.met(attempt),
-            runs,
-            why: why(attempt),
+            runs: summary.total(),
+            evidence: summary.evidence(),
+            why: attempt.why().lines().map(str::to_owned).collect(),
+            errors: without_backtraces(&attempt.run.node_errors.to_string())
+                .lines()
+                .map(str::to_owned)
+                .collect(),
+            warnings,
             command: attempt.command(None),
             results: dir.join("index.html").display().to_string(),
         }
     }
-}
-
-/// Returns the reasons why a run is not valid, in lines.
-fn why(attempt: &Attempt) -> Vec<String> {
-    // After a crash, missing data is a consequence.
-    let text = match &attempt.run.problem {
-        Some(problem) => problem.to_string(),
-        None => attempt.results.why.brief(),
-    };
-    text.lines().map(str::to_owned).collect()
 }
 
 impl TargetResult {
@@ -434,8 +452,11 @@ impl ChallengeResult {
     /// Describes the result for a terminal, with the smallest run that fails in the same way, and
     /// with advice.
     fn in_full(&self, smallest: Option<&str>, advice: Option<String>) -> String {
-        let mut lines = vec![format!("{} is {}.", self.challenge, self.verdict)];
+        let mut lines = self.errors.clone();
+        lines.extend(self.warnings.iter().map(|it| format!("Warning: {it}")));
+        lines.push(format!("{} is {}.", self.challenge, self.verdict));
         lines.extend(self.passed().map(|passed| format!("  {passed}")));
+        lines.extend(self.done.then(|| format!("  {}", self.evidence)));
         lines.extend(
             self.targets
                 .iter()

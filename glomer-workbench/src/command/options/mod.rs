@@ -18,6 +18,7 @@ use crate::checker::{Availability, ConsistencyModel};
 use crate::faults::limits::{MOST_JOBS, MOST_KEYS, MOST_NODES, MOST_TXN_LENGTH};
 use crate::faults::{self, Fault, Faults, MessageChange};
 use crate::outcome::results::Ending;
+use crate::outcome::rules::Rules;
 use crate::workloads::{Topology, Workloads};
 
 pub use self::arguments::GivenArguments;
@@ -301,9 +302,9 @@ pub struct TestOptions {
     #[arg(skip)]
     pub(super) states: bool,
 
-    /// Whether the command has several runs.
+    /// The rules by which the runs are judged.
     #[arg(skip)]
-    pub(super) has_many_seeds: bool,
+    pub(super) rules: Rules,
 
     /// Whether each seed draws the settings that the user did not give.
     #[arg(skip)]

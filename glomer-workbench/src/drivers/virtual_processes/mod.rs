@@ -40,6 +40,7 @@ use super::virtual_time::drive;
 use crate::engine::{Engine, Warn};
 use crate::faults::Needs;
 use crate::faults::plan::Plan;
+use glomer_engine::drivers::timers::Timers;
 
 pub use self::detect::{DetectedClock, run_any};
 pub use self::state_checks::StateUse;
@@ -145,6 +146,7 @@ fn run_as(
         checker: states.always.map(StateChecker::start).transpose()?,
         states: states.recorded.then(|| StateRecorder::new(names)),
         new_state: None,
+        timers: Timers::default(),
         failure: None,
     };
     let mut engine = Engine::new(plan);
@@ -173,6 +175,7 @@ fn run_as(
         unrepeatable: nodes.stray,
     };
     let mut run = Run::of(engine, errors, timing);
+    nodes.timers.finish(&mut run);
     if let Some(problem) = &mut run.problem {
         problem.add_unfinished(unfinished);
         nodes.logs.explain(problem);

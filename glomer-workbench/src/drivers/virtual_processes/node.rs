@@ -130,13 +130,16 @@ struct ClockReply {
     next: Option<u64>,
     /// The state of the node as text, if it was asked for and has changed.
     state: Option<String>,
+    /// The timers that ran in the turn, in words, if the state was asked for.
+    #[serde(default)]
+    timers: Vec<String>,
 }
 
 /// The meaning of a line that a node writes during a turn.
 pub(super) enum TurnLine {
     Message,
-    /// The end of the turn: the time of the next one, and the new state as text.
-    Done(Option<Duration>, Option<String>),
+    /// The end of the turn: the time of the next one, the new state as text, and the timers that ran.
+    Done(Option<Duration>, Option<String>, Vec<String>),
     /// A message for the clock that does not end the turn.
     NotDone,
 }
@@ -152,7 +155,7 @@ pub(super) fn read(line: &[u8], turn: u64, for_clock: &Finder<'_>) -> TurnLine {
         }
         match serde_json::from_str::<ClockReply>(message.body) {
             Ok(done) if done.kind == "clock_ok" && done.in_reply_to == turn => {
-                TurnLine::Done(done.next.map(Duration::from_nanos), done.state)
+                TurnLine::Done(done.next.map(Duration::from_nanos), done.state, done.timers)
             }
             _ => TurnLine::NotDone,
         }

@@ -30,6 +30,7 @@ use crate::engine::Engine;
 use crate::engine::problem::{FirstTurnFailure, NonReply, Problem, ProblemKind};
 use crate::engine::wire;
 use crate::workloads::text::excerpt;
+use glomer_engine::drivers::timers::Timers;
 
 /// Timeout of a turn, in real time.
 const TURN_LIMIT: Duration = Duration::from_secs(10);
@@ -74,6 +75,7 @@ pub(super) struct ProcessNodes<'a> {
     pub(super) checker: Option<StateChecker>,
     /// The state that a node showed in its last turn.
     pub(super) new_state: Option<String>,
+    pub(super) timers: Timers,
     /// Why the states cannot be checked.
     pub(super) failure: Option<io::Error>,
 }
@@ -185,7 +187,7 @@ impl VirtualNodes for ProcessNodes<'_> {
             slot.begin_turn(now, seed, self.lines.is_some());
         }
         for node in &due {
-            let ended = self.end_turn(*node, sent);
+            let ended = self.end_turn(now, *node, sent);
             self.update_due(*node);
             let has_logged = self.logs.mark(*node, now);
             ended?;
@@ -315,6 +317,7 @@ impl ProcessNodes<'_> {
     /// Waits until the turn of a node is over, and hands over the lines that it sends.
     fn end_turn(
         &mut self,
+        now: Duration,
         node: usize,
         sent: &mut dyn FnMut(usize, &[u8]),
     ) -> Result<(), Box<Problem>> {
@@ -349,7 +352,7 @@ impl ProcessNodes<'_> {
                     return;
                 }
                 match read(line, slot.turn, &self.for_clock) {
-                    TurnLine::Done(next, state) => done = Some((next, state)),
+                    TurnLine::Done(next, state, timers) => done = Some((next, state, timers)),
                     TurnLine::Message | TurnLine::NotDone
                         if is_first_turn && wire::read(line, |_| ()).is_some() =>
                     {
@@ -365,7 +368,8 @@ impl ProcessNodes<'_> {
                 let instead = FirstTurnFailure::Wrote { line };
                 return failed(ProblemKind::NoVirtualTime { instead });
             }
-            if let Some((next, state)) = done {
+            if let Some((next, state, timers)) = done {
+                self.timers.add(now, &slot.name, timers);
                 self.new_state = state;
                 slot.is_in_turn = false;
                 slot.next = next;

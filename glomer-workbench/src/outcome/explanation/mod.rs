@@ -31,6 +31,8 @@ const MOST: usize = 50;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Explanation {
     reasons: Vec<Reason>,
+    /// Number of first reasons that a brief explanation shows whole.
+    leading: usize,
     /// Number of further reasons.
     left_out: usize,
     /// A change to a message with which the run would have been valid.
@@ -48,6 +50,7 @@ impl Explanation {
         let mut reasons = wrong.flat_map(|verdict| verdict.reasons());
         Explanation {
             reasons: reasons.by_ref().take(MOST).cloned().collect(),
+            leading: 0,
             left_out: reasons.count(),
             remedy: None,
         }
@@ -94,6 +97,41 @@ impl Explanation {
         why
     }
 
+    /// Adds a reason before all others. A brief explanation shows all its lines.
+    pub(crate) fn lead(&mut self, reason: Reason) {
+        self.reasons.insert(0, reason);
+        self.leading += 1;
+    }
+
+    /// Adds a reason at this place.
+    pub(crate) fn insert(&mut self, place: usize, reason: Reason) {
+        self.reasons.insert(place, reason);
+    }
+
+    /// Keeps only these reasons. Call it before [`lead`](Self::lead).
+    pub(crate) fn retain(&mut self, keep: impl Fn(&Reason) -> bool) {
+        self.reasons.retain(keep);
+        if self.reasons.is_empty() {
+            self.left_out = 0;
+        }
+    }
+
+    /// Returns whether the explanation says that Maelstrom would accept the run.
+    pub(crate) fn names_maelstrom(&self) -> bool {
+        self.reasons.iter().any(Reason::is_accepted_by_maelstrom)
+    }
+
+    /// Removes the sentence that Maelstrom would accept the run.
+    pub(crate) fn forget_maelstrom(&mut self) {
+        self.reasons.iter_mut().for_each(Reason::forget_maelstrom);
+    }
+
+    /// Returns whether a leading reason repeats this line.
+    pub(crate) fn leads_with(&self, line: &str) -> bool {
+        let mut leading = self.reasons.iter().take(self.leading);
+        leading.any(|reason| reason.headline().starts_with(line.trim_end_matches('.')))
+    }
+
     /// Adds a sentence to the first reason.
     pub(crate) fn explain(&mut self, sentence: &str) {
         if let Some(first) = self.reasons.first_mut() {
@@ -130,15 +168,18 @@ impl Explanation {
         (!self.is_empty()).then(|| Edn::vector(shown))
     }
 
-    /// Returns the text, shortened to eight lines.
+    /// Returns the text: the leading reasons, and eight lines of the others.
     pub fn brief(&self) -> String {
+        let mut paragraphs =
+            (self.reasons.iter().enumerate()).map(|(number, it)| paragraph(number, it));
+        let leading: Vec<String> = paragraphs.by_ref().take(self.leading).collect();
+        let others = &self.reasons[self.leading..];
         let mut lines: Vec<String> = Vec::new();
         let mut shown_reasons = 0;
-        for (number, reason) in self.reasons.iter().enumerate() {
-            let text = paragraph(number, reason);
+        for (number, text) in paragraphs.enumerate() {
             let new: Vec<&str> = text.lines().collect();
             // The last line says how many reasons are left out.
-            let more_follow = number + 1 < self.reasons.len() || self.left_out > 0;
+            let more_follow = number + 1 < others.len() || self.left_out > 0;
             let room = LINES - lines.len() - usize::from(more_follow);
             if new.len() <= room {
                 lines.extend(new.into_iter().map(str::to_owned));
@@ -152,9 +193,8 @@ impl Explanation {
                 break;
             }
         }
-        let left = self.reasons.len() - shown_reasons + self.left_out;
-        let cut = self
-            .reasons
+        let left = others.len() - shown_reasons + self.left_out;
+        let cut = others
             .first()
             .is_some_and(|first| first.lines().len() + 1 > LINES);
         match (left, cut) {
@@ -167,7 +207,7 @@ impl Explanation {
                 ));
             }
         }
-        lines.join("\n")
+        [leading, lines].concat().join("\n")
     }
 }
 

@@ -117,7 +117,7 @@ impl Replays<'_> {
         saving_change(&found.outcome.run, |change| {
             let changed = found.schedule.clone().with_message(change);
             let tried = self.replay(changed, Purpose::Verdict)?;
-            Ok(tried.is_some_and(|tried| tried.ending() == Ending::Valid))
+            Ok(tried.is_some_and(|it| it.ending() == Ending::Valid && it.inconclusive.is_none()))
         })
     }
 
@@ -127,9 +127,10 @@ impl Replays<'_> {
 
     /// Returns the number of turns of a replay, and the replay if it fails in the same way.
     fn failing(&self, schedule: &Schedule, purpose: Purpose) -> io::Result<(u64, Option<Tested>)> {
-        let Some(tested) = self.replay(schedule.clone(), purpose)? else {
+        let Some(mut tested) = self.replay(schedule.clone(), purpose)? else {
             return Ok((0, None));
         };
+        tested.note_shrunk_from(self.whole);
         let kind = self.whole.failure_kinds.first();
         let fails = tested.ending() == self.whole.ending()
             && kind.is_some_and(|kind| kind.is_among(&tested.failure_kinds));

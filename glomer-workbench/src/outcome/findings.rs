@@ -1,0 +1,42 @@
+//! What the judge needs to know of a stored run, apart from its history and its messages.
+
+use serde::{Deserialize, Serialize};
+
+use super::rules::Rules;
+use super::tested::Tested;
+use crate::drivers::node_errors::Cause;
+use crate::drivers::run::{Incident, Run};
+
+/// The rules of a run, and what its driver saw.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Findings {
+    rules: Rules,
+    checked_states: Vec<Result<u64, String>>,
+    violation: Option<Incident>,
+    first_error: Option<Incident>,
+    /// The errors of nodes, which logs may have only in part.
+    errors: Vec<Cause>,
+}
+
+impl Findings {
+    pub(crate) fn of(tested: &Tested) -> Findings {
+        let run = &tested.run;
+        Findings {
+            rules: tested.rules,
+            checked_states: run.checked_states.clone(),
+            violation: run.violation.clone(),
+            first_error: run.first_error.clone(),
+            errors: run.node_errors.causes.clone(),
+        }
+    }
+
+    /// Puts the findings back into a run that was read, and returns its rules.
+    pub(crate) fn restore(self, run: &mut Run) -> Rules {
+        run.checked_states = self.checked_states;
+        run.violation = self.violation;
+        run.first_error = self.first_error;
+        run.node_errors.causes = self.errors;
+        self.rules
+    }
+}

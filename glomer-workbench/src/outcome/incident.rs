@@ -1,0 +1,125 @@
+//! Explains the turn in which an invariant broke or a node reported an error: its time, its cause, the
+//! messages before it, and the states.
+
+use glomer_runtime::sim::Dropped;
+
+use crate::drivers::run::{Incident, Run};
+use crate::engine::journal::{EventKind, NetEvent};
+use crate::engine::problem::Problem;
+use crate::verdict::Reason;
+
+/// Maximum number of messages before the turn.
+const MESSAGES: usize = 3;
+/// Maximum number of characters of a body.
+const BODY: usize = 90;
+
+/// Returns the reason for the problem that ended a run.
+pub(super) fn of_problem(run: &Run, problem: &Problem) -> Reason {
+    let headline = problem.headline();
+    let lines: Vec<&str> = headline.lines().map(str::trim).collect();
+    let reason = Reason::new(lines.join("; "));
+    let Some(incident) = &run.violation else {
+        return reason;
+    };
+    let (time, node) = (seconds(incident.time), &incident.node);
+    let when = match &incident.step {
+        Some(step) => format!("At {time}, {node} had just handled {step}."),
+        None => format!("That turn of {node} was at {time}."),
+    };
+    with_circumstances(reason.because(when, []), run, incident)
+}
+
+/// Returns the reason for the errors that nodes reported.
+pub(super) fn of_errors(run: &Run) -> Reason {
+    let errors = without_backtraces(&run.node_errors.to_string());
+    let mut lines = errors.lines();
+    let reason = Reason::new(lines.next().unwrap_or_default().trim_end_matches('.'));
+    let reason = lines.fold(reason, |reason, line| reason.because(line, []));
+    let Some(incident) = first_error(run) else {
+        return reason;
+    };
+    let (time, node) = (seconds(incident.time), &incident.node);
+    let when = format!("The first error of {node} was at {time}.");
+    with_circumstances(reason.because(when, []), run, &incident)
+}
+
+/// Returns the turn of the first error. If the driver does not know it, the first reply that names a
+/// panic shows it.
+pub(super) fn first_error(run: &Run) -> Option<Incident> {
+    if run.first_error.is_some() {
+        return run.first_error.clone();
+    }
+    // Only then the first such reply belongs to the first error of its node.
+    let causes = || run.node_errors.causes.iter();
+    let only_panics = |node: &str| {
+        let mut own = causes().filter(|it| it.node == node).peekable();
+        own.peek().is_some() && own.all(|it| it.cause.starts_with("handler "))
+    };
+    causes().next()?;
+    let reply = run.journal.events().iter().find(|event| {
+        event.kind == EventKind::Send
+            && event.body.contains(" panicked\"")
+            && only_panics(&event.src)
+    })?;
+    Some(Incident {
+        time: reply.time,
+        node: reply.src.to_string(),
+        step: None,
+        states: Vec::new(),
+    })
+}
+
+/// Adds the last messages to the node, and the states.
+fn with_circumstances(mut reason: Reason, run: &Run, incident: &Incident) -> Reason {
+    let events = run.journal.events();
+    // The journal of a long run ends before the incident.
+    let is_whole = run.journal.total() == events.len() as u64;
+    let before = events.partition_point(|event| event.time <= incident.time);
+    let known = if is_whole || before < events.len() {
+        &events[..before]
+    } else {
+        &[]
+    };
+    let to_node = |event: &&NetEvent| {
+        event.time >= 0 && event.kind != EventKind::Send && *event.dest == incident.node
+    };
+    let last: Vec<&NetEvent> = known.iter().rev().filter(to_node).take(MESSAGES).collect();
+    if !last.is_empty() {
+        reason = reason.because(format!("The last messages to {}:", incident.node), []);
+    }
+    for event in last.iter().rev() {
+        let fate = match event.kind {
+            EventKind::Drop(Dropped::Loss) => ", lost",
+            EventKind::Drop(Dropped::Partition) => ", dropped by a partition",
+            EventKind::Drop(Dropped::Down) => ", while the node was down",
+            EventKind::Send | EventKind::Recv => "",
+        };
+        let mut body: String = event.body.chars().take(BODY).collect();
+        if body.len() < event.body.len() {
+            body.push('…');
+        }
+        let (time, src) = (seconds(event.time), &event.src);
+        reason = reason.because(format!("  {time} from {src}{fate}: {body}"), []);
+    }
+    reason.mark(last.iter().map(|event| event.id));
+    for (node, state) in &incident.states {
+        reason = reason.because(format!("State of {node}: {state}"), []);
+    }
+    reason
+}
+
+fn seconds(nanos: i64) -> String {
+    format!("{:.3} s", nanos as f64 / 1e9)
+}
+
+/// Removes the backtraces from the errors of nodes, since each has hundreds of lines.
+pub(crate) fn without_backtraces(errors: &str) -> String {
+    let is_frame = |line: &&str| {
+        let words = line.trim_start();
+        let number = words.trim_start_matches(|c: char| c.is_ascii_digit());
+        let is_indented = words.len() < line.len();
+        is_indented && (words.starts_with("at ") || number != words && number.starts_with(": "))
+    };
+    let lines = errors.lines().filter(|it| !it.is_empty() && !is_frame(it));
+    lines.collect::<Vec<_>>().join("\n")
+}

@@ -1,0 +1,378 @@
+//! The verdict on all runs of a search, with its evidence and its warnings. `Test` and the commands share it.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::{self, Write};
+
+use super::evidence::FaultUse;
+use super::incident::without_backtraces;
+use super::inconclusive::{Inconclusive, failed_functions};
+use super::results::Ending;
+use super::rules::{ErrorRule, Role};
+use super::tested::Tested;
+use crate::verdict::{counted, without_numbers};
+
+/// A search warns if at least one of this many runs showed nothing.
+const MANY_INCONCLUSIVE: u64 = 5;
+
+/// A function that fails without a fault in this many runs, and never succeeds, makes a search invalid.
+/// After fewer runs, the search is unknown.
+const RUNS_TO_BLAME: u64 = 3;
+
+/// Maximum number of kinds of warnings.
+const MOST_WARNINGS: usize = 1_000;
+
+/// The judgements of all runs of a search.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Summary {
+    endings: [u64; 4],
+    /// The worst ending of the runs that are not inconclusive.
+    worst: Option<Ending>,
+    inconclusive: BTreeMap<Inconclusive, InconclusiveRuns>,
+    operations: u64,
+    invariants: usize,
+    states: u64,
+    faults: BTreeMap<String, FaultUse>,
+    /// Whether the runs repeat a schedule, which has its own faults.
+    is_replay: bool,
+    succeeded: BTreeSet<String>,
+    /// For each function that never succeeded in some inconclusive run: the smallest of their seeds, and
+    /// the number of those in which it failed without a fault.
+    failed: BTreeMap<String, (u64, u64)>,
+    /// Warnings of the runs, by their common part.
+    warnings: BTreeMap<String, Repeated>,
+    /// What the valid runs would hide, by its common part.
+    caveats: BTreeMap<String, Repeated>,
+}
+
+/// The runs that are inconclusive for the same reason.
+#[derive(Clone, Debug)]
+struct InconclusiveRuns {
+    runs: u64,
+    /// The smallest of their seeds.
+    seed: u64,
+    /// The range of the setting that causes such runs.
+    setting: (f64, f64),
+}
+
+/// A text that several runs had.
+#[derive(Clone, Debug)]
+struct Repeated {
+    runs: u64,
+    /// The smallest of their seeds, and the text of that run.
+    seed: u64,
+    text: String,
+}
+
+/// The reason why a search fails although none of its runs did.
+#[derive(Clone, Debug)]
+pub(crate) struct Finding {
+    pub(crate) text: String,
+    /// The seed of a run that shows it.
+    pub(crate) seed: u64,
+    ending: Ending,
+}
+
+impl Summary {
+    /// Returns the summary of a single run.
+    #[cfg(feature = "command")]
+    pub(crate) fn of(tested: &Tested) -> Summary {
+        let mut summary = Summary::default();
+        summary.add(tested);
+        summary
+    }
+
+    /// Adds a run.
+    pub(crate) fn add(&mut self, tested: &Tested) {
+        let (seed, ending, evidence) = (tested.seed, tested.ending(), &tested.evidence);
+        self.endings[ending as usize] += 1;
+        match tested.inconclusive.filter(|_| ending != Ending::Valid) {
+            Some(why) => self.add_inconclusive(tested, why),
+            None => self.worst = self.worst.max(Some(ending)),
+        }
+        self.operations += evidence.operations;
+        self.invariants = evidence.invariants;
+        self.states += evidence.states;
+        self.is_replay = tested.rules.role == Role::Replay;
+        self.succeeded.extend(evidence.succeeded.iter().cloned());
+        for fault in &evidence.faults {
+            let add = |all: &mut FaultUse| {
+                all.began = all.began.zip(fault.began).map(|(all, more)| all + more);
+                all.struck |= fault.struck;
+            };
+            let all = self.faults.entry(fault.name.clone());
+            all.and_modify(add).or_insert_with(|| fault.clone());
+        }
+        let errors = tested.run.node_errors.causes.iter();
+        let errors = errors
+            .filter(|_| tested.rules.errors == ErrorRule::Warn)
+            .map(|cause| {
+                format!(
+                    "{} reported an error: {}",
+                    cause.node,
+                    without_backtraces(&cause.sample)
+                )
+            });
+        let warnings = tested.results.warnings.iter().cloned().chain(errors);
+        count(&mut self.warnings, seed, warnings);
+        count(&mut self.caveats, seed, tested.caveats.iter().cloned());
+    }
+
+    fn add_inconclusive(&mut self, tested: &Tested, why: Inconclusive) {
+        let (seed, plan) = (tested.seed, &tested.plan);
+        let setting = match why {
+            Inconclusive::Outage => plan.nemesis_interval.as_secs_f64(),
+            Inconclusive::NoData | Inconclusive::NoDependencies => {
+                tested.evidence.operations as f64
+            }
+            Inconclusive::NoReply => plan.latency.mean().as_millis() as f64,
+        };
+        let all = self.inconclusive.entry(why).or_insert(InconclusiveRuns {
+            runs: 0,
+            seed,
+            setting: (setting, setting),
+        });
+        all.runs += 1;
+        all.seed = all.seed.min(seed);
+        all.setting = (all.setting.0.min(setting), all.setting.1.max(setting));
+        let failed = failed_functions(&tested.run).map(|(op, _)| &op.f);
+        for f in failed.collect::<BTreeSet<_>>() {
+            let (first, blamed) = self.failed.entry(f.clone()).or_insert((seed, 0));
+            *first = seed.min(*first);
+            *blamed += u64::from(why == Inconclusive::NoReply);
+        }
+    }
+
+    /// Returns the number of runs.
+    pub(crate) fn total(&self) -> u64 {
+        self.endings.iter().sum()
+    }
+
+    fn inconclusive_runs(&self) -> u64 {
+        self.inconclusive.values().map(|it| it.runs).sum()
+    }
+
+    /// Returns whether transactions succeeded in some run, but no two of them depend on each other.
+    pub(crate) fn lacked_dependencies(&self) -> bool {
+        self.inconclusive
+            .contains_key(&Inconclusive::NoDependencies)
+    }
+
+    /// Returns why the search fails although none of its runs did: a function succeeded in no run, or no
+    /// run showed anything.
+    pub(crate) fn finding(&self) -> Option<Finding> {
+        if self.worst > Some(Ending::Valid) {
+            return None;
+        }
+        let runs = match self.total() {
+            1 => "the only run".to_owned(),
+            total => format!("any of the {total} runs"),
+        };
+        let failed = self
+            .failed
+            .iter()
+            .filter(|(f, _)| !self.succeeded.contains(*f));
+        let failed = failed.filter(|_| !self.is_replay || self.worst.is_none());
+        if let Some((f, (seed, blamed))) = failed.min_by_key(|(_, (_, blamed))| Reverse(*blamed)) {
+            return Some(Finding {
+                text: format!("no `{f}` succeeded in {runs}"),
+                seed: *seed,
+                ending: match *blamed >= RUNS_TO_BLAME {
+                    true => Ending::Invalid,
+                    false => Ending::Unknown,
+                },
+            });
+        }
+        let seed = self.inconclusive.values().map(|it| it.seed).min()?;
+        self.worst.is_none().then(|| Finding {
+            text: format!("the checks could not judge {runs}"),
+            seed,
+            ending: Ending::Unknown,
+        })
+    }
+
+    /// Returns the verdict on all runs.
+    #[cfg_attr(not(feature = "command"), allow(dead_code))]
+    pub(crate) fn ending(&self) -> Ending {
+        let finding = self.finding().map(|finding| finding.ending);
+        finding.or(self.worst).unwrap_or(Ending::Valid)
+    }
+
+    /// Returns one line that says what the runs examined.
+    pub(crate) fn evidence(&self) -> String {
+        let mut line = format!(
+            "{}: {}",
+            amount(self.total(), "run"),
+            amount(self.operations, "operation")
+        );
+        let struck = self.faults.values().filter(|fault| fault.struck);
+        let began: Vec<(&str, u64)> = struck
+            .filter_map(|it| Some((&*it.name, it.began?)))
+            .collect();
+        if !began.is_empty() {
+            let all = amount(began.iter().map(|(_, count)| count).sum(), "fault");
+            let kinds = began.iter().map(|(name, count)| match began.len() {
+                1 => (*name).to_owned(),
+                _ => format!("{} {name}", grouped(*count)),
+            });
+            let _ = write!(line, ", {all} ({})", kinds.collect::<Vec<_>>().join(", "));
+        }
+        if self.invariants > 0 {
+            let (states, invariants) = (
+                amount(self.states, "state"),
+                counted(self.invariants, "invariant"),
+            );
+            let _ = write!(line, ", {states} checked by {invariants}");
+        }
+        if self.inconclusive_runs() > 0 {
+            let _ = write!(
+                line,
+                "; {} showed nothing",
+                amount(self.inconclusive_runs(), "run")
+            );
+        }
+        line
+    }
+
+    /// Returns the warnings about the search as a whole: many runs showed nothing, or a fault did nothing.
+    pub(crate) fn warnings(&self) -> Vec<String> {
+        let idle = self
+            .faults
+            .values()
+            .filter(|it| !it.struck && !self.is_replay);
+        let idle = idle.map(|FaultUse { name, began, .. }| match began {
+            Some(0) => format!(
+                "the fault `{name}` never began; raise the time limit, or lower the nemesis interval"
+            ),
+            _ => format!("the fault `{name}` had no effect, because it met no message or write of a node"),
+        });
+        self.many_inconclusive().into_iter().chain(idle).collect()
+    }
+
+    fn many_inconclusive(&self) -> Option<String> {
+        let (runs, total) = (self.inconclusive_runs(), self.total());
+        let (why, most) = self.inconclusive.iter().max_by_key(|(_, it)| it.runs)?;
+        let range = match most.setting {
+            (least, most) if least == most => least.to_string(),
+            (least, most) => format!("{least} to {most}"),
+        };
+        let cause = match why {
+            Inconclusive::Outage => format!(
+                "faults kept operations from succeeding, at a nemesis interval of {range} s; raise the \
+                 time limit or the recovery time, or choose fewer faults"
+            ),
+            Inconclusive::NoData | Inconclusive::NoDependencies => {
+                format!(
+                    "too few operations ran to find suitable data ({range}); raise the rate or the time limit"
+                )
+            }
+            Inconclusive::NoReply if most.setting.1 == 0.0 => {
+                "operations failed without a fault and without latency; see the logs of the nodes"
+                    .to_owned()
+            }
+            Inconclusive::NoReply => format!(
+                "operations failed without a fault, at a mean latency of {range} ms; if they timed out, \
+                 set a lower latency"
+            ),
+        };
+        (runs * MANY_INCONCLUSIVE >= total).then(|| match total {
+            1 => format!("the run showed nothing: {cause}"),
+            _ => format!(
+                "{runs} of {total} runs showed nothing. In {} of them, first with seed {}, {cause}",
+                most.runs, most.seed
+            ),
+        })
+    }
+
+    /// Returns the warnings of the single runs, the most frequent first, each with the number of its runs.
+    pub(crate) fn warnings_of_runs(&self) -> Vec<String> {
+        let line = |Repeated { runs, seed, text }: &Repeated| {
+            format!(
+                "in {}, first with seed {seed}: {text}",
+                amount(*runs, "run")
+            )
+        };
+        by_frequency(&self.warnings).into_iter().map(line).collect()
+    }
+
+    /// Returns what the verdict would hide if it is valid.
+    #[cfg(feature = "command")]
+    pub(crate) fn caveat(&self) -> Option<String> {
+        if self.many_inconclusive().is_some() {
+            return Some(format!(
+                "{} of {} runs showed nothing",
+                self.inconclusive_runs(),
+                self.total()
+            ));
+        }
+        let Some(Repeated { runs, seed, text }) = by_frequency(&self.caveats).first().copied()
+        else {
+            let mut faults = self.faults.values().filter(|_| !self.is_replay);
+            let idle = faults.find(|fault| fault.began == Some(0))?;
+            return Some(format!("the fault `{}` never began", idle.name));
+        };
+        // The warning has the details.
+        let text = text.split("; ").next().unwrap_or_default();
+        Some(match self.total() {
+            1 => text.to_owned(),
+            total => format!("{text} (seed {seed}; {runs} of {total} runs are like it)"),
+        })
+    }
+
+    /// Shows the number of runs with each ending.
+    pub(crate) fn counts(&self) -> String {
+        let [valid, unknown, invalid, broken] = self.endings;
+        format!("{valid} valid, {invalid} invalid, {unknown} unknown, {broken} not completed")
+    }
+}
+
+impl fmt::Display for Summary {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let runs = if self.total() == 1 { "run" } else { "runs" };
+        write!(f, "{} {runs}: {}", self.total(), self.counts())
+    }
+}
+
+/// Counts the texts of a run, each kind once.
+fn count(all: &mut BTreeMap<String, Repeated>, seed: u64, texts: impl Iterator<Item = String>) {
+    let mut kinds: BTreeMap<String, String> = BTreeMap::new();
+    for text in texts {
+        kinds.entry(without_numbers(&text)).or_insert(text);
+    }
+    for (kind, text) in kinds {
+        if let Some(known) = all.get_mut(&kind) {
+            known.runs += 1;
+            if seed < known.seed {
+                (known.seed, known.text) = (seed, text);
+            }
+        } else if all.len() < MOST_WARNINGS {
+            all.insert(
+                kind,
+                Repeated {
+                    runs: 1,
+                    seed,
+                    text,
+                },
+            );
+        }
+    }
+}
+
+fn by_frequency(all: &BTreeMap<String, Repeated>) -> Vec<&Repeated> {
+    let mut all: Vec<&Repeated> = all.values().collect();
+    all.sort_by_key(|it| (Reverse(it.runs), it.seed));
+    all
+}
+
+/// Returns a number of things: `18,204 operations`.
+fn amount(count: u64, singular: &str) -> String {
+    let plural = if count == 1 { "" } else { "s" };
+    format!("{} {singular}{plural}", grouped(count))
+}
+
+fn grouped(count: u64) -> String {
+    match count {
+        0..1_000 => count.to_string(),
+        _ => format!("{},{:03}", grouped(count / 1_000), count % 1_000),
+    }
+}

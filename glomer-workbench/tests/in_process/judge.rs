@@ -1,0 +1,337 @@
+//! A test is not green without looking, and red for the right reason.
+
+use glomer_runtime::sim::{Cluster, Turn};
+use glomer_workbench::Tests;
+use glomer_workbench::faults::{FailingDisk, Faults, OneWayPartition};
+use glomer_workbench::workloads::Topology;
+use serde_json::{Value, json};
+
+use super::*;
+
+fn assert_has(text: &str, parts: &[&str]) {
+    for part in parts {
+        assert!(text.contains(part), "{part:?} is not in:\n{text}");
+    }
+}
+
+fn failure(tests: Tests) -> String {
+    panic_message(move || tests.assert_valid())
+}
+
+/// A node whose two timers are due at the same moment, a second after each request. The door is open only
+/// between them.
+#[derive(Debug, Default)]
+struct Door {
+    is_open: bool,
+}
+
+#[handler("echo", reply = "echo", message = Knock)]
+fn knock(_: &Door, cx: &Context, echo: Value) -> Value {
+    cx.after(secs(1), Open {});
+    cx.after(secs(1), Close {});
+    echo
+}
+
+#[handler("open")]
+fn open(door: &mut Door) {
+    door.is_open = true;
+}
+
+#[handler("close")]
+fn close(door: &mut Door) {
+    door.is_open = false;
+}
+
+fn is_closed(_: &mut (), turn: &Turn<'_, Door>) {
+    assert!(!turn.state.is_open, "the door is open");
+}
+
+#[test]
+fn an_invariant_holds_between_two_timers_of_the_same_moment() {
+    let text = failure(echo_test().always(is_closed).run::<Door>());
+    let parts = [
+        "\nWhy: the door is open (an invariant at ",
+        r#" had just handled the timer {"type":"open"} (handler `open` at "#,
+        "\n  The last messages to n",
+        ": Door { is_open: true }\n",
+        "○",
+        " breaks an invariant\n",
+        "\nThe seed drew: latency ",
+    ];
+    assert_has(&text, &parts);
+    assert!(
+        !text.contains("Also: ") && !text.contains(":valid?"),
+        "{text}"
+    );
+    assert!(text.lines().count() < 40, "{text}");
+
+    let text = panic_message(|| {
+        let mut cluster = Cluster::<Door>::new(1).always(is_closed).start();
+        cluster.call("n0", Knock { echo: json!(1) }).unwrap();
+        cluster.run_for(secs(2));
+    });
+    assert_has(&text, &["the door is open", "(handler `open` at "]);
+}
+
+#[test]
+fn an_invariant_holds_between_two_messages_after_a_pause() {
+    let text = panic_message(|| {
+        let mut cluster = Cluster::<Door>::new(1).always(is_closed).start();
+        cluster.pause("n0");
+        let _ = (
+            cluster.invoke("n0", Open {}),
+            cluster.invoke("n0", Close {}),
+        );
+        cluster.run_for(ms(1));
+        cluster.resume("n0");
+    });
+    assert_has(
+        &text,
+        &["the door is open", r#"the message {"type":"open""#],
+    );
+}
+
+#[test]
+fn an_invariant_of_another_state_type_fails_and_names_both_types() {
+    let types = ["judge::Door>`", "in_process::EchoNode`"];
+    let test = echo_test().always(is_closed).tolerate_unknown();
+    let text = failure(test.run::<EchoNode>());
+    assert_has(&text, &["Why: an invariant checked no state"]);
+    assert_has(&text, &types);
+    let text = panic_message(|| drop(Cluster::<EchoNode>::new(1).always(is_closed).start()));
+    assert_has(&text, &types);
+}
+
+#[test]
+fn the_evidence_counts_what_the_runs_examined() {
+    let (operations, states) = (Arc::new(AtomicU64::new(0)), Arc::new(AtomicU64::new(0)));
+    let (ended, checked) = (Arc::clone(&operations), Arc::clone(&states));
+    let test = echo_test()
+        .rate(10.0)
+        .always(|_: &mut (), _: &Turn<'_, EchoNode>| {});
+    let test = test.always(move |_: &mut (), _: &Turn<'_, EchoNode>| {
+        checked.fetch_add(1, Ordering::Relaxed);
+    });
+    let test = test.judge(move |tested| {
+        ended.fetch_add(durations(tested).len() as u64, Ordering::Relaxed);
+    });
+    let tests = test.run::<EchoNode>();
+    let expected =
+        format!("4 runs: {operations:?} operations, {states:?} states checked by 2 invariants");
+    assert_eq!((tests.evidence(), tests.warnings()), (expected, Vec::new()));
+
+    let tests = lin_kv().seeds(0..3).nemesis(Partition).run::<Store>();
+    assert_has(&tests.evidence(), &["3 runs: ", " faults (partition)"]);
+    assert!(
+        !tests.warnings().concat().contains("the fault"),
+        "{:?}",
+        tests.warnings()
+    );
+}
+
+#[test]
+fn each_fault_and_setting_without_an_effect_gets_a_warning() {
+    // Echo nodes send no messages to each other, and have no disks.
+    let with = |faults: Faults| echo_test().nemesis(faults).nemesis_interval(ms(300));
+    let never = OneMessage::held("never");
+    let models = ["serializable".parse().unwrap()];
+    for (test, warning) in [
+        (with(Partition.into()), "`partition` had no effect"),
+        (with(OneWayPartition.into()), "partition` had no effect"),
+        (with(Loss.into()), "`loss` had no effect"),
+        (with(Duplicate.into()), "`duplicate` had no effect"),
+        (with(Slow.into()), "`slow` had no effect"),
+        (with(FailingDisk.into()), "disk` had no effect"),
+        (with(never.clone().into()), "`hold-message` had no effect"),
+        (with(Kill.into()).time_limit(secs(0)), "`kill` never began"),
+        (echo_test().p_loss(0.5), "`p-loss` had no effect"),
+        (echo_test().p_duplicate(0.5), "`p-duplicate` had no effect"),
+        (
+            echo_test().nemesis_interval(secs(1)),
+            "`nemesis_interval` has no effect without `nemesis`",
+        ),
+        (
+            echo_test().topology(Topology::Line),
+            "`topology` has no effect on the workload echo",
+        ),
+        (echo_test().key_count(3), "`key_count` has no effect"),
+        (
+            echo_test().max_txn_length(3),
+            "`max_txn_length` has no effect",
+        ),
+        (
+            echo_test().max_writes_per_key(3),
+            "`max_writes_per_key` has no effect",
+        ),
+        (
+            echo_test().consistency_models(models),
+            "`consistency_models` has no effect",
+        ),
+    ] {
+        let tests = test.tolerate_unknown().run::<EchoNode>();
+        assert_has(&tests.warnings().join("\n"), &[warning]);
+    }
+    // The nodes send other messages than the fault waits for.
+    let warnings = |fault| {
+        lin_kv()
+            .seeds([0])
+            .nemesis(fault)
+            .run::<Store>()
+            .warnings()
+            .concat()
+    };
+    assert_has(&warnings(never), &["`hold-message` had no effect"]);
+    let warnings = warnings(OneMessage::held("write").between("n1", "n0"));
+    assert!(!warnings.contains("had no effect"), "{warnings}");
+}
+
+#[test]
+fn a_test_without_operations_fails() {
+    let text = failure(
+        echo_test()
+            .rate(0.0)
+            .availability(Availability::Total)
+            .run::<EchoNode>(),
+    );
+    assert_has(&text, &["Why: clients performed no operation"]);
+}
+
+#[test]
+fn runs_that_show_nothing_end_no_test_and_a_warning_names_their_cause() {
+    let test = Test::new(LinKv::default())
+        .nodes(1)
+        .rate(3.0)
+        .time_limit(secs(4));
+    let tests = test.seeds(0..30).run::<Store>();
+    let unknown = tests.count(Validity::Unknown);
+    assert!(
+        unknown >= 6 && tests.count(Validity::True) == 30 - unknown,
+        "{tests}"
+    );
+    assert_has(
+        &tests.evidence(),
+        &[&format!("; {unknown} runs showed nothing")],
+    );
+    assert_has(
+        &tests.warnings()[0],
+        &[
+            "of 30 runs showed nothing",
+            "raise the rate or the time limit",
+        ],
+    );
+    tests.assert_valid();
+}
+
+#[test]
+fn a_replay_passes_when_its_failure_is_gone() {
+    let tests = lin_kv().run_with(|_| Store {
+        each: true,
+        ..Store::default()
+    });
+    let smallest = tests.smallest().unwrap();
+    assert!(
+        !smallest.outcome.to_string().contains("Also: no `"),
+        "{}",
+        smallest.outcome
+    );
+    let replay = || Test::new(LinKv::default()).schedule(smallest.schedule.clone());
+    replay().run::<Store>().assert_valid();
+
+    // A correct node finds no key, and a node without replies shows nothing.
+    let one = |workload: &str, f: &str, value: &str| {
+        let schedule = json!({
+            "workload": workload, "seed": 1, "nodes": ["n0"], "concurrency": 2, "time-limit": 1.0,
+            "operations": [{"thread": 0, "at": 0.1, "f": f, "value": value}], "faults": [],
+        });
+        Schedule::from_json(&schedule.to_string()).unwrap()
+    };
+    let tests = Test::new(LinKv::default())
+        .schedule(one("lin-kv", "read", "[0 nil]"))
+        .run::<Store>();
+    assert_has(
+        &tests.warnings().concat(),
+        &["too small for all checks: no `read` succeeded"],
+    );
+    tests.assert_valid();
+    let tests = Test::new(workloads::Echo)
+        .schedule(one("echo", "echo", "\"a\""))
+        .run::<Mute>();
+    assert_has(&failure(tests), &["no `echo` succeeded"]);
+}
+
+#[test]
+fn a_panic_is_the_reason_with_its_time_and_its_messages() {
+    let text = failure(echo_test().run_with(fragile));
+    let (_, why) = text.split_once("\nWhy: n").expect(&text);
+    assert_has(
+        why,
+        &[
+            "too much to repeat",
+            "The first error of n",
+            "The last messages to n",
+        ],
+    );
+}
+
+/// Aborts all transactions that write.
+#[derive(Default)]
+struct ReadOnly;
+
+#[handler("txn", reply = "txn", message = TryTxn)]
+fn try_txn(
+    _: &ReadOnly,
+    txn: Vec<(String, u64, Value)>,
+) -> Result<Vec<(String, u64, Value)>, Error> {
+    match txn.iter().all(|(f, ..)| f == "r") {
+        true => Ok(txn),
+        false => Err(Error::txn_conflict("no writes")),
+    }
+}
+
+#[test]
+fn an_unknown_verdict_has_a_reason() {
+    let test = Test::new(workloads::TxnListAppend::default())
+        .nodes(1)
+        .rate(20.0);
+    let text = failure(test.time_limit(secs(5)).seeds(0..2).run::<ReadOnly>());
+    assert_has(
+        &text,
+        &[
+            "is unknown with seed 0",
+            "none of ",
+            "that write succeeded",
+            "\nWhy: ",
+        ],
+    );
+}
+
+#[test]
+fn only_the_whole_run_decides_whether_maelstrom_would_accept_it() {
+    let tests = flood().run::<Flood>();
+    let says = |tested: &Tested| tested.to_string().contains("Maelstrom would accept");
+    assert!(!says(tests.refused().unwrap()));
+    assert!(!says(&tests.smallest().unwrap().outcome));
+}
+
+#[test]
+fn a_function_that_always_fails_at_one_node_gets_a_warning() {
+    #[derive(Default)]
+    struct NoWrites;
+
+    #[handler("read", reply = "value", message = ReadThere)]
+    async fn read(_: &Shared<NoWrites>, cx: &Context, key: u64) -> Result<u64, Error> {
+        cx.rpc(PRIMARY, Read { key }).await
+    }
+
+    let tests = lin_kv()
+        .nodes(2)
+        .seeds([0])
+        .run_programs(|node| match node {
+            0 => Program::of::<Store>(),
+            _ => Program::of::<NoWrites>(),
+        });
+    assert_has(
+        &tests.warnings().concat(),
+        &["n1 completed no `write`, while other nodes did"],
+    );
+}

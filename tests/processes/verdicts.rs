@@ -1,0 +1,201 @@
+//! All ways to run a test give the verdicts of the table in the reference.
+
+use std::panic::catch_unwind;
+use std::process::Command;
+
+use glomer_runtime::sim::{Cluster, Program, secs};
+use glomer_tests::place::{Place, stdout};
+use glomer_tests::scenarios::{Broadcast, Scenario};
+use glomer_workbench::{Test, Tests, workloads};
+
+const REFERENCE: &str = include_str!("../../docs/reference/verdicts.md");
+const NODE: &str = env!("CARGO_BIN_EXE_scenario");
+const FORGETFUL: &str = env!("CARGO_BIN_EXE_forgetful");
+
+/// The options of challenge 3a.
+const OPTIONS: &str = "--node-count 1 --time-limit 20 --rate 10 --clock virtual --no-shrink";
+const STOPS: &str = "stops after 5 s";
+
+/// Runs `glomer` with a node of the table, and returns its exit code and its output.
+fn glomer(place: &Place, options: &str, name: &str) -> (Option<i32>, String) {
+    let node = ["--bin", NODE, "--", name];
+    place.glomer(&options.split_whitespace().chain(node).collect::<Vec<_>>())
+}
+
+fn verdict((code, text): (Option<i32>, String)) -> String {
+    let word = match code {
+        Some(0) if text.contains("\nValid, but ") => "valid, but",
+        Some(0) => "valid",
+        Some(1) => "invalid",
+        Some(2) => "unknown",
+        _ => panic!("{code:?}: {text}"),
+    };
+    assert!(
+        code == Some(0) || text.contains("Why: "),
+        "no reason: {text}"
+    );
+    word.to_owned()
+}
+
+fn test(name: &'static str, seeds: impl IntoIterator<Item = u64>) -> Tests {
+    let test = match name {
+        STOPS => Test::new(workloads::UniqueIds),
+        _ => Test::new(workloads::Broadcast::default()),
+    };
+    let test = test.nodes(1).time_limit(secs(20)).rate(10.0).seeds(seeds);
+    test.shrink(secs(0))
+        .run_programs(|_| Program::with(move |_| Scenario::new(name)))
+}
+
+#[test]
+fn all_ways_to_run_a_test_agree_with_the_reference() {
+    let is_unlucky = |seed: &u64| {
+        test("fails all reads in some runs", [*seed])
+            .refused()
+            .is_some()
+    };
+    let seed = (0..6).find(is_unlucky).expect("an unlucky seed");
+    let rows = REFERENCE
+        .lines()
+        .skip_while(|line| !line.starts_with("| the node |"));
+    let rows: Vec<&str> = rows.skip(2).collect();
+    assert_eq!(rows.len(), 8);
+    for row in rows {
+        let cells: Vec<&str> = row.trim_matches('|').split('|').map(str::trim).collect();
+        let (name, place) = (cells[0], Place::new());
+        let cluster = || {
+            let run = catch_unwind(|| {
+                let mut cluster = Cluster::with(1, move |_| Scenario::new(name)).start();
+                cluster.call("n0", Broadcast { message: 3 }).unwrap();
+            });
+            run.map_or("invalid", |()| "valid").to_owned()
+        };
+        let in_process = || {
+            let tests = test(name, 0..6);
+            match tests.refused() {
+                Some(tested) => tested.validity().to_string(),
+                None if tests.warnings().is_empty() => "valid".to_owned(),
+                None => "valid, but".to_owned(),
+            }
+        };
+        let workload = if name == STOPS {
+            "unique-ids"
+        } else {
+            "broadcast"
+        };
+        let run = |options: String| verdict(glomer(&place, &options, name));
+        let alone = || {
+            run(format!(
+                "test -w {workload} {OPTIONS} --seed {seed} --store alone"
+            ))
+        };
+        let search = || run(format!("test -w {workload} {OPTIONS} --seed 0 --runs 6"));
+        let challenge = || run(format!("challenge 3a --clock virtual --seed {seed}"));
+        let explain = || verdict(place.glomer(&["explain", "alone/latest"]));
+        let check = || verdict(place.glomer(&["check", "alone/latest"]));
+        let ways: [&dyn Fn() -> String; 7] = [
+            &cluster,
+            &in_process,
+            &alone,
+            &search,
+            &challenge,
+            &explain,
+            &check,
+        ];
+        let found = ways.iter().zip(&cells[1..]).map(|(way, cell)| match *cell {
+            "–" => (*cell).to_owned(),
+            _ => way(),
+        });
+        assert_eq!(found.collect::<Vec<_>>(), cells[1..], "{name}, seed {seed}");
+    }
+}
+
+fn assert_has(text: &str, parts: &[&str]) {
+    for part in parts {
+        assert!(text.contains(part), "{part:?} is not in:\n{text}");
+    }
+}
+
+#[test]
+fn a_challenge_starts_with_what_the_node_reported() {
+    let options = "challenge 3a --clock virtual --seed 1 --quiet";
+    let (_, text) = glomer(&Place::new(), options, "panics once");
+    let first = text.lines().next().unwrap();
+    assert_has(
+        first,
+        &["n0 reported an error: handler `broadcast`", "3 is too much"],
+    );
+    assert_has(
+        &text,
+        &["Why: n0 reported an error", "The first error of n0 was at "],
+    );
+    assert!(text.ends_with("Challenge 3a is not done yet.\n"), "{text}");
+}
+
+#[test]
+fn a_valid_search_ends_with_its_evidence_and_its_caveat() {
+    let options = format!(
+        "test -w unique-ids {OPTIONS} --seed 0 --runs 3 --topology line --nemesis partition"
+    );
+    let (_, text) = glomer(&Place::new(), &options, STOPS);
+    let parts = [
+        "--topology has no effect on the workload unique-ids",
+        "Warning: the fault `partition` had no effect",
+        "\nValid, but n0 completed nothing after ",
+    ];
+    assert_has(&text, &parts);
+    let evidence = |line: &str| line.starts_with("3 runs: ") && line.ends_with(" operations");
+    assert!(text.lines().any(evidence), "{text}");
+}
+
+#[test]
+fn a_search_without_a_limit_ends_if_a_function_never_succeeds() {
+    let options =
+        "test -w broadcast --node-count 1 --time-limit 2 --clock virtual --until-failure --seed 0";
+    let (code, text) = glomer(&Place::new(), options, "fails all reads");
+    assert_eq!(code, Some(1), "{text}");
+    assert_has(
+        &text,
+        &["The search fails because no `read` succeeded in any of the 3"],
+    );
+}
+
+#[test]
+fn the_printed_command_repeats_a_run_of_a_search() {
+    let place = Place::new();
+    let options =
+        "test -w broadcast --node-count 1 --time-limit 5 --clock virtual --runs 1 --seed 5";
+    let (_, text) = glomer(&place, options, "is correct");
+    let history = place.kept("history.edn");
+    let (_, command) = text.split_once("To repeat the whole run:\n").expect(&text);
+    let mut shell = Command::new("sh");
+    shell.args(["-c", command.lines().next().unwrap()]);
+    assert!(
+        shell
+            .current_dir(&place.0)
+            .output()
+            .unwrap()
+            .status
+            .success()
+    );
+    assert_eq!(
+        (place.stored_runs(), place.kept("history.edn")),
+        (2, history)
+    );
+}
+
+#[test]
+fn functions_without_a_state_are_named_with_the_remedy() {
+    let parts = [
+        "`tidy` at ",
+        "never runs, because it has no state parameter; add the parameter `_: &State`",
+    ];
+    let options = "test -w echo --node-count 1 --rate 0 --time-limit 1 --clock virtual --bin";
+    let (_, text) = Place::new().glomer(&options.split(' ').chain([FORGETFUL]).collect::<Vec<_>>());
+    assert_has(&text, &parts);
+    assert_has(&text, &["\nValid, but `read` at "]);
+    assert_has(
+        &stdout(&Command::new(FORGETFUL).env("TEST", "").output().unwrap()),
+        &parts,
+    );
+}
