@@ -302,3 +302,75 @@ fn the_workflow_grades_the_existing_programs() {
         stdout(&graded)
     );
 }
+
+/// Writes a Python node without timers. `handle` is the body of its loop, which may add to `reply`.
+fn script(place: &Path, handle: &str) -> String {
+    let text = format!(
+        "#!/usr/bin/env python3
+import json, sys
+data = {{}}
+def send(dest, body):
+    print(json.dumps({{'src': me, 'dest': dest, 'body': body}}), flush=True)
+for line in sys.stdin:
+    message = json.loads(line)
+    me, body = message['dest'], message['body']
+    kind = body['type']
+    reply = {{'type': kind + '_ok', 'in_reply_to': body.get('msg_id')}}
+    if kind == 'init':
+        peers = [node for node in body['node_ids'] if node != me]
+{handle}
+    if 'msg_id' in body:
+        send(message['src'], reply)
+"
+    );
+    let path = place.join("node.py");
+    fs::write(&path, text).unwrap();
+    fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).unwrap();
+    path.to_str().unwrap().to_owned()
+}
+
+#[test]
+fn one_of_the_first_two_runs_ends_under_a_partition() {
+    let place = tempfile::tempdir().unwrap();
+    // The node sends all values with each new one, so only the last partition loses any.
+    let node = script(
+        place.path(),
+        "    if kind == 'read':
+        reply['messages'] = list(data)
+    if kind == 'gossip':
+        data.update((value, True) for value in body['values'])
+    if kind == 'broadcast':
+        data[body['message']] = True
+        for peer in peers:
+            send(peer, {'type': 'gossip', 'values': list(data)})",
+    );
+    let run = |runs: &str| {
+        let args = [
+            "3c", "--clock", "virtual", "--seed", "1", "--json", "--runs", runs,
+        ];
+        outcome(&glomer(
+            place.path(),
+            &[&args[..], &["--bin", &node]].concat(),
+        ))
+    };
+    assert_eq!(run("1")["done"], true);
+    assert_eq!(run("2")["verdict"], "invalid");
+}
+
+#[test]
+fn a_crash_after_init_names_the_message() {
+    let place = tempfile::tempdir().unwrap();
+    let node = script(place.path(), "    else:\n        sys.exit(3)");
+    for clock in ["real", "virtual"] {
+        let text = stdout(&glomer(
+            place.path(),
+            &["3a", "--clock", clock, "--bin", &node],
+        ));
+        let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
+        assert!(
+            text.contains("exit code 3, after the `topology` message"),
+            "{text}"
+        );
+        assert!(!text.contains("`init`"), "{text}");
+    }
+}

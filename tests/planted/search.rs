@@ -1,17 +1,18 @@
 //! Compares how fast clients and invariants find each planted mistake.
 
-use std::env;
 use std::io::{self, Write};
+use std::process::Command;
 use std::time::Duration;
+use std::{env, fs};
 
 use glomer_runtime::Rng;
 use glomer_runtime::sim::secs;
-use glomer_workbench::Test;
 use glomer_workbench::edn::Edn;
 use glomer_workbench::faults::plan::Plan;
 use glomer_workbench::faults::{Effect, Fault, Kill, Needs, Partition, Strike};
-use glomer_workbench::verdict::Validity;
+use glomer_workbench::verdict::{Reason, Validity};
 use glomer_workbench::workloads::{Broadcast, GCounter, GSet, Kafka, LinKv, TxnListAppend};
+use glomer_workbench::{Test, Tested, Tests};
 
 use locks::Locks;
 
@@ -145,19 +146,64 @@ impl Fault for Drift {
     }
 }
 
+/// Checks that the smallest run has the failure of the whole one, and that the correct node passes its
+/// replay, in a test and with the command.
+fn assert_shrinking_keeps_the_failure(planted: &Planted, tests: &Tests) {
+    let name = planted.name;
+    let whole = tests.refused().unwrap();
+    let smallest = tests
+        .smallest()
+        .unwrap_or_else(|| panic!("{name}: {whole}"));
+    let why = |tested: &Tested| tested.reasons().next().map(Reason::kind);
+    assert_eq!(why(&smallest.outcome), why(whole), "{name}");
+    let schedule = &smallest.schedule;
+    let mut names = schedule.nodes.iter().enumerate();
+    assert!(
+        names.all(|(number, node)| *node == format!("n{number}")),
+        "{name}"
+    );
+
+    let place = tempfile::tempdir().unwrap();
+    let file = place.path().join("schedule.json");
+    fs::write(&file, schedule.to_json().unwrap()).unwrap();
+    let replay = (planted.add_invariants)((planted.test)()).schedule_file(&file);
+    let replay = replay.shrink(Duration::ZERO);
+    let wrong = replay.clone().run_programs(node(name, false));
+    assert_eq!(wrong.refused().and_then(why), why(whole), "{name}");
+    replay.run_programs(node(name, true)).assert_valid();
+
+    // The command does not know the fault of this file.
+    if schedule.faults.iter().all(|it| it.fault != Drift.name()) {
+        let output = Command::new(env!("CARGO_BIN_EXE_workbench"))
+            .args(["test", "-w", &schedule.workload, "--clock", "virtual"])
+            .args([
+                "--schedule",
+                "schedule.json",
+                "--bin",
+                env!("CARGO_BIN_EXE_planted"),
+            ])
+            .args(["--", name, "mended"])
+            .current_dir(place.path())
+            .output()
+            .unwrap();
+        let printed = String::from_utf8_lossy(&output.stdout);
+        assert!(output.status.success(), "{name}: {printed}");
+    }
+}
+
 /// Checks that a short search with invariants finds each mistake of a protocol, and that the correct
-/// node passes the runs in which the search ended.
+/// node passes the runs in which the search ended, and the smallest one.
 fn invariants_find(protocol: &str) {
     let of_protocol = |planted: &&Planted| planted.name.starts_with(protocol);
     for planted in PLANTED.iter().filter(of_protocol) {
         let test = (planted.add_invariants)((planted.test)());
         let test = test.time_limit(secs(20)).tolerate_unknown();
-        let test = test.shrink(Duration::ZERO);
-        let tests = test.clone().seeds(0..200);
+        let tests = test.clone().shrink(secs(5)).seeds(0..200);
         let tests = tests.run_programs(node(planted.name, false));
         let found = tests.refused().map(|tested| tested.seed);
         let found = found.unwrap_or_else(|| panic!("{}: {tests}", planted.name));
         println!("{}: seed {found}", planted.name);
+        assert_shrinking_keeps_the_failure(planted, &tests);
         let tests = test.seeds(found.saturating_sub(3)..=found);
         let tests = tests.run_programs(node(planted.name, true));
         if let Some(refused) = tests.refused() {
@@ -189,6 +235,12 @@ fn invariants_find_mistakes_of_leases() {
 #[test]
 fn invariants_find_mistakes_of_a_counter() {
     invariants_find("tally-");
+}
+
+#[test]
+fn invariants_find_mistakes_of_broadcast_and_of_logs() {
+    invariants_find("broadcast-");
+    invariants_find("kafka-");
 }
 
 /// Number of searches for each mistake.

@@ -152,3 +152,69 @@ fn a_program_that_ends_or_is_missing_is_named() {
     assert_eq!(code, Some(255));
     assert!(text.contains("--always needs virtual time"), "{text}");
 }
+
+/// Runs a node that logs this Python expression before it takes a value, with a program that refuses
+/// every state. Returns the exit code and the output.
+fn refuse_states(logged: &str) -> (Option<i32>, String) {
+    let place = Place::new();
+    let log = format!("        print({logged}, file=sys.stderr)\n        held.add(");
+    let node = place.node(&[(SHOWS_STATE.0, &log)]);
+    let text = "#!/bin/sh
+while read -r line; do
+    case $line in *'\"n\": 7'*) echo seven ;; *) echo ;; esac
+done";
+    script(&place, text);
+    let output = place.test(&node, "--time-limit 2 --seed 1 --always ./check.py");
+    let text = stderr(&output) + &stdout(&output);
+    let words: Vec<&str> = text.split_whitespace().collect();
+    (output.status.code(), words.join(" "))
+}
+
+#[test]
+fn states_may_have_other_keys_a_time_or_no_wrapper() {
+    for logged in [
+        r#"'{"node": "n1", "state": {"n": 7}}'"#,
+        r#"'2026/01/01 12:00:00 INFO {"state": {"n": 7}}'"#,
+        r#"'2026-01-01T12:00:00Z {"n": 7}'"#,
+        r#"'{"state": {"n": 7}}\n{"state": {"n": 8}}'"#,
+    ] {
+        let (code, text) = refuse_states(logged);
+        assert_eq!(code, Some(1), "{logged}: {text}");
+        assert!(text.contains("seven (an invariant"), "{logged}: {text}");
+    }
+}
+
+#[test]
+fn a_run_without_states_is_not_valid() {
+    for (logged, closest) in [
+        ("{'state': {'n': 7}}", Some("{'state': {'n': 7}}")),
+        (
+            r#"'{"type": "gossip", "state": {"n": 7}}'"#,
+            Some(r#"{"type": "gossip""#),
+        ),
+        ("'hello'", None),
+    ] {
+        let (code, text) = refuse_states(logged);
+        assert!(matches!(code, Some(1 | 2)), "{logged}: {text}");
+        assert!(
+            text.contains("no node showed a state to --always"),
+            "{text}"
+        );
+        let quoted = format!("came close: {}", closest.unwrap_or_default());
+        assert_eq!(text.contains(&quoted), closest.is_some(), "{text}");
+    }
+}
+
+#[test]
+fn a_program_that_does_not_reply_is_named() {
+    let place = Place::new();
+    let node = place.node(&[SHOWS_STATE]);
+    script(&place, "#!/bin/sh\nwhile read -r line; do :; done");
+    let output = place.test(&node, "--time-limit 2 --always ./check.py");
+    let printed = stderr(&output);
+    assert_eq!(output.status.code(), Some(255), "{printed}");
+    assert!(
+        printed.contains("did not reply within 10s") && printed.contains("flush"),
+        "{printed}"
+    );
+}

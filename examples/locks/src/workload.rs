@@ -90,6 +90,12 @@ impl Workload for Locks {
                 *held = token.map(|token| (lock, token));
                 Ok(Answer::Token(token))
             }
+            // In a replay, the client may not have got the token that the schedule names.
+            Op::Write { lock, token, .. } | Op::Release { lock, token }
+                if *held != Some((lock, token)) =>
+            {
+                Err(Error::precondition_failed("the client lacks this token"))
+            }
             Op::Write { lock, token, value } => {
                 let accepted = client.call(Write { lock, token, value }).await?;
                 if !accepted {

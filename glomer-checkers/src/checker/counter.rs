@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::final_reads;
 use crate::edn::Edn;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
-use crate::verdict::{Reason, Validity, Verdict, entry, listed};
+use crate::verdict::{Reason, Validity, Verdict, counted, entry, listed};
 
 /// The maximum number of ranges of acceptable sums. Clients usually add small numbers, so that the
 /// ranges merge. Otherwise, each indeterminate addition can double their number, and the checker
@@ -84,6 +84,7 @@ pub fn counter<Op, Output>(
     let mut indeterminate = Vec::new();
     let mut reads: Vec<(Moment, i128)> = Vec::new();
     let mut added: Vec<(&Operation<Op, Output>, i128)> = Vec::new();
+    let mut refused: Vec<(&Operation<Op, Output>, i128)> = Vec::new();
     for operation in history {
         match what(operation) {
             Some(CounterOp::Add(delta)) => match operation.outcome {
@@ -91,7 +92,7 @@ pub fn counter<Op, Output>(
                     sum += i128::from(delta);
                     added.push((operation, delta.into()));
                 }
-                Outcome::Fail => {}
+                Outcome::Fail => refused.push((operation, delta.into())),
                 Outcome::Info => indeterminate.push(i128::from(delta)),
             },
             Some(CounterOp::Read(sum)) => {
@@ -111,17 +112,13 @@ pub fn counter<Op, Output>(
         }
     }
 
-    let is_acceptable = |sum: i128| {
-        let at = acceptable.partition_point(|(_, upper)| *upper < sum);
-        acceptable.get(at).is_some_and(|(lower, _)| *lower <= sum)
-    };
-    let wrong = reads.iter().filter(|(_, sum)| !is_acceptable(*sum));
+    let wrong = reads.iter().filter(|(_, sum)| !contains(&acceptable, *sum));
     let wrong: Vec<(Moment, i128)> = wrong.copied().collect();
     let valid = wrong.is_empty();
     let nothing_read = final_reads::all_failed(history).filter(|_| reads.is_empty());
     let reason = wrong
         .first()
-        .and_then(|read| why(history, *read, &acceptable, &added))
+        .and_then(|read| why(history, *read, &acceptable, &added, &refused))
         .map(|reason| reason.and_others(wrong.len() - 1, "read"));
     let errors: Vec<Edn> = wrong.iter().map(|(read, _)| entry(read.index)).collect();
     let acceptable = acceptable
@@ -281,8 +278,8 @@ pub fn counter_at_any_time<Op, Output>(
     verdict.because(reason.and_others(wrong.len() - 1, "read"))
 }
 
-/// Returns the reason for a read that returned a sum which no selection of the additions before its
-/// end has. Unlike the reads of [`counter_at_any_time`], these reads may lag behind.
+/// Returns the reason for a read that returned a sum outside of the range that the additions before
+/// its end allow. Unlike the reads of [`counter_at_any_time`], these reads may lag behind.
 pub(crate) fn impossible_sum<Op, Output>(
     history: &TypedHistory<Op, Output>,
     what: impl Fn(&Operation<Op, Output>) -> Option<CounterOp>,
@@ -290,6 +287,7 @@ pub(crate) fn impossible_sum<Op, Output>(
     let mut events: Vec<(Moment, CounterOp, &Operation<Op, Output>)> = Vec::new();
     for operation in history {
         match what(operation) {
+            Some(CounterOp::Add(_)) if matches!(operation.outcome, Outcome::Fail) => {}
             Some(add @ CounterOp::Add(_)) => events.push((operation.invoked, add, operation)),
             Some(read @ CounterOp::Read(_)) => {
                 events.extend(operation.completed.map(|end| (end, read, operation)));
@@ -331,6 +329,7 @@ fn why<Op, Output>(
     (at, read): (Moment, i128),
     acceptable: &[(i128, i128)],
     added: &[Addition<'_, Op, Output>],
+    refused: &[Addition<'_, Op, Output>],
 ) -> Option<Reason> {
     let reader = history
         .iter()
@@ -357,6 +356,19 @@ fn why<Op, Output>(
             [index],
         )
         .because(right, []);
+    let of_refused: i128 = refused.iter().map(|(_, delta)| delta).sum();
+    let first_refused = refused.iter().find(|(_, delta)| *delta != 0);
+    if let Some((first, delta)) = first_refused.filter(|_| contains(acceptable, read - of_refused))
+    {
+        let text = format!(
+            "The sum is correct with the {} that failed with a definite error, which promises that \
+             nothing changed. {} refused to add {delta} at {}.",
+            counted(refused.len(), "addition"),
+            history.who(first.process),
+            first.completed.unwrap_or(first.invoked)
+        );
+        return Some(reason.because(text, [first.invoked.index]));
+    }
     let missing = come_to(history, nearest - read, added, |operation| {
         history.node(operation.process) != history.node(reader.process)
     });
@@ -436,6 +448,12 @@ fn acknowledged(additions: usize) -> String {
 
 fn number(value: i128) -> Edn {
     i64::try_from(value).map_or_else(|_| Edn::BigInt(value.to_string()), Edn::Int)
+}
+
+/// Returns whether one of these ranges, which are sorted and separate, contains a sum.
+fn contains(ranges: &[(i128, i128)], sum: i128) -> bool {
+    let at = ranges.partition_point(|(_, upper)| *upper < sum);
+    ranges.get(at).is_some_and(|(lower, _)| *lower <= sum)
 }
 
 /// Returns the union of `ranges` and of the same ranges shifted by `delta`. `ranges` are sorted and

@@ -40,12 +40,13 @@ pub enum SetOp<'h, Element> {
 /// Checks that a set keeps every added element, as Jepsen's `set-full` does. The history is invalid
 /// if an element is lost. The verdict is unknown if no element is stable.
 ///
-/// Two rules are stricter than those of Jepsen, whose verdict depends on which client reads last.
+/// Three rules are stricter than those of Jepsen, whose verdict depends on which client reads last.
 /// The explanation names the cases that Jepsen accepts:
 ///
 /// - Each read of the final phase stands for itself. The history is invalid if one of them lacks an
 ///   element that was known before the phase, and unknown if all of them failed.
 /// - The history is invalid if a read returns an element that nobody had added by then.
+/// - The history is invalid if a read returns an element whose additions all failed.
 ///
 /// `what` returns the meaning of each operation for the set. Return `None` for reads without a
 /// result, and for operations that do not concern the set.
@@ -105,6 +106,9 @@ where
             (Some(SetOp::Add(element)), completed) => {
                 events.push((operation.invoked, Event::Add(element)));
                 events.extend(completed.map(|at| (at, Event::Added(element))));
+                if matches!(operation.outcome, Outcome::Fail) {
+                    events.push((operation.invoked, Event::Refused(element)));
+                }
             }
             (Some(SetOp::Read(_)), Some(at)) => {
                 events.push((operation.invoked, Event::Read));
@@ -119,6 +123,7 @@ where
         match event {
             Event::Add(element) => set.add(element, at),
             Event::Added(element) => set.added(&element, at),
+            Event::Refused(element) => set.refused(&element),
             Event::Read => set.read(at),
             // Keep the elements of one read at a time.
             Event::Returned(operation) => {
@@ -152,6 +157,7 @@ where
 enum Event<'h, Op, Output, E> {
     Add(&'h E),
     Added(&'h E),
+    Refused(&'h E),
     Read,
     Returned(&'h Operation<Op, Output>),
 }
@@ -188,6 +194,8 @@ impl<Op> Onlooker<Op, Edn> for SetOnlooker<Op> {
         if let Some(element) = (self.added)(&operation.op) {
             if let Some(at) = completed {
                 self.set.added(element, at);
+            } else if matches!(operation.outcome, Outcome::Fail) {
+                self.set.refused(element);
             }
             return;
         }
@@ -219,10 +227,14 @@ fn verdict<Op, Output, E: Clone + Into<Edn> + Ord>(
     elements.sort_by_key(|element| element.value);
     let mut verdict = results(&elements, &duplicated);
     let is_accepted = verdict.validity() == Validity::True && !history.is_foreign();
-    if elements.iter().any(Element::is_lost) {
+    let refused = refused_but_read(history, &elements);
+    if refused.is_some() || elements.iter().any(Element::is_lost) {
         verdict = verdict.invalid();
     }
-    let mut reasons: Vec<Reason> = reasons(history, &elements).into_iter().collect();
+    let mut reasons: Vec<Reason> = refused
+        .into_iter()
+        .chain(reasons(history, &elements))
+        .collect();
     if let Some(made_up) = made_up {
         verdict = verdict.invalid();
         reasons.push(describe_made_up(&made_up));
@@ -249,6 +261,40 @@ fn verdict<Op, Output, E: Clone + Into<Edn> + Ord>(
         )
     });
     warning.into_iter().fold(verdict, Verdict::warn)
+}
+
+/// Returns the reason for elements that a read returned although their additions failed.
+fn refused_but_read<Op, Output, E: Clone + Into<Edn>>(
+    history: &TypedHistory<Op, Output>,
+    elements: &[Element<'_, E>],
+) -> Option<Reason> {
+    let found = elements
+        .iter()
+        .filter_map(|element| Some((element.refused?, element.last_present?, element.value)));
+    let (added, read, value) = found.clone().min_by_key(|(added, ..)| *added)?;
+    let (addition, reader) = (begun_at(history, added)?, begun_at(history, read)?);
+    let error = addition.error.as_ref();
+    let error = error.map(|error| format!(" with {}", Excerpt(error)));
+    let refusal = format!(
+        "{} refused it{} at {} (operation {}). A definite error promises that nothing changed.",
+        history.who(addition.process),
+        error.unwrap_or_default(),
+        addition.completed.unwrap_or(added),
+        added.index
+    );
+    let who = history.who(reader.process);
+    let headline = format!(
+        "value {} was read, but its addition failed",
+        Excerpt(&edn(value))
+    );
+    let reason = Reason::new(headline)
+        .of_kind("a value was read whose addition failed")
+        .because(refusal, [added.index])
+        .because(
+            format!("A client read it from {who} at {read}."),
+            [read.index],
+        );
+    Some(reason.and_others(found.count() - 1, "value"))
 }
 
 /// Returns the reason for elements that were read before anybody added them.

@@ -44,7 +44,7 @@ fn what(
         format!("{value} is not an integer to count with, in operation {index}")
     };
     Ok(match (&operation.op, &operation.outcome) {
-        (AddOrRead::Add(_), Outcome::Fail) => None,
+        (AddOrRead::Add(delta), Outcome::Fail) => delta.as_int().map(CounterOp::Add),
         (AddOrRead::Add(delta), _) => {
             let number = delta.as_int().map(CounterOp::Add);
             Some(number.ok_or_else(|| wrong(delta, operation.invoked))?)

@@ -10,6 +10,8 @@ use crate::verdict::Verdict;
 
 /// The key of an `assign` that starts from offset 0.
 const SEEK_TO_BEGINNING: &str = "seek-to-beginning?";
+/// The key of an `assign` that starts from given offsets, by key.
+const OFFSETS: &str = "offsets";
 /// The key for the messages that no client had polled when an `assign` was chosen.
 const UNSEEN: &str = "unseen";
 /// The key for the keys that were assigned to other clients during a poll.
@@ -35,8 +37,30 @@ pub enum LogsOp {
     Send(Edn),
     /// Poll the assigned keys: `[[:poll]]`.
     Poll(Edn),
-    /// An operation that only other tests of logs have.
+    /// An `assign` with offsets, or an operation that only other tests of logs have.
     Other(Notation),
+}
+
+impl LogsOp {
+    /// Returns an `assign` after which the client polls these keys from these offsets.
+    #[doc(hidden)]
+    pub fn assign_at(offsets: Vec<(Edn, Edn)>) -> LogsOp {
+        let keys = Edn::vector(offsets.iter().map(|(key, _)| key.clone()));
+        LogsOp::Other(Notation {
+            extra: vec![(OFFSETS.to_owned(), Edn::Map(offsets))],
+            ..Notation::new("assign", keys)
+        })
+    }
+
+    /// Returns the offsets of an `assign` that names them.
+    #[doc(hidden)]
+    pub fn offsets(&self) -> Option<&[(Edn, Edn)]> {
+        let LogsOp::Other(notation) = self else {
+            return None;
+        };
+        let (_, offsets) = notation.extra.iter().find(|(key, _)| key == OFFSETS)?;
+        offsets.as_map().filter(|_| notation.f == "assign")
+    }
 }
 
 impl NotedOp for LogsOp {
@@ -68,7 +92,7 @@ impl NotedOp for LogsOp {
         };
         Ok(match notation.f.as_str() {
             "crash" => LogsOp::Crash,
-            "assign" => LogsOp::Assign {
+            "assign" if extra(OFFSETS).is_none() => LogsOp::Assign {
                 keys: notation.value.clone(),
                 from_beginning: extra(SEEK_TO_BEGINNING).is_some(),
                 unseen: extra(UNSEEN),
@@ -147,6 +171,7 @@ fn what(operation: &Operation<LogsOp, LogsOutput>) -> Option<LogOp<'_>> {
         LogsOp::Send(value) => (LogFunction::Send, value),
         LogsOp::Poll(value) => (LogFunction::Poll, value),
         LogsOp::Other(Notation { f, value, .. }) => match f.as_str() {
+            "assign" => (LogFunction::Assign, value),
             "subscribe" => (LogFunction::Subscribe, value),
             "txn" => (LogFunction::Txn, value),
             _ => return None,
@@ -164,6 +189,7 @@ fn what(operation: &Operation<LogsOp, LogsOutput>) -> Option<LogOp<'_>> {
                 ..
             }
         ),
+        offsets: operation.op.offsets(),
         committed: output.and_then(|output| output.committed.as_ref()),
     })
 }

@@ -3,7 +3,7 @@
 use glomer_checkers::edn::Edn;
 use glomer_engine::workloads::Setting;
 
-use super::support::{assert_has, check, edn, verdict, warning};
+use super::support::{STRICTER, assert_has, check, edn, verdict, warning};
 
 fn kafka(lines: &str) -> Edn {
     check("kafka", lines)
@@ -675,14 +675,14 @@ fn the_errors_match_jepsens() {
         ),
         (
             "twice, with an empty poll between them",
-            "poll-skip+nonmonotonic-cases-per-process",
-            "()",
+            STRICTER,
+            "(:nonmonotonic-poll)",
             one.clone() + &poll("[[0 1]]") + &poll("[]") + &poll("[[0 1]]"),
         ),
         (
             "twice in the log",
             "duplicate-cases",
-            "(:duplicate)",
+            "(:duplicate :nonmonotonic-poll)",
             one.clone() + &poll("[[0 1]]") + &poll("[]") + &poll("[[1 1]]"),
         ),
         (
@@ -901,7 +901,7 @@ fn a_node_that_does_not_answer_the_last_polls_breaks_no_promise() {
     assert_errors(&results, true, "()");
     assert_eq!(
         warning(&results),
-        "n1 did not answer the last polls of its clients, which lack 1 acknowledged message: \
+        "the last polls at n1 failed, so its clients lack 1 acknowledged message: \
          nobody knows whether it would deliver them"
     );
     // No client got message 2.
@@ -947,7 +947,11 @@ fn nodes_must_not_make_up_committed_offsets() {
             r#"{:key "l", :offset 1, :greatest-committed nil}"#,
         ),
     ] {
-        let results = of_two_nodes(&(polled.clone() + &assign(committed)));
+        let later = r#"{:type :invoke, :process 0, :f :send, :value [[:send "l" 3]]}
+                       {:type :ok, :process 0, :f :send, :value [[:send "l" [0 3]]]}
+                       {:type :invoke, :process 0, :f :poll, :value [[:poll]]}
+                       {:type :ok, :process 0, :f :poll, :value [[:poll {"l" [[0 3]]}]]}"#;
+        let results = of_two_nodes(&(polled.clone() + &assign(committed) + later));
         assert_errors(&results, false, "(:uncommitted-offset)");
         assert_has(&error(&results, "uncommitted-offset"), error_has);
     }
@@ -979,4 +983,69 @@ fn a_node_that_forgets_committed_offsets_causes_a_warning() {
     );
     let results = of_two_nodes(&(forgotten + &assign(r#"{"k" 1}"#)));
     assert_eq!(results.get("warnings"), None);
+}
+
+#[test]
+fn a_committed_offset_may_be_that_of_the_next_message() {
+    let of = |committed: &str| {
+        let history = format!(
+            r#"{{:type :invoke, :process 1, :f :assign, :value ["k" "l"]}}
+               {{:type :ok, :process 1, :f :assign, :value ["k" "l"], :committed {committed}}}
+               {{:type :invoke, :process 0, :f :send, :value [[:send "k" 1]]}}
+               {{:type :ok, :process 0, :f :send, :value [[:send "k" [1000 1]]]}}"#
+        );
+        of_two_nodes(&(history + &reader(0, &["[[1000 1]]"])))
+    };
+    assert_errors(&of(r#"{"k" 1000, "l" 1000}"#), true, "()");
+    assert_errors(&of(r#"{"k" 1001}"#), false, "(:uncommitted-offset)");
+}
+
+#[test]
+fn an_empty_poll_keeps_the_position_of_a_client() {
+    let third = r#"{:type :invoke, :process 0, :f :send, :value [[:send "k" 3]]}
+                   {:type :ok, :process 0, :f :send, :value [[:send "k" [2 3]]]}"#;
+    let of = |polls: &[&str]| {
+        // Without this key, the client is not a reader that must get all messages.
+        let client = reader(1, polls).replace(", :seek-to-beginning? true", "");
+        let all = reader(0, &["[[0 1] [1 2] [2 3]]"]);
+        of_two_nodes(&(TWO_SENT.to_owned() + third + &client + &all))
+    };
+    assert_errors(&of(&["[[0 1]]", "[]", "[[1 2]]"]), true, "()");
+    let skipped = of(&["[[0 1]]", "[]", "[]", "[[2 3]]"]);
+    assert_errors(&skipped, false, "(:poll-skip)");
+    assert_has(&error(&skipped, "poll-skip"), "{:skipped (2)}");
+    // A client of Maelstrom may have got message 2 in the poll that failed.
+    assert_errors(&of(&["[[0 1]]", "", "[]", "[[2 3]]"]), true, "()");
+}
+
+#[test]
+fn a_reader_that_begins_in_the_middle_must_get_the_rest() {
+    let of = |polls: &[&str]| {
+        let middle = reader(0, polls).replace(":seek-to-beginning? true", r#":offsets {"k" 1}"#);
+        of_two_nodes(&(TWO_SENT.to_owned() + &reader(0, &["[[0 1] [1 2]]"]) + &middle))
+    };
+    assert_errors(&of(&["[[1 2]]"]), true, "()");
+    let refused = of(&["[]", "[]", "[]"]);
+    assert_errors(&refused, false, "(:undelivered)");
+    assert_has(&error(&refused, "undelivered"), "{:value 2, :from 1}");
+}
+
+#[test]
+fn a_node_that_polls_other_messages_has_answered() {
+    let texts = reader(0, &[r#"[[0 "1"] [1 "2"]]"#]);
+    let results = of_two_nodes(&(TWO_SENT.to_owned() + &texts));
+    assert_has(&results, "{:valid? false}");
+    assert_eq!(results.get("warnings"), None);
+}
+
+#[test]
+fn the_first_poll_of_a_client_must_not_skip_uncommitted_messages() {
+    let of = |committed: &str, polls: &[&str]| {
+        let committed = format!(":committed {committed}");
+        let client = reader(1, polls).replace(":seek-to-beginning? true", &committed);
+        of_two_nodes(&(TWO_SENT.to_owned() + &reader(0, &["[[0 1] [1 2]]"]) + &client))
+    };
+    assert_errors(&of(r#"{"k" 0}"#, &["[[1 2]]"]), true, "()");
+    assert_errors(&of("{}", &["[]", "[[0 1]]"]), true, "()");
+    assert_errors(&of("{}", &["[]", "[[1 2]]"]), false, "(:poll-skip)");
 }

@@ -678,3 +678,43 @@ fn the_verdict_matches_maelstroms() {
         ],
     );
 }
+
+#[test]
+fn an_operation_that_ends_late_is_cited_with_its_start() {
+    let text = why("0 invoke write [1 3]
+         1 invoke read [1 nil]
+         1 ok read [1 3]
+         1 invoke write [1 4]
+         1 ok write [1 4]
+         0 ok write [1 3]
+         1 invoke read [1 nil]
+         1 ok read [1 3]");
+    let start = "It had become possible with write 3 to key 1, which began at 0.000 s on n0";
+    assert!(text.contains(start), "{text}");
+}
+
+#[test]
+fn a_refused_write_of_a_node_gets_no_advice_for_logs() {
+    let text =
+        why("0 invoke write [1 3]\n0 fail write [1 3]\n0 invoke read [1 nil]\n0 ok read [1 3]");
+    let refused =
+        "Operation 0, write 3 to key 1, would explain it, but n0 refused it with a definite";
+    assert!(text.contains(refused) && !text.contains(":info"), "{text}");
+}
+
+#[test]
+fn a_wrong_error_is_not_explained_by_another_failed_operation() {
+    let history = r#"
+        {:type :invoke, :process 0, :f :write, :value [1 3]} {:type :ok, :process 0, :f :write, :value [1 3]}
+        {:type :invoke, :process 0, :f :write, :value [1 4]} {:type :fail, :process 0, :f :write, :value [1 4]}
+        {:type :invoke, :process 0, :f :cas, :value [1 [3 5]]}
+        {:type :fail, :process 0, :f :cas, :value [1 [3 5]], :error [:precondition-failed "no"]}"#;
+    let workloads = Workloads::default();
+    let workload = workloads.get("lin-kv").unwrap();
+    let verdict = workload.check(&Setting::new(1), &history.parse().unwrap());
+    let text = verdict.reasons()[0].to_string();
+    assert!(
+        text.contains("cas") && !text.contains("would explain it"),
+        "{text}"
+    );
+}

@@ -376,9 +376,18 @@ fn the_verdict_matches_maelstroms() {
             ),
             (
                 "fail: an addition that is read",
+                STRICTER,
+                "false",
+                &after("0 invoke add 1\n0 fail add 1\n", "[1]"),
+            ),
+            (
+                "fail: a second attempt after one that may have taken effect",
                 PRESENT,
                 "true",
-                &after("0 invoke add 1\n0 fail add 1\n", "[1]"),
+                &after(
+                    "5 invoke add 1\n5 info add 1\n0 invoke add 1\n0 fail add 1\n",
+                    "[1]",
+                ),
             ),
             (
                 "fail: an addition that is not read",

@@ -7,6 +7,7 @@ use glomer_runtime::sim::{Handling, Health, Latency};
 use super::{Action, Engine, NodeState, Phase};
 use crate::edn::Edn;
 use crate::faults::effect::noted_value;
+use crate::faults::plan::Plan;
 use crate::faults::{Effect, NemesisOp};
 use crate::history::{Op, OpType, Process};
 
@@ -40,6 +41,20 @@ impl Engine {
             duplicate: self.network.duplicate(),
             latency: self.network.latency(),
         }
+    }
+
+    /// Returns the operations that the nemesis performs in the main phase of a plan, with the times
+    /// at which they are due.
+    #[doc(hidden)]
+    pub fn planned_strikes(plan: Plan) -> Vec<(Duration, NemesisOp)> {
+        let Engine {
+            mut nemesis, plan, ..
+        } = Engine::new(plan);
+        let strikes = std::iter::from_fn(|| {
+            let at = nemesis.next().filter(|at| *at < plan.time_limit)?;
+            Some((at, nemesis.strike(&plan, at)))
+        });
+        strikes.collect()
     }
 
     /// Performs an operation of the nemesis.

@@ -25,6 +25,7 @@ impl Engine {
     pub(super) fn start_node(&mut self, now: Duration, node: usize) {
         self.nodes[node] = NodeState::Up;
         self.unready.insert(node);
+        self.set_up_with[node].clear();
         self.network.bring_up(self.address(node));
         self.actions.push(Action::Spawn(node));
         let client = self.open(Owner::Init(node));
@@ -67,6 +68,7 @@ impl Engine {
             }
             SetUp::Done => {
                 self.clients.close(&mut self.network, client);
+                self.set_up_with[node].clear();
                 self.unready.remove(&node);
             }
             SetUp::Failed(problem) => {

@@ -128,7 +128,7 @@ pub struct Engine {
     nodes: Vec<NodeState>,
     /// Nodes that have not replied to `init`, or are not set up yet.
     unready: BTreeSet<usize>,
-    /// Type of the last request that set up each node.
+    /// Type of the request that sets up each node; empty before and after the set-up.
     set_up_with: Vec<String>,
     services: FxHashMap<Address, Box<dyn Service>>,
     /// Random numbers of each service, for each client of the service.
@@ -417,11 +417,24 @@ impl Engine {
     }
 
     /// Ends the run at once. Only the first problem counts.
-    pub fn stop(&mut self, problem: Problem) {
+    pub fn stop(&mut self, mut problem: Problem) {
         if self.problem.is_none() {
+            self.add_set_up(&mut problem);
             self.lacks_final_phase = self.workload.has_final_phase() && !self.has_ended();
             self.problem = Some(problem);
             self.phase = Phase::Over;
+        }
+    }
+
+    /// Names the request of the set-up during which a node crashed, if it did.
+    fn add_set_up(&self, problem: &mut Problem) {
+        let mut nodes = self.plan.setting.nodes.iter().zip(&self.set_up_with);
+        if let ProblemKind::Crashed { status, ready } = &mut problem.kind
+            && let Some((_, request)) = nodes.find(|(name, _)| Some(*name) == problem.node.as_ref())
+            && !request.is_empty()
+        {
+            *status += &format!(", after the `{request}` message");
+            *ready = true;
         }
     }
 

@@ -324,8 +324,8 @@ impl Problem {
     /// Returns a text that is the same for runs that end early in the same way: the name of the
     /// problem, and the location of a panic.
     pub fn failure_kind(&self) -> String {
-        if let ProblemKind::Invariant { message, .. } = &self.kind {
-            return without_numbers(message);
+        if let ProblemKind::Invariant { message, place } = &self.kind {
+            return format!("{}: {place}", without_numbers(message));
         }
         let mut lines = self.stderr.iter().rev();
         let panicked = lines.find_map(|line| Some(line.split_once("panicked at ")?.1));

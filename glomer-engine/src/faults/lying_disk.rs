@@ -27,7 +27,8 @@ impl Fault for LyingDisk {
     }
 
     fn begin(&self, plan: &Plan, rng: &Rng) -> Strike {
-        Strike::of_nodes(Target::any(rng), plan, rng, |node| {
+        let target = Target::any_of(plan.setting.nodes.len(), rng);
+        Strike::of_nodes(target, plan, rng, |node| {
             Effect::DiskHealth(node, Health::Lying)
         })
     }

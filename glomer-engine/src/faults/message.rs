@@ -4,8 +4,7 @@ use std::time::Duration;
 
 use glomer_runtime::sim::MessageChange;
 
-use super::schedule::{MESSAGE, PlannedFault, Schedule};
-use super::schedule_check::NodeIndices;
+use super::schedule::{MESSAGE, NodeIndices, PlannedFault, Schedule};
 
 /// Maximum number of nodes that an error lists.
 const MOST_LISTED: usize = 20;
@@ -37,19 +36,22 @@ impl Schedule {
         let changes = self.faults.iter().filter(|fault| fault.fault == MESSAGE);
         changes.map(|fault| fault.message(&nodes)).collect()
     }
-
-    /// Removes the changes to messages from or to nodes that the schedule no longer has.
-    pub(crate) fn keep_messages_of_nodes(&mut self) {
-        let nodes = &self.nodes;
-        self.faults.retain(|fault| {
-            let change = fault.value.name().filter(|_| fault.fault == MESSAGE);
-            let change = change.and_then(|text| text.parse::<MessageChange>().ok());
-            change.is_none_or(|change| nodes.contains(&change.from) && nodes.contains(&change.to))
-        });
-    }
 }
 
 impl PlannedFault {
+    /// Returns the change to a single message with new names; `None` if `name` has none for a node.
+    pub(super) fn renamed_message(
+        &self,
+        name: impl Fn(&str) -> Option<String>,
+    ) -> Option<PlannedFault> {
+        let mut change: MessageChange = self.value.name()?.parse().ok()?;
+        (change.from, change.to) = (name(&change.from)?, name(&change.to)?);
+        Some(PlannedFault {
+            begin: self.begin,
+            ..planned(&change)
+        })
+    }
+
     /// Returns the change to a single message.
     ///
     /// # Errors

@@ -265,6 +265,20 @@ mod tests {
     }
 
     #[test]
+    fn each_drawn_fault_has_an_effect_in_a_small_cluster() {
+        for (fault, nodes) in Faults::built_in().iter().flat_map(|it| [(it, 2), (it, 3)]) {
+            for seed in 0..50 {
+                let strike = fault.begin(&plan(Faults::none(), nodes), &Rng::seeded(seed));
+                let has_effect = strike.effects.iter().any(|effect| match effect {
+                    Effect::Partition(grudge) => grudge.values().any(|others| !others.is_empty()),
+                    _ => true,
+                });
+                assert!(has_effect, "{fault:?}, {nodes} nodes, seed {seed}");
+            }
+        }
+    }
+
+    #[test]
     fn kills_hit_every_kind_of_target_and_restart_all() {
         let mut sizes = BTreeSet::new();
         for (_, f, strike) in strikes(Kill, 3, 400) {

@@ -25,8 +25,13 @@ impl Fault for OneWayPartition {
     fn begin(&self, plan: &Plan, rng: &Rng) -> Strike {
         let nodes = &plan.setting.nodes;
         let deaf = rng.below(2) == 0;
-        let target = Target::any(rng);
-        let chosen: BTreeSet<usize> = target.draw(nodes.len(), rng).into_iter().collect();
+        let mut target = Target::any_of(nodes.len(), rng);
+        let mut chosen: BTreeSet<usize> = target.draw(nodes.len(), rng).into_iter().collect();
+        // All nodes have nobody to be cut off from.
+        if chosen.len() == nodes.len() {
+            target = Target::One;
+            chosen = target.draw(nodes.len(), rng).into_iter().collect();
+        }
         let rest: BTreeSet<usize> = (0..nodes.len()).filter(|n| !chosen.contains(n)).collect();
         let (who, from) = if deaf { (chosen, rest) } else { (rest, chosen) };
         let grudge: Grudge = who.into_iter().map(|node| (node, from.clone())).collect();

@@ -1,3 +1,5 @@
+use std::collections::BTreeSet;
+
 use glomer_runtime::Rng;
 
 use super::grudge::Split;
@@ -21,8 +23,13 @@ impl Fault for Partition {
 
     fn begin(&self, plan: &Plan, rng: &Rng) -> Strike {
         let nodes = plan.setting.nodes.len();
-        let split = Split::ALL[rng.below(Split::ALL.len() as u64) as usize];
-        let grudge = split.grudge(nodes, rng);
+        let mut split = Split::ALL[rng.below(Split::ALL.len() as u64) as usize];
+        let mut grudge = split.grudge(nodes, rng);
+        // In a small cluster, some kinds cut nothing.
+        if grudge.values().all(BTreeSet::is_empty) {
+            split = Split::One;
+            grudge = split.grudge(nodes, rng);
+        }
         Strike {
             value: Edn::kw(split.name()),
             effects: vec![Effect::Partition(grudge)],

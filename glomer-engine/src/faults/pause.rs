@@ -23,7 +23,8 @@ impl Fault for Pause {
     }
 
     fn begin(&self, plan: &Plan, rng: &Rng) -> Strike {
-        Strike::of_nodes(Target::any(rng), plan, rng, Effect::Pause)
+        let target = Target::any_of(plan.setting.nodes.len(), rng);
+        Strike::of_nodes(target, plan, rng, Effect::Pause)
     }
 
     fn end(&self, plan: &Plan) -> Strike {

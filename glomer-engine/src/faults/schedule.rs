@@ -36,21 +36,17 @@
 //! `{"fault":"message","value":"\"drop:n1:n4:3\"","begin":0.0,"effects":[]}`. See
 //! [`MessageChange`](super::MessageChange).
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::fmt::Display;
+use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::io::{self, Write};
 use std::ops::Range;
-use std::path::Path;
 use std::time::Duration;
 
-use glomer_checkers::input::read_within;
 use glomer_runtime::sim::{Health, Latency};
 use serde::{Deserialize, Serialize};
 
 use super::OneMessage;
 use super::effect::Effect;
-use super::limits::{self, MOST_FILE_BYTES, MOST_SLOW};
-use super::schedule_check::NodeIndices;
+use super::limits::{self, MOST_SLOW};
 use crate::edn::Edn;
 use crate::history::{Op, OpType, Process};
 use crate::verdict::counted;
@@ -58,10 +54,13 @@ use crate::version;
 use crate::workloads::{AnyWorkload, Notation};
 
 /// Newest version of the format, which has changes to single messages.
-const VERSION: u64 = 2;
+pub(super) const VERSION: u64 = 2;
 
 /// Name of the faults that change a single message.
 pub(super) const MESSAGE: &str = "message";
+
+/// The indices of nodes by their names.
+pub(super) type NodeIndices<'a> = HashMap<&'a str, usize>;
 
 /// The operations and faults of a run, with its seed. See the [module](self).
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -290,17 +289,21 @@ impl NamedEffect {
         })
     }
 
-    /// Returns the effect without this node; `None` if no node is left.
-    fn without(&self, removed: &str) -> Option<NamedEffect> {
-        match self {
+    /// Returns the effect with new names. `name` returns `None` for a node that is removed. Returns
+    /// `None` if no node is left.
+    fn renamed(&self, name: impl Fn(&str) -> Option<String>) -> Option<NamedEffect> {
+        let mut effect = self.clone();
+        match &mut effect {
             NamedEffect::Partition(grudge) => {
-                let mut grudge = grudge.clone();
-                grudge.remove(removed);
-                for others in grudge.values_mut() {
-                    others.remove(removed);
+                let renamed = grudge.iter().filter_map(|(node, others)| {
+                    let others: BTreeSet<String> =
+                        others.iter().filter_map(|it| name(it)).collect();
+                    Some((name(node)?, others)).filter(|(_, others)| !others.is_empty())
+                });
+                *grudge = renamed.collect();
+                if grudge.is_empty() {
+                    return None;
                 }
-                grudge.retain(|_, others| !others.is_empty());
-                (!grudge.is_empty()).then_some(NamedEffect::Partition(grudge))
             }
             NamedEffect::Kill(node)
             | NamedEffect::Start(node)
@@ -310,13 +313,14 @@ impl NamedEffect {
             | NamedEffect::Rate(node, _)
             | NamedEffect::Leap(node, _)
             | NamedEffect::DiskHealth(node, _)
-            | NamedEffect::DiskLatency(node, _)
-                if node == removed =>
-            {
-                None
-            }
-            other => Some(other.clone()),
+            | NamedEffect::DiskLatency(node, _) => *node = name(node)?,
+            NamedEffect::Heal
+            | NamedEffect::Loss(_)
+            | NamedEffect::Duplicate(_)
+            | NamedEffect::Latency(_)
+            | NamedEffect::Slow(_) => {}
         }
+        Some(effect)
     }
 }
 
@@ -346,6 +350,12 @@ impl Schedule {
         self.arguments
             .first()
             .is_some_and(|word| !word.starts_with('-'))
+    }
+
+    /// Returns the indices of the nodes by their names.
+    pub(super) fn node_indices(&self) -> NodeIndices<'_> {
+        let nodes = self.nodes.iter().enumerate();
+        nodes.map(|(index, name)| (name.as_str(), index)).collect()
     }
 
     /// Adds the operations that clients invoked in these entries of a history.
@@ -452,12 +462,17 @@ impl Schedule {
     }
 
     /// Returns the schedule without a node, its clients, and the effects on it. The clients of
-    /// other nodes stay with their nodes.
+    /// other nodes stay with their nodes. Each later node takes the name of the one before it, since
+    /// programs may count on names without gaps.
     #[doc(hidden)]
     pub fn without_node(&self, removed: usize) -> Schedule {
-        let (before, name) = (self.nodes.len(), &self.nodes[removed]);
-        let mut nodes = self.nodes.clone();
-        nodes.remove(removed);
+        let before = self.nodes.len();
+        let nodes = self.nodes[..before - 1].to_vec();
+        let indices = self.node_indices();
+        let renamed = |name: &str| {
+            let node = *indices.get(name).filter(|node| **node != removed)?;
+            Some(nodes[node - usize::from(node > removed)].clone())
+        };
         let renumbered = |thread: usize| {
             let (round, node) = (thread / before, thread % before);
             let node = node - usize::from(node > removed);
@@ -474,11 +489,12 @@ impl Schedule {
         let operations: Vec<Planned> = operations.collect();
         let faults = self.faults.iter().filter_map(|fault| {
             if fault.fault == MESSAGE {
-                return Some(fault.clone());
+                return fault.renamed_message(renamed);
             }
             let effects = fault.effects.iter();
-            let effects: Vec<NamedEffect> =
-                effects.filter_map(|effect| effect.without(name)).collect();
+            let effects: Vec<NamedEffect> = effects
+                .filter_map(|effect| effect.renamed(renamed))
+                .collect();
             (!effects.is_empty()).then(|| PlannedFault {
                 effects,
                 ..fault.clone()
@@ -487,15 +503,13 @@ impl Schedule {
         let faults = faults.collect();
         let removed_threads = (0..self.concurrency).filter(|thread| thread % before == removed);
         let concurrency = self.concurrency - removed_threads.count();
-        let mut smaller = Schedule {
+        Schedule {
             nodes,
             operations,
             faults,
             concurrency: concurrency.max(1),
             ..self.clone()
-        };
-        smaller.keep_messages_of_nodes();
-        smaller
+        }
     }
 
     /// Returns the time at which the last operation or fault starts or ends.
@@ -532,8 +546,6 @@ impl Schedule {
     ///
     /// # Errors
     /// If a number is not finite.
-    // Only its callers compile it. They are not optimised, which takes a fraction of the time.
-    #[inline]
     pub fn to_json(&self) -> serde_json::Result<String> {
         let mut text = Vec::new();
         self.write_json(&self.arguments, &mut text)
@@ -579,32 +591,6 @@ impl Schedule {
         write!(output, ",\n  \"faults\": ")?;
         write_lines(&self.faults, output)?;
         writeln!(output, "\n}}")
-    }
-
-    /// Reads a schedule from a file.
-    ///
-    /// # Errors
-    /// If the file cannot be read or is not a schedule. The error names the file.
-    pub fn open(file: impl AsRef<Path>) -> io::Result<Schedule> {
-        let file = file.as_ref();
-        let named = |error: &dyn Display| io::Error::other(format!("{}: {error}", file.display()));
-        let text = read_within(MOST_FILE_BYTES, file).map_err(|error| named(&error))?;
-        Schedule::from_json(&text).map_err(|error| named(&error))
-    }
-
-    /// Reads a schedule from the JSON of a file.
-    ///
-    /// # Errors
-    /// If the JSON is not a schedule, a newer version of Glomer wrote it in a newer format, or a
-    /// name or a number is invalid. The error names the line.
-    // See `to_json`.
-    #[inline]
-    pub fn from_json(text: &str) -> serde_json::Result<Schedule> {
-        // Check the version first, since a newer format may have unknown fields.
-        version::check(text, VERSION)?;
-        let schedule: Schedule = serde_json::from_str(text)?;
-        schedule.check().map_err(|error| error.in_text(text))?;
-        Ok(schedule)
     }
 }
 

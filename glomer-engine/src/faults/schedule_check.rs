@@ -1,19 +1,20 @@
-//! Checks schedules, which may come from other people, before anything uses them.
+//! Reads and checks schedules, which may come from other people, before anything uses them.
 
-use std::collections::{BTreeMap, HashMap};
-use std::fmt;
+use std::collections::BTreeMap;
+use std::fmt::{self, Display};
+use std::io;
+use std::path::Path;
 use std::time::Duration;
 
+use glomer_checkers::input::read_within;
 use glomer_runtime::driver::NodeName;
 use serde::de::Error as _;
 use serde_json::value::RawValue;
 
 use super::effect::Effect;
-use super::limits::{self, MOST_CLIENTS, MOST_NODES};
-use super::schedule::Schedule;
-
-/// The indices of nodes by their names.
-pub(super) type NodeIndices<'a> = HashMap<&'a str, usize>;
+use super::limits::{self, MOST_CLIENTS, MOST_FILE_BYTES, MOST_NODES};
+use super::schedule::{Schedule, VERSION};
+use crate::version;
 
 /// What is wrong with a schedule, and in which part of it.
 #[derive(Debug)]
@@ -41,8 +42,7 @@ impl ScheduleError {
     }
 
     /// Returns the error of a reader, with the line in the text of the schedule.
-    #[inline]
-    pub(super) fn in_text(&self, text: &str) -> serde_json::Error {
+    fn in_text(&self, text: &str) -> serde_json::Error {
         let Some(part) = self.part(text) else {
             return serde_json::Error::custom(self);
         };
@@ -60,7 +60,6 @@ impl ScheduleError {
     }
 
     /// Returns the wrong part of the text.
-    #[inline]
     fn part<'a>(&self, text: &'a str) -> Option<&'a str> {
         let parts: BTreeMap<String, &'a RawValue> = serde_json::from_str(text).ok()?;
         let part = parts.get(self.key)?.get();
@@ -81,10 +80,28 @@ impl fmt::Display for ScheduleError {
 impl std::error::Error for ScheduleError {}
 
 impl Schedule {
-    /// Returns the indices of the nodes by their names.
-    pub(super) fn node_indices(&self) -> NodeIndices<'_> {
-        let nodes = self.nodes.iter().enumerate();
-        nodes.map(|(index, name)| (name.as_str(), index)).collect()
+    /// Reads a schedule from a file.
+    ///
+    /// # Errors
+    /// If the file cannot be read or is not a schedule. The error names the file.
+    pub fn open(file: impl AsRef<Path>) -> io::Result<Schedule> {
+        let file = file.as_ref();
+        let named = |error: &dyn Display| io::Error::other(format!("{}: {error}", file.display()));
+        let text = read_within(MOST_FILE_BYTES, file).map_err(|error| named(&error))?;
+        Schedule::from_json(&text).map_err(|error| named(&error))
+    }
+
+    /// Reads a schedule from the JSON of a file.
+    ///
+    /// # Errors
+    /// If the JSON is not a schedule, a newer version of Glomer wrote it in a newer format, or a
+    /// name or a number is invalid. The error names the line.
+    pub fn from_json(text: &str) -> serde_json::Result<Schedule> {
+        // Check the version first, since a newer format may have unknown fields.
+        version::check(text, VERSION)?;
+        let schedule: Schedule = serde_json::from_str(text)?;
+        schedule.check().map_err(|error| error.in_text(text))?;
+        Ok(schedule)
     }
 
     /// Checks everything that does not depend on the workload.

@@ -36,7 +36,7 @@ impl Fault for Skew {
     fn begin(&self, plan: &Plan, rng: &Rng) -> Strike {
         let names = &plan.setting.nodes;
         let kind = ["fast", "slow", "leap"][rng.below(3) as usize];
-        let target = Target::any(rng);
+        let target = Target::any_of(names.len(), rng);
         let effects = target.draw(names.len(), rng).into_iter().map(|node| {
             if kind == "leap" {
                 let ahead = LEAP.mul_f64((DOUBLINGS * rng.unit()).exp2());

@@ -29,9 +29,8 @@ impl Fault for SlowDisk {
     }
 
     fn begin(&self, plan: &Plan, rng: &Rng) -> Strike {
-        Strike::of_nodes(Target::any(rng), plan, rng, |node| {
-            Effect::DiskLatency(node, LATENCY)
-        })
+        let target = Target::any_of(plan.setting.nodes.len(), rng);
+        Strike::of_nodes(target, plan, rng, |node| Effect::DiskLatency(node, LATENCY))
     }
 
     fn end(&self, plan: &Plan) -> Strike {

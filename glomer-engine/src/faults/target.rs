@@ -38,6 +38,16 @@ impl Target {
         Target::ALL[rng.below(Target::ALL.len() as u64) as usize]
     }
 
+    /// Draws a target like [`any`](Target::any). One node replaces a target that has none of this
+    /// number of nodes.
+    pub(super) fn any_of(nodes: usize, rng: &Rng) -> Target {
+        match Target::any(rng) {
+            Target::MinorityThird if minority_third(nodes) == 0 => Target::One,
+            Target::Minority if nodes == 1 => Target::One,
+            target => target,
+        }
+    }
+
     /// Returns this target, or a minority instead of a larger one.
     pub(super) fn at_most_minority(self) -> Target {
         match self {

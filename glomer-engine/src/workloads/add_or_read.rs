@@ -3,7 +3,7 @@
 use glomer_runtime::Error;
 use serde_json::json;
 
-use super::{Client, ReplyForm, take};
+use super::{Client, Errors, ReplyForm, take};
 use crate::edn::Edn;
 use crate::objects::AddOrRead;
 
@@ -30,5 +30,14 @@ pub(super) async fn perform(
             let mut reply = client.ask(json!({"type": "read"}), read_ok).await?;
             Ok(take(&mut reply, "value"))
         }
+    }
+}
+
+/// Returns what errors mean for an operation. Maelstrom leaves every outcome unknown, so it accepts
+/// an addition that takes effect after a definite error.
+pub(super) fn errors(op: &AddOrRead) -> Errors {
+    match op {
+        AddOrRead::Add(_) => Errors::Definite,
+        AddOrRead::Read => Errors::Unknown,
     }
 }

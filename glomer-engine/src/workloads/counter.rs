@@ -2,7 +2,7 @@
 
 use glomer_runtime::{Error, Rng};
 
-use super::add_or_read::perform;
+use super::add_or_read::{errors, perform};
 use super::{
     Client, Errors, FinalContext, FinalStep, OpContext, ReplyForm, Shape, TypedHistory, Workload,
 };
@@ -66,8 +66,8 @@ macro_rules! counter {
                 FinalStep::once(&cx, AddOrRead::Read)
             }
 
-            fn errors(_: &AddOrRead) -> Errors {
-                Errors::Unknown
+            fn errors(op: &AddOrRead) -> Errors {
+                errors(op)
             }
 
             fn check(&self, history: &TypedHistory<AddOrRead, Edn>) -> Verdict {

@@ -5,9 +5,13 @@
 //! all messages from the beginning.
 //!
 //! Maelstrom stops the final polls after 10 s. Here they continue while they return new messages.
-//! Nodes that are too slow for a poll of all keys get polls of one key at a time.
+//! Nodes that are too slow for a poll of all keys get polls of one key at a time. Then a client of
+//! each node polls some keys from the middle.
+//!
+//! With Maelstrom's rare `assign` alone, nearly all polls at a low rate would be empty. So a client
+//! that has kept its keys for a second gets those of the last messages, if it lacks most of them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use glomer_runtime::{Error, Rng};
@@ -43,6 +47,12 @@ const LIST_COMMITTED_OFFSETS_OK: ReplyForm = ReplyForm {
 
 /// On average, one in this number of operations gets an `assign` before it.
 const ASSIGN_EVERY: u64 = 64;
+/// Minimum time for which a client keeps its keys, apart from those random assignments.
+const KEEPS_KEYS: Duration = Duration::from_secs(1);
+/// The number of sends whose keys count as recent.
+const RECENT_SENDS: usize = 8;
+/// The number of keys that a client polls from the middle.
+const KEYS_FROM_THE_MIDDLE: usize = 3;
 /// Mean time between two crashes of the same thread's client.
 const CRASH_INTERVAL: Duration = Duration::from_secs(30);
 /// Duration of the final polls, unless they return new messages near its end.
@@ -68,6 +78,12 @@ pub struct Kafka {
     next_crash: Duration,
     /// The highest offset of each key that a client has sent or polled.
     highest: Offsets,
+    /// The acknowledged offsets of each key.
+    acknowledged: BTreeMap<u64, Vec<i64>>,
+    /// The keys of the last sends, the oldest first.
+    recent: VecDeque<u64>,
+    /// The time of each thread's last `assign`.
+    assigned_at: Vec<Duration>,
     unseen: Unseen,
     finale: Option<Finale>,
     concurrency: usize,
@@ -89,6 +105,7 @@ impl Workload for Kafka {
         *self = Kafka {
             generator: Generator::new(setting, 1),
             crash_interval: CRASH_INTERVAL / setting.concurrency.max(1) as u32,
+            assigned_at: vec![Duration::ZERO; setting.concurrency],
             concurrency: setting.concurrency,
             nodes: setting.nodes.len(),
             latency: setting.latency,
@@ -109,11 +126,26 @@ impl Workload for Kafka {
         let op = transaction[0];
         if rng.below(ASSIGN_EVERY) == 0 {
             self.postponed = Some(transaction);
+            self.assigned_at[cx.thread] = *at;
             let (MicroOp::Read { key } | MicroOp::Write { key, .. }) = op;
             return Some(match rng.below(3) {
                 0 => self.unseen.assign(key),
                 _ => assign([key]),
             });
+        }
+        match op {
+            MicroOp::Write { key, .. } => {
+                if self.recent.len() == RECENT_SENDS {
+                    self.recent.pop_front();
+                }
+                self.recent.push_back(key);
+            }
+            MicroOp::Read { .. } if self.lacks_recent_keys(cx) => {
+                self.assigned_at[cx.thread] = cx.at;
+                let keys: BTreeSet<u64> = self.recent.iter().copied().collect();
+                return Some(assign(keys));
+            }
+            MicroOp::Read { .. } => {}
         }
         Some(send_or_poll(op))
     }
@@ -132,10 +164,18 @@ impl Workload for Kafka {
             Op::Assign { keys, .. } => return consumer.assign(client, keys).await,
             Op::Send(value) => send(client, value).await,
             Op::Poll(_) => consumer.poll(client).await,
-            Op::Other(notation) => Err(Error::not_supported(format!(
-                "clients of kafka cannot perform {}",
-                notation.f
-            ))),
+            Op::Other(notation) => match op.offsets() {
+                Some(offsets) => {
+                    let named =
+                        |(key, at): &(Edn, Edn)| Some((key.name()?.to_owned(), at.as_int()?));
+                    consumer.next = offsets.iter().filter_map(named).collect();
+                    Ok(notation.value.clone())
+                }
+                None => Err(Error::not_supported(format!(
+                    "clients of kafka cannot perform {}",
+                    notation.f
+                ))),
+            },
         };
         value.map(Output::from)
     }
@@ -155,6 +195,9 @@ impl Workload for Kafka {
             finale.threads[thread].polled(&polled);
             return;
         }
+        for (key, offset) in &sent {
+            self.acknowledged.entry(*key).or_default().push(*offset);
+        }
         merge(&mut self.highest, &sent);
         merge(&mut self.highest, &polled);
         self.unseen.note(&sent, &polled);
@@ -168,6 +211,7 @@ impl Workload for Kafka {
         let finale = self.finale.get_or_insert_with(|| Finale {
             keys: self.highest.keys().copied().collect(),
             threads: vec![FinalReader::new(&self.highest); self.concurrency],
+            middles: middles(&self.acknowledged),
             nodes: self.nodes,
             latency: self.latency,
         });
@@ -202,6 +246,24 @@ impl Workload for Kafka {
     fn meaning(name: &str) -> Option<&'static str> {
         checker::kafka::meaning(name)
     }
+}
+
+impl Kafka {
+    /// Returns whether a client has had its keys for a while, and most new messages go to others.
+    fn lacks_recent_keys(&self, cx: &OpContext<'_, Self>) -> bool {
+        let lacks = |key: &&u64| !cx.session.next.contains_key(&key.to_string());
+        self.assigned_at[cx.thread] + KEEPS_KEYS <= cx.at
+            && 2 * self.recent.iter().filter(lacks).count() > self.recent.len()
+    }
+}
+
+/// Returns the offset of the middle message, for some of the longest logs.
+fn middles(acknowledged: &BTreeMap<u64, Vec<i64>>) -> Offsets {
+    let mut logs: Vec<(&u64, &Vec<i64>)> = acknowledged.iter().collect();
+    logs.sort_by_key(|(_, offsets)| offsets.len());
+    let longest = logs.into_iter().rev().take(KEYS_FROM_THE_MIDDLE);
+    let middles = longest.map(|(key, offsets)| (*key, offsets[offsets.len() / 2]));
+    middles.filter(|(_, offset)| *offset > 0).collect()
 }
 
 /// Messages that were sent and that no client has polled yet.
@@ -253,6 +315,8 @@ impl Unseen {
 struct Finale {
     keys: Vec<u64>,
     threads: Vec<FinalReader>,
+    /// The offsets from which the first thread of each node polls again.
+    middles: Offsets,
     nodes: usize,
     latency: Duration,
 }
@@ -268,6 +332,8 @@ struct FinalReader {
     assigned: Vec<u64>,
     /// Whether the thread polls one key at a time.
     by_key: bool,
+    /// Whether the thread has read all logs, and polls some of them again.
+    is_in_the_middle: bool,
     has_news: bool,
     next_poll: Duration,
     deadline: Duration,
@@ -280,6 +346,7 @@ impl FinalReader {
             reached: Offsets::new(),
             assigned: Vec::new(),
             by_key: false,
+            is_in_the_middle: false,
             has_news: false,
             next_poll: Duration::ZERO,
             deadline: FINAL_LIMIT,
@@ -311,11 +378,28 @@ impl Finale {
             .iter()
             .skip(cx.thread % self.nodes)
             .step_by(self.nodes);
-        let node_was_read = of_node.into_iter().any(|reader| reader.missing.is_empty());
+        let has_read_all =
+            |reader: &FinalReader| reader.missing.is_empty() || reader.is_in_the_middle;
+        let node_was_read = of_node.into_iter().any(has_read_all);
         // How long a thread that polls one key at a time waits for new messages.
         let patience = FINAL_LIMIT + FINAL_HOPS * self.latency;
         let reader = &mut self.threads[cx.thread];
         if reader.missing.is_empty() {
+            if reader.is_in_the_middle || cx.thread >= self.nodes || self.middles.is_empty() {
+                return FinalStep::Done;
+            }
+            *reader = FinalReader {
+                assigned: self.middles.keys().copied().collect(),
+                is_in_the_middle: true,
+                deadline: cx.elapsed + FINAL_EXTENSION,
+                ..FinalReader::new(&self.middles)
+            };
+            let offsets = self.middles.iter();
+            let offsets = offsets.map(|(key, offset)| (name(*key), (*offset).into()));
+            return FinalStep::Invoke(Op::assign_at(offsets.collect()));
+        }
+        // After a timeout, the thread has a new client without keys.
+        if reader.is_in_the_middle && reader.assigned.is_empty() {
             return FinalStep::Done;
         }
         if std::mem::take(&mut reader.has_news) {
@@ -472,12 +556,12 @@ impl Consumer {
         let body = json!({"type": "poll", "offsets": self.next});
         let mut reply = client.ask(body, &POLL_OK).await?;
         let messages = take(&mut reply, "msgs");
-        let mut commit = BTreeMap::new();
+        let (mut commit, mut moved) = (BTreeMap::new(), self.next.clone());
         for (key, pairs) in messages.as_map().unwrap_or(&[]) {
             let key = key.name().unwrap_or_default();
             let pairs = pairs.as_seq().unwrap_or(&[]).iter();
             let highest = pairs.filter_map(|pair| pair.as_seq()?[0].as_int()).max();
-            let next = self.next.entry(key.to_owned()).or_insert(0);
+            let next = moved.entry(key.to_owned()).or_insert(0);
             *next = (*next).max(highest.unwrap_or(-1).saturating_add(1));
             if let Some(highest) = highest {
                 commit.insert(key.to_owned(), highest.max(0));
@@ -487,6 +571,8 @@ impl Consumer {
             let body = json!({"type": "commit_offsets", "offsets": commit});
             client.ask(body, &COMMIT_OFFSETS_OK).await?;
         }
+        // The history lacks the messages of a poll whose commit fails, so the client polls them again.
+        self.next = moved;
         Ok(Edn::vector([Edn::vector([Edn::kw("poll"), messages])]))
     }
 }

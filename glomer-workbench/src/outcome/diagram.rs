@@ -12,7 +12,7 @@ use super::incident::first_error;
 use crate::drivers::run::Run;
 use crate::edn::Edn;
 use crate::engine::journal::{EventKind, NetEvent, involves_client};
-use crate::history::{OpType, Process};
+use crate::history::{Op, OpType, Process};
 use crate::outcome::wrap::{WIDTH, wrap};
 use crate::verdict::listed;
 
@@ -61,6 +61,26 @@ pub fn diagram_within(width: usize, run: &Run, explaining: &BTreeSet<u64>) -> Op
     Some(text)
 }
 
+/// The results of a fault for nodes that it left as they were.
+const UNCHANGED: [&str; 3] = ["already-running", "already-dead", "not-paused"];
+
+/// Returns the completed operations of the nemesis that changed something. At its end, a run ends
+/// all faults, also those that are over.
+fn effective_faults(run: &Run) -> impl Iterator<Item = &Op> {
+    let ops = run.history.0.iter();
+    let ops = ops.filter(|op| op.process == Process::Nemesis && op.kind == OpType::Info);
+    let mut active: HashSet<&str> = HashSet::new();
+    // The history has two entries for each: its invocation and its completion.
+    ops.skip(1).step_by(2).filter(move |op| {
+        if let Some(fault) = op.f.strip_prefix("stop-") {
+            return active.remove(fault);
+        }
+        let has_effect = !described(&op.value).is_empty();
+        active.extend(op.f.strip_prefix("start-").filter(|_| has_effect));
+        has_effect
+    })
+}
+
 /// Describes a fault: `n0 drops messages from n1`, `n2 killed`.
 fn described(value: &Edn) -> String {
     let entries = match value {
@@ -70,7 +90,12 @@ fn described(value: &Edn) -> String {
             _ => return value.name().map_or(value.to_string(), str::to_owned),
         },
     };
-    let parts = entries.iter().map(|(node, state)| {
+    let is_unchanged = |state: &Edn| match state.as_seq() {
+        Some(others) => others.is_empty(),
+        None => state.name().is_some_and(|name| UNCHANGED.contains(&name)),
+    };
+    let changed = entries.iter().filter(|(_, state)| !is_unchanged(state));
+    let parts = changed.map(|(node, state)| {
         let node = node.name().unwrap_or_default();
         match state.as_seq() {
             Some(others) => {
@@ -193,10 +218,7 @@ fn notes(run: &Run, events: &[Cow<'_, NetEvent>]) -> Vec<Note> {
         .chain(failed.map(|(time, _)| time))
         .max();
 
-    let faults = run.history.0.iter();
-    let faults = faults.filter(|op| op.process == Process::Nemesis && op.kind == OpType::Info);
-    // The history has two entries for each: its invocation and its completion.
-    let faults = faults.skip(1).step_by(2).filter(|op| Some(op.time) <= end);
+    let faults = effective_faults(run).filter(|op| Some(op.time) <= end);
     let faults = faults.map(|fault| Note {
         time: fault.time,
         sign: None,

@@ -1,46 +1,47 @@
 //! Tries all runs with a few deviations, one after the other, instead of drawing faults.
 //!
-//! A deviation is a message between nodes that gets lost or arrives late, or the crash of a node after it
-//! received a message. The runs with two deviations follow from those with one, and so on. A run in which
-//! the nodes had the same states as in an earlier one has no followers, since they would repeat those of the
-//! other.
+//! The runs with two deviations follow from those with one, and so on. No run is skipped: equal states
+//! of nodes do not imply an equal future, which also depends on timers, disks and messages in flight.
 
-use std::cell::Cell;
-use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
-use std::hash::{DefaultHasher, Hash, Hasher};
-use std::rc::Rc;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use glomer_runtime::sim::{Delivery, Host, Invariant, Latency, find_first};
+use glomer_runtime::sim::{Delivery, Latency, find_first};
 
 use super::run::Programs;
 use super::{Test, Tested, Tests};
 use crate::edn::Edn;
 use crate::engine::journal::EventKind;
+use crate::faults::plan::Plan;
 use crate::faults::schedule::{NamedEffect, PlannedFault, Schedule};
-use crate::faults::{ChangedFate, Fault, Kill, MessageChange};
+use crate::faults::{ChangedFate, Fault, Faults, Kill, MessageChange};
 use crate::outcome::summary::Summary;
-use crate::verdict::Validity;
+use crate::verdict::{Validity, counted};
 
-/// By how much a late message is late. Others overtake it, and most timeouts of protocols pass.
-const LATE: Duration = Duration::from_millis(500);
-/// The time between a message and the crash of its receiver. Its writes are not durable yet.
+/// By how much a late message is late: less and more than the default timeout of an rpc, 1 s.
+const LATE: [Duration; 2] = [Duration::from_millis(500), Duration::from_millis(1_500)];
+/// The time between an event of a node and its crash. Writes take longer to become durable.
 const CRASH_AFTER: Duration = Duration::from_micros(100);
 /// The time for which a crashed node is down.
 const DOWN: Duration = Duration::from_millis(500);
 
 impl Test {
-    /// Tries every run with up to this number of deviations, instead of drawing faults: a message between
-    /// nodes gets lost or arrives late, or a node crashes after it received a message. If no run fails,
-    /// [`Tests`] shows how many there were.
+    /// Tries every run with up to this number of deviations, instead of drawing faults. A deviation is one
+    /// of these, while clients send requests:
+    ///
+    /// - A message between two nodes gets lost, or arrives 0.5 s or 1.5 s late.
+    /// - A node crashes for 0.5 s: after it received a message, before or after its writes are durable, or
+    ///   after it sent a message.
+    ///
+    /// All runs have the requests and the random numbers of one seed: the first of [`seeds`](Test::seeds), or
+    /// 0. If no run fails, [`Tests`] shows how many there were and what they covered.
     ///
     /// This suits small clusters with few requests, so it sets 3 nodes with a client each, about 6
-    /// operations in 3 s, and a latency of 10 ms. To change these except the nodes, call the methods for them after this one. The number of runs grows
-    /// with its power: one deviation takes hundreds of runs, two take ten thousands.
-    ///
-    /// States that are `Debug` or `Serialize` make the search faster: it follows runs in which nodes have the
-    /// same states only once.
+    /// operations in 3 s, a latency of 10 ms, and 2 s to recover. To change these, call their methods after
+    /// this one; `nodes` and `concurrency` may also come before it. The test warns of each setting that has
+    /// no effect, such as [`nemesis`](Test::nemesis). One deviation takes hundreds of runs, and two take
+    /// tens of thousands or more.
     ///
     /// ```
     /// # use std::collections::BTreeSet;
@@ -74,6 +75,26 @@ impl Test {
     ///     .assert_valid();
     /// ```
     pub fn exhaustive(mut self, deviations: usize) -> Test {
+        let defaults = Plan::of(self.plan.workload.clone(), 1);
+        let earlier = [
+            ("rate", self.given.rate),
+            ("time_limit", self.plan.time_limit != defaults.time_limit),
+            ("latency", self.plan.latency != defaults.latency),
+            ("delivery", self.plan.delivery != Delivery::OnTime),
+            (
+                "disk_latency",
+                self.plan.disk_latency != defaults.disk_latency,
+            ),
+            ("turn_latency", self.turn_latency.is_some()),
+            (
+                "recovery_time",
+                self.plan.recovery_time != defaults.recovery_time,
+            ),
+        ];
+        if self.deviations.is_none() {
+            let replaced = earlier.into_iter().filter(|(_, is_set)| *is_set);
+            self.replaced = replaced.map(|(method, _)| method).collect();
+        }
         self.deviations = Some(deviations);
         let test = if self.given.nodes {
             self
@@ -89,55 +110,105 @@ impl Test {
             .recovery_time(Duration::from_secs(2))
     }
 
+    /// Returns a warning for each setting that a search through all runs does not use.
+    fn unused_settings(&self) -> Vec<String> {
+        let replaced = self.replaced.iter();
+        let replaced = replaced.map(|method| {
+            format!("`exhaustive` replaced the earlier `{method}`; call it after `exhaustive`")
+        });
+        let mut warnings: Vec<String> = replaced.collect();
+        if self.plan.faults.iter().next().is_some() {
+            let text = "`exhaustive` injects its deviations instead of the faults of `nemesis`; test \
+                        these without `exhaustive`";
+            warnings.push(text.to_owned());
+        }
+        if let Some([first, _, ..]) = self.seeds.as_deref() {
+            warnings.push(format!(
+                "`exhaustive` uses only the first of the `seeds`, {first}; run the test once for each seed"
+            ));
+        }
+        warnings
+    }
+
     /// Tries all runs, and returns the first that fails.
-    pub(super) fn explore(&self, program: &Programs<'_>, seed: u64) -> Tests {
-        let deviations = self.deviations.unwrap_or(0);
-        let mut count = BTreeMap::new();
-        let mut seen = HashSet::new();
-        let mut level = vec![None];
+    pub(super) fn explore(mut self, deviations: usize, program: &Programs<'_>) -> Tests {
+        let warnings = self.unused_settings();
+        self.concurrency = Some(self.plan.setting.concurrency);
+        self.plan.faults = Faults::none();
+        let seed = self.seeds.iter().flatten().next().copied().unwrap_or(0);
+        let plan = self.plan_of(seed);
+        let requests = self.run_plan(plan.clone(), program, None).run.schedule;
+        let (mut count, summary) = (BTreeMap::new(), Mutex::new(Summary::default()));
+        let mut level = vec![Vec::new()];
         let mut refused = None;
-        for deviation in 0..=deviations {
-            let (found, tried) = self.run_level(&level, program, seed);
+        for left in (0..=deviations).rev() {
+            let (found, tried) =
+                self.run_level(&level, left > 0, &requests, &plan, program, &summary);
             for explored in tried.values() {
                 *count.entry(explored.validity).or_insert(0) += 1;
             }
-            if found.is_some() || deviation == deviations {
-                refused = found;
+            refused = found;
+            if refused.is_some() {
                 break;
             }
-            level = Vec::new();
-            for (_, explored) in tried {
-                if seen.insert(explored.states) {
-                    level.extend(explored.followers().map(Some));
-                }
-            }
+            let followers = level
+                .iter()
+                .zip(tried.into_values())
+                .flat_map(|(earlier, run)| {
+                    let next = run.next.into_iter();
+                    next.map(|next| earlier.iter().cloned().chain([next]).collect())
+                });
+            level = followers.collect();
         }
         let smallest = refused
             .as_mut()
             .and_then(|refused| self.examine(refused, program));
+        let summary = summary.into_inner().unwrap_or_else(PoisonError::into_inner);
         Tests {
-            deviations: Some(deviations),
+            coverage: Some(coverage(deviations, &requests)),
+            warnings,
             refused: refused.map(Box::new),
             smallest: smallest.map(Box::new),
-            ..Tests::new(self.plan.workload.name(), count, Summary::default())
+            ..Tests::new(self.plan.workload.name(), count, summary)
         }
     }
 
-    /// Runs these schedules on all cores. Returns the first failing run, and all runs before it.
+    /// Runs the requests with each list of deviations, on all cores. Returns the first failing run, and
+    /// all runs up to it.
     fn run_level(
         &self,
-        level: &[Option<Schedule>],
+        level: &[Vec<Deviation>],
+        has_followers: bool,
+        requests: &Schedule,
+        plan: &Plan,
         program: &Programs<'_>,
-        seed: u64,
+        summary: &Mutex<Summary>,
     ) -> (Option<Tested>, BTreeMap<u64, Explored>) {
         let tried = Mutex::new(BTreeMap::new());
         let found = find_first(0..level.len() as u64, |index| {
-            let schedule = level[index as usize].as_ref();
-            let (tested, explored) = self.explore_one(schedule, program, seed);
-            let has_failed = explored.validity == Validity::False;
+            let deviations = &level[index as usize];
+            let schedule = deviations
+                .iter()
+                .fold(requests.clone(), |schedule, it| it.add_to(schedule));
+            let plan = match Arc::new(schedule).plan(plan) {
+                Ok(plan) => plan,
+                Err(error) => panic!("invalid deviation: {error}"),
+            };
+            let tested = self.run_plan(plan, program, None);
+            let explored = Explored {
+                validity: tested.validity(),
+                next: match has_followers {
+                    true => self.deviations_after(&tested, deviations.last()),
+                    false => Vec::new(),
+                },
+            };
+            summary
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner)
+                .add(&tested);
             let mut tried = tried.lock().unwrap_or_else(PoisonError::into_inner);
             tried.insert(index, explored);
-            has_failed.then_some(tested)
+            self.refuses(&tested).then_some(tested)
         });
         let mut tried = tried.into_inner().unwrap_or_else(PoisonError::into_inner);
         if let Some((index, _)) = &found {
@@ -146,129 +217,117 @@ impl Test {
         (found.map(|(_, tested)| tested), tried)
     }
 
-    fn explore_one(
-        &self,
-        schedule: Option<&Schedule>,
-        program: &Programs<'_>,
-        seed: u64,
-    ) -> (Tested, Explored) {
-        let plan = self.plan_of(seed);
-        let plan = match schedule.map(|schedule| Arc::new(schedule.clone()).plan(&plan)) {
-            Some(Ok(plan)) => plan,
-            Some(Err(error)) => panic!("invalid deviation: {error}"),
-            None => plan,
-        };
-        let states = Rc::new(Cell::new(0));
-        let digest = digest_of_states(Rc::clone(&states));
-        let tested = self.run_plan_with(plan, program, vec![digest], None);
-        let after = schedule.and_then(|schedule| schedule.faults.last());
-        let explored = Explored {
-            validity: tested.validity(),
-            states: states.get(),
-            places: places(&tested, after.map_or(Duration::ZERO, |fault| fault.begin)),
-            schedule: tested.run.schedule.clone(),
-        };
-        (tested, explored)
+    /// Returns the deviations that a run can have after its last one. Earlier ones belong to other runs, so
+    /// each set of deviations comes once.
+    fn deviations_after(&self, tested: &Tested, last: Option<&Deviation>) -> Vec<Deviation> {
+        let Schedule {
+            nodes, time_limit, ..
+        } = &tested.run.schedule;
+        let is_node = |name: &str| nodes.iter().any(|node| node == name);
+        // A write may wait for one that is in progress.
+        let durable = self.turn_latency.unwrap_or_default() + 2 * self.plan.disk_latency.mean();
+        let numbers = tested.run.journal.numbers_on_links();
+        let mut deviations = BTreeSet::new();
+        let mut add = |time: Duration, kind| deviations.insert(Deviation { time, kind });
+        // The times at which the writes of nodes are durable, unless a message shows an earlier one.
+        let mut writing: BTreeSet<(&str, Duration)> = BTreeSet::new();
+        for event in tested.run.journal.events() {
+            let (src, dest) = (&*event.src, &*event.dest);
+            let Ok(time) = u64::try_from(event.time).map(Duration::from_nanos) else {
+                continue;
+            };
+            match event.kind {
+                EventKind::Send if is_node(src) => {
+                    // Messages wait for the writes before them.
+                    writing.retain(|(node, until)| *node != src || *until < time);
+                    add(time + CRASH_AFTER, DeviationKind::Crash(src.to_owned()));
+                    if is_node(dest) && src != dest {
+                        for delay in [None].into_iter().chain(LATE.map(Some)) {
+                            let message = (src.to_owned(), dest.to_owned(), numbers[&event.id]);
+                            add(time, DeviationKind::Message(message, delay));
+                        }
+                    }
+                }
+                EventKind::Recv if is_node(dest) => {
+                    add(time + CRASH_AFTER, DeviationKind::Crash(dest.to_owned()));
+                    writing.insert((dest, time + durable));
+                }
+                _ => {}
+            }
+        }
+        for (node, time) in writing {
+            add(time + CRASH_AFTER, DeviationKind::Crash(node.to_owned()));
+        }
+        let is_next = |next: &Deviation| last.is_none_or(|last| next.follows(last));
+        let deviations = deviations.into_iter().filter(is_next);
+        deviations.filter(|it| it.time < *time_limit).collect()
     }
+}
+
+/// Says what a search without a failure has covered.
+fn coverage(deviations: usize, requests: &Schedule) -> String {
+    let [late, later] = LATE.map(|delay| delay.as_secs_f64());
+    format!(
+        "these are all runs with up to {} for the {} of seed {} on {}, in the first {} s: a message \
+         between nodes is lost, or {late} s or {later} s late, or a node crashes for {} s after it \
+         received, stored or sent something",
+        counted(deviations, "deviation"),
+        counted(requests.operations.len(), "operation"),
+        requests.seed,
+        counted(requests.nodes.len(), "node"),
+        requests.time_limit.as_secs_f64(),
+        DOWN.as_secs_f64()
+    )
 }
 
 /// A run, as far as its followers need it.
 struct Explored {
     validity: Validity,
-    /// A digest of all states that nodes had, in order.
-    states: u64,
-    /// Where a further deviation is possible.
-    places: Vec<Place>,
-    schedule: Schedule,
+    /// The deviations that its followers add.
+    next: Vec<Deviation>,
 }
 
-/// A place for a deviation, with its time.
-enum Place {
-    Message(Duration, MessageChange),
-    Crash(Duration, String),
+/// A difference from the run without faults. A run is the same with and without it, up to its time.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct Deviation {
+    time: Duration,
+    kind: DeviationKind,
 }
 
-impl Explored {
-    /// Returns the schedules with one more deviation.
-    fn followers(self) -> impl Iterator<Item = Schedule> {
-        let Explored {
-            schedule, places, ..
-        } = self;
-        places.into_iter().map(move |place| {
-            let mut follower = schedule.clone();
-            match place {
-                Place::Message(time, change) => {
-                    follower = follower.with_message(&change);
-                    // The order of deviations is that of their times. The time has no other effect.
-                    if let Some(added) = follower.faults.last_mut() {
-                        added.begin = time;
-                    }
-                }
-                Place::Crash(time, node) => follower.faults.push(PlannedFault {
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+enum DeviationKind {
+    /// The sender, receiver and number of a message, and its delay; `None` if it gets lost.
+    Message((String, String, u64), Option<Duration>),
+    Crash(String),
+}
+
+impl Deviation {
+    /// Returns whether this deviation can come after another one. A message has one fate.
+    fn follows(&self, other: &Deviation) -> bool {
+        match (&self.kind, &other.kind) {
+            (DeviationKind::Message(one, _), DeviationKind::Message(same, _)) if one == same => {
+                false
+            }
+            _ => self > other,
+        }
+    }
+
+    fn add_to(&self, mut schedule: Schedule) -> Schedule {
+        match &self.kind {
+            DeviationKind::Message((src, dest, number), delay) => {
+                let fate = delay.map_or(ChangedFate::Drop, ChangedFate::Delay);
+                schedule.with_message(&MessageChange::new(src, dest, *number, fate))
+            }
+            DeviationKind::Crash(node) => {
+                schedule.faults.push(PlannedFault {
                     fault: Kill.name().to_owned(),
                     value: Edn::kw("one"),
-                    begin: time,
-                    end: Some(time + DOWN),
-                    effects: vec![NamedEffect::Kill(node)],
-                }),
+                    begin: self.time,
+                    end: Some(self.time + DOWN),
+                    effects: vec![NamedEffect::Kill(node.clone())],
+                });
+                schedule
             }
-            follower
-        })
-    }
-}
-
-/// Returns the places for deviations after a time.
-fn places(tested: &Tested, after: Duration) -> Vec<Place> {
-    let nodes: BTreeSet<&str> = tested
-        .run
-        .schedule
-        .nodes
-        .iter()
-        .map(String::as_str)
-        .collect();
-    let end = tested.run.schedule.time_limit;
-    let numbers = tested.run.journal.numbers_on_links();
-    let mut places = Vec::new();
-    for event in tested.run.journal.events() {
-        let (src, dest) = (&*event.src, &*event.dest);
-        let between_nodes = nodes.contains(src) && nodes.contains(dest) && src != dest;
-        let time = Duration::from_nanos(event.time.max(0).unsigned_abs());
-        if event.time < 0 || time < after || time > end {
-            continue;
-        }
-        match event.kind {
-            EventKind::Send if between_nodes => {
-                for fate in [ChangedFate::Drop, ChangedFate::Delay(LATE)] {
-                    let change = MessageChange::new(src, dest, numbers[&event.id], fate);
-                    places.push(Place::Message(time, change));
-                }
-            }
-            EventKind::Recv if nodes.contains(dest) => {
-                places.push(Place::Crash(time + CRASH_AFTER, dest.to_owned()));
-            }
-            _ => {}
         }
     }
-    places
-}
-
-/// Returns an invariant that always holds, and keeps a digest of the states that nodes had.
-fn digest_of_states(digest: Rc<Cell<u64>>) -> Invariant {
-    let mut last: HashMap<usize, Option<String>> = HashMap::new();
-    let mut turns = 0_u64;
-    Invariant::of_host(move |host: &Host, _, node| {
-        let state = host.state_text(node);
-        if last.get(&node) == Some(&state) && state.is_some() {
-            return;
-        }
-        let mut hasher = DefaultHasher::new();
-        (digest.get(), node, &state).hash(&mut hasher);
-        if state.is_none() {
-            // Without a text, any turn may have changed the state.
-            turns += 1;
-            turns.hash(&mut hasher);
-        }
-        digest.set(hasher.finish());
-        last.insert(node, state);
-    })
 }

@@ -101,6 +101,8 @@ pub struct Test {
     invariants: Vec<NewInvariant>,
     /// Maximum number of deviations in a run, if the test tries all runs.
     deviations: Option<usize>,
+    /// The methods whose settings [`Test::exhaustive`] replaced.
+    replaced: Vec<&'static str>,
 }
 
 impl fmt::Debug for Test {
@@ -150,6 +152,7 @@ impl Test {
             checks: Vec::new(),
             invariants: Vec::new(),
             deviations: None,
+            replaced: Vec::new(),
         }
     }
 

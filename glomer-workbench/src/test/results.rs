@@ -13,7 +13,7 @@ use crate::outcome::rules::ErrorRule;
 use crate::outcome::shrink::Shrunk;
 use crate::outcome::summary::Summary;
 use crate::outcome::tested::{Tested, WIDTH};
-use crate::verdict::{Validity, counted};
+use crate::verdict::Validity;
 
 /// Maximum number of lines with the figures of a checker that gives no reason.
 const FIGURE_LINES: usize = 12;
@@ -29,8 +29,8 @@ pub struct Tests {
     pub(super) summary: Summary,
     /// Warnings about the test, apart from those of the summary.
     pub(super) warnings: Vec<String>,
-    /// Maximum number of deviations, if the test tried all runs.
-    pub(super) deviations: Option<usize>,
+    /// What the runs cover, if the test tried all runs with some deviations.
+    pub(super) coverage: Option<String>,
     pub(super) refused: Option<Box<Tested>>,
     /// The settings that the seed of the refused run drew.
     pub(super) drawn: Vec<String>,
@@ -49,7 +49,7 @@ impl Tests {
             count,
             summary,
             warnings: Vec::new(),
-            deviations: None,
+            coverage: None,
             refused: None,
             drawn: Vec::new(),
             smallest: None,
@@ -59,7 +59,10 @@ impl Tests {
     /// Returns one line that says what the runs examined, such as `100 runs: 18,204 operations, 412 faults
     /// (partition), 96,300 states checked by 2 invariants; 3 runs showed nothing`.
     pub fn evidence(&self) -> String {
-        self.summary.evidence()
+        match self.coverage.as_ref().filter(|_| self.refused.is_none()) {
+            Some(coverage) => format!("{}; {coverage}", self.summary.evidence()),
+            None => self.summary.evidence(),
+        }
     }
 
     /// Returns what looks wrong and does not fail the test: settings, faults and functions without an
@@ -191,14 +194,8 @@ impl fmt::Display for Tests {
             f,
             "{total} runs: {valid} valid, {invalid} invalid, {unknown} unknown"
         )?;
-        match self.deviations {
-            Some(most) if self.refused.is_none() => {
-                write!(
-                    f,
-                    "; these are all runs with up to {}",
-                    counted(most, "deviation")
-                )
-            }
+        match &self.coverage {
+            Some(coverage) if self.refused.is_none() => write!(f, "; {coverage}"),
             _ => Ok(()),
         }
     }

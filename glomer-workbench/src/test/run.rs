@@ -8,15 +8,15 @@ use std::time::{Duration, Instant};
 use std::{env, thread};
 
 use glomer_runtime::Init;
-use glomer_runtime::sim::{Invariant, Program, StateBudget, find_seed, state_budget};
+use glomer_runtime::sim::{Program, StateBudget, find_seed, state_budget};
 
 use super::search_cache::SearchCache;
 use super::{Test, Tested, Tests};
 use crate::drivers::node_records::NodeRecords;
 use crate::drivers::{self, SearchSettings, in_process};
+use crate::faults::MessageChange;
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
-use crate::faults::{Faults, MessageChange};
 use crate::outcome::difference;
 use crate::outcome::failure_kind::FailureKind;
 use crate::outcome::ignored_options::ignored_options;
@@ -113,11 +113,8 @@ impl Test {
         if self.schedule.is_none() {
             self.changes = changes;
         }
-        if self.deviations.is_some() {
-            self.concurrency = Some(self.plan.setting.concurrency);
-            self.plan.faults = Faults::none();
-            let seed = self.seeds.as_ref().and_then(|seeds| seeds.first());
-            return self.explore(program, seed.copied().unwrap_or(0));
+        if let Some(deviations) = self.deviations {
+            return self.explore(deviations, program);
         }
         let seeds = self.seeds.take();
         self.search(seeds.unwrap_or_else(|| (0..100).collect()), program)
@@ -133,10 +130,7 @@ impl Test {
             let (count, summary) = &mut *judged.lock().unwrap_or_else(PoisonError::into_inner);
             *count.entry(tested.validity()).or_insert(0) += 1;
             summary.add(&tested);
-            let is_tolerated = self.tolerate_unknown
-                && tested.validity() == Validity::Unknown
-                && tested.idle_invariant().is_none();
-            (tested.has_failed() && !is_tolerated).then_some(tested)
+            self.refuses(&tested).then_some(tested)
         });
         let (count, summary) = judged.into_inner().unwrap_or_else(PoisonError::into_inner);
         let mut refused = refused.map(|(_, tested)| tested);
@@ -166,6 +160,14 @@ impl Test {
             smallest: smallest.map(Box::new),
             ..tests
         }
+    }
+
+    /// Returns whether a run fails the test.
+    pub(super) fn refuses(&self, tested: &Tested) -> bool {
+        let is_tolerated = self.tolerate_unknown
+            && tested.validity() == Validity::Unknown
+            && tested.idle_invariant().is_none();
+        tested.has_failed() && !is_tolerated
     }
 
     /// Describes the settings that the seed of a run drew.
@@ -298,24 +300,17 @@ impl Test {
     }
 
     /// Runs a plan and checks the result. With a budget for `states`, records the nodes for a page.
-    fn run_plan(&self, plan: Plan, program: &Programs<'_>, states: Option<StateBudget>) -> Tested {
-        self.run_plan_with(plan, program, Vec::new(), states)
-    }
-
-    /// Does the same with additional invariants.
-    pub(super) fn run_plan_with(
+    pub(super) fn run_plan(
         &self,
         plan: Plan,
         program: &Programs<'_>,
-        more: Vec<Invariant>,
         states: Option<StateBudget>,
     ) -> Tested {
         let seed = plan.seed;
         let turn_latency = self.turn_latency;
         let turn_latency =
             turn_latency.unwrap_or_else(|| drivers::turn_latency(plan.workload.name(), seed));
-        let invariants = self.invariants.iter().map(|new| new());
-        let invariants = invariants.chain(more).collect();
+        let invariants = self.invariants.iter().map(|new| new()).collect();
         let arguments = match &plan.schedule {
             Some(schedule) => schedule.arguments.clone(),
             None if self.given.latency => Vec::new(),

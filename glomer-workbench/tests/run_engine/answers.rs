@@ -188,9 +188,10 @@ fn each_kind_of_reply_has_the_same_outcome_as_in_maelstrom() {
         ("unique-ids", ("generate", "generate"), true, false),
         ("broadcast", ("broadcast", "broadcast"), true, false),
         ("broadcast", ("read", "read"), true, true),
-        ("g-set", ("add", "add"), false, false),
+        // Unlike in Maelstrom, a definite error of an addition counts as one.
+        ("g-set", ("add", "add"), true, false),
         ("g-set", ("read", "read"), false, false),
-        ("pn-counter", ("add", "add"), false, false),
+        ("pn-counter", ("add", "add"), true, false),
         ("g-counter", ("read", "read"), false, false),
         ("lin-kv", ("read", "read"), true, true),
         ("lin-kv", ("write", "write"), true, false),

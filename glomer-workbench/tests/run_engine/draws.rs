@@ -107,7 +107,7 @@ fn each_seed_produces_the_same_operations_as_earlier_versions() {
         ("g-counter", 630, 0x620a_9267_5a06_ef31),
         ("pn-counter", 630, 0x9d2b_bbd9_4b48_b530),
         ("lin-kv", 1221, 0xa99c_ef4f_afdb_4f26),
-        ("kafka", 775, 0xdce0_992a_fddd_df94),
+        ("kafka", 695, 0x3b28_10c2_342f_bc17),
         ("txn-list-append", 612, 0xff6a_ad09_9abc_9c34),
         ("txn-rw-register", 612, 0x91fe_c76b_0dec_a471),
     ];

@@ -732,11 +732,11 @@ fn kafka_polls_all_messages_from_the_beginning_in_the_final_phase() {
     let crashes = final_phase.iter().filter(|op| op.f == "crash").count();
     assert_eq!(crashes, 4);
     let assigns: Vec<&&Op> = final_phase.iter().filter(|op| op.f == "assign").collect();
-    assert_eq!(assigns.len(), 4);
-    assert!(
-        assigns
-            .iter()
-            .all(|op| op.extra[0].0 == "seek-to-beginning?")
+    let with = |key: &str| assigns.iter().filter(|op| op.extra[0].0 == key).count();
+    // A client of each node then polls from the middle.
+    assert_eq!(
+        (assigns.len(), with("seek-to-beginning?"), with("offsets")),
+        (6, 4, 2)
     );
     // A stored history shows the committed offsets that nodes returned.
     let mut assigned = ran.ops(OpType::Ok).filter(|op| op.f == "assign");

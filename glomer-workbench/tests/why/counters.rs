@@ -88,3 +88,60 @@ Why: the sum of n0 is 1 too high.
   12 additions were acknowledged. Their sum is 448.
   The difference is each addition of 1, by n1 at 2.606 s (operation 28), n0 at 3.289 s (operation 34) and n1 at 4.900 s (operation 52). It may have been counted twice. The same holds for another read.");
 }
+
+/// Applies each addition, and replies to some with a definite error.
+#[derive(Default)]
+struct Refusing {
+    sum: i64,
+}
+
+#[handler("add", message = AddRefused)]
+fn add_refused(node: &mut Refusing, delta: i64) -> Result<(), Error> {
+    node.sum += delta;
+    match delta {
+        3 => Err(Error::temporarily_unavailable("later")),
+        _ => Ok(()),
+    }
+}
+
+#[handler("read", reply = "value", message = ReadRefused)]
+fn read_refused(node: &Refusing) -> i64 {
+    node.sum
+}
+
+#[test]
+fn explains_an_addition_that_was_refused_and_counts() {
+    let why = why::<Refusing>(g_counter().nodes(1));
+    assert!(why.contains(" too high.\n"), "{why}");
+    assert!(why.contains("n0 refused to add 3 at "), "{why}");
+}
+
+/// Keeps the sum in `seq-kv`, and trusts its reads.
+#[derive(Default)]
+struct Trusting;
+
+#[handler("add", message = AddStored)]
+async fn add_stored(_: &Shared<Trusting>, cx: &Context, delta: u64) -> Result<(), Error> {
+    loop {
+        let sum: u64 = cx.seq_kv().read_or("sum", 0).await?;
+        match cx.seq_kv().cas_or_create("sum", sum, sum + delta).await {
+            Err(error) if error.code() == 22 => {}
+            result => return result,
+        }
+    }
+}
+
+#[handler("read", reply = "value", message = ReadStored)]
+async fn read_stored(_: &Shared<Trusting>, cx: &Context) -> Result<u64, Error> {
+    cx.seq_kv().read_or("sum", 0).await
+}
+
+#[test]
+fn explains_a_stale_read_of_seq_kv() {
+    assert_eq!(why::<Trusting>(g_counter()), "\
+Why: the sum of n1 is 2 too low.
+  n1 returned 21 at 15.023 s (operation 63).
+  10 additions were acknowledged. Their sum is 23.
+  The difference is the only addition of 2, by n0 at 4.477 s (operation 56).
+  seq-kv returned an old value to n1 at 15.012 s: 21 for key \"sum\", which had 23 by then. seq-kv allows stale reads; a node that first writes a new value to any key reads the latest state.");
+}

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::secs;
+use glomer_workbench::history::OpType;
 use glomer_workbench::{Test, workloads};
 use serde_json::Value;
 
@@ -36,6 +37,8 @@ enum Flaw {
     Consumes,
     /// Returns a committed offset for each key.
     Invents,
+    /// Returns messages only to polls from offset 0.
+    StartsAtZero,
 }
 
 impl Logs {
@@ -81,6 +84,7 @@ fn poll(
             Flaw::Skips if polls % 4 == 3 => from + 1,
             Flaw::Repeats if polls % 9 == 8 => 0,
             Flaw::Consumes => from.max(node.polled.get(&key).copied().unwrap_or(0)),
+            Flaw::StartsAtZero if from > 0 => log.len(),
             _ => from,
         };
         let found = log.iter().cloned().enumerate().skip(from);
@@ -116,10 +120,10 @@ fn explains_nodes_that_disagree() {
         "\
 Why: offset 0 of key \"10\" has several messages (inconsistent-offsets).
   n0 acknowledged message 1 at offset 0 at 4.507 s (operation 176).
-  n1 acknowledged message 2 at offset 0 at 4.575 s (operation 178). The same holds for 19 other cases.
+  n1 acknowledged message 2 at offset 0 at 4.574 s (operation 178). The same holds for 19 other cases.
 Also: n0 never delivered message 2 of key \"8\" (undelivered).
   n1 acknowledged it with offset 0 at 0.180 s (operation 6).
-  A client of n0 polled the key from offset 0, up to 24.950 s (operation 412), and never got it. The same holds for 43 other cases."
+  A client of n0 polled the key from offset 0, up to 24.951 s (operation 412), and never got it. The same holds for 43 other cases."
     );
 }
 
@@ -130,27 +134,27 @@ fn explains_a_lost_message() {
         why,
         "\
 Why: message 6 of key \"7\" is lost (lost-write).
-  n0 acknowledged it with offset 5 at 3.767 s (operation 146).
-  n0 polled the later message 9 at offset 8 at 15.001 s (operation 196).
+  n0 acknowledged it with offset 5 at 3.768 s (operation 146).
+  n0 polled message 9 at offset 8 at 4.506 s (operation 174).
   No poll ever returned it. The same holds for 3 other cases.
 Also: polls of key \"9\" skipped messages (int-poll-skip).
-  n0 polled message 12 at offset 11 and then message 14 at offset 13 at 15.001 s (operation 196).
-  Skipped: 13. The same holds for 4 other cases.
-One more reason is in the results, under :why."
+  n0 polled message 12 at offset 11 and then message 14 at offset 13 at 15.004 s (operation 200).
+  Skipped: 13. The same holds for 6 other cases.
+2 more reasons are in the results, under :why."
     );
 }
 
 #[test]
 fn explains_skipped_messages() {
-    let why = why_with(kafka(1), |_| Logs::with(Flaw::Skips));
+    let why = why_with(kafka(1).seeds(0..10), |_| Logs::with(Flaw::Skips));
     assert_eq!(
         why,
         "\
 Why: message 1 of key \"10\" is lost (lost-write).
-  n0 acknowledged it with offset 0 at 4.509 s (operation 176).
-  n0 polled the later message 3 at offset 2 at 15.001 s (operation 196).
+  n0 acknowledged it with offset 0 at 4.195 s (operation 150).
+  n0 polled message 4 at offset 3 at 15.003 s (operation 180).
   No poll ever returned it. The same holds for 3 other cases.
-2 more reasons are in the results, under :why."
+3 more reasons are in the results, under :why."
     );
 }
 
@@ -160,24 +164,22 @@ fn explains_polls_that_go_back() {
     assert_eq!(
         why,
         "\
-Why: polls of key \"9\" went back (nonmonotonic-poll).
-  n0 polled message 11 at offset 10 at 1.963 s (operation 76).
-  n0 next polled message 1 at offset 0 at 1.999 s (operation 78)."
+Why: polls of key \"8\" went back (nonmonotonic-poll).
+  n0 polled message 10 at offset 9 at 3.685 s (operation 144).
+  n0 next polled message 1 at offset 0 at 3.824 s (operation 148)."
     );
 }
 
 #[test]
 fn explains_a_duplicated_message() {
     let why = why_with(kafka(1), |_| Logs::with(Flaw::Doubles));
-    assert_eq!(why, "\
+    assert_eq!(
+        why,
+        "\
 Why: message 6 of key \"7\" is at several offsets (duplicate).
-  n0 acknowledged message 6 at offset 5 at 3.767 s (operation 146).
-  n0 returned message 6 at offset 6 at 15.001 s (operation 196). The same holds for 3 other cases.
-Also: polls of key \"9\" went back (int-nonmonotonic-poll).
-  n0 polled message 6 at offset 5 and then message 6 at offset 6 at 1.963 s (operation 76). The same holds for 5 other cases.
-Also: polls of key \"9\" skipped messages (int-poll-skip).
-  n0 polled message 11 at offset 11 and then message 12 at offset 12 at 15.001 s (operation 196).
-  Skipped: 12. The same holds for 4 other cases.");
+  n0 acknowledged message 6 at offset 5 at 3.768 s (operation 146).
+  n0 returned message 6 at offset 6 at 3.820 s (operation 148). The same holds for 3 other cases."
+    );
 }
 
 #[test]
@@ -188,7 +190,7 @@ fn explains_a_message_of_a_failed_send() {
         "\
 Why: message 6 of key \"9\" was polled, but its send failed (G1a).
   n0 refused it at 0.967 s (operation 36).
-  n0 polled it at 1.963 s (operation 76). The same holds for 5 other cases."
+  n0 polled it at 1.053 s (operation 40). The same holds for 9 other cases."
     );
 }
 
@@ -198,10 +200,11 @@ fn explains_messages_that_a_node_never_delivers() {
     assert_eq!(
         why,
         "\
-Why: n0 never delivered message 1 of key \"9\" (undelivered).
-  n0 acknowledged it with offset 0 at 0.255 s (operation 10).
-  A client of n0 polled the key from offset 0, up to 24.820 s (operation 284), and never got it. The same holds for 15 other cases.
-  Maelstrom would accept this."
+Why: n0 never delivered message 1 of key \"8\" (undelivered).
+  n0 acknowledged it with offset 0 at 0.117 s (operation 4).
+  A client of n0 polled the key from offset 0, up to 24.822 s (operation 284), and never got it. The same holds for 39 other cases.
+  Maelstrom would accept this.
+One more reason is in the results, under :why."
     );
 }
 
@@ -211,9 +214,35 @@ fn explains_a_committed_offset_that_nobody_committed() {
     assert_eq!(
         why,
         "\
-Why: n0 returned offset 40 as committed for key \"9\", which no client had committed (uncommitted-offset).
-  n0 returned it to a client at 1.815 s (operation 70).
-  Clients had committed no offset of this key.
+Why: n0 returned offset 40 as committed for key \"5\", which no client had committed (uncommitted-offset).
+  n0 returned it to a client at 1.010 s (operation 38).
+  Clients had committed no offset of this key. The same holds for 8 other cases.
   Maelstrom would accept this."
     );
+}
+
+#[test]
+fn explains_a_node_that_delivers_only_from_the_beginning() {
+    let why = why_with(kafka(1), |_| Logs::with(Flaw::StartsAtZero));
+    assert!(why.starts_with("Why: n0 never delivered message "), "{why}");
+    assert!(why.contains("polled the key from offset 8,"), "{why}");
+}
+
+#[test]
+fn many_polls_have_messages_at_a_low_rate() {
+    let test = kafka(1).concurrency(8).rate(5.0).time_limit(secs(60));
+    let test = test.judge(|tested| {
+        let ops = tested.run.history.client_ops();
+        let polls = ops.filter(|op| op.f == "poll" && op.kind == OpType::Ok);
+        let polls = polls.filter(|op| op.time < 60_000_000_000);
+        let (full, empty): (Vec<_>, Vec<_>) =
+            polls.partition(|op| op.value.to_string().contains(" [["));
+        assert!(
+            full.len() > empty.len(),
+            "{} of the polls are empty, {} not",
+            empty.len(),
+            full.len()
+        );
+    });
+    test.run_with(|_| Logs::with(Flaw::Alone)).assert_valid();
 }

@@ -47,12 +47,11 @@ fn explains_a_message_dropped_by_a_partition() {
     assert_eq!(
         why::<Flood>(flood().nemesis(Partition)),
         "\
-Why: value 42 is lost.
-  n0 acknowledged it at 7.038 s (operation 150).
-  A client read it from n2 at 20.000 s (operation 220).
-  n0 sent it to n1 at 7.038 s, and n2 did at 7.049 s, but the partition from 6.780 s to 7.708 s dropped both messages. Nobody sent it to n1 again.
-  The final read from n1 at 20.000 s (operation 219) lacks it. The same holds for 3 other values.
-  Maelstrom would accept this."
+Why: value 5 is lost.
+  n0 acknowledged it at 0.001 s (operation 2).
+  A client read it from n2 at 20.000 s (operation 184).
+  n0 sent it to n1 at 0.001 s, and n2 did at 0.011 s, but the partition from 0.000 s to 5.489 s dropped both messages. Nobody sent it to n1 again.
+  The final read from n1 at 20.000 s (operation 183) lacks it. The same holds for 27 other values."
     );
 }
 
@@ -113,4 +112,36 @@ Why: value 5 is lost.
   n0 sent it to no other node.
   The final read from n1 at 15.000 s (operation 53) lacks it. The same holds for 14 other values."
     );
+}
+
+/// Stores each element, and replies to some with a definite error.
+#[derive(Default)]
+struct Refusing {
+    elements: BTreeSet<u64>,
+}
+
+#[handler("add", message = AddRefused)]
+fn add_refused(node: &mut Refusing, element: u64) -> Result<(), Error> {
+    node.elements.insert(element);
+    match node.elements.len() {
+        3 => Err(Error::temporarily_unavailable("later")),
+        _ => Ok(()),
+    }
+}
+
+#[handler("read", reply = "value", message = ReadRefused)]
+fn read_refused(node: &Refusing) -> BTreeSet<u64> {
+    node.elements.clone()
+}
+
+#[test]
+fn explains_a_value_that_was_refused_and_is_read() {
+    let test = plain_test(workloads::GSet::default())
+        .nodes(1)
+        .concurrency(1);
+    assert_eq!(why::<Refusing>(test.time_limit(secs(5))), "\
+Why: value 2 was read, but its addition failed.
+  n0 refused it with [:temporarily-unavailable \"later\"] at 0.514 s (operation 6). A definite error promises that nothing changed.
+  A client read it from n0 at 15.000 s (operation 52).
+  Maelstrom would accept this.");
 }

@@ -138,3 +138,31 @@ fn own(node: &mut Alone, txn: Vec<(String, u64, Option<u64>)>) -> Vec<Value> {
     });
     done.collect()
 }
+
+/// Applies all writes of a transaction before its reads.
+#[derive(Default)]
+struct WritesFirst {
+    values: BTreeMap<u64, Value>,
+}
+
+#[handler("txn", reply = "txn", message = TxnWritesFirst)]
+fn writes_first(node: &mut WritesFirst, txn: Vec<(String, u64, Value)>) -> Vec<Value> {
+    let writes = txn.iter().filter(|(f, ..)| f == "w");
+    node.values
+        .extend(writes.map(|(_, key, value)| (*key, value.clone())));
+    let done = txn.into_iter().map(|(f, key, value)| match f.as_str() {
+        "w" => json!([f, key, value]),
+        _ => json!([f, key, node.values.get(&key)]),
+    });
+    done.collect()
+}
+
+#[test]
+fn explains_a_read_of_a_later_write_without_a_cycle() {
+    let test = plain_test(workloads::TxnRwRegister::default())
+        .nodes(1)
+        .concurrency(2);
+    let why = why::<WritesFirst>(test.time_limit(secs(15)));
+    assert!(why.starts_with("Why: future-read: "), "{why}");
+    assert!(!why.contains("came before"), "{why}");
+}

@@ -386,12 +386,12 @@ const MISTAKES: &[Mistake] = &[
     Mistake {
         name: "cannot poll in the end",
         at: At::First,
-        shown: Shown::Warning("n0 did not answer the last polls"),
+        shown: Shown::Warning("the last polls at n0 failed"),
     },
     Mistake {
         name: "cannot poll in the end",
         at: At::Last,
-        shown: Shown::Warning("n1 did not answer the last polls"),
+        shown: Shown::Warning("the last polls at n1 failed"),
     },
     Mistake {
         name: "cannot poll in the end",

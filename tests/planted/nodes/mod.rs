@@ -14,7 +14,7 @@ pub(crate) mod two_phase;
 macro_rules! by_name {
     ($name:expr, $make:ident => $done:expr) => {
         nodes::by_name! { $name, $make => $done;
-            "broadcast-does-not-retry": |fixed| nodes::broadcast::Gossip::new(fixed, false),
+            "broadcast-does-not-retry": |fixed| nodes::broadcast::Gossip::new(fixed, fixed),
             "broadcast-forgets": |fixed| nodes::broadcast::Gossip::new(true, fixed),
             "counter-loses-adds": nodes::counter::Counter::new,
             "lock-has-two-holders": |fixed: bool| {

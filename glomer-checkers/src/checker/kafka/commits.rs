@@ -2,7 +2,8 @@
 //!
 //! After each poll, a client commits the greatest offset that it has polled. A new client starts at
 //! the committed offset, so an offset that nobody committed makes it skip messages. An offset that
-//! is too low only makes it poll messages again.
+//! is too low only makes it poll messages again. A node may also return the offset at which the next
+//! client starts: any offset up to that of the next message.
 
 use std::collections::BTreeMap;
 
@@ -31,6 +32,12 @@ impl Offsets {
         let offsets = self.0.get(&key)?.iter();
         let offsets = offsets.filter(|(from, _)| *from < before);
         offsets.map(|(_, offset)| *offset).max()
+    }
+
+    /// Returns the least offset above another one, at any time.
+    fn next(&self, key: Id, after: i64) -> Option<i64> {
+        let offsets = self.0.get(&key)?.iter().map(|(_, offset)| *offset);
+        offsets.filter(|offset| *offset > after).min()
     }
 }
 
@@ -79,8 +86,10 @@ pub(super) fn made_up(events: &[Event<'_>], names: &Names<'_>) -> Vec<Edn> {
                 }
                 greatest = greatest.max(existing.greatest(*key, end));
             }
-            // Nodes may also return the offset at which the next client starts.
-            if *offset > greatest.unwrap_or(-1).saturating_add(1) {
+            let next = existing.next(*key, greatest.unwrap_or(-1));
+            // A key without messages may begin at any offset.
+            let limit = next.or(greatest.map(|greatest| greatest.saturating_add(1)));
+            if limit.is_some_and(|limit| *offset > limit) {
                 found.push(Edn::map([
                     ("key", names.edn(*key)),
                     ("offset", (*offset).into()),

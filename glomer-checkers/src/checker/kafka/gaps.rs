@@ -7,19 +7,21 @@ use crate::edn::Edn;
 use crate::history::OpType;
 
 use super::log::Log;
-use super::transaction::{Event, EventKind, Id, Message, Names};
+use super::transaction::{Event, EventKind, Id, LogFunction, Message, Names};
 
 /// Two messages of a key that were polled or sent one after the other, but are not neighbors in the
 /// log.
 pub(super) struct Gap {
     key: Id,
-    values: [Option<Id>; 2],
+    values: [Id; 2],
     /// The distance from the first to the second message: more than 1 if messages were skipped,
     /// less than 1 if the order was reversed or a message repeated.
     pub(super) delta: i64,
     skipped: Vec<Id>,
     /// The events of the two messages, by index. One entry if both are the same.
     events: Vec<usize>,
+    /// Whether Jepsen misses the gap: it follows an assignment, or a poll without messages.
+    pub(super) is_beyond_jepsen: bool,
 }
 
 #[derive(Default)]
@@ -29,7 +31,14 @@ pub(super) struct Gaps {
 }
 
 impl Gaps {
-    fn compare(&mut self, log: Option<&Log>, key: Id, values: [Option<Id>; 2], events: &[usize]) {
+    fn compare(
+        &mut self,
+        log: Option<&Log>,
+        key: Id,
+        values: [Id; 2],
+        events: &[usize],
+        is_beyond_jepsen: bool,
+    ) {
         let Some(log) = log else { return };
         let delta = log.distance(values[0], values[1]);
         let gaps = match delta {
@@ -43,7 +52,19 @@ impl Gaps {
             delta,
             skipped: log.between(values[0], values[1]).to_vec(),
             events: events.to_vec(),
+            is_beyond_jepsen,
         });
+    }
+
+    /// Keeps only the gaps that Jepsen finds, for each kind of which it finds any. Then the results are
+    /// those of Maelstrom.
+    pub(super) fn prefer_jepsens(mut self) -> Gaps {
+        for gaps in [&mut self.skips, &mut self.nonmonotonic] {
+            if !gaps.iter().all(|gap| gap.is_beyond_jepsen) {
+                gaps.retain(|gap| !gap.is_beyond_jepsen);
+            }
+        }
+        self
     }
 }
 
@@ -78,7 +99,7 @@ impl Gap {
     }
 
     fn values(&self, names: &Names<'_>) -> Edn {
-        Edn::vector(self.values.map(|value| value.map(|value| names.edn(value))))
+        Edn::vector(self.values.map(|value| names.edn(value)))
     }
 
     fn skipped(&self, names: &Names<'_>) -> Edn {
@@ -120,19 +141,27 @@ pub(super) fn internal(
                 continue;
             }
             for pair in messages.windows(2) {
-                let values = [Some(pair[0].value), Some(pair[1].value)];
-                gaps.compare(logs.get(key).copied(), *key, values, &[place]);
+                let values = [pair[0].value, pair[1].value];
+                gaps.compare(logs.get(key).copied(), *key, values, &[place], false);
             }
         }
     }
     gaps
 }
 
+/// The last message of a key that a process polled or sent.
+struct Position {
+    event: usize,
+    value: Id,
+    had_empty_poll: bool,
+    had_failed_poll: bool,
+}
+
 /// Compares the first message of each key in a transaction with the last message of the previous
 /// transaction, of the same process, that contains the key.
 ///
-/// - If the process was assigned other keys in between, the two are not compared.
-/// - After a transaction that polled a key without a result, the next one is not checked.
+/// - If the process was assigned other keys or offsets in between, the two are not compared.
+/// - A poll without messages of a key leaves the position in that key as it is.
 /// - Failed polls are compared with earlier ones, but not with later ones.
 /// - Failed sends are ignored.
 pub(super) fn external(side: Side, events: &[Event<'_>], logs: &Logs<'_>) -> Gaps {
@@ -147,8 +176,7 @@ pub(super) fn external(side: Side, events: &[Event<'_>], logs: &Logs<'_>) -> Gap
     }
     let mut gaps = Gaps::default();
     for places in &processes {
-        // The last transaction with each key, and its last message of the key.
-        let mut last: FxHashMap<Id, (usize, Option<Id>)> = FxHashMap::default();
+        let mut last: FxHashMap<Id, Position> = FxHashMap::default();
         for &place in places {
             let event = &events[place];
             let counts = match side {
@@ -158,22 +186,97 @@ pub(super) fn external(side: Side, events: &[Event<'_>], logs: &Logs<'_>) -> Gap
             if let EventKind::Assign(assigned) = &event.what
                 && matches!(event.end, OpType::Ok | OpType::Info)
             {
-                last.retain(|key, _| assigned.keys.contains(key));
+                let moves = side == Side::Polls && assigned.starts.is_some();
+                last.retain(|key, _| !moves && assigned.keys.contains(key));
             }
             if side == Side::Sends && !counts {
                 continue;
             }
+            if !counts && event.f == LogFunction::Poll {
+                last.values_mut().for_each(|it| it.had_failed_poll = true);
+            }
             for (key, messages) in side.of(event) {
-                if let Some((before, value)) = last.get(key) {
-                    let values = [*value, messages.first().map(|message| message.value)];
-                    gaps.compare(logs.get(key).copied(), *key, values, &[*before, place]);
+                let Some(before) = last.get_mut(key) else {
+                    continue;
+                };
+                match messages.first() {
+                    None => before.had_empty_poll |= counts,
+                    // Maelstrom's clients move on even if the commit of a poll fails.
+                    Some(_) if before.had_empty_poll && before.had_failed_poll => {}
+                    Some(first) => gaps.compare(
+                        logs.get(key).copied(),
+                        *key,
+                        [before.value, first.value],
+                        &[before.event, place],
+                        before.had_empty_poll,
+                    ),
                 }
             }
-            if counts {
-                for (key, messages) in side.of(event) {
-                    last.insert(*key, (place, messages.last().map(|message| message.value)));
+            for (key, messages) in side.of(event).iter().filter(|_| counts) {
+                if let Some(message) = messages.last() {
+                    let position = Position {
+                        event: place,
+                        value: message.value,
+                        had_empty_poll: false,
+                        had_failed_poll: false,
+                    };
+                    last.insert(*key, position);
                 }
             }
+        }
+    }
+    gaps
+}
+
+/// Returns the messages that a process skipped between the committed offset at which it began to
+/// follow a key, and the first message that it polled.
+pub(super) fn after_assignments(events: &[Event<'_>], logs: &Logs<'_>) -> Vec<Gap> {
+    // The keys of each process. Until their first message, each has the event of its assignment and
+    // the committed offset, if these are known.
+    let mut followed: FxHashMap<u64, FxHashMap<Id, Option<(usize, i64)>>> = FxHashMap::default();
+    let mut gaps = Vec::new();
+    for (place, event) in events.iter().enumerate() {
+        let keys = followed.entry(event.process).or_default();
+        match (&event.what, event.end) {
+            (EventKind::Assign(assigned), OpType::Ok) => {
+                let start = |key: &Id| {
+                    let mut committed = assigned.committed.as_ref()?.iter();
+                    let offset =
+                        committed.find_map(|(other, offset)| (other == key).then_some(*offset));
+                    match keys.get(key) {
+                        Some(known) => *known,
+                        None => Some((place, offset.unwrap_or(-1))),
+                    }
+                };
+                *keys = assigned.keys.iter().map(|key| (*key, start(key))).collect();
+            }
+            (EventKind::Transaction(transaction), OpType::Ok) => {
+                for (key, messages) in &transaction.polls {
+                    let start = keys.entry(*key).or_default();
+                    let (Some(first), Some(log)) = (messages.first(), logs.get(key)) else {
+                        continue;
+                    };
+                    let Some((assignment, committed)) = start.take() else {
+                        continue;
+                    };
+                    let later = log.offsets.range(committed.saturating_add(1)..);
+                    let skipped = later.take_while(|(offset, _)| Some(**offset) < first.offset);
+                    let skipped: Vec<Id> = skipped.map(|(_, values)| values[0]).collect();
+                    if !skipped.is_empty() {
+                        gaps.push(Gap {
+                            key: *key,
+                            values: [first.value; 2],
+                            delta: skipped.len() as i64 + 1,
+                            skipped,
+                            events: vec![assignment, place],
+                            is_beyond_jepsen: true,
+                        });
+                    }
+                }
+            }
+            // Maelstrom's clients move on even if the commit of a poll fails.
+            _ if event.f == LogFunction::Poll => keys.values_mut().for_each(|start| *start = None),
+            _ => {}
         }
     }
     gaps

@@ -63,7 +63,7 @@ pub(super) fn logs(events: &[Event<'_>], facts: &Facts, names: &Names<'_>) -> Ve
 impl Log {
     /// Returns the distance between two messages in the log: 1 if the second follows the first
     /// directly, or if the position of one is unknown.
-    pub(super) fn distance(&self, first: Option<Id>, second: Option<Id>) -> i64 {
+    pub(super) fn distance(&self, first: Id, second: Id) -> i64 {
         match (self.index(first), self.index(second)) {
             (Some(first), Some(second)) => second as i64 - first as i64,
             _ => 1,
@@ -71,15 +71,15 @@ impl Log {
     }
 
     /// Returns the messages between two others in the log, in order.
-    pub(super) fn between(&self, first: Option<Id>, second: Option<Id>) -> &[Id] {
+    pub(super) fn between(&self, first: Id, second: Id) -> &[Id] {
         match (self.index(first), self.index(second)) {
             (Some(first), Some(second)) if first < second => &self.by_index[first + 1..second],
             _ => &[],
         }
     }
 
-    fn index(&self, value: Option<Id>) -> Option<usize> {
-        self.by_value.get(&value?).copied()
+    fn index(&self, value: Id) -> Option<usize> {
+        self.by_value.get(&value).copied()
     }
 }
 

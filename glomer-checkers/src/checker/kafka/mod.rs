@@ -22,10 +22,11 @@
 //!
 //! | error | meaning |
 //! | --- | --- |
-//! | `:undelivered` | an acknowledged message that one node never delivered to a client that polled from offset 0 |
-//! | `:uncommitted-offset` | a committed offset above all that clients had committed |
+//! | `:undelivered` | an acknowledged message that one node never delivered to a client that polled from its offset or a lower one |
+//! | `:uncommitted-offset` | a committed offset beyond the first message that no client had committed |
+//! | `:poll-skip`, `:nonmonotonic-poll` | if a poll without messages lies between the two polls, or if the first poll after an `assign` skips |
 //!
-//! If messages are unseen only because nodes did not answer the last polls, the verdict is unknown.
+//! If messages are unseen only because the last polls failed, the verdict is unknown.
 //!
 //! Kafka itself skips offsets within a transaction of sends, so `:int-send-skip` does not make a
 //! history invalid.
@@ -85,9 +86,12 @@ pub(crate) fn check<'h, Op, Output>(
     let node = |process| history.node(process);
     let facts = Facts::of(&events);
     let reads = FinalReads::of(&events, &facts, &names, &node);
-    let errors = if history.operations().is_empty() {
+    let Errors {
+        by_type: errors,
+        beyond_jepsen,
+    } = if history.operations().is_empty() {
         // Skip the analysis of a history without events.
-        BTreeMap::new()
+        Errors::default()
     } else {
         errors(&events, &facts, &reads, &names)?
     };
@@ -123,7 +127,8 @@ pub(crate) fn check<'h, Op, Output>(
     let reasons = if verdict.validity() == Validity::True {
         Vec::new()
     } else {
-        why::reasons(&errors, &events, &names, &|process| history.who(process))
+        let who = |process| history.who(process);
+        why::reasons(&errors, &events, &names, &who, &beyond_jepsen)
     };
     let verdict = errors.into_iter().fold(verdict, |verdict, (kind, found)| {
         verdict.figure(kind, found)
@@ -132,7 +137,7 @@ pub(crate) fn check<'h, Op, Output>(
     Ok(reasons.into_iter().fold(verdict, Verdict::because))
 }
 
-/// Returns the errors by type, in the form of the results.
+/// Finds the errors.
 ///
 /// # Errors
 /// Returns an error if no polled message of a key has a valid offset.
@@ -141,7 +146,7 @@ fn errors(
     facts: &Facts,
     reads: &FinalReads,
     names: &Names<'_>,
-) -> Result<BTreeMap<&'static str, Edn>, String> {
+) -> Result<Errors, String> {
     let logs = log::logs(events, facts, names);
     let by_key: FxHashMap<Id, &Log> = logs.iter().map(|(key, log)| (*key, log)).collect();
     let nowhere = facts.polled_keys().filter(|key| !by_key.contains_key(key));
@@ -169,7 +174,18 @@ fn errors(
     let sends = internal(Side::Sends);
     errors.skips("int-send-skip", sends.skips, within);
     errors.nonmonotonic("int-nonmonotonic-send", sends.nonmonotonic, within);
-    let polls = external(Side::Polls);
+    let mut polls = external(Side::Polls);
+    polls.skips.extend(gaps::after_assignments(events, &by_key));
+    let polls = polls.prefer_jepsens();
+    errors.beyond_jepsen = vec![UNDELIVERED, UNCOMMITTED];
+    for (kind, gaps) in [
+        ("poll-skip", &polls.skips),
+        ("nonmonotonic-poll", &polls.nonmonotonic),
+    ] {
+        if gaps.iter().all(|gap| gap.is_beyond_jepsen) {
+            errors.beyond_jepsen.push(kind);
+        }
+    }
     errors.skips("poll-skip", polls.skips, across);
     errors.nonmonotonic("nonmonotonic-poll", polls.nonmonotonic, across);
     let sends = external(Side::Sends);
@@ -179,25 +195,30 @@ fn errors(
     errors.cycles("G1c-realtime", cycles.g1c_realtime);
     if cycles.empty {
         errors
-            .0
+            .by_type
             .insert("empty-transaction-graph", counted(1, Vec::new()));
     }
     if let Some(unseen) = messages::unseen(events, names) {
-        errors.0.insert(UNSEEN, unseen);
+        errors.by_type.insert(UNSEEN, unseen);
     }
     errors.first(UNDELIVERED, &reads.undelivered);
     errors.first(UNCOMMITTED, &commits::made_up(events, names));
-    Ok(errors.0)
+    Ok(errors)
 }
 
 #[derive(Default)]
-struct Errors(BTreeMap<&'static str, Edn>);
+struct Errors {
+    /// The errors in the form of the results.
+    by_type: BTreeMap<&'static str, Edn>,
+    /// The types of which Jepsen's checker finds no error.
+    beyond_jepsen: Vec<&'static str>,
+}
 
 impl Errors {
     /// Adds all errors of a type.
     fn note(&mut self, kind: &'static str, found: Vec<Edn>) {
         if !found.is_empty() {
-            self.0.insert(kind, counted(found.len(), found));
+            self.by_type.insert(kind, counted(found.len(), found));
         }
     }
 
@@ -205,7 +226,7 @@ impl Errors {
     fn first(&mut self, kind: &'static str, found: &[Edn]) {
         if !found.is_empty() {
             let shown = found.iter().take(MOST_SHOWN).cloned().collect();
-            self.0.insert(kind, counted(found.len(), shown));
+            self.by_type.insert(kind, counted(found.len(), shown));
         }
     }
 
@@ -215,7 +236,7 @@ impl Errors {
             let count = found.len();
             found.sort_by_key(|(size, _)| *size);
             let shown = found.into_iter().take(MOST_SHOWN).map(|(_, found)| found);
-            self.0.insert(kind, counted(count, shown.collect()));
+            self.by_type.insert(kind, counted(count, shown.collect()));
         }
     }
 
@@ -225,7 +246,7 @@ impl Errors {
             found.sort_by_key(|gap| gap.delta);
             let shown = &found[found.len().saturating_sub(GAPS_SHOWN)..];
             let shown = shown.iter().map(show).collect();
-            self.0.insert(kind, counted(found.len(), shown));
+            self.by_type.insert(kind, counted(found.len(), shown));
         }
     }
 
@@ -239,7 +260,7 @@ impl Errors {
         if !found.is_empty() {
             found.sort_by_key(|gap| gap.delta);
             let shown = found.iter().take(GAPS_SHOWN).map(show).collect();
-            self.0.insert(kind, counted(found.len(), shown));
+            self.by_type.insert(kind, counted(found.len(), shown));
         }
     }
 
@@ -249,7 +270,7 @@ impl Errors {
             let count = found.len();
             found.sort_by_key(|cycle| cycle.get("steps").and_then(Edn::as_seq).map(<[Edn]>::len));
             found.truncate(CYCLES_SHOWN);
-            self.0.insert(kind, counted(count, found));
+            self.by_type.insert(kind, counted(count, found));
         }
     }
 }

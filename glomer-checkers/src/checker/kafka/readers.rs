@@ -1,8 +1,9 @@
 //! Finds acknowledged messages that a node never delivered.
 //!
 //! Maelstrom compares messages with the polls of all clients together. Here each *reader* counts by
-//! itself: a client that polls its keys from offset 0. In runs of the workbench and of Maelstrom,
-//! every client ends as one.
+//! itself: a client that polls its keys from known offsets. In runs of the workbench and of Maelstrom,
+//! every client ends as one that starts at offset 0. In the workbench, some then start again in the
+//! middle.
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -24,7 +25,8 @@ pub(super) type NodeOf<'n> = &'n dyn Fn(u64) -> Option<&'n str>;
 struct Reader<'n> {
     process: u64,
     node: Option<&'n str>,
-    keys: FxHashSet<Id>,
+    /// The offset of each key at which it began.
+    starts: FxHashMap<Id, i64>,
     /// The index in the history at which it began.
     began: usize,
     /// The index of the end of its last poll.
@@ -35,16 +37,19 @@ struct Reader<'n> {
     /// The greatest polled offset of each key.
     reached: FxHashMap<Id, i64>,
     polls_without_news: usize,
+    has_failed_poll: bool,
 }
 
 impl Reader<'_> {
-    fn asked_for(&self, (key, _): KeyValue, acknowledged: usize) -> bool {
-        self.keys.contains(&key) && acknowledged < self.began
+    fn asked_for(&self, (key, _): KeyValue, offset: Option<i64>, acknowledged: usize) -> bool {
+        let is_covered = |start: &i64| *start == 0 || Some(*start) <= offset;
+        self.starts.get(&key).is_some_and(is_covered) && acknowledged < self.began
     }
 
     /// Returns whether the node will not deliver a message that the reader lacks.
     fn is_refused(&self, (key, _): KeyValue, offset: Option<i64>) -> bool {
-        let went_past = offset < self.reached.get(&key).copied();
+        let reached = self.reached.get(&key);
+        let went_past = reached.is_some_and(|reached| offset <= Some(*reached));
         went_past || self.polls_without_news >= POLLS_WITHOUT_NEWS
     }
 }
@@ -54,9 +59,9 @@ impl Reader<'_> {
 pub(super) struct FinalReads {
     /// The messages that a node never delivered, although other clients polled them.
     pub(super) undelivered: Vec<Edn>,
-    /// For each node that did not answer the last polls, what its readers lack.
+    /// For each node whose last polls show too little, what its readers lack.
     pub(super) warnings: Vec<String>,
-    /// Whether messages may be unseen only because nodes did not answer.
+    /// Whether messages may be unseen only because the last polls failed.
     pub(super) unseen_is_open: bool,
 }
 
@@ -72,14 +77,17 @@ impl FinalReads {
         let mut last_began: FxHashMap<(Option<&str>, Id), usize> = FxHashMap::default();
         let mut by_node: Vec<((Option<&str>, u64), &Reader<'_>)> = Vec::new();
         for reader in &readers {
-            for key in &reader.keys {
+            for (key, _) in reader.starts.iter().filter(|(_, start)| **start == 0) {
                 let last = last_began.entry((reader.node, *key)).or_default();
                 *last = reader.began.max(*last);
             }
             let process = reader.node.map_or(reader.process, |_| 0);
             by_node.push(((reader.node, process), reader));
         }
-        let is_last = |reader: &Reader<'_>, key| last_began[&(reader.node, key)] <= reader.ended;
+        let is_last = |reader: &Reader<'_>, key| {
+            let last = last_began.get(&(reader.node, key));
+            last.is_none_or(|last| *last <= reader.ended)
+        };
 
         let mut found = FinalReads::default();
         let (mut is_unseen, mut is_decided) = (false, false);
@@ -89,7 +97,7 @@ impl FinalReads {
             for (writer, message, offset) in &acknowledged {
                 let end = events[*writer].at().index;
                 let mut lacking = readers.iter().filter(|reader| {
-                    reader.asked_for(*message, end)
+                    reader.asked_for(*message, *offset, end)
                         && !reader.seen.contains(message)
                         && is_last(reader, message.0)
                 });
@@ -100,6 +108,7 @@ impl FinalReads {
                         ("key", names.edn(message.0)),
                         ("value", names.edn(message.1)),
                         ("writer", events[*writer].shown()),
+                        ("from", reader.starts[&message.0].into()),
                         (
                             "reader",
                             reader.last_poll.map(|poll| events[poll].shown()).into(),
@@ -116,18 +125,24 @@ impl FinalReads {
                     || format!("the node of process {process}"),
                     ToOwned::to_owned,
                 );
+                let ended = match readers.iter().any(|reader| reader.has_failed_poll) {
+                    true => "failed",
+                    false => "ended too early",
+                };
                 found.warnings.push(format!(
-                    "{who} did not answer the last polls of its clients, which lack {}: nobody \
-                     knows whether it would deliver them",
+                    "the last polls at {who} {ended}, so its clients lack {}: nobody knows whether \
+                     it would deliver them",
                     counted(unanswered, "acknowledged message")
                 ));
             }
         }
-        for (writer, message, _) in &acknowledged {
+        for (writer, message, offset) in &acknowledged {
             if !facts.was_polled(*message) {
                 is_unseen = true;
                 let end = events[*writer].at().index;
-                is_decided |= !readers.iter().any(|reader| reader.asked_for(*message, end));
+                is_decided |= !readers
+                    .iter()
+                    .any(|it| it.asked_for(*message, *offset, end));
             }
         }
         found.unseen_is_open = is_unseen && !is_decided;
@@ -157,18 +172,19 @@ fn readers<'n>(events: &[Event<'_>], node: NodeOf<'n>) -> Vec<Reader<'n>> {
         let transaction = match &event.what {
             EventKind::Assign(assigned) => {
                 current.remove(&event.process);
-                if assigned.from_beginning && event.end == OpType::Ok {
+                if let (Some(starts), OpType::Ok) = (&assigned.starts, event.end) {
                     current.insert(event.process, readers.len());
                     readers.push(Reader {
                         process: event.process,
                         node: node(event.process),
-                        keys: assigned.keys.iter().copied().collect(),
+                        starts: starts.iter().copied().collect(),
                         began: event.invoked.index,
                         ended: event.at().index,
                         last_poll: None,
                         seen: FxHashSet::default(),
                         reached: FxHashMap::default(),
                         polls_without_news: 0,
+                        has_failed_poll: false,
                     });
                 }
                 continue;
@@ -185,6 +201,7 @@ fn readers<'n>(events: &[Event<'_>], node: NodeOf<'n>) -> Vec<Reader<'n>> {
         reader.ended = event.at().index;
         if event.end != OpType::Ok {
             reader.polls_without_news = 0;
+            reader.has_failed_poll = true;
             continue;
         }
         reader.last_poll = Some(place);

@@ -45,6 +45,8 @@ pub(crate) struct LogOp<'h> {
     pub(crate) rebalanced: &'h [Edn],
     /// Whether an assignment starts at offset 0.
     pub(crate) from_beginning: bool,
+    /// The offsets at which an assignment starts, by key, if it names them.
+    pub(crate) offsets: Option<&'h [(Edn, Edn)]>,
     /// The committed offsets that a node returned for an assignment, by key, if known.
     pub(crate) committed: Option<&'h Edn>,
 }
@@ -85,8 +87,9 @@ pub(super) enum EventKind {
 /// The keys that a client follows from now on.
 pub(super) struct Assignment {
     pub(super) keys: Vec<Id>,
-    /// Whether the client starts at offset 0.
-    pub(super) from_beginning: bool,
+    /// The offset of each key at which the client starts, unless it continues where it was or at
+    /// the committed offsets.
+    pub(super) starts: Option<Vec<(Id, i64)>>,
     /// The committed offsets that the node returned, if known.
     pub(super) committed: Option<Vec<(Id, i64)>>,
 }
@@ -194,14 +197,18 @@ pub(super) fn read<'h, Op, Output>(
 }
 
 fn assignment<'a>(op: &LogOp<'a>, names: &mut Names<'a>) -> Option<Assignment> {
-    let committed = op.committed.and_then(Edn::as_map).map(|committed| {
-        let offsets = committed.iter();
+    let mut by_id = |offsets: &'a [(Edn, Edn)]| -> Vec<(Id, i64)> {
+        let offsets = offsets.iter();
         let offsets = offsets.filter_map(|(key, offset)| Some((names.id(key), offset.as_int()?)));
         offsets.collect()
-    });
+    };
+    let committed = op.committed.and_then(Edn::as_map).map(&mut by_id);
+    let offsets = op.offsets.map(by_id);
+    let keys: Vec<Id> = op.value.as_seq()?.iter().map(|key| names.id(key)).collect();
+    let beginnings = || keys.iter().map(|key| (*key, 0)).collect();
     Some(Assignment {
-        keys: op.value.as_seq()?.iter().map(|key| names.id(key)).collect(),
-        from_beginning: op.from_beginning,
+        starts: offsets.or_else(|| op.from_beginning.then(beginnings)),
+        keys,
         committed,
     })
 }

@@ -36,12 +36,13 @@ const ORDER: [&str; 18] = [
 const SHOWN: usize = 4;
 
 /// Returns the reasons why logs are invalid. `errors` are in the form of the results. `who` returns
-/// the node of a process.
+/// the node of a process. `beyond_jepsen` has the types of which Maelstrom's checker finds no error.
 pub(super) fn reasons(
     errors: &BTreeMap<&'static str, Edn>,
     events: &[Event<'_>],
     names: &Names<'_>,
     who: &dyn Fn(u64) -> String,
+    beyond_jepsen: &[&str],
 ) -> Vec<Reason> {
     let by_end = events.iter().map(|event| (event.at().index, event));
     let words = Words {
@@ -49,12 +50,20 @@ pub(super) fn reasons(
         by_end: by_end.collect(),
         names,
         who,
-        maelstrom_accepts: errors
-            .keys()
-            .all(|kind| [UNCOMMITTED, UNDELIVERED].contains(kind) || ALLOWED.contains(kind)),
     };
-    let kinds = ORDER
+    // Without one place for each message, skips and steps backwards follow from that alone.
+    let has_order =
+        !errors.contains_key("duplicate") && !errors.contains_key("inconsistent-offsets");
+    let is_gap = |kind: &str| kind.ends_with("-skip") || kind.contains("nonmonotonic");
+    let mut types = errors.keys();
+    let maelstrom_accepts =
+        types.all(|kind| beyond_jepsen.contains(kind) || ALLOWED.contains(kind));
+    // A message that a node never delivers explains why its clients skip it.
+    let mut order = ORDER;
+    order.sort_by_key(|kind| is_gap(kind) && beyond_jepsen.contains(kind));
+    let kinds = order
         .iter()
+        .filter(|kind| has_order || !is_gap(kind))
         .filter_map(|kind| Some((*kind, errors.get(kind)?)));
     let reasons = kinds.filter_map(|(kind, found)| match kind {
         UNSEEN => words.unseen(found),
@@ -74,6 +83,10 @@ pub(super) fn reasons(
             Some(reason.and_others(usize::try_from(count - 1).unwrap_or(0), "case"))
         }
     });
+    let reasons = reasons.map(|reason| match maelstrom_accepts {
+        true => reason.accepted_by_maelstrom(),
+        false => reason,
+    });
     reasons.collect()
 }
 
@@ -82,8 +95,6 @@ struct Words<'a> {
     by_end: FxHashMap<usize, &'a Event<'a>>,
     names: &'a Names<'a>,
     who: &'a dyn Fn(u64) -> String,
-    /// Whether Maelstrom's checker finds none of the errors.
-    maelstrom_accepts: bool,
 }
 
 impl Words<'_> {
@@ -98,14 +109,12 @@ impl Words<'_> {
                 let reason = self.sent(reason, event("writer"), case);
                 let reader = event("max-read").and_then(|reader| {
                     let (_, polled) = of_key(&reader.transaction()?.polls, self.names, case)?;
-                    Some((reader, polled.last()?))
+                    Some((reader, polled.iter().max_by_key(|message| message.offset)?))
                 });
                 match reader {
-                    Some((reader, last)) => self.did(
-                        reason,
-                        reader,
-                        &format!("polled the later {}", self.at_offset(last)),
-                    ),
+                    Some((reader, last)) => {
+                        self.did(reason, reader, &format!("polled {}", self.at_offset(last)))
+                    }
                     None => reason,
                 }
                 .because("No poll ever returned it.", [])
@@ -152,15 +161,15 @@ impl Words<'_> {
                 let (who, index) = ((self.who)(reader.process), reader.invoked.index);
                 let reason = new(format!("{who} never delivered {}", message()));
                 let reason = self.sent(reason, event("writer"), case);
-                let reason = reason.because(
+                reason.because(
                     format!(
-                        "A client of {who} polled the key from offset 0, up to {} (operation \
+                        "A client of {who} polled the key from offset {}, up to {} (operation \
                          {index}), and never got it.",
+                        shown("from"),
                         reader.at()
                     ),
                     [index],
-                );
-                self.unlike_maelstrom(reason)
+                )
             }
             UNCOMMITTED => {
                 let returned = event("op")?;
@@ -175,8 +184,7 @@ impl Words<'_> {
                     None => "Clients had committed no offset of this key.".to_owned(),
                 };
                 let reason = self.did(reason, returned, "returned it to a client");
-                let reason = reason.because(greatest, []);
-                self.unlike_maelstrom(reason)
+                reason.because(greatest, [])
             }
             "G1c" | "G1c-realtime" => self.cycle(
                 new("transactions depend on each other in a cycle".to_owned()),
@@ -184,13 +192,6 @@ impl Words<'_> {
             )?,
             _ => self.gap(kind, case)?,
         })
-    }
-
-    fn unlike_maelstrom(&self, reason: Reason) -> Reason {
-        match self.maelstrom_accepts {
-            true => reason.accepted_by_maelstrom(),
-            false => reason,
-        }
     }
 
     /// Returns the event that a figure refers to.
@@ -310,8 +311,11 @@ impl Words<'_> {
         } else {
             let events = case.get("ops")?.as_seq()?;
             let (before, after) = (self.event(events.first())?, self.event(events.last())?);
-            let (last, first) = (side(before)?, side(after)?);
-            let last = format!("{did} {}", self.at_offset(last.last()?));
+            let first = side(after)?;
+            let last = match side(before) {
+                Some(last) => format!("{did} {}", self.at_offset(last.last()?)),
+                None => "got a new client of the key".to_owned(),
+            };
             let first = format!("next {did} {}", self.at_offset(first.first()?));
             reason = self.did(reason, before, &last);
             reason = self.did(reason, after, &first);

@@ -206,10 +206,16 @@ impl<M: Model> Searched<'_, M> {
                     None => reason,
                     Some(failed) => {
                         let (words, index) = (model.words(&failed.op, None), failed.invoked.index);
-                        let text = format!(
-                            "Operation {index}, {words}, would explain it, but is recorded as \
-                             failed. If it may have taken effect, record it as :info."
-                        );
+                        let text = match history.node(failed.process) {
+                            None => format!(
+                                "Operation {index}, {words}, would explain it, but is recorded as \
+                                 failed. If it may have taken effect, record it as :info."
+                            ),
+                            Some(node) => format!(
+                                "Operation {index}, {words}, would explain it, but {node} refused it \
+                                 with a definite error, which promises that nothing changed."
+                            ),
+                        };
                         reason.because(text, [index])
                     }
                 })
@@ -229,7 +235,7 @@ impl<M: Model> Searched<'_, M> {
         }
     }
 
-    /// Finds an operation that is recorded as failed and would have made this one possible.
+    /// Finds the last operation that is recorded as failed and would have made this one possible.
     fn failed_cause<'h>(
         &self,
         history: &'h TypedHistory<M::Op, M::Output>,
@@ -237,7 +243,11 @@ impl<M: Model> Searched<'_, M> {
         before: &[Ending],
     ) -> Option<&'h Operation<M::Op, M::Output>> {
         let (model, stuck) = (self.model, self.operations[stuck]);
-        history.iter().find(|failed| {
+        // An error that no order explains is more likely wrong itself.
+        if stuck.outcome == Outcome::Fail {
+            return None;
+        }
+        history.iter().rfind(|failed| {
             failed.outcome == Outcome::Fail
                 && failed.invoked != stuck.invoked
                 && stuck.completed.is_none_or(|end| failed.invoked < end)

@@ -1,6 +1,6 @@
 //! Explains why no order exists.
 
-use crate::history::typed::Operation;
+use crate::history::typed::{Moment, Operation};
 use crate::verdict::Reason;
 
 use super::Model;
@@ -30,16 +30,17 @@ where
         let operation = operations[place];
         model.words(&operation.op, model.shown(operation))
     };
-    let when = |place: usize| {
+    let at = |place: usize, moment: Option<Moment>| {
         let operation = operations[place];
         let whose = node(operation.process).map(|node| format!("on {node} "));
         let index = operation.invoked.index;
         let cited = format!("{}(operation {index})", whose.unwrap_or_default());
-        match operation.completed {
-            Some(end) => format!("at {end} {cited}"),
+        match moment {
+            Some(moment) => format!("at {moment} {cited}"),
             None => format!("at an unknown time {cited}"),
         }
     };
+    let when = |place: usize| at(place, operations[place].completed);
     let index = |place: usize| operations[place].invoked.index;
     let reason = Reason::new(format!("no order of operations explains {}", words(stuck)))
         .of_kind("no order of operations explains an operation");
@@ -52,7 +53,20 @@ where
                 when(returned)
             );
             let reason = reason.because(text, [index(stuck), index(returned)]);
+            let ends_later = |place: usize| {
+                let end = operations[place].completed;
+                end.is_none() || end > operations[returned].completed
+            };
             match made_by {
+                // It took effect before its own end.
+                Some(made_by) if ends_later(made_by) => reason.because(
+                    format!(
+                        "It had become possible with {}, which began {}.",
+                        words(made_by),
+                        at(made_by, Some(operations[made_by].invoked))
+                    ),
+                    [index(made_by)],
+                ),
                 Some(made_by) => reason.because(
                     format!(
                         "It had become possible with {} {}.",

@@ -15,6 +15,8 @@ pub(super) struct Element<'h, E> {
     /// The start of the first final read that lacks it, although it was known before all final
     /// reads.
     pub(super) not_final: Option<Moment>,
+    /// The start of the last attempt to add it, if all attempts failed.
+    pub(super) refused: Option<Moment>,
 }
 
 /// Elements that were read before anybody added them.
@@ -49,6 +51,7 @@ impl<E> Element<'_, E> {
             last_present: self.last_present,
             last_absent: self.last_absent,
             not_final: self.not_final,
+            refused: self.refused,
         }
     }
 

@@ -44,6 +44,8 @@ pub(super) struct Watched<K> {
 struct Seen {
     /// The start of the last attempt to add it.
     added: Moment,
+    /// The number of attempts to add it that did not fail.
+    attempts: usize,
     known: Option<Known>,
     /// The last read that returned it, as an index into the reads.
     present: Option<usize>,
@@ -84,6 +86,7 @@ impl<K: Clone + Eq + Hash> Watched<K> {
         let place = *self.places.entry(element).or_insert(self.elements.len());
         let seen = Seen {
             added: at,
+            attempts: self.elements.get(place).map_or(0, |seen| seen.attempts) + 1,
             known: None,
             present: None,
             absent: None,
@@ -102,6 +105,13 @@ impl<K: Clone + Eq + Hash> Watched<K> {
             let by_a_read = false;
             let seen = &mut self.elements[*place];
             seen.known.get_or_insert(Known { at, by_a_read });
+        }
+    }
+
+    /// Handles an addition that certainly did not take effect.
+    pub(super) fn refused(&mut self, element: &K) {
+        if let Some(place) = self.places.get(element) {
+            self.elements[*place].attempts -= 1;
         }
     }
 
@@ -228,6 +238,7 @@ impl<K: Clone + Eq + Hash> Watched<K> {
                 last_present: seen.present.map(begun),
                 last_absent: absent.map(begun),
                 not_final: seen.not_final,
+                refused: (seen.attempts == 0).then_some(seen.added),
             }
         });
         let first = self.strays.iter().min_by_key(|(_, (number, _))| *number);

@@ -807,10 +807,16 @@ impl Findings {
         if verdict.validity() == Validity::True || verdict.error().is_some() {
             return verdict;
         }
-        let shown = self
-            .cases
-            .iter()
-            .filter(|case| self.anomalies.contains_key(&case.kind));
+        let future_read = future_read(txns, &self.cases).filter(|_| self.found_by_isolation);
+        // The order of versions assumes that a transaction writes after its reads of a key.
+        let is_reliable = |case: &&Case| {
+            let is_inferred =
+                matches!(case.what, Evidence::Cycle(_)) || case.kind == "cyclic-versions";
+            future_read.is_none() || !is_inferred
+        };
+        let found = self.cases.iter();
+        let found = found.filter(|case| self.anomalies.contains_key(&case.kind));
+        let shown = future_read.iter().chain(found.filter(is_reliable));
         let reasons = shown.map(|case| {
             let reason = why::reason(case, txns, who);
             match self.accepted_by_elle.contains(&case.kind.as_str()) {
@@ -853,6 +859,23 @@ impl Findings {
             .figure("not", names(&self.not))
             .figure("also-not", names(&self.also_not))
     }
+}
+
+/// Returns the first read of a transaction's own later write, unless `known` has it. Elle reports
+/// such a read as a cycle.
+fn future_read(txns: &TxnHistory<'_>, known: &[Case]) -> Option<Case> {
+    let kind = "future-read";
+    if txns.write == "append" || known.iter().any(|case| case.kind == kind) {
+        return None;
+    }
+    let mut reads = internal::impossible(txns);
+    reads.retain(|read| read.kind == kind);
+    let first = reads.first()?;
+    Some(Case {
+        kind: kind.to_owned(),
+        count: reads.len(),
+        what: Evidence::Text(first.text.clone(), vec![first.end]),
+    })
 }
 
 /// Returns the first case of each anomaly. If the models prohibit any of them, returns only those.

@@ -2,6 +2,8 @@
 //!
 //! [Gossip Glomers]: https://fly.io/dist-sys/
 
+mod replication;
+mod seeds;
 mod table;
 
 use std::collections::BTreeMap;
@@ -57,7 +59,7 @@ pub struct Args {
     #[arg(long, value_name = "NUM")]
     seed: Option<u64>,
 
-    /// Number of runs, each with the next seed. Stops at the first run that fails. Default: 1 in
+    /// Number of runs, each with a higher seed. Stops at the first run that fails. Default: 1 in
     /// real time and with --seed, otherwise up to 20, and fewer for long runs
     #[arg(long, value_name = "NUM", value_parser = positive::<u64>)]
     runs: Option<u64>,
@@ -300,12 +302,18 @@ impl Challenge {
             clock: DetectedClock::default(),
         };
         let seed = Seeds::of(&options, None)?.get(0).unwrap_or_default();
+        let plan = options.plan(workloads, seed).map_err(io::Error::other)?;
+        let seed = args.seed.unwrap_or_else(|| seeds::next_split(&plan, seed));
+        let second = match seeds::ends_split(&plan, seed) {
+            true => seed.wrapping_add(1),
+            false => seeds::next_split(&plan, seed.wrapping_add(1)),
+        };
         let mut progress = Progress::new(options.quiet);
         progress.print(&fitted(format!(
             "{}: {}, with seed {seed}",
             self.name, self.about
         )));
-        let (saved, summary) = self.several(&job, args, seed, &mut progress)?;
+        let (saved, summary) = self.several(&job, args, [seed, second], &mut progress)?;
         progress.clear();
         let outcome = self.outcome(&saved.attempt, &summary, saved.dir.path());
         let ending = match saved.attempt.ending() {
@@ -325,7 +333,7 @@ impl Challenge {
         &self,
         job: &Job<'_>,
         args: &Args,
-        first: u64,
+        [first, second]: [u64; 2],
         progress: &mut Progress,
     ) -> io::Result<(test::SavedRun, Summary)> {
         let is_virtual = args.clock == ClockKind::Virtual;
@@ -344,7 +352,10 @@ impl Challenge {
             if logs.exists() {
                 fs::remove_dir_all(logs)?;
             }
-            let seed = first.wrapping_add(runs);
+            let seed = match runs {
+                0 => first,
+                _ => second.wrapping_add(runs - 1),
+            };
             let attempt = job.attempt(seed, logs, Some(progress))?;
             runs += 1;
             summary.add(&attempt);
@@ -392,11 +403,10 @@ impl Challenge {
     }
 
     fn met(&self, attempt: &Attempt) -> Vec<TargetResult> {
-        let results = &attempt.results;
         self.targets
             .iter()
             .map(|target| {
-                let figure = (target.figure)(results);
+                let figure = (target.figure)(attempt);
                 TargetResult {
                     what: target.what.to_owned(),
                     figure,

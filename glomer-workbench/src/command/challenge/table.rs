@@ -1,7 +1,8 @@
 //! The challenges, with their options and targets.
 
+use super::replication::isolated_nodes;
 use crate::checker::set_full;
-use crate::outcome::results::Results;
+use crate::outcome::tested::Tested;
 
 /// A challenge.
 pub(super) struct Challenge {
@@ -18,7 +19,7 @@ pub(super) struct Challenge {
 /// A figure that must stay below a limit.
 pub(super) struct ChallengeTarget {
     pub(super) what: &'static str,
-    pub(super) figure: fn(&Results) -> Option<f64>,
+    pub(super) figure: fn(&Tested) -> Option<f64>,
     pub(super) below: f64,
     pub(super) unit: &'static str,
 }
@@ -26,7 +27,7 @@ pub(super) struct ChallengeTarget {
 const fn messages(below: f64) -> ChallengeTarget {
     ChallengeTarget {
         what: "messages between nodes for an operation",
-        figure: |results| results.messages_per_operation,
+        figure: |tested| tested.results.messages_per_operation,
         below,
         unit: "",
     }
@@ -35,7 +36,7 @@ const fn messages(below: f64) -> ChallengeTarget {
 const fn median(below: f64) -> ChallengeTarget {
     ChallengeTarget {
         what: "median latency",
-        figure: |results| set_full::latency(&results.checked.workload, 0.5),
+        figure: |tested| set_full::latency(&tested.results.checked.workload, 0.5),
         below,
         unit: " ms",
     }
@@ -44,11 +45,18 @@ const fn median(below: f64) -> ChallengeTarget {
 const fn maximum(below: f64) -> ChallengeTarget {
     ChallengeTarget {
         what: "maximum latency",
-        figure: |results| set_full::latency(&results.checked.workload, 1.0),
+        figure: |tested| set_full::latency(&tested.results.checked.workload, 1.0),
         below,
         unit: " ms",
     }
 }
+
+const REPLICATION: ChallengeTarget = ChallengeTarget {
+    what: "nodes that replicate no write to another node",
+    figure: |tested| Some(isolated_nodes(tested) as f64),
+    below: 1.0,
+    unit: "",
+};
 
 const BROADCAST: &[&str] = &["broadcast"];
 const TXN: &[&str] = &["txn_rw_register", "txn"];
@@ -144,13 +152,13 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         about: "Read-uncommitted transactions, totally available under partitions",
         programs: TXN,
         options: "-w txn-rw-register --node-count 2 --concurrency 2n --time-limit 20 --rate 1000 --consistency-models read-uncommitted --availability total --nemesis partition",
-        targets: &[],
+        targets: &[REPLICATION],
     },
     Challenge {
         name: "6c",
         about: "Read-committed transactions, totally available under partitions",
         programs: TXN,
         options: "-w txn-rw-register --node-count 2 --concurrency 2n --time-limit 20 --rate 1000 --consistency-models read-committed --availability total --nemesis partition",
-        targets: &[],
+        targets: &[REPLICATION],
     },
 ];

@@ -141,7 +141,7 @@ fn run_as(
         spool,
         lines: states.is_any().then(|| {
             let logs = names.iter().map(|name| name.file(folder, LOG));
-            StateLines::new(logs)
+            StateLines::new(logs, states.always.is_some())
         }),
         checker: states.always.map(StateChecker::start).transpose()?,
         states: states.recorded.then(|| StateRecorder::new(names)),
@@ -176,6 +176,10 @@ fn run_as(
     };
     let mut run = Run::of(engine, errors, timing);
     nodes.timers.finish(&mut run);
+    if let Some(checker) = &nodes.checker {
+        let closest = nodes.lines.as_ref().and_then(StateLines::closest);
+        run.checked_states = vec![checker.evidence(closest)];
+    }
     if let Some(problem) = &mut run.problem {
         problem.add_unfinished(unfinished);
         nodes.logs.explain(problem);

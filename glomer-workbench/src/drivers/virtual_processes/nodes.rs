@@ -271,16 +271,16 @@ impl ProcessNodes<'_> {
         let Some(lines) = &mut self.lines else {
             return Ok(());
         };
-        let state = match self.new_state.take() {
-            Some(state) => Ok(Some(state)),
-            None if has_logged => lines.newest(node),
-            None => Ok(None),
+        let states = match self.new_state.take() {
+            Some(state) => {
+                lines.refuse_bare();
+                vec![state]
+            }
+            None if has_logged => lines.read(node).map_err(|error| self.fail(error))?,
+            None => Vec::new(),
         };
-        match state {
-            Ok(Some(state)) => self.show_state(now, node, state),
-            Ok(None) => Ok(()),
-            Err(error) => Err(self.fail(error)),
-        }
+        let mut states = states.into_iter();
+        states.try_for_each(|state| self.show_state(now, node, state))
     }
 
     /// Records and checks the new state of a node.
@@ -292,7 +292,8 @@ impl ProcessNodes<'_> {
     ) -> Result<(), Box<Problem>> {
         let name = &self.slots[node].name;
         let checker = self.checker.as_mut().filter(|_| self.failure.is_none());
-        let checked = checker.map_or(Ok(None), |checker| checker.check(now, name, &state));
+        let interrupt = self.control.interrupt;
+        let checked = checker.map_or(Ok(None), |it| it.check(now, name, &state, interrupt));
         if let Some(states) = &mut self.states {
             states.record(node, now, state);
         }

@@ -1,14 +1,26 @@
 //! Checks the states of nodes after their turns, with a program of the user.
 
-use std::io::{self, BufRead, BufReader, Write};
+use std::io::{self, Read, Write};
+use std::os::fd::{AsFd, BorrowedFd};
 use std::path::{Path, PathBuf, absolute};
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
-use std::time::Duration;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
 
+use nix::poll::{PollFd, PollFlags, poll};
 use serde::Serialize;
 use serde_json::value::RawValue;
 
 use crate::drivers::process::{describe, start};
+
+/// Timeout for the reply to a state, in real time.
+const REPLY_LIMIT: Duration = Duration::from_secs(10);
+/// Interval at which a wait looks for an interruption, in ms.
+const LOOK_INTERVAL: u8 = 10;
+/// The number of bytes that a pipe with free space takes without blocking, on any system.
+const PIPE_BUF: usize = 512;
+/// Maximum length of a reply in bytes. A longer one is cut off.
+const LONGEST_REPLY: usize = 64 << 10;
 
 /// What happens with the states that nodes show.
 #[derive(Clone, Copy, Debug, Default)]
@@ -32,7 +44,11 @@ pub(super) struct StateChecker {
     program: PathBuf,
     child: Child,
     input: ChildStdin,
-    output: BufReader<ChildStdout>,
+    output: ChildStdout,
+    /// What the program wrote after its last reply.
+    unread: Vec<u8>,
+    /// Number of states that the program has checked, without the `null` of nodes that start.
+    checked: u64,
 }
 
 /// A line for the program.
@@ -60,7 +76,9 @@ impl StateChecker {
             program: program.to_owned(),
             child,
             input,
-            output: BufReader::new(output),
+            output,
+            unread: Vec::new(),
+            checked: 0,
         })
     }
 
@@ -69,17 +87,35 @@ impl StateChecker {
         self.program.display().to_string()
     }
 
+    /// Returns the number of checked states, or why the program checked none. `closest` is a line of a
+    /// log that came close to a state.
+    pub(super) fn evidence(&self, closest: Option<&str>) -> Result<u64, String> {
+        if self.checked > 0 {
+            return Ok(self.checked);
+        }
+        let closest = closest.map(|line| format!(". The first line that came close: {line}"));
+        Err(format!(
+            "no node showed a state to --always {}. Write each state to standard error as a line of \
+             JSON, such as {{\"state\": {{\"term\": 3}}}}; a node written with Glomer needs a state that \
+             is `Debug` or `Serialize`{}",
+            self.place(),
+            closest.unwrap_or_default()
+        ))
+    }
+
     /// Checks the new state of a node, which is JSON or other text, and empty when the node starts. Returns
-    /// what is wrong.
+    /// what is wrong. Returns `None` after an interruption.
     ///
     /// # Errors
-    /// If the program ended.
+    /// If the program ended, or does not reply.
     pub(super) fn check(
         &mut self,
         now: Duration,
         node: &str,
         state: &str,
+        interrupt: &AtomicBool,
     ) -> io::Result<Option<String>> {
+        self.checked += u64::from(!state.is_empty());
         let json = match state {
             "" => "null".to_owned(),
             _ if serde_json::from_str::<&RawValue>(state).is_ok() => state.to_owned(),
@@ -92,19 +128,76 @@ impl StateChecker {
         };
         let mut line = serde_json::to_vec(&state)?;
         line.push(b'\n');
-        let mut reply = String::new();
-        let asked = self.input.write_all(&line);
-        if asked.is_err() || self.output.read_line(&mut reply)? == 0 {
-            let status = describe(self.child.wait()?);
-            return Err(io::Error::other(format!(
-                "--always {}: the program ended: {status}. It must reply to each line with a line, which is \
-                 empty if nothing is wrong",
-                self.program.display()
-            )));
-        }
-        let reply = reply.trim();
-        Ok((!reply.is_empty()).then(|| reply.to_owned()))
+        let error = match self.ask(&line, interrupt) {
+            Ok(reply) => return Ok(Some(reply).filter(|reply| !reply.is_empty())),
+            // The signal of Ctrl-C may have ended the program, too.
+            Err(_) if interrupt.load(Ordering::Relaxed) => return Ok(None),
+            Err(error) if error.kind() == io::ErrorKind::TimedOut => format!(
+                "the program did not reply within {REPLY_LIMIT:?}. It must flush its output, as with \
+                 print(…, flush=True) in Python, and"
+            ),
+            Err(_) => format!("the program ended: {}. It must", self.status()?),
+        };
+        Err(io::Error::other(format!(
+            "--always {}: {error} reply to each line with a line, which is empty if nothing is wrong",
+            self.place()
+        )))
     }
+
+    /// Writes a line to the program, and returns its reply.
+    fn ask(&mut self, line: &[u8], interrupt: &AtomicBool) -> io::Result<String> {
+        let deadline = Instant::now() + REPLY_LIMIT;
+        for part in line.chunks(PIPE_BUF) {
+            wait(self.input.as_fd(), PollFlags::POLLOUT, deadline, interrupt)?;
+            self.input.write_all(part)?;
+        }
+        loop {
+            let end = self.unread.iter().position(|byte| *byte == b'\n');
+            if let Some(end) = end.or((self.unread.len() > LONGEST_REPLY).then_some(LONGEST_REPLY))
+            {
+                let reply: Vec<u8> = self.unread.drain(..=end).collect();
+                return Ok(String::from_utf8_lossy(&reply).trim().to_owned());
+            }
+            wait(self.output.as_fd(), PollFlags::POLLIN, deadline, interrupt)?;
+            let mut buffer = [0; PIPE_BUF];
+            match self.output.read(&mut buffer)? {
+                0 if self.unread.is_empty() => return Err(io::ErrorKind::UnexpectedEof.into()),
+                0 => self.unread.push(b'\n'),
+                length => self.unread.extend_from_slice(&buffer[..length]),
+            }
+        }
+    }
+
+    /// Describes the end of a program that closed a pipe.
+    fn status(&mut self) -> io::Result<String> {
+        let deadline = Instant::now() + REPLY_LIMIT;
+        while Instant::now() < deadline {
+            if let Some(status) = self.child.try_wait()? {
+                return Ok(describe(status));
+            }
+            std::thread::sleep(Duration::from_millis(LOOK_INTERVAL.into()));
+        }
+        Ok("it closed its input or output".to_owned())
+    }
+}
+
+/// Waits until a pipe is ready or closed.
+fn wait(
+    pipe: BorrowedFd<'_>,
+    ready: PollFlags,
+    deadline: Instant,
+    interrupt: &AtomicBool,
+) -> io::Result<()> {
+    // If a signal ends the wait, the deadline still applies.
+    while !matches!(
+        poll(&mut [PollFd::new(pipe, ready)], LOOK_INTERVAL),
+        Ok(1..)
+    ) {
+        if interrupt.load(Ordering::Relaxed) || deadline <= Instant::now() {
+            return Err(io::ErrorKind::TimedOut.into());
+        }
+    }
+    Ok(())
 }
 
 impl Drop for StateChecker {

@@ -1,53 +1,118 @@
 //! Reads the states that nodes write to their logs.
 
+use std::collections::HashMap;
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::PathBuf;
 
-use serde::Deserialize;
 use serde_json::value::RawValue;
 
+use crate::workloads::text::excerpt;
+
+/// Keys of messages. Nodes often log these, and a message may have a field `state`.
+const MESSAGE_KEYS: [&str; 3] = ["body", "msg_id", "in_reply_to"];
+/// Keys by which an object without the key `state` is an entry of a log or the body of a message.
+const LOG_KEYS: [&str; 5] = ["type", "level", "msg", "message", "event"];
+
 /// The states that programs write to their standard error, as lines such as `{"state": {"term": 3}}`.
+/// The object may have further keys, and text in front of it.
 pub(super) struct StateLines {
-    logs: Vec<(PathBuf, Option<File>, Vec<u8>)>,
+    logs: Vec<NodeLog>,
+    /// Whether an object without the key `state` counts as a state, until a node writes one with it.
+    takes_bare: bool,
+    /// The first line that looks like a state and is not one, and whether it has the word `state`.
+    closest: Option<(String, bool)>,
 }
 
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct StateLine<'a> {
-    #[serde(borrow)]
-    state: &'a RawValue,
+struct NodeLog {
+    path: PathBuf,
+    file: Option<File>,
+    unread: Vec<u8>,
+}
+
+/// A state in a line.
+enum Found<'a> {
+    /// The value of the key `state`.
+    Wrapped(&'a str),
+    /// An object with nothing but a time in front of it.
+    Bare(&'a str),
 }
 
 impl StateLines {
-    pub(super) fn new(logs: impl IntoIterator<Item = PathBuf>) -> StateLines {
+    /// Follows these logs. With `takes_bare`, the user has said that nodes show their states, so a
+    /// state needs no wrapper.
+    pub(super) fn new(logs: impl IntoIterator<Item = PathBuf>, takes_bare: bool) -> StateLines {
+        let logs = logs.into_iter().map(|path| NodeLog {
+            path,
+            file: None,
+            unread: Vec::new(),
+        });
         StateLines {
-            logs: logs
-                .into_iter()
-                .map(|log| (log, None, Vec::new()))
-                .collect(),
+            logs: logs.collect(),
+            takes_bare,
+            closest: None,
         }
     }
 
-    /// Returns the last state that a node has written since the last call.
+    /// Returns the states that a node has written since the last call.
     ///
     /// # Errors
     /// If the log cannot be read.
-    pub(super) fn newest(&mut self, node: usize) -> io::Result<Option<String>> {
-        let (path, file, unread) = &mut self.logs[node];
+    pub(super) fn read(&mut self, node: usize) -> io::Result<Vec<String>> {
+        let NodeLog { path, file, unread } = &mut self.logs[node];
         let file = match file {
             Some(file) => file,
             None => file.insert(File::open(path)?),
         };
         file.read_to_end(unread)?;
         let Some(end) = unread.iter().rposition(|byte| *byte == b'\n') else {
-            return Ok(None);
+            return Ok(Vec::new());
         };
-        let lines = unread[..end].split(|byte| *byte == b'\n').rev();
-        let mut states =
-            lines.filter_map(|line| serde_json::from_slice::<StateLine<'_>>(line).ok());
-        let newest = states.next().map(|line| line.state.get().to_owned());
+        let mut states = Vec::new();
+        for line in String::from_utf8_lossy(&unread[..end]).lines() {
+            match state_of(line) {
+                Some(Found::Wrapped(state)) => {
+                    self.takes_bare = false;
+                    states.push(state.to_owned());
+                }
+                Some(Found::Bare(state)) if self.takes_bare => states.push(state.to_owned()),
+                _ if !self.takes_bare || matches!(self.closest, Some((_, true))) => {}
+                _ => {
+                    let has_word = line.to_lowercase().contains("state");
+                    if has_word || self.closest.is_none() && line.contains('{') {
+                        self.closest = Some((excerpt(line.as_bytes()), has_word));
+                    }
+                }
+            }
+        }
         unread.drain(..=end);
-        Ok(newest)
+        Ok(states)
     }
+
+    /// Notes that a node shows its states in another way, so its log has none without a wrapper.
+    pub(super) fn refuse_bare(&mut self) {
+        self.takes_bare = false;
+    }
+
+    /// Returns the first line that came close to a state.
+    pub(super) fn closest(&self) -> Option<&str> {
+        self.closest.as_ref().map(|(line, _)| line.as_str())
+    }
+}
+
+fn state_of(line: &str) -> Option<Found<'_>> {
+    let (prefix, object) = line.split_at(line.find('{')?);
+    let fields: HashMap<String, &RawValue> = serde_json::from_str(object).ok()?;
+    let has_any = |keys: &[&str]| keys.iter().any(|key| fields.contains_key(*key));
+    if has_any(&MESSAGE_KEYS) {
+        return None;
+    }
+    if let Some(state) = fields.get("state") {
+        let kind = fields.get("type").map(|kind| kind.get());
+        let is_message = kind.is_some_and(|kind| kind != r#""state""#);
+        return (!is_message).then_some(Found::Wrapped(state.get()));
+    }
+    let is_time = |c: char| !c.is_alphabetic() || c == 'T' || c == 'Z';
+    let prefix = prefix.replace("state", "");
+    (prefix.chars().all(is_time) && !has_any(&LOG_KEYS)).then_some(Found::Bare(object.trim_end()))
 }

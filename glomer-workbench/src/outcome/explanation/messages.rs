@@ -16,7 +16,7 @@ use crate::faults::period::FaultPeriod;
 use crate::history::typed::Cast;
 use crate::history::{History, Process};
 use crate::outcome::journal_body::JournalBody;
-use crate::verdict::{Carried, capital, listed};
+use crate::verdict::{Carried, capital, counted, listed};
 
 /// Maximum number of messages that are marked for a value. If there are more, the marked ones are
 /// those that first brought the value to a node, and those to the node that lacks it.
@@ -249,7 +249,9 @@ impl<'a> Messages<'a> {
             own.chain(to_node.iter().copied()).flat_map(times).collect();
         arrivals.sort_by_key(|arrival| arrival.0);
         let Some((last, message)) = arrivals.last().copied() else {
-            return Some(if to_node.is_empty() {
+            return Some(if carrying.is_empty() {
+                self.in_no_message(node, until, requests[0])
+            } else if to_node.is_empty() {
                 self.never_sent(node, until, origins, carrying)
             } else {
                 format!(
@@ -291,10 +293,58 @@ impl<'a> Messages<'a> {
             message.received.is_empty() && dropped.all(|(time, _)| *time >= killed)
         });
         let in_vain: Vec<&ValueMessage<'_>> = in_vain.collect();
+        if carrying.is_empty() && self.has_other_messages(node, killed, until) {
+            return Some(
+                text + &format!("No later message to {node} shows the value in plain form."),
+            );
+        }
         if !in_vain.is_empty() {
             text += &format!("{} ", self.attempts(node, until, &in_vain));
         }
         Some(text + &self.not_sent_again(node, until))
+    }
+
+    /// Returns whether nodes or services sent anything to a node between two times.
+    fn has_other_messages(&self, node: &str, from: i64, until: i64) -> bool {
+        let later = self.journal.since(from);
+        let mut during = later.take_while(|event| event.time <= until);
+        during.any(|event| &*event.dest == node && !is_request(&event))
+    }
+
+    /// Describes what a node sent after a request with a value that no message between nodes shows.
+    /// The messages may have the value in a form that only the nodes understand.
+    fn in_no_message(&self, node: &str, until: i64, request: &ValueMessage<'_>) -> String {
+        let origin = &*request.sent.dest;
+        let (mut has_sent, mut to_node, mut dropped) = (false, BTreeSet::new(), 0);
+        let later = self.journal.since(request.sent.time);
+        for event in later.take_while(|event| event.time <= until) {
+            if &*event.src != origin || is_client(&event.dest) {
+                continue;
+            }
+            has_sent |= event.kind == EventKind::Send;
+            match event.kind {
+                EventKind::Send if &*event.dest == node => drop(to_node.insert(event.id)),
+                EventKind::Drop(_) if to_node.contains(&event.id) => dropped += 1,
+                _ => {}
+            }
+        }
+        let sent = match (to_node.len(), dropped) {
+            (0, _) => format!("no message to {node}"),
+            (1, 1) => format!("1 message to {node}, which was dropped"),
+            (count, 0) => format!("{} to {node}", counted(count, "message")),
+            (count, _) => format!("{count} messages to {node}, with {dropped} dropped"),
+        };
+        let mut text = match has_sent {
+            true => format!(
+                "No message between nodes shows it in plain form. {}",
+                self.within_journal(until, &format!("{origin} then sent {sent}."))
+            ),
+            false => self.within_journal(until, &format!("{origin} sent it to no other node.")),
+        };
+        if let Some(killed) = self.kills(origin, request.sent.time, until).max() {
+            text += &format!(" {origin} was killed at {}.", seconds(killed));
+        }
+        text
     }
 
     /// Explains that no message carried the value to the node.
@@ -305,17 +355,6 @@ impl<'a> Messages<'a> {
         origins: &BTreeSet<&str>,
         carrying: &[&ValueMessage<'_>],
     ) -> String {
-        if carrying.is_empty() {
-            let first = origins.iter().next().copied().unwrap_or("nobody");
-            let mut text =
-                self.within_journal(until, &format!("{first} sent it to no other node."));
-            let lost = origins.iter().find_map(|node| {
-                let killed = self.kills(node, i64::MIN, until).max()?;
-                Some(format!(" {node} was killed at {}.", seconds(killed)))
-            });
-            text.extend(lost);
-            return text;
-        }
         if let Some(text) = self.lost_on_its_way(node, until, origins, carrying) {
             return text;
         }
@@ -688,7 +727,20 @@ mod tests {
         net.message(30, TO_N1, counted, (31, EventKind::Recv));
         assert_eq!(
             net.explained("").as_deref(),
-            Some("n0 sent it to no other node.")
+            Some("No message between nodes shows it in plain form. n0 then sent 2 messages to n1.")
+        );
+    }
+
+    #[test]
+    fn a_dropped_message_may_have_the_value_in_another_form() {
+        let mut net = Net::adding();
+        assert_eq!(net.explained("").unwrap(), "n0 sent it to no other node.");
+        let bits = r#"{"type":"spread","values":"0x80"}"#;
+        net.message(20, TO_N1, bits, (30, EventKind::Drop(Dropped::Partition)));
+        assert_eq!(
+            net.explained("").unwrap(),
+            "No message between nodes shows it in plain form. n0 then sent 1 message to n1, which \
+             was dropped."
         );
     }
 

@@ -6,6 +6,7 @@
 pub(crate) mod fields;
 mod messages;
 mod neighbours;
+mod stale_reads;
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -13,10 +14,11 @@ use std::fmt::{self, Write};
 
 use self::fields::ValueFields;
 use self::messages::Messages;
+use self::stale_reads::StaleRead;
 use crate::drivers::run::Run;
 use crate::edn::Edn;
 use crate::faults::{Faults, MessageChange, period};
-use crate::history::OpType;
+use crate::history::{OpType, Process};
 use crate::verdict::{Reason, Validity, Verdict};
 use crate::workloads::{AnyWorkload, Setting};
 
@@ -94,6 +96,7 @@ impl Explanation {
                 .collect();
             reason.mark(of_operations);
         }
+        why.add_stale_read(run, setting);
         why
     }
 
@@ -130,6 +133,24 @@ impl Explanation {
     pub(crate) fn leads_with(&self, line: &str) -> bool {
         let mut leading = self.reasons.iter().take(self.leading);
         leading.any(|reason| reason.headline().starts_with(line.trim_end_matches('.')))
+    }
+
+    /// Names an old value that `seq-kv` returned during the read that the first reason is about.
+    fn add_stale_read(&mut self, run: &Run, setting: &Setting) -> Option<()> {
+        let first = self.reasons.first_mut()?;
+        let index = *first.operations().first()?;
+        let mut later = run.history.0.iter().skip_while(|op| op.index != index);
+        let read = later.next().filter(|op| op.f == "read")?;
+        let end = later.find(|op| op.process == read.process)?;
+        let Process::Client(process) = read.process else {
+            return None;
+        };
+        let cast = setting.cast();
+        let node = cast.node(process)?;
+        let stale = StaleRead::find(&run.journal, node, read.time..=end.time)?;
+        first.mark([stale.message]);
+        self.explain(&stale.describe(node));
+        Some(())
     }
 
     /// Adds a sentence to the first reason.

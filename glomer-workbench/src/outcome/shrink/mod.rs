@@ -567,9 +567,15 @@ mod tests {
     }
 
     #[test]
-    fn a_node_is_removed_with_its_clients_and_the_others_keep_theirs() {
-        let without = schedule().without_node(1);
-        assert_eq!(without.nodes, ["n0", "n2"]);
+    fn a_node_is_removed_with_its_clients_and_later_nodes_close_the_gap() {
+        let changes = ["drop:n2:n0:3", "drop:n1:n0:4"].map(|text| text.parse().unwrap());
+        let whole = changes.iter().fold(schedule(), Schedule::with_message);
+        let without = whole.without_node(1);
+        assert_eq!(without.nodes, ["n0", "n1"]);
+        assert_eq!(
+            without.messages().unwrap(),
+            ["drop:n1:n0:3".parse().unwrap()]
+        );
         assert_eq!(without.concurrency, 4);
         for op in &without.operations {
             let Edn::Int(number) = op.value else {
@@ -577,12 +583,10 @@ mod tests {
             };
             assert_eq!(op.thread % 2, [0, 9, 1][number as usize % 3]);
         }
-        let killed = NamedEffect::Kill("n1".to_owned());
-        assert!(
-            without
-                .faults
-                .iter()
-                .all(|fault| fault.effects != [killed.clone()])
-        );
+        // These were the kills of n2.
+        let killed = [NamedEffect::Kill("n1".to_owned())];
+        let kills = without.faults.iter().filter(|it| it.effects == killed);
+        let times: Vec<u64> = kills.map(|fault| fault.begin.as_secs()).collect();
+        assert_eq!(times, [20, 50, 80, 110]);
     }
 }

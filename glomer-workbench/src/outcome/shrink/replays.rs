@@ -131,9 +131,11 @@ impl Replays<'_> {
             return Ok((0, None));
         };
         tested.note_shrunk_from(self.whole);
+        // A smaller run whose main failure is another one would explain the wrong mistake.
         let kind = self.whole.failure_kinds.first();
-        let fails = tested.ending() == self.whole.ending()
-            && kind.is_some_and(|kind| kind.is_among(&tested.failure_kinds));
+        let main = tested.failure_kinds.get(..1).unwrap_or_default();
+        let fails =
+            tested.ending() == self.whole.ending() && kind.is_some_and(|kind| kind.is_among(main));
         Ok((tested.run.timing.turns(), fails.then_some(tested)))
     }
 

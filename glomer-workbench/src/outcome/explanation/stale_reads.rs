@@ -1,0 +1,129 @@
+//! Finds the old values that `seq-kv` returned to a node.
+
+use std::collections::HashMap;
+use std::ops::RangeInclusive;
+use std::sync::Arc;
+
+use crate::edn::Edn;
+use crate::engine::journal::{EventKind, Journal};
+use crate::history::Excerpt;
+use crate::outcome::journal_body::JournalBody;
+
+const SERVICE: &str = "seq-kv";
+/// The code of the error `key-does-not-exist`.
+const MISSING: i64 = 20;
+
+/// A reply of `seq-kv` with a value that the key no longer had.
+pub(super) struct StaleRead {
+    /// The number of the reply.
+    pub(super) message: u64,
+    time: i64,
+    key: Edn,
+    /// `None` if the reply said that the key does not exist.
+    returned: Option<Edn>,
+    latest: Edn,
+}
+
+/// The values that a key has had.
+#[derive(Default)]
+struct Versions {
+    /// `None` if the messages do not show the latest value.
+    latest: Option<Edn>,
+    earlier: Vec<Edn>,
+}
+
+impl Versions {
+    /// Maximum number of earlier values. The service has no more.
+    const KEPT: usize = 32;
+
+    fn set(&mut self, value: Option<Edn>) {
+        self.earlier
+            .extend(std::mem::replace(&mut self.latest, value));
+        if self.earlier.len() > Versions::KEPT {
+            self.earlier.remove(0);
+        }
+    }
+
+    /// Applies a successful `write`. One of an earlier value may have taken effect in the past.
+    fn write(&mut self, value: &Edn) {
+        if self.latest.as_ref() != Some(value) {
+            self.set(Some(value.clone()).filter(|value| !self.earlier.contains(value)));
+        }
+    }
+}
+
+impl StaleRead {
+    /// Returns the first stale read of a node in this time, unless the node then got a newer value.
+    pub(super) fn find(journal: &Journal, node: &str, time: RangeInclusive<i64>) -> Option<Self> {
+        let mut requests: HashMap<(Arc<str>, Edn), JournalBody> = HashMap::new();
+        let mut keys: HashMap<Edn, Versions> = HashMap::new();
+        let mut stale: Vec<StaleRead> = Vec::new();
+        for event in journal.all().take_while(|event| event.time <= *time.end()) {
+            if event.kind == EventKind::Recv && &*event.dest == SERVICE {
+                let request = JournalBody::parse(&event.body);
+                let id = field(&request, "msg_id").cloned().unwrap_or_default();
+                requests.insert((event.src.clone(), id), request);
+            }
+            if event.kind != EventKind::Send || &*event.src != SERVICE {
+                continue;
+            }
+            let reply = JournalBody::parse(&event.body);
+            let id = field(&reply, "in_reply_to").cloned().unwrap_or_default();
+            let Some(request) = requests.remove(&(event.dest.clone(), id)) else {
+                continue;
+            };
+            let Some(key) = field(&request, "key") else {
+                continue;
+            };
+            let versions = keys.entry(key.clone()).or_default();
+            let is_missing = field(&reply, "code") == Some(&Edn::Int(MISSING));
+            match (&*request.kind, &*reply.kind) {
+                (_, "write_ok") => match field(&request, "value") {
+                    Some(value) => versions.write(value),
+                    None => versions.set(None),
+                },
+                (_, "cas_ok") if field(&request, "from") != field(&request, "to") => {
+                    versions.set(field(&request, "to").cloned());
+                }
+                ("read", _) if &*event.dest == node && time.contains(&event.time) => {
+                    stale.retain(|earlier| earlier.key != *key);
+                    let returned = field(&reply, "value");
+                    if let Some(latest) = &versions.latest
+                        && returned.map_or(is_missing, |returned| returned != latest)
+                    {
+                        stale.push(StaleRead {
+                            message: event.id,
+                            time: event.time,
+                            key: key.clone(),
+                            returned: returned.cloned(),
+                            latest: latest.clone(),
+                        });
+                    }
+                }
+                _ => {}
+            }
+        }
+        stale.into_iter().next()
+    }
+
+    /// Describes the read, and how a node avoids it.
+    pub(super) fn describe(&self, node: &str) -> String {
+        let returned = match &self.returned {
+            Some(value) => Excerpt(value).to_string(),
+            None => "no value".to_owned(),
+        };
+        format!(
+            "{SERVICE} returned an old value to {node} at {:.3} s: {returned} for key {}, which had \
+             {} by then. {SERVICE} allows stale reads; a node that first writes a new value to any \
+             key reads the latest state.",
+            self.time as f64 / 1e9,
+            Excerpt(&self.key),
+            Excerpt(&self.latest)
+        )
+    }
+}
+
+fn field<'b>(body: &'b JournalBody, name: &str) -> Option<&'b Edn> {
+    let mut fields = body.fields.iter();
+    fields.find_map(|(other, value)| (other == name).then_some(value))
+}
