@@ -406,7 +406,7 @@ fn wrong_usage_is_explained_and_ends_with_255() {
         ),
         (
             "--bin node.sh --latency -1",
-            "must be an integer from 0 to 4294967295",
+            "must be a number from 0 to 4294967295",
         ),
         (
             "--bin node.sh --latency-dist flat",

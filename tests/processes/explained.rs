@@ -3,11 +3,12 @@
 use std::fs;
 use std::panic::catch_unwind;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use glomer_runtime::prelude::*;
-use glomer_runtime::sim::{Latency, ms, secs};
+use glomer_runtime::sim::{Cluster, Latency, ms, secs};
 use glomer_workbench::checker::Availability;
-use glomer_workbench::faults::{Kill, Partition, SlowDisk};
+use glomer_workbench::faults::{Kill, OneMessage, Partition, SlowDisk};
 use glomer_workbench::workloads::{Broadcast, Topology, UniqueIds};
 use glomer_workbench::{Test, Tests};
 use serde_json::Value;
@@ -74,6 +75,137 @@ fn faults_that_only_tests_have_do_not_hinder_the_explanation() {
     let folder = stored(test.shrink(secs(0)).run::<Flood>());
     assert!(read(&folder, "schedule.json").contains(r#""fault":"slow-disk""#));
     assert!(explained(&folder).contains("is lost."));
+    let (code, text) = Place::new().glomer(&["shrink", folder.to_str().unwrap(), "--bin", FLOOD]);
+    assert_eq!(code, Some(255), "{text}");
+    assert!(
+        text.contains(r#"cannot inject the fault "slow-disk""#),
+        "{text}"
+    );
+}
+
+#[test]
+fn the_command_shrinks_a_test_with_its_faults_and_exact_settings() {
+    let test = flooding()
+        .nemesis(OneMessage::dropped("broadcast"))
+        .nemesis_interval(ms(500))
+        .latency(Latency::constant(Duration::from_micros(300)));
+    let folder = stored(test.shrink(secs(0)).run::<Flood>());
+    let (code, text) = Place::new().glomer(&["shrink", folder.to_str().unwrap(), "--bin", FLOOD]);
+    assert_eq!(code, Some(1), "{text}");
+    assert!(text.contains("→ 1 operation, 1 fault"), "{text}");
+    assert!(text.contains(" --latency 0.3 "), "{text}");
+    assert!(
+        text.contains("Latency::constant(Duration::from_secs_f64(0.0003))"),
+        "{text}"
+    );
+    for folder in [folder.join("smallest"), folder] {
+        assert_eq!(
+            json(&folder, "run.json")["case"]["settings"]["latency"],
+            "0.3"
+        );
+    }
+}
+
+#[test]
+fn the_run_of_a_cluster_is_explained_and_cannot_be_shrunk() {
+    catch_unwind(|| {
+        let mut cluster = Cluster::<Flood>::new(2).start();
+        cluster.partition(["n0"], ["n1"]);
+        cluster
+            .call("n0", glomer_tests::flood::Broadcast { message: 4711 })
+            .unwrap();
+        cluster.run_for(secs(1));
+        panic!("n1 lacks the value");
+    })
+    .unwrap_err();
+    let name = "processes.explained.the_run_of_a_cluster_is_explained_and_cannot_be_shrunk";
+    let folder = glomer_tests::built().join("glomer-reports").join(name);
+    fs::remove_file(folder.join("index.html")).unwrap();
+    assert!(explained(&folder).contains("n1 lacks the value"));
+    let page = read(&folder, "explained/index.html");
+    for part in ["4711", r#""kind":"partition""#, "GLOMER_SEED=0 cargo test"] {
+        assert!(page.contains(part), "{part}");
+    }
+    assert!(read(&folder, "explained/node-logs/n0.states.js").contains("4711"));
+    let (code, text) = Place::new().glomer(&["shrink", folder.to_str().unwrap(), "--bin", FLOOD]);
+    assert_eq!(code, Some(255), "{text}");
+    assert!(text.contains("a `Cluster`"), "{text}");
+}
+
+#[test]
+fn the_printed_command_of_the_smallest_run_is_short_and_repeats_it_exactly() {
+    let place = Place::new();
+    let options = "test -w broadcast --nodes a$(id),b;x,c --time-limit 4 --rate 7 --clock virtual \
+                   --nemesis partition --nemesis-interval 1 --seed 2 --bin";
+    let words: Vec<&str> = options.split(' ').chain([FLOOD]).collect();
+    let (code, text) = place.glomer(&words);
+    assert_eq!(code, Some(1), "{text}");
+    let history = place.kept("smallest/history.edn");
+    let line = |after: &str| {
+        text.split_once(after)
+            .expect(&text)
+            .1
+            .lines()
+            .next()
+            .unwrap()
+    };
+    let (command, change) = (line("To repeat this run:\n"), line("Try it: "));
+    for option in ["--nodes", "--time-limit", "--rate", "--nemesis", "--seed"] {
+        assert!(!command.contains(option), "{command}");
+    }
+    let run = |command: &str| {
+        let mut shell = std::process::Command::new("sh");
+        shell
+            .args(["-c", command])
+            .current_dir(&place.0)
+            .output()
+            .unwrap()
+    };
+    assert_eq!(run(command).status.code(), Some(1), "{command}");
+    assert_eq!(place.kept("history.edn"), history);
+    let saved = run(&format!("{command} {change}"));
+    assert_eq!(saved.status.code(), Some(0), "{saved:?}");
+}
+
+#[test]
+fn shrinking_stores_no_other_failure() {
+    let place = Place::new();
+    place.test(Path::new(FLOOD), "--time-limit 3 --p-loss 0.9 --seed 1");
+    let crashing = place.node(&[(
+        "        peers = [",
+        "        raise SystemExit(3)\n        peers = [",
+    )]);
+    let (code, text) = place.glomer(&["shrink", "--bin", crashing.to_str().unwrap()]);
+    assert_eq!(code, Some(255), "{text}");
+    assert!(
+        text.contains("fails in another way") && text.contains("stored: value "),
+        "{text}"
+    );
+    assert!(!place.0.path().join("store/latest/smallest").exists());
+}
+
+#[test]
+fn a_run_has_what_scripts_for_maelstrom_read() {
+    let place = Place::new();
+    let output = place.test(
+        Path::new(FLOOD),
+        "--time-limit 2 first --latency 100 3 --seed 1 -- last",
+    );
+    let text = glomer_tests::place::stdout(&output);
+    let latencies = &place.results()["workload"]["stable-latencies"];
+    let line = format!(
+        "{} ms median, {} ms maximum",
+        latencies["0.5"], latencies["1"]
+    );
+    assert!(text.contains(&line), "{line} in {text}");
+    let current = place.0.path().join("store/current");
+    let log = read(&current, "jepsen.log");
+    assert!(
+        log.contains(":msgs-per-op") && log.ends_with("\nEverything looks good!\n"),
+        "{log}"
+    );
+    let args = &json(&current, "run.json")["case"]["args"];
+    assert_eq!(*args, serde_json::json!(["first", "3", "last"]));
 }
 
 /// Panics in every second request.

@@ -1,7 +1,12 @@
 //! Today's programs open all data that earlier versions stored: disks of nodes, and runs. README.md
 //! in this folder describes the data.
 
+mod damaged;
 mod examples;
+mod foreign;
+mod histories;
 mod nodes;
+mod place;
 mod runs;
 mod support;
+mod whole;

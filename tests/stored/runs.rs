@@ -1,70 +1,19 @@
 //! `glomer` reads a store of an earlier version.
 
 use std::fs;
-use std::io::{BufRead, BufReader, Read, Write};
-use std::net::TcpStream;
-use std::os::unix::fs::symlink;
-use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::path::Path;
 
-use tempfile::TempDir;
-
-use super::support::{copy, stored};
-
-const COMMAND: &str = env!("CARGO_BIN_EXE_workbench");
-
-/// A folder with the store and the program that its runs refer to.
-struct Place(TempDir);
-
-impl Place {
-    fn new() -> Place {
-        let place = tempfile::tempdir().unwrap();
-        copy(&stored("runs"), &place.path().join("store"));
-        let node = place.path().join("planted");
-        symlink(env!("CARGO_BIN_EXE_planted"), node).unwrap();
-        Place(place)
-    }
-
-    fn path(&self, path: &str) -> PathBuf {
-        self.0.path().join(path)
-    }
-
-    /// Runs a command and returns its exit code and all of its output.
-    fn glomer(&self, command: &str) -> (Option<i32>, String) {
-        let output = Command::new(COMMAND)
-            .args(command.split_whitespace())
-            .current_dir(self.0.path())
-            .output()
-            .unwrap();
-        let text = [output.stdout, output.stderr].concat();
-        (output.status.code(), String::from_utf8(text).unwrap())
-    }
-}
+use super::place::Place;
+use super::support::stored;
 
 const VALID: &str = "store/broadcast/20261218T021628.669+0000";
 const INVALID: &str = "store/broadcast/20261218T021628.736+0000";
 
 #[test]
 fn serve_lists_the_runs_and_shows_them() {
-    let place = Place::new();
-    let mut server = Command::new(COMMAND)
-        .args(["serve", "--port", "0"])
-        .current_dir(place.path("."))
-        .stdout(Stdio::piped())
-        .spawn()
-        .unwrap();
-    let mut line = String::new();
-    let output = server.stdout.take().unwrap();
-    BufReader::new(output).read_line(&mut line).unwrap();
-    let address = line.strip_prefix("http://").unwrap();
-    let address = address.split('/').next().unwrap();
-    let get = |path: &str| {
-        let mut stream = TcpStream::connect(address).unwrap();
-        write!(stream, "GET {path} HTTP/1.0\r\n\r\n").unwrap();
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer).unwrap();
-        answer
-    };
+    let place = Place::with("version-1/runs");
+    let server = place.serve("store");
+    let get = |path: &str| server.get(path);
 
     let list = get("/");
     for part in ["value 2 is lost", "5 nodes", "rate 14 per s", "3 nodes"] {
@@ -75,26 +24,22 @@ fn serve_lists_the_runs_and_shows_them() {
         assert!(list.contains(&format!("{run}/index.html")), "{list}");
         let page = get(&format!("{run}/index.html"));
         assert!(page.starts_with("HTTP/1.0 200") && page.contains("messages-head"));
-        // A browser gets today's page.
-        let path = format!("{run}/index.html HTTP/1.0\r\nAccept: text/html\r\nX-Path:");
-        let moved = get(&path);
-        assert!(moved.starts_with("HTTP/1.0 302"), "{moved}");
+        // The stored page has no scene.
+        assert!(page.contains("id=\"scene\""));
+        let moved = get(&format!("{run}/explained/index.html"));
         assert!(
-            moved.contains(&format!("{run}/explained/index.html")),
+            moved.contains(&format!("Location: {run}/index.html")),
             "{moved}"
         );
-        let today = get(&format!("{run}/explained/index.html"));
-        assert!(today.contains("id=\"scene\""));
     }
     let part = get(&format!("{}/messages/1.js", &INVALID["store".len()..]));
     assert!(part.contains("part(1,["));
-    server.kill().unwrap();
-    server.wait().unwrap();
+    assert!(!place.path(INVALID).join("explained").exists());
 }
 
 #[test]
 fn check_returns_the_same_verdict() {
-    let place = Place::new();
+    let place = Place::with("version-1/runs");
     for (run, code) in [(VALID, 0), (INVALID, 1)] {
         for file in ["history.edn", "history.jsonl"] {
             let (found, text) = place.glomer(&format!("check -w broadcast {run}/{file}"));
@@ -106,7 +51,7 @@ fn check_returns_the_same_verdict() {
 /// `explain` needs only the files of a run, not the program of its nodes.
 #[test]
 fn explain_shows_runs_of_earlier_versions_on_todays_page() {
-    let place = Place::new();
+    let place = Place::with("version-1/runs");
     fs::remove_file(place.path("planted")).unwrap();
     for (run, code, why) in [
         (VALID, 0, "looks good"),
@@ -132,7 +77,7 @@ fn explain_shows_runs_of_earlier_versions_on_todays_page() {
 /// A run that another tool recorded: its history, and its messages.
 #[test]
 fn explain_reads_the_messages_of_other_tools() {
-    let place = Place::new();
+    let place = Place::with("version-1/runs");
     let dir = place.path("run");
     fs::create_dir(&dir).unwrap();
     let history = r#"{"type":"invoke","process":0,"f":"broadcast","value":7,"time":1000000}
@@ -160,6 +105,11 @@ fn explain_reads_the_messages_of_other_tools() {
     for part in ["Why: value 7 is lost.", "a → b #2 lost"] {
         assert!(text.contains(part), "{part} in {text}");
     }
+    for messages in ["", "\n"] {
+        fs::write(dir.join("messages.jsonl"), messages).unwrap();
+        let (code, text) = place.glomer("explain run -w broadcast");
+        assert_eq!(code, Some(1), "{text}");
+    }
     let wrong = messages.replace("\"id\":2}", "\"id\":3}");
     fs::write(dir.join("messages.jsonl"), wrong).unwrap();
     let (code, text) = place.glomer("explain run -w broadcast");
@@ -172,7 +122,7 @@ fn explain_reads_the_messages_of_other_tools() {
 
 #[test]
 fn a_stored_schedule_can_be_replayed() {
-    let place = Place::new();
+    let place = Place::with("version-1/runs");
     for (run, code, args) in [(VALID, 0, "mended"), (INVALID, 1, "")] {
         let (found, text) = place.glomer(&format!(
             "test -w broadcast --clock virtual --schedule {run}/schedule.json --no-shrink \
@@ -194,8 +144,8 @@ fn a_stored_schedule_can_be_replayed() {
 
 #[test]
 fn shrink_finds_the_smallest_run() {
-    let place = Place::new();
-    let (code, text) = place.glomer(&format!("shrink {INVALID}"));
+    let place = Place::with("version-1/runs");
+    let (code, text) = place.glomer(&format!("shrink {INVALID} --yes"));
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains(" → 1 operation, 1 fault ("), "{text}");
     let page = fs::read_to_string(place.path(INVALID).join("index.html")).unwrap();
@@ -205,7 +155,7 @@ fn shrink_finds_the_smallest_run() {
 /// `glomer` names a file of a newer version in its error, and does not change the run.
 #[test]
 fn files_of_a_newer_version_are_refused() {
-    let place = Place::new();
+    let place = Place::with("version-1/runs");
     let schedule = Path::new(INVALID).join("schedule.json");
     let text = fs::read_to_string(place.path("").join(&schedule)).unwrap();
     let newer = text.replacen('{', "{\"version\": 3, \"new\": [],", 1);
@@ -231,7 +181,7 @@ fn files_of_a_newer_version_are_refused() {
 /// Version 2 of a schedule can change single messages. Without its change, this run loses a value.
 #[test]
 fn a_schedule_of_version_2_can_be_replayed() {
-    let place = Place::new();
+    let place = Place::with("version-1/runs");
     let schedule = stored("").join("../version-2/schedule.json");
     let text = fs::read_to_string(schedule).unwrap();
     for (name, text, code) in [

@@ -200,17 +200,17 @@ impl Journal {
     }
 
     /// Says that the driver stores later events if the first ones exceed this size.
-    pub(super) fn store_after(&mut self, bytes: usize) {
+    pub fn store_after(&mut self, bytes: usize) {
         self.stores_after = Some(bytes);
     }
 
     /// Returns the approximate size of the events that wait for the driver.
-    pub(super) fn waiting(&self) -> usize {
+    pub fn waiting(&self) -> usize {
         self.waiting_bytes
     }
 
     /// Takes the events that wait for the driver.
-    pub(super) fn take_waiting(&mut self) -> Vec<NetEvent> {
+    pub fn take_waiting(&mut self) -> Vec<NetEvent> {
         self.waiting_bytes = 0;
         std::mem::take(&mut self.waiting)
     }
@@ -221,7 +221,7 @@ impl Journal {
     }
 
     /// Adds the events that the driver took.
-    pub(super) fn add_stored(&mut self, stored: Box<dyn StoredEvents>) {
+    pub fn add_stored(&mut self, stored: Box<dyn StoredEvents>) {
         self.stored = Some(stored);
     }
 
@@ -362,7 +362,9 @@ impl Journal {
     }
 
     fn keep(&mut self, body: &Arc<str>) -> Arc<str> {
-        if body.len() <= Self::EXCERPT_BYTES {
+        // JSON never ends like the excerpt of a stored run.
+        let is_excerpt = body.len() <= 2 * Self::EXCERPT_BYTES && body.ends_with(" bytes)");
+        if body.len() <= Self::EXCERPT_BYTES || is_excerpt {
             return body.clone();
         }
         if self.whole + body.len() <= Self::WHOLE_BYTES {

@@ -85,6 +85,18 @@ pub fn named(name: &str) -> Result<Arc<dyn Fault>, String> {
     })
 }
 
+/// Returns the fault of this name for the replay of a schedule: one of [`named`], or a [`OneMessage`].
+///
+/// # Errors
+/// As [`named`].
+#[doc(hidden)]
+pub fn replayed(name: &str) -> Result<Arc<dyn Fault>, String> {
+    match OneMessage::replayed(name) {
+        Some(fault) => Ok(Arc::new(fault)),
+        None => named(name),
+    }
+}
+
 impl Faults {
     /// Returns all faults that `--nemesis` offers.
     pub fn built_in() -> Faults {

@@ -91,6 +91,17 @@ impl OneMessage {
         })
     }
 
+    /// Returns the fault of this name for the replay of a schedule, which names the message.
+    pub(super) fn replayed(name: &str) -> Option<OneMessage> {
+        let all = [
+            Handling::Drop,
+            Handling::Delay(Duration::ZERO),
+            Handling::Hold,
+        ];
+        let mut all = all.into_iter().map(|how| OneMessage::new("", how));
+        all.find(|fault| fault.name() == name)
+    }
+
     /// Restricts the fault to messages from one node to another.
     #[must_use]
     pub fn between(mut self, from: &str, to: &str) -> OneMessage {

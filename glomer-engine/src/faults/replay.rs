@@ -94,7 +94,7 @@ impl Schedule {
             let name = planned.fault.as_str();
             let fault = match plan.faults.named(name) {
                 Some(fault) => fault.clone(),
-                None => super::named(name)
+                None => super::replayed(name)
                     .map_err(|error| invalid(format!("fault {name:?} {error}")))?,
             };
             let strike = Strike {

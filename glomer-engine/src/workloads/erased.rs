@@ -13,10 +13,9 @@ use crate::verdict::Verdict;
 
 /// A workload of any type.
 #[derive(Clone)]
-pub struct AnyWorkload(Arc<dyn Erased>);
+pub struct AnyWorkload(Arc<dyn Erased>, &'static str);
 
 trait Erased: Send + Sync {
-    fn name(&self) -> &'static str;
     fn about(&self) -> &'static str;
     fn stale_reads_matter(&self) -> bool;
     fn availability(&self) -> Option<Availability>;
@@ -34,12 +33,19 @@ trait Erased: Send + Sync {
 impl AnyWorkload {
     /// Erases the type of a workload.
     pub fn new<W: Workload>(workload: W) -> AnyWorkload {
-        AnyWorkload(Arc::new(workload))
+        AnyWorkload(Arc::new(workload), W::NAME)
+    }
+
+    /// Returns the same workload under another name.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn renamed(self, name: &'static str) -> AnyWorkload {
+        AnyWorkload(self.0, name)
     }
 
     /// Returns the name of the workload.
     pub fn name(&self) -> &'static str {
-        self.0.name()
+        self.1
     }
 
     /// Returns the description of the workload, in one line.
@@ -128,10 +134,6 @@ impl fmt::Display for AnyWorkload {
 }
 
 impl<W: Workload> Erased for W {
-    fn name(&self) -> &'static str {
-        W::NAME
-    }
-
     fn about(&self) -> &'static str {
         W::ABOUT
     }

@@ -9,6 +9,7 @@ use std::sync::atomic::AtomicBool;
 
 use super::live_page;
 use super::options::TestOptions;
+use super::this_program::shell_command;
 use crate::drivers::disks::Disks;
 use crate::drivers::progress::Progress;
 use crate::drivers::run::Run;
@@ -156,7 +157,7 @@ impl Job<'_> {
     ) -> io::Result<Attempt> {
         let dir = live_page::run_dir(logs).filter(|_| !options.is_virtual());
         if let (Some(progress), Some(dir)) = (&mut progress, &dir) {
-            progress.set_follower(Some(live_page::begin(&options, &plan, dir)?));
+            progress.set_follower(Some(live_page::begin(&plan, options.availability, dir)?));
         }
         let run = self.run(&options, plan.clone(), logs, progress.as_deref_mut())?;
         if let (Some(progress), Some(dir)) = (&mut progress, &dir) {
@@ -258,7 +259,7 @@ impl Attempt {
         }
         let program = [options.program.to_args(), options.args.clone()].concat();
         if !program.is_empty() {
-            shown.insert(1, ("program".to_owned(), program.join(" ")));
+            shown.insert(1, ("program".to_owned(), shell_command(&program)));
         }
         if !options.what_if.is_empty() {
             let changes: Vec<String> = options.what_if.iter().map(ToString::to_string).collect();

@@ -7,6 +7,7 @@ use std::io::{self, IsTerminal};
 use clap::builder::styling::{AnsiColor, Style};
 
 use super::attempt::Attempt;
+use crate::checker::set_full;
 use crate::history::OpType;
 use crate::outcome::results::Ending;
 use crate::outcome::summary::Summary;
@@ -99,10 +100,21 @@ pub(super) fn brief(attempt: &Attempt) -> String {
     let operations: usize = functions.iter().flat_map(|(_, counts)| counts).sum();
     let sent = attempt.run.journal.servers().sent;
     let each = sent as f64 / operations.max(1) as f64;
-    let _ = writeln!(
-        text,
-        "  {:width$}  {sent:>6} between nodes, {each:.2} an operation",
-        "messages"
-    );
+    // A history alone says nothing about messages.
+    if attempt.run.journal.total() > 0 {
+        let _ = writeln!(
+            text,
+            "  {:width$}  {sent:>6} between nodes, {each:.2} an operation",
+            "messages"
+        );
+    }
+    let stable = |quantile| set_full::latency(&attempt.results.checked.workload, quantile);
+    if let (Some(median), Some(most)) = (stable(0.5), stable(1.0)) {
+        let _ = writeln!(
+            text,
+            "  {:width$}  {median:>6} ms median, {most} ms maximum, until a value is in every read",
+            "latency"
+        );
+    }
     text
 }

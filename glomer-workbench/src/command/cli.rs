@@ -10,6 +10,7 @@ use clap_complete::Shell;
 
 use super::layout::print_error;
 use super::options::{GivenArguments, with_names};
+use super::this_program::shell_command;
 use super::usage;
 use crate::command;
 use crate::drivers::terminal::print_all;
@@ -148,8 +149,10 @@ fn run(workloads: &Workloads) -> ExitCode {
         print_error(&format!("error: {wrong}"));
         return ExitCode::from(FAILURE);
     }
-    let parsed = grammar(workloads)
-        .try_get_matches()
+    let (grammar, mut words) = (grammar(workloads), env::args_os().collect());
+    let moved = usage::move_node_arguments(&mut words, &grammar);
+    let parsed = grammar
+        .try_get_matches_from(&words)
         .and_then(|matches| Arguments::from_arg_matches(&matches));
     let cli = match parsed {
         Ok(cli) => cli,
@@ -180,7 +183,16 @@ fn run(workloads: &Workloads) -> ExitCode {
         Command::Challenge(args) => command::challenge::run(&args, workloads),
         Command::New(args) => command::new::run(&args),
         Command::Test(mut args) => {
-            args.options.arguments = GivenArguments::of_this_process();
+            if !moved.is_empty() {
+                print_error(&format!(
+                    "Arguments for the nodes: {}",
+                    shell_command(&moved)
+                ));
+            }
+            let words = words[1..]
+                .iter()
+                .map(|word| word.to_string_lossy().into_owned());
+            args.options.arguments = GivenArguments::read(words);
             command::test::run(&args, workloads)
         }
         Command::Shrink(args) => command::shrink::run(&args, workloads),

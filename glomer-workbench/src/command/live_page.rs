@@ -1,5 +1,5 @@
-//! The page of a run in real time, while the run goes on. `glomer serve` asks for it by a file in the
-//! directory of the run.
+//! The data for the page of a run in real time, while the run goes on. `glomer serve` asks for it by a
+//! file in the directory of the run.
 
 use std::fs;
 use std::io;
@@ -10,16 +10,17 @@ use std::thread::{self, JoinHandle};
 use nix::sys::signal::kill;
 use nix::unistd::Pid;
 
-use super::attempt::Attempt;
-use super::options::TestOptions;
+use crate::checker::Availability;
 use crate::drivers::progress::RunFollower;
 use crate::drivers::run::Run;
 use crate::engine::Engine;
 use crate::engine::journal::Journal;
 use crate::faults::plan::Plan;
 use crate::history::History;
-use crate::outcome::results::Ending;
-use crate::report::store;
+use crate::outcome::tested::Tested;
+use crate::report::store::{self, RunDir};
+use crate::report::summary::RunSummary;
+use crate::report::{events, exports};
 use crate::verdict::Validity;
 
 /// Name of the file that asks for the page.
@@ -27,7 +28,7 @@ const WATCHED: &str = "watched";
 /// Name of the file with the number of the process that performs the run. It exists until the run
 /// ends.
 const RUNNING: &str = "running";
-/// Name of the folder with the page, and of the one in which the next page is written.
+/// Name of the folder with the data, and of the one in which the next data is written.
 pub(super) const LIVE: &str = "live";
 const NEXT: &str = "live.next";
 
@@ -52,9 +53,13 @@ impl Drop for Writer {
 ///
 /// # Errors
 /// If a file cannot be written.
-pub(super) fn begin(options: &TestOptions, plan: &Plan, dir: &Path) -> io::Result<RunFollower> {
+pub(super) fn begin(
+    plan: &Plan,
+    availability: Option<Availability>,
+    dir: &Path,
+) -> io::Result<RunFollower> {
     store::write(&dir.join(RUNNING), &process::id().to_string())?;
-    let (options, plan, dir) = (options.clone(), plan.clone(), dir.to_owned());
+    let (plan, dir) = (plan.clone(), dir.to_owned());
     let mut writer = Writer::default();
     Ok(Box::new(move |engine: &Engine| {
         let is_busy = writer
@@ -68,10 +73,10 @@ pub(super) fn begin(options: &TestOptions, plan: &Plan, dir: &Path) -> io::Resul
         if journal.count() > MOST_EVENTS {
             return;
         }
-        let (options, plan, dir) = (options.clone(), plan.clone(), dir.clone());
+        let (plan, dir) = (plan.clone(), dir.clone());
         // The run must not wait for the page. Without the page, it goes on.
         writer.0 = Some(thread::spawn(move || {
-            let _ = write(options, plan, &dir, history, journal);
+            let _ = write(plan, availability, &dir, history, journal);
         }));
     }))
 }
@@ -96,9 +101,9 @@ pub(super) fn end(dir: &Path) -> io::Result<()> {
 
 /// Returns whether a process performs the run in `dir`.
 pub(super) fn is_running(dir: &Path) -> bool {
-    let process = fs::read_to_string(dir.join(RUNNING)).ok();
+    let process = store::read(dir, RUNNING).ok().flatten();
     let process = process.and_then(|process| process.parse().ok());
-    process.is_some_and(|process| kill(Pid::from_raw(process), None).is_ok())
+    process.is_some_and(|process| process > 0 && kill(Pid::from_raw(process), None).is_ok())
 }
 
 /// Asks for the page of the run in `dir`. Returns whether it is there.
@@ -107,7 +112,7 @@ pub(super) fn is_running(dir: &Path) -> bool {
 /// If the file that asks for it cannot be written.
 pub(super) fn watch(dir: &Path) -> io::Result<bool> {
     store::write(&dir.join(WATCHED), "")?;
-    Ok(dir.join(LIVE).join("index.html").exists())
+    Ok(dir.join(LIVE).exists())
 }
 
 /// Returns the directory of the run whose logs are in `logs`, if that is in the store.
@@ -117,8 +122,8 @@ pub(super) fn run_dir(logs: &Path) -> Option<PathBuf> {
 }
 
 fn write(
-    options: TestOptions,
     plan: Plan,
+    availability: Option<Availability>,
     dir: &Path,
     history: History,
     journal: Journal,
@@ -127,23 +132,23 @@ fn write(
         lacks_final_phase: true,
         ..Run::recorded(history, journal)
     };
-    let mut attempt = Attempt::of(plan, run, options);
-    attempt.set_validity(Validity::Unknown);
-    let shown = attempt.described();
-    // A reader never sees a part of a page.
-    let place = dir.join(NEXT);
-    store::make_dir(&place)?;
-    attempt.write_report(&place, "../", &shown, &attempt.command(None))?;
-    let page = place.join("index.html");
-    let html = fs::read_to_string(&page)?;
-    let html = html.replace(
-        Ending::Unknown.closing_line(),
-        "This run has not ended yet.",
-    );
-    store::write(&page, &html)?;
+    let mut tested = Tested::check(plan, run, availability);
+    tested.set_validity(Validity::Unknown);
+    // A reader never sees a part of the data.
+    let next = RunDir::within(dir.join(NEXT))?;
+    let (run, nodes) = (&tested.run, &tested.plan.setting.nodes);
+    exports::write_results(&next, &tested.results.map, tested.ending())?;
+    exports::write_history(&next, &run.history)?;
+    let (faults, logs) = (tested.fault_periods(), dir.join(store::NODE_LOGS));
+    events::write(next.path(), &run.journal, &faults, nodes, &logs)?;
+    let summary = RunSummary {
+        case: None,
+        ..RunSummary::of(&tested, tested.case().described())
+    };
+    summary.write(&next)?;
     let live = dir.join(LIVE);
     if live.exists() {
         fs::remove_dir_all(&live)?;
     }
-    fs::rename(place, live)
+    fs::rename(next.path(), live)
 }

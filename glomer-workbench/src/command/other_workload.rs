@@ -40,7 +40,7 @@ impl Job<'_> {
             let Ok(plan) = options.plan(self.workloads, 0) else {
                 continue;
             };
-            let scratch = Scratch::new(0);
+            let scratch = Scratch::new()?;
             let trial = self.run_and_check(options, plan, scratch.path(), None)?;
             if hangs(&trial.run)
                 || self.fails_with_any_seed(&trial.run)

@@ -19,6 +19,7 @@ use serde::Deserialize;
 use serde_json::value::RawValue;
 
 use crate::engine::journal::{EventKind, Journal};
+use crate::report::store;
 
 /// Name of the file, beside the history.
 pub(super) const FILE: &str = "messages.jsonl";
@@ -54,7 +55,7 @@ pub(super) struct RecordedMessages {
 /// If the file is missing, or a line is wrong. The error names the line.
 pub(super) fn read(dir: &Path) -> io::Result<RecordedMessages> {
     let file = dir.join(FILE);
-    let text = input::read(&file)?;
+    let text = input::read(&file).map_err(store::named(&file))?;
     let wrong = |number: usize, why: &dyn std::fmt::Display| {
         io::Error::other(format!("{}: line {}: {why}", file.display(), number + 1))
     };

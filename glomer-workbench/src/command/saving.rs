@@ -8,17 +8,17 @@ use glomer_runtime::driver::NodeName;
 use jiff::Zoned;
 
 use super::attempt::{Attempt, Job, Original};
-use super::layout;
 use super::options::{ClockKind, GivenArguments, TURN_LATENCY, TestOptions};
 use super::smallest::Smallest;
 use super::this_program::{shell_command, this_program};
+use super::{consent, layout};
 use crate::drivers::disks::Disks;
 use crate::drivers::logs::{LOG, TIMES};
 use crate::drivers::{NodeKind, node_names, spool, states};
 use crate::faults::MessageChange;
 use crate::outcome::diagram::diagram_within;
 use crate::report::store::{RunDir, SCHEDULE, SMALLEST};
-use crate::report::summary::RunSummary;
+use crate::report::summary::{RunSummary, StoredCase};
 use crate::report::{self, compare};
 
 impl Job<'_> {
@@ -35,6 +35,9 @@ impl Job<'_> {
     /// If the file system refuses.
     pub(super) fn create_dir(&self) -> io::Result<RunDir> {
         let options = self.options;
+        if !options.is_stored {
+            consent::remember(options);
+        }
         let dir = RunDir::create(&options.store, &options.workload, &Zoned::now())?;
         if let Some(schedule) = self.schedule.filter(|_| self.replays_smallest()) {
             let small = RunDir::within(dir.path().join(SMALLEST))?;
@@ -122,6 +125,22 @@ const DRAWN: [&str; 10] = [
 ];
 
 const WHAT_IF: &str = "--what-if";
+
+/// Options that the replay of a schedule does not need: the schedule has the seed, the nodes, the
+/// operations, the faults and the changes to messages.
+const IN_SCHEDULE: [&str; 11] = [
+    "--seed",
+    "--concurrency",
+    "--nemesis-interval",
+    "--nemesis-targets",
+    "--node",
+    "--node-count",
+    "--nodes",
+    "--nodes-file",
+    "--rate",
+    "--time-limit",
+    WHAT_IF,
+];
 
 /// Returns whether a program is in the folder where Cargo builds programs or examples.
 fn is_built_by_cargo(program: &Path) -> bool {
@@ -249,14 +268,42 @@ impl Attempt {
     pub(super) fn command(&self, schedule: Option<&Path>) -> String {
         let mut arguments = self.arguments();
         if let Some(file) = schedule {
-            // The schedule has the seed and the changes to messages.
-            arguments.remove(&["--seed", "--clock", WHAT_IF]);
+            arguments.remove(&IN_SCHEDULE);
+            arguments.remove(&["--clock"]);
+            // The run also ends the faults that never began, and they limit --p-loss and the like.
+            let begun = self.run.schedule.faults.iter();
+            let has_begun = |name: &str| begun.clone().any(|it| it.fault == name);
+            if self.options.nemesis.iter().all(|it| has_begun(it.name())) {
+                arguments.remove(&["--nemesis"]);
+            }
             arguments.add("--schedule", file.display());
             if self.options.clock == ClockKind::Virtual {
                 arguments.add("--clock", "virtual");
             }
         }
         shell_command(&[this_program(), arguments.to_words()].concat())
+    }
+
+    /// Returns the content of `run.json`. `given` has the options that a list may show.
+    fn summary(&self, given: Vec<(String, String)>) -> RunSummary {
+        let options = &self.options;
+        let program = options.program.to_args();
+        let program = program.chunks_exact(2).map(|option| {
+            let name = option[0].trim_start_matches('-');
+            (name.to_owned(), option[1].clone())
+        });
+        let case = StoredCase {
+            settings: self.case().settings().collect(),
+            program: program.collect(),
+            args: options.args.clone(),
+            always: options.always.as_ref().map(|it| it.display().to_string()),
+            what_if: options.what_if.iter().map(ToString::to_string).collect(),
+        };
+        RunSummary {
+            case: Some(case),
+            comparison_warning: self.original.as_ref().and_then(Original::warning),
+            ..RunSummary::of(self, given)
+        }
     }
 
     /// Writes all files of the run. Returns where it differs from the original run, if it has one.
@@ -271,8 +318,8 @@ impl Attempt {
             arguments.names().any(|given| given.starts_with(&flag))
         });
         self.export(dir, &self.stored_arguments(arguments))?;
-        RunSummary::of(self, given).write(dir)?;
-        self.write_report(dir.path(), "", &options, replay)?;
+        self.summary(given).write(dir)?;
+        self.write_report(dir.path(), &self.fault_periods(), &options, replay)?;
         let original = self.original.as_ref();
         original
             .map(|original| original.save(dir.path(), &self.options.what_if))

@@ -1,33 +1,32 @@
 //! Temporary folders.
 
+use std::io;
 use std::path::{Path, PathBuf};
-use std::{env, fs, process};
+
+use tempfile::TempDir;
 
 /// A folder in the temporary directory. When this value is dropped, the folder is deleted, and so
 /// are those beside it that differ in their extension.
 pub(super) struct Scratch {
-    outer: PathBuf,
+    _outer: TempDir,
     folder: PathBuf,
 }
 
 impl Scratch {
-    /// Returns a folder for this number, which is unique within the process. The first writer
-    /// creates it.
-    pub(super) fn new(number: usize) -> Scratch {
-        let outer = env::temp_dir().join(format!("glomer-{}-{number}", process::id()));
-        let folder = outer.join("logs");
-        Scratch { outer, folder }
+    /// Returns a new folder. The first writer creates it.
+    ///
+    /// # Errors
+    /// If the temporary directory is not writable.
+    pub(super) fn new() -> io::Result<Scratch> {
+        let outer = TempDir::with_prefix("glomer-")?;
+        Ok(Scratch {
+            folder: outer.path().join("logs"),
+            _outer: outer,
+        })
     }
 
     /// Returns the path of the folder.
     pub(super) fn path(&self) -> &Path {
         &self.folder
-    }
-}
-
-impl Drop for Scratch {
-    fn drop(&mut self) {
-        // If this fails, the system cleans up its temporary directory later.
-        let _ = fs::remove_dir_all(&self.outer);
     }
 }

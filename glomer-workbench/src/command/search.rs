@@ -48,7 +48,8 @@ pub(super) fn run(job: &Job<'_>, seeds: &Seeds) -> io::Result<ExitCode> {
         stored: Mutex::default(),
         needs_advice: AtomicBool::new(false),
     };
-    let folders: Vec<Scratch> = (0..jobs).map(Scratch::new).collect();
+    let folders = (0..jobs).map(|_| Scratch::new());
+    let folders: Vec<Scratch> = folders.collect::<io::Result<_>>()?;
     let places = 0..seeds.total().unwrap_or(u64::MAX);
     let places =
         places.take_while(|_| !job.interrupt.load(Ordering::Relaxed) && !search.is_in_vain());

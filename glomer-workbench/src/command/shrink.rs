@@ -5,17 +5,17 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use super::attempt::Job;
+use super::attempt::{Attempt, Job};
 use super::layout::print;
 use super::options::{ClockKind, TestOptions};
 use super::program::{self, ProgramOptions};
 use super::scratch::Scratch;
-use super::stored_run;
-use super::test;
+use super::{consent, stored_options, stored_run, test};
 use crate::drivers::NodeKind;
 use crate::drivers::process::{Launch, cores};
 use crate::drivers::progress::Progress;
 use crate::drivers::virtual_processes::DetectedClock;
+use crate::faults;
 use crate::faults::schedule::Schedule;
 use crate::outcome::results::Ending;
 use crate::report::store::SCHEDULE;
@@ -39,6 +39,10 @@ pub struct Args {
     #[command(flatten)]
     pub program: ProgramOptions,
 
+    /// Start the programs that the run names without a question, also if another person made the run
+    #[arg(short, long)]
+    pub yes: bool,
+
     /// Do not show progress
     #[arg(short, long)]
     pub quiet: bool,
@@ -51,8 +55,16 @@ pub struct Args {
 /// If the schedule is missing or does not fail in virtual time, or the results cannot be written.
 pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     let dir = &without_links(&args.dir);
-    let schedule = Arc::new(Schedule::open(dir.join(SCHEDULE))?);
-    if RunSummary::read(dir).verdict.as_deref() == Some("valid") {
+    let summary = RunSummary::read(dir);
+    if stored_run::is_run(dir) && summary.case.is_none() && !dir.join(SCHEDULE).exists() {
+        return Err(io::Error::other(format!(
+            "{}: this run has no {SCHEDULE}, so it cannot be repeated. Only `glomer test` and `Test` \
+             record one; a `Cluster`, `glomer check` and other tools do not",
+            dir.display()
+        )));
+    }
+    let schedule = Arc::new(stored_options::schedule(dir)?);
+    if summary.verdict.as_deref() == Some("valid") {
         return Err(io::Error::other(format!(
             "{}: this run was valid, so there is nothing to shrink",
             dir.display()
@@ -61,7 +73,15 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     let mut options = TestOptions {
         clock: ClockKind::Virtual,
         no_shrink: false,
-        ..stored_run::options_of(&schedule, &dir.join(SCHEDULE), workloads)?
+        ..stored_options::of_run(dir, &schedule, workloads)?
+    };
+    check_faults(dir, &schedule)?;
+    let is_of_test = options.program.is_empty();
+    let is_own = consent::is_own(dir, &options);
+    // An argument may name a program, too, as for `python3`.
+    let names_program = match args.program.is_empty() {
+        true => !is_of_test,
+        false => options.always.is_some() || !options.args.is_empty(),
     };
     if !args.program.is_empty() {
         options.program = args.program.clone();
@@ -75,6 +95,13 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     options
         .fit(workloads, Some(&schedule))
         .map_err(io::Error::other)?;
+    let stored = match summary.verdict {
+        Some(_) => Some(stored_run::read(dir, None, workloads, Scratch::new()?.path())?.attempt),
+        None => None,
+    };
+    if names_program && !is_own && !args.yes {
+        consent::ask(dir, &options)?;
+    }
     let advise = |error: io::Error| match args.program.is_empty() {
         true => io::Error::other(format!("{error}\n{OTHER_PROGRAM}")),
         false => error,
@@ -93,15 +120,34 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         clock: DetectedClock::default(),
     };
     let mut progress = Progress::new(args.quiet);
-    let scratch = Scratch::new(0);
+    let scratch = Scratch::new()?;
     let logs = scratch.path();
     let attempt = job.attempt(schedule.seed, logs, Some(&mut progress))?;
+    progress.clear();
     if attempt.ending() == Ending::Valid {
-        progress.clear();
+        if let Some(objection) = summary.objections.first().filter(|_| is_of_test) {
+            return Err(io::Error::other(format!(
+                "{}: the checkers accept this run with the program. Only the test objected, and the \
+                 command cannot run its code: {objection}",
+                dir.display()
+            )));
+        }
         return Err(io::Error::other(format!(
             "the schedule of {} does not fail in virtual time. In real time, it may fail, \
              since messages arrive in another order each time",
             dir.display()
+        )));
+    }
+    if let Some(stored) = stored.filter(|stored| !fails_alike(stored, &attempt)) {
+        let then = summary.reason.unwrap_or_else(|| stored.main_failure());
+        let now = RunSummary::of(&attempt, Vec::new())
+            .reason
+            .unwrap_or_default();
+        return Err(io::Error::other(format!(
+            "{}: the program fails in another way than the stored run, so the folder stays as it is\n  \
+             stored: {then}\n  now: {now}\nTo store and shrink the new failure:\n  {}",
+            dir.display(),
+            attempt.command(Some(&dir.join(SCHEDULE)))
         )));
     }
     let found = job.shrink(&attempt, logs, cores(), &progress)?;
@@ -113,6 +159,30 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
             .unwrap_or("No smaller run fails in the same way."),
     )?;
     Ok(attempt.ending().exit_code())
+}
+
+/// Checks that the command has all faults of a schedule.
+fn check_faults(dir: &Path, schedule: &Schedule) -> io::Result<()> {
+    let mut names = schedule.faults.iter().map(|planned| &*planned.fault);
+    match names.find(|name| *name != "message" && faults::replayed(name).is_err()) {
+        None => Ok(()),
+        Some(name) => Err(io::Error::other(format!(
+            "{}: the command cannot inject the fault {name:?}. Faults of disks and faults of your own \
+             need nodes in the process of a `Test`, which shrinks its runs itself",
+            dir.join(SCHEDULE).display()
+        ))),
+    }
+}
+
+/// Returns whether a replay has the main failure of the stored run.
+fn fails_alike(stored: &Attempt, replay: &Attempt) -> bool {
+    // The place of a panic moves with each change of the program.
+    if let (Some(then), Some(now)) = (&stored.run.problem, &replay.run.problem) {
+        return then.name() == now.name();
+    }
+    let mut kinds = replay.failure_kinds.iter();
+    let main = stored.failure_kinds.first();
+    main.is_some_and(|main| kinds.any(|kind| kind.words() == main.words()))
 }
 
 /// Returns the path of a directory without links, since `latest` soon points to another run. The path

@@ -1,35 +1,45 @@
-//! Reads a stored run with its messages, and checks it again.
+//! Reads the data of a stored run, and checks the run again.
+//!
+//! The folder may come from another person: this module runs nothing in it and writes nothing to it.
 
 use std::fs;
-use std::io::{self, ErrorKind};
-use std::path::Path;
+use std::io;
+use std::os::unix::fs::symlink;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
 use glomer_checkers::input::history_in;
+use glomer_runtime::driver::NodeName;
 use hdrhistogram::Histogram;
 
 use super::attempt::Attempt;
 use super::options::TestOptions;
 use super::recorded_messages::{self, RecordedMessages};
+use super::stored_options::{self, CheckOptions};
 use super::test;
+use super::this_program::shell_command;
 use crate::drivers::logs::LOG;
 use crate::drivers::node_errors::NodeErrors;
-use crate::drivers::node_names;
 use crate::drivers::run::{Run, Timing};
 use crate::edn::Edn;
+use crate::engine::journal::Journal;
 use crate::engine::problem::Problem;
 use crate::faults;
 use crate::faults::plan::Plan;
-use crate::faults::schedule::Schedule;
-use crate::history::History;
+use crate::history::{History, OpType};
+use crate::objects::{self, Expected, Object};
+use crate::outcome::explanation::Explanation;
 use crate::outcome::results::{self, Results};
+use crate::outcome::verdicts::{WARNINGS, WHY};
 use crate::outcome::what_if;
-use crate::report::store::NODE_LOGS;
-use crate::report::store::SCHEDULE;
-use crate::report::stored;
-use crate::report::summary::RunSummary;
-use crate::verdict::Validity;
+use crate::report::events::{self, StoredFault};
+use crate::report::exports::JEPSEN_LOG;
+use crate::report::node_output::NodeOutput;
+use crate::report::store::{self, NODE_LOGS, SCHEDULE};
+use crate::report::summary::{RunSummary, parse_file, stored_verdict};
+use crate::report::{stand_in, stored};
+use crate::verdict::{Reason, Validity, Verdict};
 use crate::workloads::Workloads;
 
 /// A stored run, and what its page says of its options.
@@ -38,139 +48,426 @@ pub(super) struct StoredRun {
     pub(super) options: Vec<(String, String)>,
     /// The command that repeats the run; empty if it is not known.
     pub(super) replay: String,
+    /// The faults, if the run has them as events. Otherwise, they follow from the history.
+    pub(super) faults: Option<Vec<StoredFault>>,
 }
 
 /// Figures of the original run that do not follow from its files. Logs may lack errors of nodes.
 const MEASURED: [&str; 4] = ["net", "lateness", "clock", "node-errors"];
 
-/// Reads the run in `dir`, which any version of Glomer wrote, and checks it with today's checkers.
-///
-/// # Errors
-/// If a file is missing or damaged, or the command lacks the workload. The error names the file.
-pub(super) fn read(dir: &Path, workloads: &Workloads) -> io::Result<StoredRun> {
-    let file = dir.join(SCHEDULE);
-    let schedule = Schedule::open(&file)?;
-    let mut options = options_of(&schedule, &file, workloads)?;
-    options.use_recorded_delay(&schedule);
-    let is_of_test = options.program.is_empty();
-    // A test may have faults that the command lacks. The history shows them, too.
-    let mut known = schedule.clone();
-    known.faults.retain(|it| faults::named(&it.fault).is_ok());
-    let plan = options.replay(workloads, &Arc::new(known));
-    let plan = plan.map_err(io::Error::other)?;
-    let recorded = recorded_results(dir)?;
-    let summary = RunSummary::read(dir);
-    let mut run = Run {
-        node_errors: node_errors(dir, &plan)?,
-        problem: recorded.get("problem").map(Problem::of_results),
-        lacks_final_phase: summary
-            .lacks_final_phase
-            .unwrap_or(recorded.get("problem").is_some()),
-        timing: timing(&recorded),
-        schedule,
-        ..Run::recorded(History::open(history_in(dir)?)?, stored::journal(dir)?)
-    };
-    for reply in summary.missing_replies {
-        run.journal.add_missing_reply(reply);
-    }
-    if let Some(findings) = summary.findings {
-        options.rules = findings.restore(&mut run);
-    }
-    let mut attempt = Attempt::of(plan, run, options);
-    // The checks of a test cannot be repeated without its code.
-    for text in summary.objections {
-        attempt.object(Validity::of(&recorded).unwrap_or(Validity::False), text);
-    }
-    if let Some(remedy) = summary.remedy {
-        let mut changes = what_if::changes(&attempt.run).into_iter();
-        if let Some(found) = changes.find(|it| it.change.to_string() == remedy) {
-            let found = if is_of_test {
-                found
-            } else {
-                found.with_option()
-            };
-            found.explain(&mut attempt.results);
-        }
-    }
-    add_recorded(&mut attempt.results, &recorded);
-    Ok(StoredRun {
-        options: attempt.described(),
-        replay: match is_of_test {
-            true => summary.test_command.unwrap_or_default(),
-            false => attempt.command(Some(&file)),
-        },
-        attempt,
-    })
+/// Returns whether `dir` has the files of a run, also of one of Maelstrom or of a damaged one.
+pub(super) fn is_run(dir: &Path) -> bool {
+    let files = [
+        RunSummary::FILE,
+        SCHEDULE,
+        results::FILE,
+        "history.edn",
+        "history.jsonl",
+    ];
+    files.iter().any(|file| dir.join(file).is_file())
 }
 
-/// Returns the options with which the schedule in `file` was recorded.
+/// Reads the run in `dir`, which any version of Glomer, Maelstrom or another tool wrote, and checks it
+/// with today's checkers. Writes the logs and states of its nodes to `logs`, a new folder. `workload`
+/// is for a run that does not name its own.
 ///
 /// # Errors
-/// If the schedule has no command, or a wrong one.
-pub(super) fn options_of(
-    schedule: &Schedule,
-    file: &Path,
-    workloads: &Workloads,
-) -> io::Result<TestOptions> {
-    if !schedule.has_command() {
-        let text = format!(
-            "{}: \"arguments\" is missing, the command that created the run",
-            file.display()
-        );
-        return Err(io::Error::other(text));
-    }
-    test::options(&schedule.arguments, workloads)
-}
-
-/// Reads the run in `dir` that another tool recorded: a history, and the messages beside it.
-///
-/// # Errors
-/// As [`read`].
-pub(super) fn read_recorded(
+/// If a file is missing, cut, damaged or of a newer version. The error names the file.
+pub(super) fn read(
     dir: &Path,
-    workload: &str,
+    workload: Option<&str>,
     workloads: &Workloads,
+    logs: &Path,
 ) -> io::Result<StoredRun> {
-    let RecordedMessages { journal, nodes } = recorded_messages::read(dir)?;
-    let words = ["test", "-w", workload];
-    let options = test::options(&words.map(str::to_owned), workloads)?;
-    let workload = workloads.get(workload).map_err(io::Error::other)?;
-    let mut plan = Plan::of(workload.clone(), 0);
-    plan.setting.nodes = nodes;
+    store::make_dir(logs)?;
+    let folder = Folder {
+        dir,
+        workloads,
+        logs,
+    };
+    let mut run = match RunSummary::open(dir)? {
+        Some(summary) if summary.glomer.is_some() && summary.case.is_none() => {
+            folder.read_unscheduled(summary)?
+        }
+        Some(summary) => folder.read_scheduled(summary)?,
+        None if dir.join(events::FILE).exists() => {
+            return Err(store::missing(dir, RunSummary::FILE));
+        }
+        None if dir.join(SCHEDULE).exists() => {
+            let run = folder.read_scheduled(RunSummary::default())?;
+            // Only the first versions had no such file. It has the objections of a test.
+            if stored_verdict(dir)? > Some(run.attempt.validity()) {
+                return Err(store::missing(dir, RunSummary::FILE));
+            }
+            run
+        }
+        None => folder.read_history(workload)?,
+    };
+    let stored = RunSummary::read(dir);
+    let today = run.attempt.validity().to_string();
+    let warning = match (stored.verdict, stored.reason) {
+        (Some(then), reason) if then != today => {
+            let reason = reason.map(|it| format!(" ({it})")).unwrap_or_default();
+            format!(
+                "This run was {then} when it was stored{reason}, and is {today} by today's checkers."
+            )
+        }
+        (None, Some(error)) => format!("The stored verdict is not known: {error}"),
+        _ => return Ok(run),
+    };
+    warn(&mut run.attempt.results, warning);
+    Ok(run)
+}
+
+/// The folder of a run, and what is needed to read it.
+struct Folder<'a> {
+    dir: &'a Path,
+    workloads: &'a Workloads,
+    /// The new folder for the logs and states.
+    logs: &'a Path,
+}
+
+impl Folder<'_> {
+    /// Reads a run of the command or of a `Test`.
+    fn read_scheduled(&self, mut summary: RunSummary) -> io::Result<StoredRun> {
+        let (dir, file) = (self.dir, self.dir.join(SCHEDULE));
+        let schedule = stored_options::schedule(dir)?;
+        let recorded = self.results()?;
+        let history = self.whole_history(&summary, &recorded)?;
+        let is_known = self.workloads.get(&schedule.workload).is_ok();
+        let mut workloads = self.workloads.clone();
+        if !is_known {
+            let verdict = recorded_verdict(&recorded, &summary);
+            workloads.add(stand_in::workload(&schedule.workload, verdict));
+        }
+        let mut options = stored_options::of_run(dir, &schedule, &workloads)?;
+        options.use_recorded_delay(&schedule);
+        options.schedule = Some(file.clone());
+        let is_of_test = options.program.is_empty();
+        // A test may have faults that the command lacks. The history shows them, too.
+        let mut known = schedule.clone();
+        known
+            .faults
+            .retain(|it| faults::replayed(&it.fault).is_ok());
+        let plan = options.replay(&workloads, &Arc::new(known));
+        let plan = plan.map_err(io::Error::other)?;
+        let (journal, faults) = match summary.glomer {
+            Some(_) => {
+                events::read(dir, self.logs).map(|(journal, faults)| (journal, Some(faults)))?
+            }
+            None => (self.read_page(&plan.setting.nodes)?, None),
+        };
+        let mut run = Run {
+            node_errors: self.add_logs(&plan.setting.nodes)?,
+            problem: recorded.get("problem").map(Problem::of_results),
+            lacks_final_phase: summary
+                .lacks_final_phase
+                .unwrap_or(recorded.get("problem").is_some()),
+            timing: timing(&recorded),
+            schedule,
+            ..Run::recorded(history, journal)
+        };
+        for reply in &summary.missing_replies {
+            run.journal.add_missing_reply(reply.clone());
+        }
+        if let Some(findings) = summary.findings.take() {
+            options.rules = findings.restore(&mut run);
+        }
+        let mut attempt = Attempt::of(plan, run, options);
+        // The checks of a test cannot be repeated without its code.
+        for text in &summary.objections {
+            let validity = Validity::of(&recorded).unwrap_or(Validity::False);
+            attempt.object(validity, text.clone());
+        }
+        if let Some(remedy) = &summary.remedy {
+            let mut changes = what_if::changes(&attempt.run).into_iter();
+            if let Some(found) = changes.find(|it| it.change.to_string() == *remedy) {
+                let found = if is_of_test {
+                    found
+                } else {
+                    found.with_option()
+                };
+                found.explain(&mut attempt.results);
+            }
+        }
+        add_recorded(&mut attempt.results, &recorded);
+        if !is_known {
+            keep_results(&mut attempt, &recorded, &summary);
+            let warning = format!(
+                "This command lacks the workload {}, so it shows the stored results. To check the run \
+                 again, type `cargo glomer` in the crate of the workload.",
+                attempt.plan.workload
+            );
+            warn(&mut attempt.results, warning);
+        }
+        Ok(StoredRun {
+            options: attempt.described(),
+            replay: match is_of_test {
+                true => test_command(&summary),
+                false => attempt.command(Some(&file)),
+            },
+            attempt,
+            faults,
+        })
+    }
+
+    /// Reads a run whose verdict cannot be computed again: that of a `Cluster` or of `glomer check`, or
+    /// one that has not ended.
+    fn read_unscheduled(&self, summary: RunSummary) -> io::Result<StoredRun> {
+        let recorded = self.results()?;
+        let history = self.whole_history(&summary, &recorded)?;
+        let (journal, faults) = events::read(self.dir, self.logs)?;
+        let run = Run {
+            node_errors: self.add_logs(&summary.node_names)?,
+            ..Run::recorded(history, journal)
+        };
+        let name = summary.workload.as_deref().unwrap_or_default();
+        let mut workloads = self.workloads.clone();
+        if workloads.get(name).is_err() {
+            workloads.add(stand_in::workload(
+                name,
+                recorded_verdict(&recorded, &summary),
+            ));
+        }
+        let words = ["test".to_owned(), format!("--workload={name}")];
+        let options = test::options(&words, &workloads)?;
+        let mut plan = plan_of_history(&options, &workloads, &summary.node_names)?;
+        plan.seed = summary.seed.unwrap_or_default();
+        let mut attempt = Attempt::of(plan, run, options);
+        keep_results(&mut attempt, &recorded, &summary);
+        let nodes = summary
+            .nodes
+            .map(|count| ("nodes".to_owned(), count.to_string()));
+        let clock = summary
+            .clock
+            .clone()
+            .map(|clock| ("clock".to_owned(), clock));
+        Ok(StoredRun {
+            attempt,
+            replay: test_command(&summary),
+            options: nodes
+                .into_iter()
+                .chain(clock)
+                .chain(summary.options)
+                .collect(),
+            faults: Some(faults),
+        })
+    }
+
+    /// Reads a run of Maelstrom or of another tool: a history, and perhaps messages and logs.
+    fn read_history(&self, workload: Option<&str>) -> io::Result<StoredRun> {
+        let dir = self.dir;
+        let file = history_in(dir)
+            .ok()
+            .filter(|file| file.parent() == Some(dir));
+        let file = file.ok_or_else(|| {
+            io::Error::other(format!(
+                "{}: not the folder of a run, since it has neither {SCHEDULE} nor a history such as \
+                 history.edn. For a single file, use `glomer check FILE --report DIR`",
+                dir.display()
+            ))
+        })?;
+        let history = self.history(&file)?;
+        let stored = CheckOptions::of_folder(dir)?;
+        let has_messages = store::has_file(dir, recorded_messages::FILE)?;
+        let parent = dir.canonicalize()?;
+        let parent = parent.parent().and_then(|it| it.file_name()?.to_str());
+        let guessed = objects::guess(&history).map(str::to_owned);
+        let name = workload
+            .or(stored.workload.as_deref())
+            .or(parent.filter(|name| self.workloads.get(name).is_ok()))
+            // The messages of a tool may be those of a workload that only resembles a known one.
+            .or(guessed.as_deref().filter(|_| !has_messages));
+        let name = name.ok_or_else(|| {
+            io::Error::other(format!(
+                "{}: name the workload of this run with -w",
+                dir.display()
+            ))
+        })?;
+        let mut workloads = self.workloads.clone();
+        if let (Err(_), Ok(object)) = (workloads.get(name), Object::named(name)) {
+            let mut expected = Expected::default();
+            if let Some(models) = &stored.consistency_models {
+                expected.consistency_models.clone_from(models);
+            }
+            workloads.add(stand_in::workload(name, object.check(&history, &expected)));
+        }
+        workloads.get(name).map_err(io::Error::other)?;
+        let words = [
+            vec!["test".to_owned(), format!("--workload={name}")],
+            stored.to_args(),
+        ];
+        let options = test::options(&words.concat(), &workloads)?;
+        let RecordedMessages { mut journal, nodes } = match has_messages {
+            true => recorded_messages::read(dir)?,
+            false => RecordedMessages {
+                journal: Journal::default(),
+                nodes: self.nodes_with_logs(),
+            },
+        };
+        if !has_messages && stored::has_messages(dir) {
+            journal = stored::journal(dir)?;
+        }
+        let mut described = vec![("workload".to_owned(), name.to_owned())];
+        if !nodes.is_empty() {
+            described.push(("nodes".to_owned(), nodes.len().to_string()));
+        }
+        for option in stored.to_args().chunks_exact(2) {
+            described.push((
+                option[0].trim_start_matches('-').to_owned(),
+                option[1].clone(),
+            ));
+        }
+        let run = Run {
+            node_errors: self.add_logs(&nodes)?,
+            ..Run::recorded(history, journal)
+        };
+        let plan = plan_of_history(&options, &workloads, &nodes)?;
+        Ok(StoredRun {
+            attempt: Attempt::of(plan, run, options),
+            options: described,
+            replay: String::new(),
+            faults: None,
+        })
+    }
+
+    /// Reads the results that the run had when it was stored.
+    fn results(&self) -> io::Result<Edn> {
+        let parse = |text: &str| results::validity(text).and_then(|_| Edn::from_json(text));
+        let results = parse_file(self.dir, results::FILE, parse)?;
+        results.ok_or_else(|| store::missing(self.dir, results::FILE))
+    }
+
+    fn history(&self, file: &Path) -> io::Result<History> {
+        store::has_file(self.dir, file.file_name().unwrap_or_default())?;
+        History::open(file)
+    }
+
+    /// Reads the history of a run of Glomer, which must have the size that other files state.
+    fn whole_history(&self, summary: &RunSummary, recorded: &Edn) -> io::Result<History> {
+        let is_own =
+            |file: &PathBuf| file.parent() == Some(self.dir) && !file.ends_with(JEPSEN_LOG);
+        let file = history_in(self.dir).ok().filter(is_own);
+        let file = file.ok_or_else(|| store::missing(self.dir, "history.edn"))?;
+        let history = match summary.entries {
+            // Readers of histories take an empty file for a mistake.
+            Some(0) => History(Vec::new()),
+            _ => self.history(&file)?,
+        };
+        let counted = recorded
+            .get("stats")
+            .and_then(|it| it.get("count")?.as_int());
+        let completed = history
+            .client_ops()
+            .filter(|op| op.kind != OpType::Invoke)
+            .count();
+        let (what, found, other, stated) = match (summary.entries, counted) {
+            (Some(stated), _) => ("entries", history.0.len(), RunSummary::FILE, stated as i64),
+            (None, Some(stated)) => ("completed operations", completed, results::FILE, stated),
+            (None, None) => return Ok(history),
+        };
+        if found as i64 == stated {
+            return Ok(history);
+        }
+        let verdict = Validity::of(recorded).unwrap_or(Validity::Unknown);
+        Err(io::Error::other(format!(
+            "{}: the file is cut or changed: it has {found} {what}, but {other} counts {stated}. The \
+             stored verdict is {verdict}",
+            file.display()
+        )))
+    }
+
+    /// Reads the messages, logs and states of a run that an earlier version stored without events.
+    fn read_page(&self, nodes: &[String]) -> io::Result<Journal> {
+        let journal = stored::journal(self.dir)?;
+        // Some versions stored the times of log lines only in the page.
+        let times = stored::log_times(self.dir)?;
+        for node in node_names(nodes) {
+            let mut output = NodeOutput::read(self.dir, Path::new(NODE_LOGS), &node)?;
+            if let Some((_, times)) = times.iter().find(|(name, _)| name == node.as_str()) {
+                output.add_times(times);
+            }
+            output.write(self.logs, &node)?;
+        }
+        Ok(journal)
+    }
+
+    /// Links the logs that are not events, such as large ones. Returns the errors in all logs.
+    fn add_logs(&self, nodes: &[String]) -> io::Result<NodeErrors> {
+        let mut errors = NodeErrors::default();
+        for node in node_names(nodes) {
+            let (log, stored) = (
+                node.file(self.logs, LOG),
+                node.file(Path::new(NODE_LOGS), LOG),
+            );
+            if !log.exists() && store::has_file(self.dir, &stored)? {
+                symlink(self.dir.join(stored).canonicalize()?, &log)?;
+            }
+            errors.read(node.as_str(), &log)?;
+        }
+        Ok(errors)
+    }
+
+    /// Returns the names of the nodes that have a log.
+    fn nodes_with_logs(&self) -> Vec<String> {
+        let files = fs::read_dir(self.dir.join(NODE_LOGS))
+            .into_iter()
+            .flatten()
+            .flatten();
+        let names = files.filter_map(|file| {
+            let name = file.file_name().into_string().ok()?;
+            let name = name.strip_suffix(LOG)?.strip_suffix('.')?;
+            NodeName::of_test(&[name]).is_ok().then(|| name.to_owned())
+        });
+        let mut names: Vec<String> = names.collect();
+        names.sort();
+        names
+    }
+}
+
+/// Returns the names that files can have.
+fn node_names(nodes: &[String]) -> impl Iterator<Item = NodeName> {
+    nodes.iter().filter_map(|name| name.parse().ok())
+}
+
+/// Returns the plan for the check of a history without a schedule.
+fn plan_of_history(
+    options: &TestOptions,
+    workloads: &Workloads,
+    nodes: &[String],
+) -> io::Result<Plan> {
+    let workload = workloads.get(&options.workload).map_err(io::Error::other)?;
+    let mut plan = Plan::of(workload.clone(), 1);
+    if !nodes.is_empty() {
+        plan.setting.nodes = nodes.to_vec();
+    }
     // A history does not say which process sent its requests to which node.
     plan.setting.concurrency = 0;
-    let described = [
-        ("workload", workload.name().to_owned()),
-        ("nodes", plan.setting.nodes.len().to_string()),
-    ];
-    let run = Run::recorded(History::open(history_in(dir)?)?, journal);
-    Ok(StoredRun {
-        attempt: Attempt::of(plan, run, options),
-        options: described
-            .map(|(name, value)| (name.to_owned(), value))
-            .to_vec(),
-        replay: String::new(),
-    })
+    plan.setting
+        .consistency_models
+        .clone_from(&options.consistency_models);
+
+    Ok(plan)
 }
 
-/// Reads the results that the run had when it was stored.
-fn recorded_results(dir: &Path) -> io::Result<Edn> {
-    let file = dir.join(results::FILE);
-    match fs::read_to_string(&file) {
-        Ok(text) => results::validity(&text)
-            .and_then(|_| Edn::from_json(&text))
-            .map_err(|error| io::Error::other(format!("{}: {error}", file.display()))),
-        Err(error) if error.kind() == ErrorKind::NotFound => Ok(Edn::Map(Vec::new())),
-        Err(error) => Err(error),
+/// Returns the stored command of a test with each word quoted. Returns an empty text for anything else.
+fn test_command(summary: &RunSummary) -> String {
+    let words = summary.test_command.as_deref().and_then(shlex::split);
+    let words = words.unwrap_or_default();
+    let mut quoted = Vec::new();
+    for (place, word) in words.iter().enumerate() {
+        match word.split_once('=') {
+            Some((name @ ("GLOMER_SEED" | "GLOMER_WHAT_IF"), value)) => {
+                quoted.push(format!("{name}={}", shell_command(&[value.to_owned()])));
+            }
+            _ if words[place..].starts_with(&["cargo", "test"].map(str::to_owned)) => {
+                quoted.push(shell_command(&words[place..]));
+                return quoted.join(" ");
+            }
+            _ => break,
+        }
     }
-}
-
-fn node_errors(dir: &Path, plan: &Plan) -> io::Result<NodeErrors> {
-    let mut errors = NodeErrors::default();
-    for node in node_names(plan)? {
-        errors.read(node.as_str(), &node.file(&dir.join(NODE_LOGS), LOG))?;
-    }
-    Ok(errors)
+    String::new()
 }
 
 fn timing(recorded: &Edn) -> Timing {
@@ -190,6 +487,42 @@ fn timing(recorded: &Edn) -> Timing {
     }
 }
 
+/// Returns the items of the list under a key.
+fn items<'a>(map: &'a Edn, key: &str) -> impl Iterator<Item = &'a Edn> + use<'a> {
+    map.get(key)
+        .and_then(Edn::as_seq)
+        .unwrap_or_default()
+        .iter()
+}
+
+/// Returns the verdict and the reasons in stored results.
+fn recorded_verdict(recorded: &Edn, summary: &RunSummary) -> Verdict {
+    let mut verdict = Verdict::new(Validity::of(recorded).unwrap_or(Validity::Unknown));
+    for (place, stored) in items(recorded, WHY).enumerate() {
+        let mut reason = Reason::new(stored.get("what").and_then(Edn::name).unwrap_or_default());
+        let operations = items(stored, "operations");
+        let mut operations = operations.filter_map(|it| usize::try_from(it.as_int()?).ok());
+        for line in items(stored, "because").filter_map(Edn::name) {
+            reason = reason.because(line, operations.by_ref().collect::<Vec<_>>());
+        }
+        reason.mark(summary.marked.get(place).into_iter().flatten().copied());
+        verdict = verdict.because(reason);
+    }
+    verdict
+}
+
+/// Replaces the results of a run with the stored ones.
+fn keep_results(attempt: &mut Attempt, recorded: &Edn, summary: &RunSummary) {
+    let verdict = recorded_verdict(recorded, summary);
+    let results = &mut attempt.results;
+    results.map = recorded.clone();
+    results.map.remove("version");
+    results.why = Explanation::of_history([("workload", &verdict)]);
+    let warnings = items(recorded, WARNINGS).filter_map(Edn::name);
+    results.warnings = warnings.map(str::to_owned).collect();
+    attempt.set_validity(verdict.validity());
+}
+
 /// Adds the measured figures and the warnings of the original run.
 fn add_recorded(results: &mut Results, recorded: &Edn) {
     for key in MEASURED {
@@ -197,17 +530,18 @@ fn add_recorded(results: &mut Results, recorded: &Edn) {
             results.map.insert(key, figures.clone());
         }
     }
-    let warnings = recorded.get("warnings").and_then(Edn::as_seq);
-    let warnings = warnings.unwrap_or_default().iter().filter_map(Edn::name);
-    let mut warnings: Vec<String> = warnings.map(str::to_owned).collect();
-    for warning in std::mem::take(&mut results.warnings) {
-        if !warnings.contains(&warning) {
-            warnings.push(warning);
-        }
+    let today = std::mem::take(&mut results.warnings);
+    let stored = items(recorded, WARNINGS).filter_map(Edn::name);
+    for warning in stored.map(str::to_owned).chain(today) {
+        warn(results, warning);
     }
-    if !warnings.is_empty() {
-        let shown = Edn::vector(warnings.iter().map(String::as_str));
-        results.map.insert("warnings", shown);
+}
+
+/// Adds a warning, unless the results have it.
+pub(super) fn warn(results: &mut Results, warning: String) {
+    if !results.warnings.contains(&warning) {
+        results.warnings.push(warning);
     }
-    results.warnings = warnings;
+    let shown = Edn::vector(results.warnings.iter().map(String::as_str));
+    results.map.insert(WARNINGS, shown);
 }

@@ -17,8 +17,13 @@ pub(super) fn this_program() -> Vec<String> {
 
 /// Returns the words as a command for a shell.
 pub(super) fn shell_command(words: &[String]) -> String {
-    let quoted = shlex::try_join(words.iter().map(String::as_str));
-    quoted.unwrap_or_else(|_| words.join(" "))
+    // No quoting keeps a control character from acting on the terminal.
+    let is_unsafe = |c: char| c.is_control() && !matches!(c, '\n' | '\t');
+    let words: Vec<String> = words
+        .iter()
+        .map(|it| it.replace(is_unsafe, "\u{fffd}"))
+        .collect();
+    shlex::try_join(words.iter().map(String::as_str)).expect("only NUL cannot be quoted")
 }
 
 /// Returns whether the alias `cargo glomer` runs this program. In Glomer's repository, the alias

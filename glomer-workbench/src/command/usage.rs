@@ -1,6 +1,7 @@
 //! Corrects mistakes in the arguments of the command.
 
 use std::env;
+use std::ffi::OsString;
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 
@@ -38,6 +39,58 @@ fn wrong_dash(arg: &str) -> Option<String> {
     ))
 }
 
+/// Moves the bare words among the options of `glomer test` behind `--`, since Maelstrom passes such
+/// words to the node. `words` has the whole command line. Returns the moved words.
+pub(super) fn move_node_arguments(
+    words: &mut Vec<OsString>,
+    grammar: &clap::Command,
+) -> Vec<String> {
+    let text = |word: &OsString| word.to_string_lossy().into_owned();
+    let test = grammar.find_subcommand("test");
+    let is_test = words.get(1).is_some_and(|word| word == "test");
+    let Some(test) =
+        test.filter(|_| is_test && words.iter().any(|word| selects_program(&text(word))))
+    else {
+        return Vec::new();
+    };
+    let needs_value = |word: &str| {
+        let mut options = test
+            .get_arguments()
+            .filter(|arg| arg.get_action().takes_values());
+        options.any(|arg| match word.strip_prefix("--") {
+            Some(long) => {
+                arg.get_long() == Some(long)
+                    || arg.get_all_aliases().unwrap_or_default().contains(&long)
+            }
+            // Short flags may stand before it, as in `-qw`.
+            None => arg
+                .get_short()
+                .is_some_and(|short| word.trim_start_matches(['-', 'q']) == short.to_string()),
+        })
+    };
+    let (mut place, mut bare) = (2, Vec::new());
+    while let Some(word) = words.get(place).map(text).filter(|word| word != "--") {
+        match word.starts_with('-') {
+            true => place += 1 + usize::from(needs_value(&word)),
+            false => bare.push(words.remove(place)),
+        }
+    }
+    let moved: Vec<String> = bare.iter().map(text).collect();
+    // The last option may lack its value, which is an error of its own.
+    if !bare.is_empty() && place <= words.len() {
+        if place == words.len() {
+            words.push("--".into());
+        }
+        words.splice(place + 1..place + 1, bare);
+    }
+    moved
+}
+
+fn selects_program(word: &str) -> bool {
+    let options = ["--bin", "--package", "--example"];
+    options.iter().any(|option| word.starts_with(option))
+}
+
 /// Returns the command that the user meant by a program without `--bin`, as in `glomer challenge 3c
 /// ./node`.
 pub(super) fn with_bin(error: &clap::Error) -> Option<String> {
@@ -46,13 +99,9 @@ pub(super) fn with_bin(error: &clap::Error) -> Option<String> {
     };
     let mut words: Vec<String> = env::args().skip(1).collect();
     let is_unknown = error.kind() == ErrorKind::UnknownArgument && !program.starts_with('-');
-    let selects_program = |word: &String| {
-        let options = ["--bin", "--package", "--example"];
-        options.iter().any(|option| word.starts_with(option))
-    };
     if !is_unknown
         || !matches!(words.first()?.as_str(), "test" | "challenge")
-        || words.iter().any(selects_program)
+        || words.iter().any(|word| selects_program(word))
     {
         return None;
     }

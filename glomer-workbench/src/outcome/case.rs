@@ -97,6 +97,12 @@ impl Case<'_> {
         command.into_iter().chain(options).collect()
     }
 
+    /// Returns the settings that a schedule lacks, by the names of their options, with exact values.
+    pub(crate) fn settings(&self) -> impl Iterator<Item = (String, String)> {
+        let conditions = self.conditions().into_iter();
+        conditions.map(|it| (it.name.to_owned(), it.value))
+    }
+
     /// Returns the line of Rust that replays a schedule, for a node with the state type `State`. Returns
     /// `None` for a workload of another crate.
     pub(crate) fn as_test(&self, schedule: &Path) -> Option<String> {
@@ -148,10 +154,12 @@ impl Case<'_> {
 
     fn of_network(&self, add: &mut Add<'_>) {
         let plan = self.plan;
-        // The option takes whole milliseconds.
-        let (mean, shape) = (millis(plan.latency.mean()).ceil(), plan.latency.shape());
+        let (mean, shape) = (millis(plan.latency.mean()), plan.latency.shape());
         if mean > 0.0 {
-            let code = format!("Latency::{shape}(ms({mean}))");
+            let code = match mean.fract() == 0.0 {
+                true => format!("Latency::{shape}(ms({mean}))"),
+                false => format!("Latency::{shape}({})", duration(plan.latency.mean())),
+            };
             add("latency", mean.to_string(), Some(code));
             add("latency-dist", shape.to_owned(), None);
         }

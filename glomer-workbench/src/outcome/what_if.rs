@@ -19,7 +19,9 @@ impl SavingChange {
     /// Adds the option that tries the change, for a run of the command.
     #[cfg(feature = "command")]
     pub(crate) fn with_option(mut self) -> SavingChange {
-        self.sentence += &format!(" Try it: --what-if {}", self.change);
+        let change = self.change.to_string();
+        let word = shlex::try_quote(&change).expect("the name of a node has no NUL");
+        self.sentence += &format!(" Try it: --what-if {word}");
         self
     }
 

@@ -3,10 +3,12 @@
 
 pub mod compare;
 mod edn_view;
-mod exports;
+pub(crate) mod events;
+pub(crate) mod exports;
 mod lamport;
 mod latency;
 mod legend;
+pub(crate) mod node_output;
 mod of_run;
 mod operations;
 mod page;
@@ -14,6 +16,7 @@ mod playback;
 mod plot;
 mod rate;
 mod screen;
+pub(crate) mod stand_in;
 pub mod store;
 pub mod stored;
 pub(crate) mod summary;
@@ -31,6 +34,7 @@ use crate::outcome::results::{Ending, Results};
 use crate::workloads::AnyWorkload;
 
 pub(crate) use self::of_run::logs_of;
+pub(crate) use self::text::address;
 
 /// Styles of all pages.
 pub(crate) const STYLE: &str = include_str!("page.css");
@@ -154,6 +158,7 @@ fn write_files(
 /// # Errors
 /// If the page cannot be read or written.
 pub fn link_smallest(dir: &Path, size: &str) -> io::Result<()> {
+    let size = maud::html! { (size) }.into_string();
     add_link(
         dir,
         &format!(
@@ -168,10 +173,12 @@ pub fn link_smallest(dir: &Path, size: &str) -> io::Result<()> {
 }
 
 /// Puts a paragraph with a link at the start of the page in `dir`.
-fn add_link(dir: &Path, link: &str) -> io::Result<()> {
+pub(crate) fn add_link(dir: &Path, link: &str) -> io::Result<()> {
     const MAIN: &str = "<main>";
     let page = dir.join("index.html");
-    let html = std::fs::read_to_string(&page)?;
+    let Some(html) = store::read(dir, "index.html")? else {
+        return Ok(());
+    };
     // Remove the link of an earlier run.
     let Some((head, rest)) = html.split_once(MAIN) else {
         return Ok(());
@@ -181,34 +188,4 @@ fn add_link(dir: &Path, link: &str) -> io::Result<()> {
         None => rest,
     };
     store::write(&page, &format!("{head}{MAIN}{link}{rest}"))
-}
-
-/// Returns whether this version of Glomer wrote a page: it has today's scripts.
-pub(crate) fn is_current(page: &str) -> bool {
-    [
-        screen::SCRIPT,
-        lamport::READER,
-        lamport::SCRIPT,
-        playback::SCRIPT,
-        screen::START,
-    ]
-    .iter()
-    .all(|script| page.contains(script))
-}
-
-/// Copies the links to related runs from the page in `from` to the one in `to`, a folder within
-/// `from`.
-///
-/// # Errors
-/// If a page cannot be read or written.
-pub(crate) fn copy_links(from: &Path, to: &Path) -> io::Result<()> {
-    let html = std::fs::read_to_string(from.join("index.html"))?;
-    let links = html.split_once("<main>").and_then(|(_, rest)| {
-        let (links, _) = rest.split_once("<section")?;
-        Some(links.replace("href=\"", "href=\"../"))
-    });
-    match links {
-        Some(links) if !links.is_empty() => add_link(to, &links),
-        _ => Ok(()),
-    }
 }

@@ -24,8 +24,8 @@ pub struct RunDir {
 }
 
 impl RunDir {
-    /// Creates the directory of a run that starts at this time. Makes `<root>/latest` and
-    /// `<root>/<workload>/latest` point to it.
+    /// Creates the directory of a run that starts at this time. Makes `<root>/latest`,
+    /// `<root>/<workload>/latest` and, as Maelstrom does, `<root>/current` point to it.
     ///
     /// # Errors
     /// If the file system refuses. The error names the file.
@@ -53,6 +53,7 @@ impl RunDir {
         for (link, target) in [
             (parent.join("latest"), Path::new(&name)),
             (root.join("latest"), &Path::new(workload).join(&name)),
+            (root.join("current"), &Path::new(workload).join(&name)),
         ] {
             replace_link(&link, target).map_err(named(&link))?;
         }
@@ -70,6 +71,13 @@ impl RunDir {
         }
         fs::create_dir(&path).map_err(named(&path))?;
         Ok(RunDir { path })
+    }
+
+    /// Returns an existing directory.
+    pub(crate) fn at(path: &Path) -> RunDir {
+        RunDir {
+            path: path.to_owned(),
+        }
     }
 
     /// Returns the path of the directory.
@@ -104,7 +112,7 @@ impl RunDir {
     }
 }
 
-/// Writes a whole file, or no file.
+/// Writes a whole file, or no file. Replaces a symbolic link instead of following it.
 ///
 /// # Errors
 /// If the file system refuses, for example because it is full. The error names the file.
@@ -112,11 +120,14 @@ pub(crate) fn write(path: &Path, contents: &str) -> io::Result<()> {
     write_with(path, |file| file.write_all(contents.as_bytes()))
 }
 
-fn write_with(
+/// Writes a file like [`write`], piece by piece.
+pub(crate) fn write_with(
     path: &Path,
     fill: impl FnOnce(&mut BufWriter<File>) -> io::Result<()>,
 ) -> io::Result<()> {
-    let written = File::create(path).and_then(|file| {
+    // If this fails although the file exists, so does the next step.
+    let _ = fs::remove_file(path);
+    let written = File::create_new(path).and_then(|file| {
         let mut file = BufWriter::new(file);
         fill(&mut file)?;
         file.flush()
@@ -136,8 +147,45 @@ pub(crate) fn make_dir(path: &Path) -> io::Result<()> {
     fs::create_dir_all(path).map_err(named(path))
 }
 
+/// Returns whether the run in `dir` has a file with this relative path.
+///
+/// # Errors
+/// If the file is a pipe or a device, or a link leads out of `dir`: the folder of another person must
+/// neither block a reader nor bring the user's own files into a page.
+pub(crate) fn has_file(dir: &Path, name: impl AsRef<Path>) -> io::Result<bool> {
+    let path = dir.join(name);
+    let file = match path.canonicalize() {
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(false),
+        file => file.map_err(named(&path))?,
+    };
+    let problem = if !file.starts_with(dir.join(".").canonicalize().map_err(named(dir))?) {
+        "a link leads out of the folder of the run; replace the link with a copy"
+    } else if !file.is_file() {
+        "not a regular file"
+    } else {
+        return Ok(true);
+    };
+    Err(named(&path)(io::Error::other(problem)))
+}
+
+/// Reads a file of the run in `dir`. Returns `None` if it does not exist.
+///
+/// # Errors
+/// If it cannot be read, and as [`has_file`]. The error names the file.
+pub(crate) fn read(dir: &Path, name: impl AsRef<Path>) -> io::Result<Option<String>> {
+    let path = dir.join(&name);
+    let read = || fs::read_to_string(&path).map_err(named(&path));
+    has_file(dir, name)?.then(read).transpose()
+}
+
+/// Returns the error for a file that the run in `dir` needs and lacks.
+pub(crate) fn missing(dir: &Path, name: &str) -> io::Error {
+    let text = "the file is missing; copy the whole folder of the run";
+    named(&dir.join(name))(io::Error::new(ErrorKind::NotFound, text))
+}
+
 /// Adds the name of the file to an error.
-fn named(path: &Path) -> impl Fn(io::Error) -> io::Error {
+pub(crate) fn named(path: &Path) -> impl Fn(io::Error) -> io::Error + use<> {
     let path = path.display().to_string();
     move |error| io::Error::new(error.kind(), format!("{path}: {error}"))
 }
@@ -168,7 +216,7 @@ mod tests {
         assert_eq!(name(&first), "20251122T073700.500+0100");
         assert_eq!(name(&second), "20251122T073700.501+0100");
         second.write("results.edn", "{}").unwrap();
-        for latest in ["latest", "echo/latest"] {
+        for latest in ["latest", "echo/latest", "current"] {
             let file = root.path().join(latest).join("results.edn");
             assert_eq!(fs::read_to_string(file).unwrap(), "{}");
         }

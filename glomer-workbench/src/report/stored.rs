@@ -1,7 +1,7 @@
-//! Reads the data of stored pages, in every version of their format.
+//! Reads the data in pages, in every version of their format. Runs without a file of
+//! [events](super::events) have their messages nowhere else.
 
 use std::collections::BTreeMap;
-use std::fs;
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
@@ -9,7 +9,7 @@ use std::sync::Arc;
 use glomer_runtime::sim::Dropped;
 use serde::Deserialize;
 
-use super::lamport;
+use super::{lamport, store};
 use crate::engine::journal::{EventKind, Journal, NetEvent};
 
 /// The start of the messages on a page.
@@ -63,6 +63,11 @@ pub(super) fn data<'a>(page: &'a str, name: &str) -> Option<&'a str> {
     Some(rest.split_once("</script>")?.0)
 }
 
+/// Returns whether `dir` has a page of Glomer with messages.
+pub(crate) fn has_messages(dir: &Path) -> bool {
+    read(dir, "index.html").is_ok_and(|page| data(&page, "messages-head").is_some())
+}
+
 /// Reads the messages of the run in `dir` from its page and the files beside it. The page leaves out
 /// `init` and its reply.
 ///
@@ -97,7 +102,7 @@ pub(super) struct StoredEvents {
 /// As [`journal`].
 pub(super) fn events(dir: &Path) -> io::Result<StoredEvents> {
     let file = dir.join("index.html");
-    let page = read(&file)?;
+    let page = read(dir, "index.html")?;
     let damaged = |file: &Path, why: &str| {
         let text = format!("{}: the messages cannot be read: {why}", file.display());
         io::Error::other(text)
@@ -110,13 +115,14 @@ pub(super) fn events(dir: &Path) -> io::Result<StoredEvents> {
     let names: Vec<Arc<str>> = head.names.iter().map(|name| (&**name).into()).collect();
     let mut events = BTreeMap::new();
     for number in (0..head.starts.len()).filter(|number| !head.missing.contains(number)) {
-        let beside = dir.join("messages").join(format!("{number}.js"));
+        let name = format!("messages/{number}.js");
+        let beside = dir.join(&name);
         let (file, texts) = match number {
             0 => {
                 let part = serde_json::from_str(of_page("messages-part")?);
                 (&file, part.map_err(|error| error.to_string()))
             }
-            _ => (&beside, part(&read(&beside)?)),
+            _ => (&beside, part(&read(dir, &name)?)),
         };
         texts
             .and_then(|texts| add_events(&mut events, &names, texts))
@@ -146,7 +152,7 @@ struct SceneLog {
 /// # Errors
 /// If the page cannot be read.
 pub fn log_times(dir: &Path) -> io::Result<Vec<(String, Vec<i64>)>> {
-    let page = read(&dir.join("index.html"))?;
+    let page = read(dir, "index.html")?;
     let scene = data(&page, "scene").and_then(|scene| serde_json::from_str(scene).ok());
     let Scene { logs } = scene.unwrap_or_default();
     let logs = logs.into_iter().map(|log| {
@@ -156,9 +162,8 @@ pub fn log_times(dir: &Path) -> io::Result<Vec<(String, Vec<i64>)>> {
     Ok(logs.collect())
 }
 
-fn read(file: &Path) -> io::Result<String> {
-    fs::read_to_string(file)
-        .map_err(|error| io::Error::new(error.kind(), format!("{}: {error}", file.display())))
+fn read(dir: &Path, name: &str) -> io::Result<String> {
+    store::read(dir, name)?.ok_or_else(|| store::missing(dir, name))
 }
 
 /// Reads a file beside the page: `part(NUMBER,[…],VERSION)`.

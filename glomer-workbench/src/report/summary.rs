@@ -1,18 +1,19 @@
-//! The summary of a run in `run.json`. Lists of runs read it instead of the results and the
-//! schedule, which can be long.
+//! `run.json`: the settings and the verdict of a run. Lists of runs read it instead of the results and
+//! the schedule, which can be long.
 
-use std::fmt::Display;
-use std::fs;
-use std::io::{self, ErrorKind};
+use std::collections::BTreeMap;
+use std::io;
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
+use crate::edn::Edn;
 use crate::engine::journal::MissingReply;
+use crate::history::History;
 use crate::outcome::findings::Findings;
-use crate::outcome::results;
+use crate::outcome::results::{self, Results};
 use crate::outcome::tested::Tested;
-use crate::report::store::RunDir;
+use crate::report::store::{self, RunDir};
 use crate::verdict::Validity;
 use glomer_engine::version::{self, Versioned};
 
@@ -57,32 +58,105 @@ pub(crate) struct RunSummary {
     /// The command that repeats the run of a test.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) test_command: Option<String>,
+    /// Version of the Glomer that stored the run. Earlier versions stored neither it nor the fields
+    /// below, and no file of [events](super::events).
+    #[serde(default)]
+    pub(crate) glomer: Option<String>,
+    /// Name of the workload.
+    #[serde(default)]
+    pub(crate) workload: Option<String>,
+    /// What a replay needs besides the schedule. `None` for a run that has no schedule and cannot be
+    /// checked again, such as that of a `Cluster`.
+    #[serde(default)]
+    pub(crate) case: Option<StoredCase>,
+    /// Names of the nodes.
+    #[serde(default)]
+    pub(crate) node_names: Vec<String>,
+    /// Number of entries in the history, which shows whether its file is whole.
+    #[serde(default)]
+    pub(crate) entries: Option<usize>,
+    /// Warnings of the run.
+    #[serde(default)]
+    pub(crate) warnings: Vec<String>,
+    /// For each reason of the results, the numbers of the messages that it refers to.
+    #[serde(default)]
+    pub(crate) marked: Vec<Vec<u64>>,
+    /// Why the original of a run with changed messages differs from the run that was stored earlier.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) comparison_warning: Option<String>,
+}
+
+/// The settings and the programs of a run.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct StoredCase {
+    /// Exact values by the names of their options, such as `"latency": "0.3"`. Other options have
+    /// their defaults.
+    pub(crate) settings: BTreeMap<String, String>,
+    /// The program of the nodes, under `bin`, `package` or `example`. Empty for a test.
+    pub(crate) program: BTreeMap<String, String>,
+    /// Arguments of that program.
+    pub(crate) args: Vec<String>,
+    /// The program of `--always`.
+    pub(crate) always: Option<String>,
+    /// The changes of `--what-if`.
+    pub(crate) what_if: Vec<String>,
 }
 
 impl RunSummary {
-    const FILE: &str = "run.json";
+    pub(crate) const FILE: &str = "run.json";
     const VERSION: u64 = 1;
 
     /// Returns the summary of a run. `given` has the options that a list may show.
     pub(crate) fn of(tested: &Tested, mut given: Vec<(String, String)>) -> RunSummary {
         let (run, results, case) = (&tested.run, &tested.results, tested.case());
+        let nodes = &case.plan.setting.nodes;
         given.retain(|(name, _)| !SHOWN_ELSEWHERE.contains(&name.as_str()));
-        let end = run.history.0.last().map_or(0, |op| op.time);
         RunSummary {
-            verdict: Some(results.validity.to_string()),
             reason: reason(tested),
-            nodes: Some(case.plan.setting.nodes.len()),
             options: given,
             faults: case.faults().into_iter().map(str::to_owned).collect(),
             clock: Some(case.turn_latency.map_or("real", |_| "virtual").to_owned()),
             seed: Some(tested.seed),
-            seconds: Some(end as f64 / 1e9),
             lacks_final_phase: Some(run.lacks_final_phase),
             remedy: results.why.remedy.as_ref().map(ToString::to_string),
             missing_replies: run.journal.missing_replies().to_vec(),
             objections: tested.objections.clone(),
             findings: Some(Findings::of(tested)),
-            test_command: None,
+            case: Some(StoredCase {
+                settings: case.settings().collect(),
+                ..StoredCase::default()
+            }),
+            ..RunSummary::of_results(case.plan.workload.name(), nodes, &run.history, results)
+        }
+    }
+
+    /// Returns the summary of a run without a schedule.
+    pub(crate) fn of_results(
+        workload: &str,
+        nodes: &[String],
+        history: &History,
+        results: &Results,
+    ) -> RunSummary {
+        let reasons = results.why.reasons();
+        RunSummary {
+            reason: reasons.first().map(|it| it.headline().to_owned()),
+            nodes: Some(nodes.len()).filter(|count| *count > 0),
+            node_names: nodes.to_vec(),
+            warnings: results.warnings.clone(),
+            marked: reasons.iter().map(|it| it.messages().to_vec()).collect(),
+            ..RunSummary::of_history(workload, history, results.validity)
+        }
+    }
+
+    /// Returns the summary of a history.
+    pub(crate) fn of_history(workload: &str, history: &History, validity: Validity) -> RunSummary {
+        RunSummary {
+            verdict: Some(validity.to_string()),
+            seconds: Some(history.0.last().map_or(0, |op| op.time) as f64 / 1e9),
+            glomer: Some(env!("CARGO_PKG_VERSION").to_owned()),
+            workload: Some(workload.to_owned()),
+            entries: Some(history.0.len()),
+            ..RunSummary::default()
         }
     }
 
@@ -107,43 +181,62 @@ impl RunSummary {
         dir.write(Self::FILE, &json)
     }
 
-    /// Reads the summary of the run in `dir`. If `run.json` cannot be read, the verdict comes from
-    /// the results, and the reason has the error.
-    pub(crate) fn read(dir: &Path) -> RunSummary {
-        let summary = read(dir, Self::FILE, |json| {
+    /// Reads `run.json` in `dir`. Returns `None` if it does not exist.
+    ///
+    /// # Errors
+    /// If the file is damaged or of a newer version. The error names the file.
+    pub(crate) fn open(dir: &Path) -> io::Result<Option<RunSummary>> {
+        parse_file(dir, Self::FILE, |json| {
             version::check(json, Self::VERSION)?;
             serde_json::from_str(json)
-        });
-        let error = match summary {
+        })
+    }
+
+    /// Reads the summary of the run in `dir` for a list. If `run.json` cannot be read, the verdict
+    /// comes from the results, and the reason has the error.
+    pub(crate) fn read(dir: &Path) -> RunSummary {
+        let error = match RunSummary::open(dir) {
             Ok(Some(summary)) => return summary,
             Ok(None) => None,
             Err(error) => Some(error),
         };
-        let verdict = read(dir, results::FILE, results::validity);
+        let (verdict, error) = match stored_verdict(dir) {
+            Ok(verdict) => (verdict, error),
+            Err(other) => (None, error.or(Some(other))),
+        };
+        let folder = dir.join("").display().to_string();
         RunSummary {
-            reason: error.or_else(|| verdict.as_ref().err().cloned()),
-            verdict: verdict
-                .ok()
-                .flatten()
-                .flatten()
-                .map(|verdict| verdict.to_string()),
+            reason: error.map(|error| error.to_string().replacen(&folder, "", 1)),
+            verdict: verdict.map(|verdict| verdict.to_string()),
             ..RunSummary::default()
         }
     }
 }
 
-/// Reads a file of a run; `None` if it does not exist. An error names the file.
-fn read<T>(
+/// Returns the verdict in the results in `dir`, also in those of Maelstrom.
+///
+/// # Errors
+/// If the file is damaged or of a newer version. The error names the file.
+pub(crate) fn stored_verdict(dir: &Path) -> io::Result<Option<Validity>> {
+    if let Some(verdict) = parse_file(dir, results::FILE, results::validity)? {
+        return Ok(verdict);
+    }
+    let results = parse_file(dir, "results.edn", |text| Edn::parse(text))?;
+    Ok(results.as_ref().and_then(Validity::of))
+}
+
+/// Reads a file of a run. Returns `None` if it does not exist.
+///
+/// # Errors
+/// If it cannot be read or parsed. The error names the file.
+pub(crate) fn parse_file<T, E: std::fmt::Display>(
     dir: &Path,
     file: &str,
-    parse: impl Fn(&str) -> serde_json::Result<T>,
-) -> Result<Option<T>, String> {
-    let named = |error: &dyn Display| format!("{file}: {error}");
-    match fs::read_to_string(dir.join(file)) {
-        Ok(text) => parse(&text).map(Some).map_err(|error| named(&error)),
-        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-        Err(error) => Err(named(&error)),
-    }
+    parse: impl Fn(&str) -> Result<T, E>,
+) -> io::Result<Option<T>> {
+    let named = |error: E| store::named(&dir.join(file))(io::Error::other(error.to_string()));
+    let text = store::read(dir, file)?;
+    text.map(|text| parse(&text).map_err(named)).transpose()
 }
 
 /// Returns the main reason why a run is not valid, in a sentence.

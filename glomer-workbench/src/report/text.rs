@@ -2,6 +2,8 @@
 
 use std::borrow::Cow;
 
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+
 /// Replaces the characters that XML cannot contain, not even escaped (XML 1.0, production 2).
 pub(super) fn printable(text: &str) -> Cow<'_, str> {
     let forbidden = |c: char| matches!(c, '\0'..'\t' | '\u{b}' | '\u{c}' | '\u{e}'..' ' | '\u{fffe}' | '\u{ffff}');
@@ -12,17 +14,15 @@ pub(super) fn printable(text: &str) -> Cow<'_, str> {
     }
 }
 
-/// Returns a relative path as the address of a link. Names of nodes may have characters such as `#`.
-pub(super) fn address(path: &str) -> String {
-    let mut address = String::new();
-    for byte in path.bytes() {
-        match byte {
-            b'/' | b'.' | b'-' | b'_' | b'+' => address.push(byte.into()),
-            _ if byte.is_ascii_alphanumeric() => address.push(byte.into()),
-            _ => address += &format!("%{byte:02X}"),
-        }
-    }
-    address
+/// Returns a path as the address of a link. Names of nodes and runs may have characters such as `#`.
+pub(crate) fn address(path: &str) -> String {
+    const ENCODED: &AsciiSet = &NON_ALPHANUMERIC
+        .remove(b'/')
+        .remove(b'.')
+        .remove(b'-')
+        .remove(b'_')
+        .remove(b'+');
+    utf8_percent_encode(path, ENCODED).to_string()
 }
 
 /// Returns the first `most` characters of `text`. The last one is `…` if `text` is longer.

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 
-use glomer_runtime::Error;
 use glomer_runtime::sim::{
     EntryKind, FailedCluster, FailureReport, Fate, Operation, OutageKind, command_for,
 };
@@ -21,56 +20,21 @@ use crate::edn::Edn;
 use crate::engine::journal::{EventKind, Journal};
 use crate::faults::Faults;
 use crate::faults::period::FaultPeriod;
-use crate::history::typed::TypedHistory;
 use crate::history::{History, Op, OpType, Process};
 use crate::outcome::explanation::Explanation;
 use crate::outcome::results::{Ending, Results};
-use crate::outcome::verdicts::with_verdict;
-use crate::report::store::NODE_LOGS;
-use crate::report::{self, ReportInput};
+use crate::outcome::verdicts::{WARNINGS, WHY, with_verdict};
+use crate::report::store::{NODE_LOGS, RunDir};
+use crate::report::summary::RunSummary;
+use crate::report::{self, ReportInput, events, exports, stand_in};
 use crate::verdict::{Reason, Validity, Verdict};
-use crate::workloads::{AnyWorkload, Client, Notation, NotedOp, OpContext, Workload};
 
 glomer_runtime::__private::submit! { FailureReport(write) }
 
 const KEEP_ALL: &str = "To keep all events, call `.record_all()` before `.start()`.";
 
-/// Stands for the requests of a test, which has no workload.
-#[derive(Clone)]
-struct Requests;
-
-#[derive(Clone, Debug)]
-struct NoOp;
-
-impl NotedOp for NoOp {
-    fn note(&self) -> Result<Notation, String> {
-        Ok(Notation::new("", Edn::Nil))
-    }
-
-    fn read(_: &Notation) -> Result<NoOp, String> {
-        Ok(NoOp)
-    }
-}
-
-impl Workload for Requests {
-    const NAME: &'static str = "cluster";
-    const ABOUT: &'static str = "The requests of a test";
-    type Op = NoOp;
-    type Output = Edn;
-    type Session = ();
-
-    fn next(&mut self, _: &mut OpContext<'_, Self>) -> Option<NoOp> {
-        None
-    }
-
-    async fn perform(_: &mut (), _: &Client, _: &NoOp) -> Result<Edn, Error> {
-        Ok(Edn::Nil)
-    }
-
-    fn check(&self, _: &TypedHistory<NoOp, Edn>) -> Verdict {
-        Verdict::new(true)
-    }
-}
+/// Stands for the workload, which a test of a cluster lacks.
+const WORKLOAD: &str = "cluster";
 
 /// A message as a node writes it.
 #[derive(Deserialize)]
@@ -82,7 +46,7 @@ struct Line<'a> {
 fn write(failed: &FailedCluster<'_>) -> Option<PathBuf> {
     let folder = page::folder()?;
     write_records(&records(failed)?, &folder.join(NODE_LOGS), Duration::ZERO).ok()?;
-    let logs = report::logs_of(failed.nodes, "").ok()?;
+    let logs = report::logs_of(failed.nodes).ok()?;
     let history = history(failed);
     let test = thread::current().name().unwrap_or("test").to_owned();
     let headline = format!("{test} failed at {:?}", failed.now);
@@ -103,9 +67,13 @@ fn write(failed: &FailedCluster<'_>) -> Option<PathBuf> {
     };
     let checked = with_verdict(verdict, &history, None::<Availability>);
     let why = Explanation::of_history([("workload", &checked.workload)]);
+    let mut map = Edn::map([(WHY, why.to_edn()?), ("valid?", false.into())]);
+    if !warnings.is_empty() {
+        map.insert(WARNINGS, Edn::vector(warnings.iter().map(String::as_str)));
+    }
     let results = Results {
         validity: Validity::False,
-        map: Edn::map([("valid?", false.into())]),
+        map,
         checked,
         why,
         warnings,
@@ -128,10 +96,22 @@ fn write(failed: &FailedCluster<'_>) -> Option<PathBuf> {
             stop: outage.stop.map(nanos),
             detail: Some(detail),
         });
+    let faults: Vec<FaultPeriod<'_>> = faults.collect();
+    let (dir, journal) = (RunDir::at(&folder), journal(failed));
+    exports::write_results(&dir, &results.map, Ending::Invalid).ok()?;
+    exports::write_history(&dir, &history).ok()?;
+    events::write(&folder, &journal, &faults, failed.nodes, &dir.logs()).ok()?;
+    let summary = RunSummary {
+        clock: Some("virtual".to_owned()),
+        seed: Some(failed.seed),
+        test_command: Some(replay.clone()),
+        ..RunSummary::of_results(WORKLOAD, failed.nodes, &history, &results)
+    };
+    summary.write(&dir).ok()?;
     report::write_with_faults(
         &folder,
         &ReportInput {
-            workload: &AnyWorkload::new(Requests),
+            workload: &stand_in::workload(WORKLOAD, Verdict::new(false)),
             options: &[
                 ("nodes".to_owned(), failed.nodes.len().to_string()),
                 ("clock".to_owned(), "virtual".to_owned()),
@@ -141,15 +121,15 @@ fn write(failed: &FailedCluster<'_>) -> Option<PathBuf> {
             problem: None,
             history: &history,
             nemesis: &Faults::none(),
-            journal: &journal(failed),
+            journal: &journal,
             results: &results,
             node_errors: &NodeErrors::default(),
             unrepeatable: None,
             ending: Ending::Invalid,
             logs: &logs,
-            files: &[],
+            files: &exports::files_in(&folder),
         },
-        &faults.collect::<Vec<_>>(),
+        &faults,
     )
     .ok()?;
     Some(folder.join("index.html"))

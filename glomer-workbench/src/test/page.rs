@@ -47,7 +47,8 @@ fn write_run(folder: &Path, tested: &Tested, replay: Option<String>) -> io::Resu
     }
     let options = tested.case().described();
     tested.export(&dir, &tested.case().arguments())?;
-    tested.write_report(folder, "", &options, replay.as_deref().unwrap_or_default())?;
+    let command = replay.as_deref().unwrap_or_default();
+    tested.write_report(folder, &tested.fault_periods(), &options, command)?;
     let summary = RunSummary {
         test_command: replay,
         ..RunSummary::of(tested, options)

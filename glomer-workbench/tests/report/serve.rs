@@ -113,7 +113,11 @@ fn the_server_lists_runs_and_serves_only_their_files() {
 
     let run = "/echo/20260101T000000.000+0100";
     let page = server.get(&format!("{run}/index.html"));
-    assert!(page.contains("the page of the run"), "{page}");
+    assert!(!page.contains("the page of the run"), "{page}");
+    assert!(
+        page.contains("neither schedule.json nor a history"),
+        "{page}"
+    );
     let to_page = server.get(run);
     assert!(
         to_page.contains(&format!("Location: {run}/index.html")),
@@ -258,7 +262,8 @@ fn a_run_is_listed_with_its_options_and_its_problem() {
     );
     let smallest = "/broadcast/20260103T000000.000+0100/smallest/index.html";
     assert!(list.contains(&format!("href=\"{smallest}\"")), "{list}");
-    assert!(server.get(smallest).contains("the page of the run"));
+    let missing = "smallest/schedule.json: the file is missing";
+    assert!(server.get(smallest).contains(missing));
 }
 
 /// A search through many seeds stores such runs.

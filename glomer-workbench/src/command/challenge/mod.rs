@@ -344,7 +344,7 @@ impl Challenge {
             (None, true) => TURNS,
             (None, false) => TURNS_WITHOUT_FAULTS,
         };
-        let scratch = Scratch::new(0);
+        let scratch = Scratch::new()?;
         let logs = scratch.path();
         let (mut runs, mut turns) = (0, 0);
         let mut summary = Summary::default();

@@ -20,7 +20,7 @@ impl TestOptions {
             options.rate = drawn.rate;
         }
         if self.draws_latency() {
-            options.latency = drawn.latency;
+            options.latency = drawn.latency.into();
             if !self.is_given("--latency-dist") {
                 options.latency_dist = LatencyDist::Exponential;
             }

@@ -12,7 +12,9 @@ use std::sync::Arc;
 use clap::ArgAction;
 use clap::builder::{PossibleValue, PossibleValuesParser};
 
-use self::values::{above_zero, node_name, not_negative, positive_up_to, probability, up_to};
+use self::values::{
+    above_zero, latency, node_name, not_negative, positive_up_to, probability, up_to,
+};
 use super::program::ProgramOptions;
 use crate::checker::{Availability, ConsistencyModel};
 use crate::faults::limits::{MOST_JOBS, MOST_KEYS, MOST_NODES, MOST_TXN_LENGTH};
@@ -91,9 +93,9 @@ pub struct TestOptions {
     pub rate: f64,
 
     /// Average latency of messages between nodes, in ms
-    #[arg(long, value_name = "MILLIS", default_value_t = 0, value_parser = up_to::<u32>(u32::MAX))]
+    #[arg(long, value_name = "MILLIS", default_value_t = 0.0, value_parser = latency)]
     #[arg(help_heading = "Network")]
-    pub latency: u32,
+    pub latency: f64,
 
     /// Distribution of latencies around their average
     #[arg(long, value_name = "TYPE", default_value = "constant")]
@@ -309,6 +311,10 @@ pub struct TestOptions {
     /// Whether each seed draws the settings that the user did not give.
     #[arg(skip)]
     pub(super) is_search: bool,
+
+    /// Whether the options come from a stored run, so that the user may not know their programs.
+    #[arg(skip)]
+    pub(super) is_stored: bool,
 
     /// Arguments for the program
     ///

@@ -182,7 +182,7 @@ impl TestOptions {
     }
 
     fn mean_latency(&self) -> Duration {
-        Duration::from_millis(self.latency.into())
+        Duration::from_nanos((self.latency * 1e6).round() as u64)
     }
 
     /// Returns the plan of a run.

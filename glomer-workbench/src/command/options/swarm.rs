@@ -33,7 +33,7 @@ impl TestOptions {
         // From a tenth of the limit to the limit, evenly on a logarithmic scale.
         options.rate = self.rate * 0.1_f64.powf(rng.unit());
         options.nemesis_interval = self.nemesis_interval * 0.1_f64.powf(rng.unit());
-        options.latency = rng.below(u64::from(self.latency) + 1) as u32;
+        options.latency = rng.below(self.latency as u64 + 1) as f64;
         let all = LatencyDist::value_variants();
         options.latency_dist = *rng.choose(all).unwrap_or(&self.latency_dist);
         Ok(options)

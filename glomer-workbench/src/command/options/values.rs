@@ -126,6 +126,11 @@ pub(super) fn not_negative(text: &str) -> Result<f64, String> {
     number(text, |number| number >= 0.0, "a number from 0 upwards")
 }
 
+pub(super) fn latency(text: &str) -> Result<f64, String> {
+    let fits = |millis| (0.0..=f64::from(u32::MAX)).contains(&millis);
+    number(text, fits, &format!("a number from 0 to {}", u32::MAX))
+}
+
 pub(super) fn above_zero(text: &str) -> Result<f64, String> {
     number(text, |number| number > 0.0, "a number above 0")
 }

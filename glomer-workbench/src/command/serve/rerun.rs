@@ -5,32 +5,36 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, PoisonError};
 
+use maud::html;
 use tiny_http::Request;
 
-use super::{decoded, path_in_store};
+use super::responses::document;
 use crate::command::attempt::Job;
 use crate::command::options::GivenArguments;
 use crate::command::test::{self, SavedRun};
+use crate::command::{consent, stored_options};
 use crate::drivers::NodeKind;
 use crate::drivers::process::Launch;
 use crate::drivers::progress::Progress;
 use crate::drivers::virtual_processes::DetectedClock;
 use crate::faults::MessageChange;
-use crate::faults::schedule::Schedule;
-use crate::report::compare;
 use crate::report::store::SCHEDULE;
 use crate::workloads::Workloads;
 
 /// Maximum length of a form in bytes.
-const LONGEST: u64 = 4 << 10;
+const LONGEST: u64 = 64 << 10;
+/// Path to which a page sends a run and a change to one of its messages.
+pub(super) const WHAT_IF: &str = "/what-if";
 
 /// The form that a page sends.
 #[derive(Default)]
 pub(super) struct WhatIfForm {
     pub(super) token: String,
     /// Path of the run's page.
-    run: String,
+    pub(super) run: String,
     change: String,
+    /// The programs that the user has seen and agreed to.
+    agreed: Option<String>,
 }
 
 impl WhatIfForm {
@@ -47,6 +51,7 @@ impl WhatIfForm {
                 "token" => form.token = value.into_owned(),
                 "run" => form.run = value.into_owned(),
                 "change" => form.change = value.into_owned(),
+                "agreed" => form.agreed = Some(value.into_owned()),
                 _ => {}
             }
         }
@@ -54,31 +59,52 @@ impl WhatIfForm {
     }
 }
 
-/// Repeats the run with the change, and returns the address of the page that compares the two runs.
+/// The result of a form.
+pub(super) enum Rerun {
+    /// The directory of the new run.
+    Stored(PathBuf),
+    /// A page that shows the programs of the run, and asks whether to start them.
+    Question(String),
+}
+
+/// Repeats the run in `dir` with the change, if the user knows its programs.
 ///
 /// # Errors
 /// If the run or the message does not exist, or the program cannot be run.
-pub(super) fn run(store: &Path, workloads: &Workloads, form: &WhatIfForm) -> io::Result<String> {
+pub(super) fn run(
+    store: &Path,
+    dir: &Path,
+    workloads: &Workloads,
+    form: &WhatIfForm,
+) -> io::Result<Rerun> {
     // Each run uses all cores, so allow one at a time.
     static RUNNING: Mutex<()> = Mutex::new(());
     let _running = RUNNING.lock().unwrap_or_else(PoisonError::into_inner);
 
     let change: MessageChange = form.change.parse().map_err(io::Error::other)?;
-    let page = path_in_store(store, &decoded(&form.run))?;
-    // The page that `glomer explain` wrote is in a folder of the run.
-    let mut dirs = page.ancestors().skip(1).take(2);
-    let file = dirs.find_map(|dir| Some(dir.join(SCHEDULE)).filter(|file| file.exists()));
-    let file = file.filter(|file| file.starts_with(store));
-    let file = file.ok_or_else(|| io::Error::other(format!("{}: not a run", form.run)))?;
-    let schedule = Arc::new(Schedule::open(&file)?);
-    let options = {
-        let mut arguments = GivenArguments::read(schedule.arguments.iter().cloned());
-        arguments.add("--what-if", &change);
-        let mut options = test::options(&arguments.to_words(), workloads)?;
-        options.store = PathBuf::from(store);
-        options.schedule = Some(file);
-        options
-    };
+    let schedule = Arc::new(stored_options::schedule(dir)?);
+    let mut arguments: GivenArguments =
+        stored_options::of_run(dir, &schedule, workloads)?.arguments;
+    arguments.add("--what-if", &change);
+    let mut options = test::options(&arguments.to_words(), workloads)?;
+    options.store = PathBuf::from(store);
+    options.schedule = Some(dir.join(SCHEDULE));
+    options.is_stored = true;
+    let programs = consent::programs(&options);
+    // As JSON, since a form changes line breaks.
+    let agreed = serde_json::to_string(&programs)?;
+    let is_allowed = form.agreed.as_ref() == Some(&agreed) || consent::is_own(dir, &options);
+    if !is_allowed && !options.program.is_empty() {
+        return Ok(Rerun::Question(question(form, &programs, &agreed)));
+    }
+    let runs = store.join(&options.workload);
+    if runs
+        .canonicalize()
+        .is_ok_and(|runs| !runs.starts_with(store))
+    {
+        let text = format!("{}: a link leads out of the store", runs.display());
+        return Err(io::Error::other(text));
+    }
     options
         .fit(workloads, Some(&schedule))
         .map_err(io::Error::other)?;
@@ -97,6 +123,25 @@ pub(super) fn run(store: &Path, workloads: &Workloads, form: &WhatIfForm) -> io:
     let mut progress = Progress::new(true);
     let SavedRun { dir, .. } =
         test::run_and_save(&job, schedule.seed, &mut progress, |_, _, _| Ok(()))?;
-    let path = dir.path().strip_prefix(store).map_err(io::Error::other)?;
-    Ok(format!("/{}/{}", path.display(), compare::FILE))
+    Ok(Rerun::Stored(dir.path().to_owned()))
+}
+
+/// Returns the page that asks whether to start these programs. Its button sends the form again.
+fn question(form: &WhatIfForm, programs: &str, agreed: &str) -> String {
+    let fields = [
+        ("token", &*form.token),
+        ("run", &form.run),
+        ("change", &form.change),
+        ("agreed", agreed),
+    ];
+    let main = html! {
+        p { "This run names a program or arguments that you have not used with Glomer on this machine:" }
+        pre.programs { (programs) }
+        p { "The program would run with your permissions. Start it only if you trust it." }
+        form method="post" action=(WHAT_IF) {
+            @for (name, value) in fields { input type="hidden" name=(name) value=(value); }
+            button { "Start this program" }
+        }
+    };
+    document("Start this program?", &main)
 }

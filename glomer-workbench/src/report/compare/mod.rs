@@ -96,7 +96,7 @@ pub(crate) fn write(
 }
 
 /// Describes the changes as a question.
-fn question(changes: &[MessageChange]) -> String {
+pub(crate) fn question(changes: &[MessageChange]) -> String {
     let changes = changes.iter().map(|change| {
         let MessageChange {
             from, to, number, ..

@@ -30,11 +30,16 @@ function whatIf(change, replay, folder = "") {
 }
 
 function withChange(replay, change) {
+  // The words of the command, each with its quotes.
+  const words = replay.match(/(?:'[^']*'|"(?:\\.|[^"\\])*"|\\.|[^\s'"\\])+/gs) ?? [];
+  const quoted = /^[\w.:@+-]+$/.test(change) ? change : `'${change.replaceAll("'", "'\\''")}'`;
   // `cargo test` has no options of Glomer.
-  if (replay.startsWith("GLOMER_")) return `GLOMER_WHAT_IF=${change} ${replay.replace(/GLOMER_WHAT_IF=\S* /, "")}`;
+  if (replay.startsWith("GLOMER_")) {
+    return [`GLOMER_WHAT_IF=${quoted}`, ...words.filter((word) => !word.startsWith("GLOMER_WHAT_IF="))].join(" ");
+  }
   // Arguments of the node come last.
-  const [own, node] = replay.split(" -- ");
-  return [`${own} --what-if ${change}`, node].filter(Boolean).join(" -- ");
+  const end = words.includes("--") ? words.indexOf("--") : words.length;
+  return [...words.slice(0, end), "--what-if", quoted, ...words.slice(end)].join(" ");
 }
 
 function rerun(change, folder) {

@@ -1,0 +1,152 @@
+//! Builds the pages of runs from their data, and keeps the latest ones in memory.
+
+use std::collections::{HashMap, VecDeque};
+use std::ffi::OsString;
+use std::fs;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::SystemTime;
+
+use tempfile::TempDir;
+
+use crate::command::stored_page::PageOf;
+use crate::report::compare;
+use crate::workloads::Workloads;
+
+/// Size of the files in memory, in bytes, above which the oldest page is dropped.
+const MOST_BYTES: usize = 512 << 20;
+
+/// The pages of runs.
+pub(super) struct Pages<'a> {
+    workloads: &'a Workloads,
+    built: Mutex<VecDeque<BuiltPage>>,
+    /// A build holds a whole run in memory, so only one goes on at a time.
+    building: Mutex<()>,
+}
+
+/// A page with the scripts and pictures beside it, by their relative paths.
+struct BuiltPage {
+    source: Source,
+    files: HashMap<PathBuf, Arc<[u8]>>,
+}
+
+/// Everything that a page depends on.
+#[derive(PartialEq)]
+struct Source {
+    dir: PathBuf,
+    is_comparison: bool,
+    /// The name, the size and the time of the last change of each file in `dir`.
+    files: Vec<(OsString, u64, SystemTime)>,
+}
+
+impl<'a> Pages<'a> {
+    pub(super) fn new(workloads: &'a Workloads) -> Pages<'a> {
+        Pages {
+            workloads,
+            built: Mutex::default(),
+            building: Mutex::default(),
+        }
+    }
+
+    /// Returns a page of the run in `dir`, or a script or a picture beside it.
+    ///
+    /// # Errors
+    /// If the run cannot be read, or its pages have no such file.
+    pub(super) fn file(&self, dir: &Path, file: &str) -> io::Result<Arc<[u8]>> {
+        let source = Source::of(dir, file == compare::FILE)?;
+        let built = || self.built.lock().unwrap_or_else(PoisonError::into_inner);
+        let of_page = |page: &BuiltPage| {
+            let found = page.files.get(Path::new(file)).cloned();
+            found.ok_or_else(|| {
+                io::Error::new(
+                    io::ErrorKind::NotFound,
+                    "the page of the run has no such file",
+                )
+            })
+        };
+        if let Some(page) = built().iter().find(|page| page.source == source) {
+            return of_page(page);
+        }
+        let folder = self.build(dir, source.is_comparison)?;
+        let mut files = HashMap::new();
+        add_files(&mut files, folder.path(), Path::new(""))?;
+        if source.is_comparison {
+            files.retain(|name, _| name == Path::new(file));
+        }
+        let page = BuiltPage { source, files };
+        let found = of_page(&page);
+        let mut built = built();
+        built.retain(|other| {
+            (&other.source.dir, other.source.is_comparison)
+                != (&page.source.dir, page.source.is_comparison)
+        });
+        built.push_back(page);
+        let bytes = |pages: &VecDeque<BuiltPage>| -> usize {
+            let files = pages.iter().flat_map(|page| page.files.values());
+            files.map(|content| content.len()).sum()
+        };
+        while built.len() > 1 && bytes(&built) > MOST_BYTES {
+            built.pop_front();
+        }
+        found
+    }
+
+    /// Writes the page of the run in `dir` to a temporary folder, perhaps with the page that compares the
+    /// run with its original.
+    ///
+    /// # Errors
+    /// If the run cannot be read, or the page cannot be written.
+    pub(super) fn build(&self, dir: &Path, with_comparison: bool) -> io::Result<TempDir> {
+        let _building = self.building.lock().unwrap_or_else(PoisonError::into_inner);
+        let folder = TempDir::with_prefix("glomer-")?;
+        let page = PageOf {
+            dir,
+            into: folder.path(),
+            to_run: dir,
+            workloads: self.workloads,
+        };
+        let run = page.write(None)?;
+        match with_comparison {
+            true => page.write_comparison(&run)?,
+            false => page.link_related(&run)?,
+        }
+        Ok(folder)
+    }
+}
+
+impl Source {
+    fn of(dir: &Path, is_comparison: bool) -> io::Result<Source> {
+        let mut files = Vec::new();
+        for entry in fs::read_dir(dir)? {
+            let entry = entry?;
+            let metadata = entry.metadata()?;
+            files.push((entry.file_name(), metadata.len(), metadata.modified()?));
+        }
+        files.sort();
+        Ok(Source {
+            dir: dir.to_owned(),
+            is_comparison,
+            files,
+        })
+    }
+}
+
+/// Adds the files in the folder `within` of `root`, except logs and links to stored files.
+fn add_files(
+    files: &mut HashMap<PathBuf, Arc<[u8]>>,
+    root: &Path,
+    within: &Path,
+) -> io::Result<()> {
+    for entry in fs::read_dir(root.join(within))? {
+        let entry = entry?;
+        let (kind, name) = (entry.file_type()?, within.join(entry.file_name()));
+        let extension = name.extension().and_then(|it| it.to_str());
+        if kind.is_dir() {
+            add_files(files, root, &name)?;
+        } else if kind.is_file() && matches!(extension, Some("html" | "js" | "svg")) {
+            files.insert(name, fs::read(entry.path())?.into());
+        }
+    }
+    Ok(())
+}

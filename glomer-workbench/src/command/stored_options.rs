@@ -1,0 +1,164 @@
+//! Reads the options of a stored run: from `run.json`, from the schedule of an earlier version, or from
+//! the log of Maelstrom.
+
+use std::fmt::Display;
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::Path;
+
+use super::options::TestOptions;
+use super::test;
+use crate::checker::{Availability, ConsistencyModel};
+use crate::faults::schedule::Schedule;
+use crate::report::exports::JEPSEN_LOG;
+use crate::report::store::{self, SCHEDULE};
+use crate::report::summary::RunSummary;
+use crate::workloads::Workloads;
+
+/// Number of bytes at the start of Maelstrom's log in which its command line is.
+const LOG_START: u64 = 64 << 10;
+
+/// Reads the schedule of the run in `dir`.
+///
+/// # Errors
+/// If it is missing or damaged. The error names the file.
+pub(super) fn schedule(dir: &Path) -> io::Result<Schedule> {
+    match store::has_file(dir, SCHEDULE)? {
+        true => Schedule::open(dir.join(SCHEDULE)),
+        false => Err(store::missing(dir, SCHEDULE)),
+    }
+}
+
+/// Returns the options with which the run in `dir` and its schedule were recorded.
+///
+/// # Errors
+/// If the run has none, or wrong ones. The error names the file.
+pub(super) fn of_run(
+    dir: &Path,
+    schedule: &Schedule,
+    workloads: &Workloads,
+) -> io::Result<TestOptions> {
+    let (file, words) = match RunSummary::open(dir)?.as_ref().and_then(command) {
+        Some(words) => (RunSummary::FILE, words),
+        None if schedule.has_command() => (SCHEDULE, schedule.arguments.clone()),
+        None => {
+            let text = "\"arguments\" is missing, the command that created the run";
+            return Err(in_file(dir, SCHEDULE, text));
+        }
+    };
+    let options = test::options(&words, workloads).map_err(|error| in_file(dir, file, error))?;
+    Ok(TestOptions {
+        is_stored: true,
+        ..options
+    })
+}
+
+/// Returns the arguments of `glomer` for the settings in `run.json`, if it has them.
+fn command(summary: &RunSummary) -> Option<Vec<String>> {
+    let case = summary.case.as_ref()?;
+    let mut words = vec!["test".to_owned()];
+    let mut add = |name: &str, value: &str| match value.starts_with('-') {
+        true => words.push(format!("--{name}={value}")),
+        false => words.extend([format!("--{name}"), value.to_owned()]),
+    };
+    add("workload", summary.workload.as_deref()?);
+    for (name, value) in case.program.iter().chain(&case.settings) {
+        add(name, value);
+    }
+    if let Some(program) = &case.always {
+        add("always", program);
+    }
+    for change in &case.what_if {
+        add("what-if", change);
+    }
+    words.push("--".to_owned());
+    words.extend_from_slice(&case.args);
+    Some(words)
+}
+
+fn in_file(dir: &Path, file: &str, error: impl Display) -> io::Error {
+    store::named(&dir.join(file))(io::Error::other(error.to_string()))
+}
+
+/// The options of a run that decide how its history is checked.
+#[derive(Default)]
+pub(super) struct CheckOptions {
+    /// Name of the file that has them.
+    pub(super) file: &'static str,
+    pub(super) workload: Option<String>,
+    pub(super) consistency_models: Option<Vec<ConsistencyModel>>,
+    pub(super) availability: Option<Availability>,
+}
+
+impl CheckOptions {
+    /// Reads them from a folder of Glomer or of Maelstrom. Another folder has none.
+    ///
+    /// # Errors
+    /// If a file is damaged, or has a wrong value. The error names the file.
+    pub(super) fn of_folder(dir: &Path) -> io::Result<CheckOptions> {
+        let (file, words) = match RunSummary::open(dir)?.as_ref().and_then(command) {
+            Some(words) => (RunSummary::FILE, words),
+            None if store::has_file(dir, SCHEDULE)? => (SCHEDULE, schedule(dir)?.arguments),
+            None => (JEPSEN_LOG, maelstrom_command(dir)?),
+        };
+        let models = value(&words, "--consistency-models").map(|models| {
+            let models = models.split(',').map(|model| model.trim().parse());
+            models.collect::<Result<Vec<ConsistencyModel>, _>>()
+        });
+        let availability = value(&words, "--availability").map(str::parse::<Availability>);
+        let wrong =
+            |option: &str, error: &dyn Display| in_file(dir, file, format!("{option}: {error}"));
+        let workload = value(&words, "--workload").or_else(|| value(&words, "-w"));
+        Ok(CheckOptions {
+            file,
+            workload: workload.map(str::to_owned),
+            consistency_models: models
+                .transpose()
+                .map_err(|error| wrong("--consistency-models", &error))?,
+            availability: availability
+                .transpose()
+                .map_err(|error| wrong("--availability", &error))?,
+        })
+    }
+
+    /// Returns the options of the checkers as arguments of a command.
+    pub(super) fn to_args(&self) -> Vec<String> {
+        let mut words = Vec::new();
+        if let Some(models) = &self.consistency_models {
+            let names: Vec<&str> = models.iter().map(|model| model.name()).collect();
+            words.extend(["--consistency-models".to_owned(), names.join(",")]);
+        }
+        if let Some(share) = self.availability {
+            words.extend(["--availability".to_owned(), share.to_string()]);
+        }
+        words
+    }
+}
+
+/// Returns the last value of an option, before the arguments of the node.
+fn value<'a>(words: &'a [String], option: &str) -> Option<&'a str> {
+    let words = words.split(|word| word == "--").next()?;
+    let mut places = words.iter().enumerate().rev();
+    places.find_map(|(place, word)| match word.strip_prefix(option)? {
+        "" => words.get(place + 1).map(String::as_str),
+        rest => rest.strip_prefix('='),
+    })
+}
+
+/// Returns the words of the command line in the log of Maelstrom. Without a log, there are none.
+fn maelstrom_command(dir: &Path) -> io::Result<Vec<String>> {
+    if !store::has_file(dir, JEPSEN_LOG)? {
+        return Ok(Vec::new());
+    }
+    let mut start = Vec::new();
+    let read =
+        File::open(dir.join(JEPSEN_LOG)).and_then(|it| it.take(LOG_START).read_to_end(&mut start));
+    read.map_err(|error| in_file(dir, JEPSEN_LOG, error))?;
+    let start = String::from_utf8_lossy(&start);
+    let mut lines = start
+        .lines()
+        .skip_while(|line| !line.ends_with("Command line:"));
+    // The tests of databases have options of the same names with other values.
+    let line = lines.nth(1).filter(|line| line.contains(" --bin"));
+    Ok(line.and_then(shlex::split).unwrap_or_default())
+}

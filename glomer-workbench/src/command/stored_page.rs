@@ -1,0 +1,127 @@
+//! Builds the pages of a stored run from its data, in a new folder. No stored HTML or JavaScript gets
+//! there.
+
+use std::io;
+use std::os::unix::fs::symlink;
+use std::path::Path;
+
+use maud::html;
+
+use super::stored_options;
+use super::stored_run::{self, StoredRun};
+use crate::report::compare::{self, ORIGINAL};
+use crate::report::store::{self, NODE_LOGS, SMALLEST};
+use crate::report::summary::RunSummary;
+use crate::report::{self, exports};
+use crate::workloads::Workloads;
+
+/// The folder of a stored run, and the one for its page.
+#[derive(Clone, Copy)]
+pub(super) struct PageOf<'a> {
+    pub(super) dir: &'a Path,
+    pub(super) into: &'a Path,
+    /// The path that leads from `into` to `dir`.
+    pub(super) to_run: &'a Path,
+    pub(super) workloads: &'a Workloads,
+}
+
+impl PageOf<'_> {
+    /// Reads the run and writes its page, without links to related runs. `workload` is for a run that
+    /// does not name its own.
+    ///
+    /// # Errors
+    /// If a file of the run cannot be read, or the page cannot be written.
+    pub(super) fn write(&self, workload: Option<&str>) -> io::Result<StoredRun> {
+        let run = stored_run::read(
+            self.dir,
+            workload,
+            self.workloads,
+            &self.into.join(NODE_LOGS),
+        )?;
+        for file in exports::files_in(self.dir) {
+            symlink(self.to_run.join(&file), self.into.join(&file))?;
+        }
+        let faults = match &run.faults {
+            Some(faults) => faults.iter().map(|fault| fault.period()).collect(),
+            None => run.attempt.fault_periods(),
+        };
+        run.attempt
+            .write_report(self.into, &faults, &run.options, &run.replay)?;
+        Ok(run)
+    }
+
+    /// Writes the page of the run in a folder within this one.
+    fn write_within(&self, name: &str) -> io::Result<StoredRun> {
+        let page = PageOf {
+            dir: &self.dir.join(name),
+            into: &self.into.join(name),
+            to_run: &Path::new("..").join(self.to_run).join(name),
+            ..*self
+        };
+        page.write(None)
+    }
+
+    /// Writes the page of the smallest run that fails in the same way, if the run has one.
+    ///
+    /// # Errors
+    /// As [`write`](PageOf::write).
+    pub(super) fn write_smallest(&self) -> io::Result<()> {
+        if !has_related(self.dir, SMALLEST) {
+            return Ok(());
+        }
+        let smallest = self.write_within(SMALLEST)?;
+        report::link_smallest(self.into, &smallest.attempt.run.schedule.size())
+    }
+
+    /// Writes the page that compares `run`, which has changed messages, with its original. Does nothing
+    /// for another run.
+    ///
+    /// # Errors
+    /// As [`write`](PageOf::write).
+    pub(super) fn write_comparison(&self, run: &StoredRun) -> io::Result<()> {
+        if !has_related(self.dir, ORIGINAL) {
+            return Ok(());
+        }
+        self.write_within(ORIGINAL)?;
+        let warning = RunSummary::read(self.dir).comparison_warning;
+        compare::write(self.into, &run.attempt.options.what_if, warning.as_deref()).map(drop)
+    }
+
+    /// Adds links to the pages of related runs, for a server that builds each page on request.
+    ///
+    /// # Errors
+    /// If the page cannot be written.
+    pub(super) fn link_related(&self, run: &StoredRun) -> io::Result<()> {
+        let link = |before: &str, address: &str, text: &str| {
+            let link = html! { p { (before) a href=(address) { (text) } } };
+            report::add_link(self.into, &link.into_string())
+        };
+        if has_related(self.dir, ORIGINAL) {
+            let question = compare::question(&run.attempt.options.what_if) + " ";
+            link(&question, compare::FILE, "Compare both runs")?;
+        }
+        if self.dir.parent().is_some_and(stored_run::is_run) {
+            if self.dir.ends_with(ORIGINAL) {
+                link("", "../compare.html", "Compare both runs")?;
+            } else if self.dir.ends_with(SMALLEST) {
+                link("", "../index.html", "The whole run")?;
+            }
+        }
+        if has_related(self.dir, SMALLEST) {
+            // The page of the smallest run shows the error.
+            let schedule = stored_options::schedule(&self.dir.join(SMALLEST));
+            let size = schedule.map_or_else(|_| "damaged".to_owned(), |it| it.size());
+            report::link_smallest(self.into, &size)?;
+        }
+        Ok(())
+    }
+}
+
+/// Returns whether the run in `dir` has another run in the folder with this name.
+pub(super) fn has_related(dir: &Path, name: &str) -> bool {
+    // The replay of a smallest run has only its schedule there.
+    let files = [RunSummary::FILE, "history.edn"].map(|file| Path::new(name).join(file));
+    files
+        .iter()
+        .any(|file| store::has_file(dir, file).unwrap_or(false))
+}

@@ -1,0 +1,344 @@
+//! `events.jsonl.gz`: the messages, faults, logs and states of a run, one line of JSON for each event.
+//!
+//! `docs/formats.md` describes the lines. The file has the messages in their order, then the faults,
+//! then the log and the states of one node after the other. So a reader holds only one node in memory.
+
+use std::borrow::Cow;
+use std::collections::HashMap;
+use std::fs::File;
+use std::io::{self, BufRead, BufReader, BufWriter, Read, Write};
+use std::path::Path;
+use std::sync::Arc;
+
+use flate2::Compression;
+use flate2::read::GzDecoder;
+use flate2::write::GzEncoder;
+use glomer_engine::version;
+use glomer_runtime::driver::NodeName;
+use glomer_runtime::sim::Dropped;
+use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
+
+use super::node_output::NodeOutput;
+use super::store;
+use crate::drivers::journal_loader::JournalLoader;
+use crate::edn::Edn;
+use crate::engine::journal::{EventKind, Journal, NetEvent};
+use crate::faults::period::FaultPeriod;
+
+/// Name of the file.
+pub(crate) const FILE: &str = "events.jsonl.gz";
+/// Version of its format, which the first line states.
+const VERSION: u64 = 1;
+
+/// Maximum size of a line, and of all lines that a reader holds in memory, in bytes.
+const MOST_BYTES: usize = 512 << 20;
+
+/// The names of network events, with the cause of a drop.
+const KINDS: [(EventKind, &str, Option<&str>); 5] = [
+    (EventKind::Send, "send", None),
+    (EventKind::Recv, "receive", None),
+    (EventKind::Drop(Dropped::Loss), "drop", Some("loss")),
+    (
+        EventKind::Drop(Dropped::Partition),
+        "drop",
+        Some("partition"),
+    ),
+    (EventKind::Drop(Dropped::Down), "drop", Some("down")),
+];
+
+/// A line of the file. Each kind of event has some of the fields.
+#[derive(Default, Serialize, Deserialize)]
+struct Line<'a> {
+    event: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    time: Option<i64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    id: Option<u64>,
+    #[serde(borrow, skip_serializing_if = "Option::is_none")]
+    cause: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    src: Option<Cow<'a, str>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    dest: Option<Cow<'a, str>>,
+    #[serde(borrow, skip_serializing_if = "Option::is_none")]
+    body: Option<&'a RawValue>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    fault: Option<Cow<'a, str>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    until: Option<i64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    node: Option<Cow<'a, str>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    replaces: Option<(usize, usize)>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    text: Option<Cow<'a, str>>,
+}
+
+/// The sender, the receiver and the body of each message that was sent and has not ended. The line of
+/// its end has only its number.
+type InFlight = HashMap<u64, [Arc<str>; 3]>;
+
+/// A [`FaultPeriod`] that owns its data.
+pub(crate) struct StoredFault {
+    kind: String,
+    start: i64,
+    stop: Option<i64>,
+    detail: Option<Edn>,
+}
+
+impl StoredFault {
+    pub(crate) fn period(&self) -> FaultPeriod<'_> {
+        FaultPeriod {
+            kind: &self.kind,
+            start: self.start,
+            stop: self.stop,
+            detail: self.detail.as_ref(),
+        }
+    }
+}
+
+/// Writes the file to `dir`. `logs` is the folder with the logs and states of the nodes.
+///
+/// # Errors
+/// If the file cannot be written, or the messages or logs cannot be read.
+pub(crate) fn write(
+    dir: &Path,
+    journal: &Journal,
+    faults: &[FaultPeriod<'_>],
+    nodes: &[String],
+    logs: &Path,
+) -> io::Result<()> {
+    let nodes = NodeName::of_test(nodes).map_err(|(_, error)| io::Error::other(error))?;
+    store::write_with(&dir.join(FILE), |file| {
+        let mut out = BufWriter::new(GzEncoder::new(file, Compression::fast()));
+        writeln!(out, r#"{{"version":{VERSION}}}"#)?;
+        let mut in_flight = InFlight::new();
+        for event in journal.all() {
+            write_line(&mut out, &network_line(&event, &mut in_flight))?;
+        }
+        journal.readable()?;
+        for fault in faults {
+            let line = Line {
+                event: "fault",
+                time: Some(fault.start),
+                fault: Some(fault.kind.into()),
+                until: fault.stop,
+                text: fault.detail.map(|detail| detail.to_string().into()),
+                ..Line::default()
+            };
+            write_line(&mut out, &line)?;
+        }
+        for node in &nodes {
+            let output = NodeOutput::read(logs, Path::new(""), node)?;
+            write_node(&mut out, node, &output)?;
+        }
+        out.into_inner()?.try_finish()
+    })
+}
+
+fn write_line(out: &mut impl Write, line: &Line<'_>) -> io::Result<()> {
+    serde_json::to_writer(&mut *out, line)?;
+    out.write_all(b"\n")
+}
+
+fn network_line<'a>(event: &'a NetEvent, in_flight: &mut InFlight) -> Line<'a> {
+    let kind = KINDS.iter().find(|(kind, ..)| *kind == event.kind);
+    let (_, name, cause) = *kind.expect("all kinds have a name");
+    let line = Line {
+        event: name,
+        time: Some(event.time),
+        id: Some(event.id),
+        cause,
+        ..Line::default()
+    };
+    let message = [&event.src, &event.dest, &event.body].map(Arc::clone);
+    if event.kind == EventKind::Send {
+        in_flight.insert(event.id, message);
+    } else if in_flight.remove(&event.id) == Some(message) {
+        return line;
+    }
+    // A long body may be cut off.
+    let body = serde_json::from_str::<&RawValue>(&event.body).ok();
+    let text = &*event.body;
+    let body = body.filter(|it| it.get() == text && text.starts_with('{') && !text.contains('\n'));
+    Line {
+        src: Some(Cow::Borrowed(&event.src)),
+        dest: Some(Cow::Borrowed(&event.dest)),
+        body,
+        text: body.is_none().then_some(text.into()),
+        ..line
+    }
+}
+
+fn write_node(out: &mut impl Write, node: &NodeName, output: &NodeOutput) -> io::Result<()> {
+    let mut write = |event, time, replaces, text: Option<&str>| {
+        let line = Line {
+            event,
+            time,
+            node: Some(node.as_str().into()),
+            replaces,
+            text: text.map(Cow::Borrowed),
+            ..Line::default()
+        };
+        write_line(out, &line)
+    };
+    for (time, text) in &output.lines {
+        write("log", *time, None, Some(text))?;
+    }
+    for (time, from, to, text) in &output.states {
+        write("state", Some(*time), Some((*from, *to)), Some(text))?;
+    }
+    match output.states_end {
+        Some(time) => write("states-end", Some(time), None, None),
+        None => Ok(()),
+    }
+}
+
+/// Reads the messages and the faults of the run in `dir`. Writes the logs and states of its nodes to
+/// the folder `logs`.
+///
+/// # Errors
+/// If the file is missing, cut, damaged or of a newer version. The error names the file.
+pub(crate) fn read(dir: &Path, logs: &Path) -> io::Result<(Journal, Vec<StoredFault>)> {
+    if !store::has_file(dir, FILE)? {
+        return Err(store::missing(dir, FILE));
+    }
+    let path = dir.join(FILE);
+    let reader = Reader {
+        journal: JournalLoader::new(logs),
+        in_flight: InFlight::new(),
+        faults: Vec::new(),
+        node: None,
+        held: 0,
+        logs,
+    };
+    let read = File::open(&path).and_then(|file| reader.read(BufReader::new(GzDecoder::new(file))));
+    read.map_err(store::named(&path))
+}
+
+struct Reader<'a> {
+    journal: JournalLoader,
+    in_flight: InFlight,
+    faults: Vec<StoredFault>,
+    /// The node whose lines are being read.
+    node: Option<(NodeName, NodeOutput)>,
+    /// Approximate size of the three fields above in bytes.
+    held: usize,
+    logs: &'a Path,
+}
+
+impl Reader<'_> {
+    fn read(mut self, mut input: impl BufRead) -> io::Result<(Journal, Vec<StoredFault>)> {
+        let mut text = String::new();
+        for number in 1_u64.. {
+            text.clear();
+            // gzip notices a file that is cut off.
+            let read = input.by_ref().take(MOST_BYTES as u64).read_line(&mut text);
+            let damaged = |error| io::Error::other(format!("the file is cut or damaged: {error}"));
+            let added = match (number, read.map_err(damaged)?) {
+                (1, _) => version::check(&text, VERSION).map_err(io::Error::other),
+                (_, 0) => break,
+                _ => self.add(&text),
+            };
+            added.map_err(|error| io::Error::other(format!("line {number}: {error}")))?;
+        }
+        self.finish_node()?;
+        Ok((self.journal.finish()?, self.faults))
+    }
+
+    fn add(&mut self, text: &str) -> io::Result<()> {
+        let line: Line<'_> = serde_json::from_str(text)?;
+        match line.event {
+            "fault" => {
+                self.held += text.len();
+                let detail = line.text.map(|text| Edn::parse(&text)).transpose();
+                self.faults.push(StoredFault {
+                    kind: needed(line.fault, "fault")?.into_owned(),
+                    start: needed(line.time, "time")?,
+                    stop: line.until,
+                    detail: detail.map_err(|error| io::Error::other(error.to_string()))?,
+                });
+            }
+            "log" | "state" | "states-end" => self.add_to_node(line)?,
+            _ => self.add_to_journal(&line)?,
+        }
+        match self.held > MOST_BYTES {
+            true => Err(io::Error::other("more data than a run can store")),
+            false => Ok(()),
+        }
+    }
+
+    fn add_to_journal(&mut self, line: &Line<'_>) -> io::Result<()> {
+        let mut kinds = KINDS.iter();
+        let kind = kinds.find(|(_, name, cause)| *name == line.event && *cause == line.cause);
+        let unknown = || io::Error::other(format!("unknown event {:?}", line.event));
+        let (kind, ..) = *kind.ok_or_else(unknown)?;
+        let id = needed(line.id, "id")?;
+        let size = |message: &[Arc<str>; 3]| 64 + message.iter().map(|it| it.len()).sum::<usize>();
+        let sent = self.in_flight.remove(&id);
+        self.held -= sent.as_ref().map_or(0, size);
+        let body = line.body.map(RawValue::get).or(line.text.as_deref());
+        let message: [Arc<str>; 3] = match (line.src.as_deref(), line.dest.as_deref(), body) {
+            (Some(src), Some(dest), Some(body)) => [src, dest, body].map(Arc::from),
+            _ => needed(sent, "body")?,
+        };
+        if kind == EventKind::Send {
+            self.held += size(&message);
+            self.in_flight.insert(id, message.clone());
+        }
+        let [src, dest, body] = message;
+        let time = needed(line.time, "time")?;
+        self.journal.add(&NetEvent {
+            time,
+            kind,
+            id,
+            src,
+            dest,
+            body,
+        })
+    }
+
+    fn add_to_node(&mut self, line: Line<'_>) -> io::Result<()> {
+        let name = needed(line.node, "node")?;
+        if self
+            .node
+            .as_ref()
+            .is_none_or(|(node, _)| node.as_str() != name)
+        {
+            self.finish_node()?;
+            self.node = Some((
+                name.parse().map_err(io::Error::other)?,
+                NodeOutput::default(),
+            ));
+        }
+        let (_, output) = self.node.as_mut().expect("it was just set");
+        let text = line.text.unwrap_or_default().into_owned();
+        self.held += 64 + text.len();
+        match line.event {
+            "log" => output.lines.push((line.time, text)),
+            "state" => {
+                let (from, to) = needed(line.replaces, "replaces")?;
+                output
+                    .states
+                    .push((needed(line.time, "time")?, from, to, text));
+            }
+            _ => output.states_end = line.time,
+        }
+        Ok(())
+    }
+
+    fn finish_node(&mut self) -> io::Result<()> {
+        let Some((node, output)) = self.node.take() else {
+            return Ok(());
+        };
+        let lines = output.lines.iter().map(|(_, text)| text);
+        let texts = lines.chain(output.states.iter().map(|(.., text)| text));
+        self.held -= texts.map(|text| 64 + text.len()).sum::<usize>();
+        output.write(self.logs, &node)
+    }
+}
+
+fn needed<T>(field: Option<T>, name: &str) -> io::Result<T> {
+    field.ok_or_else(|| io::Error::other(format!("the event lacks `{name}`")))
+}

@@ -1,0 +1,58 @@
+//! Stands in for a workload that this program lacks, so that a run of it still gets a page.
+
+use std::collections::BTreeSet;
+use std::sync::{Mutex, PoisonError};
+
+use glomer_runtime::Error;
+
+use crate::edn::Edn;
+use crate::history::typed::TypedHistory;
+use crate::verdict::Verdict;
+use crate::workloads::{AnyWorkload, Client, Notation, NotedOp, OpContext, Workload};
+
+/// Returns a workload with this name that has no operations, and this verdict on every history.
+pub(crate) fn workload(name: &str, verdict: Verdict) -> AnyWorkload {
+    // The name of a workload lives as long as the program, so keep each only once.
+    static NAMES: Mutex<BTreeSet<&str>> = Mutex::new(BTreeSet::new());
+    let mut names = NAMES.lock().unwrap_or_else(PoisonError::into_inner);
+    let known = names.get(name).copied();
+    let name = known.unwrap_or_else(|| name.to_owned().leak());
+    names.insert(name);
+    AnyWorkload::new(StandIn(verdict)).renamed(name)
+}
+
+#[derive(Clone)]
+struct StandIn(Verdict);
+
+#[derive(Clone, Debug)]
+struct AnyOp;
+
+impl NotedOp for AnyOp {
+    fn note(&self) -> Result<Notation, String> {
+        Ok(Notation::new("", Edn::Nil))
+    }
+
+    fn read(_: &Notation) -> Result<AnyOp, String> {
+        Ok(AnyOp)
+    }
+}
+
+impl Workload for StandIn {
+    const NAME: &'static str = "unknown";
+    const ABOUT: &'static str = "The workload of a stored run";
+    type Op = AnyOp;
+    type Output = Edn;
+    type Session = ();
+
+    fn next(&mut self, _: &mut OpContext<'_, Self>) -> Option<AnyOp> {
+        None
+    }
+
+    async fn perform(_: &mut (), _: &Client, _: &AnyOp) -> Result<Edn, Error> {
+        Ok(Edn::Nil)
+    }
+
+    fn check(&self, _: &TypedHistory<AnyOp, Edn>) -> Verdict {
+        self.0.clone()
+    }
+}

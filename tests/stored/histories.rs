@@ -1,0 +1,65 @@
+//! A history without messages is a run, such as one that Maelstrom stored.
+
+use std::fs;
+
+use super::place::{Place, WHOLE};
+
+const RUN: &str = "store/txn-rw-register/20260101T000000.000Z";
+
+/// The second transaction misses the write of the first. That is not strict serializable.
+const STALE: &str = "\
+{:index 0, :time 1000, :type :invoke, :process 0, :f :txn, :value [[:w 1 1]]}
+{:index 1, :time 2000, :type :ok, :process 0, :f :txn, :value [[:w 1 1]]}
+{:index 2, :time 3000, :type :invoke, :process 1, :f :txn, :value [[:r 1 nil]]}
+{:index 3, :time 4000, :type :ok, :process 1, :f :txn, :value [[:r 1 nil]]}
+{:index 4, :time 5000, :type :invoke, :process 1, :f :txn, :value [[:r 1 nil]]}
+{:index 5, :time 6000, :type :fail, :process 1, :f :txn, :value [[:r 1 nil]]}
+";
+
+/// Returns a store with a run of Maelstrom that had these options and this verdict.
+fn of_maelstrom(options: &str, is_valid: bool) -> Place {
+    let place = Place::with(WHOLE[1]);
+    let dir = place.path(RUN);
+    fs::create_dir_all(&dir).unwrap();
+    let log = format!(
+        "2026-01-01 00:00:00,037{{GMT}}\tINFO\t[jepsen test runner] jepsen.core: Command line:\n\
+         lein run test -w txn-rw-register --bin node.py {options}\n"
+    );
+    let results = format!("{{:stats {{:valid? true}},\n :valid? {is_valid}}}");
+    for (file, text) in [
+        ("history.edn", STALE),
+        ("jepsen.log", &log),
+        ("results.edn", &results),
+    ] {
+        fs::write(dir.join(file), text).unwrap();
+    }
+    place
+}
+
+#[test]
+fn a_run_of_maelstrom_is_explained_with_its_options() {
+    let place = of_maelstrom("", false);
+    place.expect(&format!("explain {RUN}"), 1, "Why: ");
+    assert!(
+        place
+            .read(&format!("{RUN}/explained/index.html"))
+            .contains("txn-rw-register: invalid")
+    );
+    let weak = "--consistency-models read-committed";
+    of_maelstrom(weak, true).expect(&format!("explain {RUN}"), 0, "looks good");
+    let place = of_maelstrom(&format!("{weak} --availability total"), true);
+    place.expect(&format!("explain {RUN}"), 1, "was valid when it was stored");
+}
+
+#[test]
+fn serve_lists_and_shows_a_run_of_maelstrom() {
+    let place = of_maelstrom("", false);
+    let server = place.serve("store");
+    let page = format!("{}/index.html", &RUN["store".len()..]);
+    let list = server.get("/?workload=txn-rw-register&verdict=invalid");
+    assert!(
+        list.contains(&page) && list.contains("2026-01-01 00:00:00"),
+        "{list}"
+    );
+    assert!(server.get(&page).contains("txn-rw-register: invalid"));
+}

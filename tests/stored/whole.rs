@@ -1,0 +1,144 @@
+//! Runs open whole from their data: with their messages, states and related runs.
+
+use std::fs;
+
+use serde_json::Value;
+
+use super::place::{Place, WHOLE, between};
+
+const RUNS: [&str; 6] = [
+    "broadcast/lost",
+    "broadcast/lost/smallest",
+    "broadcast/changed",
+    "broadcast/changed/original",
+    "test",
+    "test/smallest",
+];
+
+#[test]
+fn explain_finds_the_stored_verdicts_and_states() {
+    for store in WHOLE {
+        let place = Place::with(store);
+        for run in RUNS.map(|run| format!("store/{run}")) {
+            let (_, text) = place.glomer(&format!("explain {run} --json"));
+            let today: Value = serde_json::from_str(&text).expect(&text);
+            let stored: Value =
+                serde_json::from_str(&place.read(&format!("{run}/results.json"))).unwrap();
+            for key in ["/valid?", "/net", "/stats/count", "/why/0/what"] {
+                assert_eq!(
+                    today.pointer(key),
+                    stored.pointer(key),
+                    "{store}/{run}: {key}"
+                );
+            }
+            for file in fs::read_dir(place.path(&run).join("node-logs")).unwrap() {
+                let name = file.unwrap().file_name().into_string().unwrap();
+                if name.ends_with(".log") || name.ends_with(".js") {
+                    let [stored, today] = ["", "explained/"]
+                        .map(|it| place.read(&format!("{run}/{it}node-logs/{name}")));
+                    assert_eq!(stored, today, "{store}/{run}: {name}");
+                }
+            }
+        }
+        assert!(
+            place
+                .read("store/test/explained/node-logs/n0.states.js")
+                .contains("Flood")
+        );
+        assert!(
+            place
+                .read("store/broadcast/lost/explained/smallest/index.html")
+                .contains("is lost")
+        );
+        assert!(
+            place
+                .read("store/broadcast/changed/explained/compare.html")
+                .contains("had been lost?")
+        );
+    }
+}
+
+#[test]
+fn events_replace_the_page_and_the_logs() {
+    let [old, new] = WHOLE.map(Place::with);
+    for run in ["store/broadcast/lost", "store/test"] {
+        let states = new.read(&format!("{run}/node-logs/n0.states.js"));
+        fs::remove_file(new.path(run).join("index.html")).unwrap();
+        fs::remove_dir_all(new.path(run).join("node-logs")).unwrap();
+        new.expect(&format!("explain {run}"), 1, "is lost.");
+        assert_eq!(
+            new.read(&format!("{run}/explained/node-logs/n0.states.js")),
+            states
+        );
+    }
+    // The reason names the message that was dropped.
+    let [old, new] = [old, new].map(|place| place.glomer("explain store/broadcast/lost").1);
+    assert!(new.contains("dropped"), "{new}");
+    assert_eq!(
+        between(&old, "Why: ", "\n\n"),
+        between(&new, "Why: ", "\n\n")
+    );
+}
+
+#[test]
+fn serve_lists_and_shows_the_runs_of_commands_and_of_tests() {
+    for store in WHOLE {
+        let place = Place::with(store);
+        fs::rename(
+            place.path("store/broadcast/lost"),
+            place.path("store/broadcast/größer #1"),
+        )
+        .unwrap();
+        let server = place.serve("store");
+        let (list, lost) = (server.get("/"), "/broadcast/gr%C3%B6%C3%9Fer%20%231");
+        assert!(
+            server
+                .get(lost)
+                .contains(&format!("Location: {lost}/index.html"))
+        );
+        for (page, part) in [
+            (format!("{lost}/index.html"), "smallest/index.html"),
+            (format!("{lost}/smallest/index.html"), "The whole run"),
+            ("/broadcast/changed/index.html".to_owned(), "compare.html"),
+            (
+                "/broadcast/changed/compare.html".to_owned(),
+                "The runs differ from",
+            ),
+            ("/test/index.html".to_owned(), "cargo test"),
+        ] {
+            assert!(
+                list.contains(&format!("href=\"{page}\"")),
+                "{page} in {list}"
+            );
+            assert!(
+                server.get(&page).contains(part),
+                "{store}: {part} in {page}"
+            );
+        }
+        assert!(
+            server
+                .get("/test/node-logs/n0.states.js")
+                .contains("states(\"n0\"")
+        );
+        let names_program = list.contains("<code>planted broadcast-does-not-retry</code>");
+        assert_eq!(names_program, store == WHOLE[1]);
+    }
+}
+
+#[test]
+fn a_run_of_a_workload_that_the_command_lacks_keeps_its_results() {
+    let place = Place::with(WHOLE[1]);
+    for file in ["run.json", "schedule.json"] {
+        let file = format!("store/broadcast/lost/{file}");
+        place.edit(
+            &file,
+            r#""workload": "broadcast""#,
+            r#""workload": "rumours""#,
+        );
+    }
+    for part in ["lacks the workload rumours", "is lost."] {
+        place.expect("explain store/broadcast/lost", 1, part);
+    }
+    let page = place.serve("store").get("/broadcast/lost/index.html");
+    assert!(page.contains("<title>rumours: invalid") && page.contains("is lost"));
+}
