@@ -62,7 +62,9 @@ fn the_run_of_a_test_is_explained_again() {
     );
     for page in ["index.html", "explained/index.html"] {
         let page = read(&folder, page);
-        assert!(page.contains("cargo test explained::the_run_of_a_test_is_explained_again"));
+        assert!(page.contains(
+            "cargo test -p glomer-tests explained::the_run_of_a_test_is_explained_again"
+        ));
         assert!(page.contains(">7 per s<") && page.contains(" ms exponential<"));
     }
 }

@@ -52,6 +52,22 @@ fn a_run_of_maelstrom_is_explained_with_its_options() {
 }
 
 #[test]
+fn check_uses_the_options_of_the_run_unless_the_user_gives_others() {
+    let (weak, check) = (
+        "--consistency-models read-committed",
+        format!("check {RUN}"),
+    );
+    let place = of_maelstrom(weak, true);
+    place.expect(&check, 0, &format!("Checking with {weak}, from "));
+    let strict = format!("{check} --consistency-models strict-serializable");
+    place.expect(&strict, 1, "Why: ");
+    of_maelstrom("", false).expect(&check, 1, "Why: ");
+    let place = of_maelstrom(&format!("{weak} --availability total"), false);
+    place.expect(&check, 1, "--availability total");
+    place.expect(&format!("{check} --availability 0.5"), 0, weak);
+}
+
+#[test]
 fn serve_lists_and_shows_a_run_of_maelstrom() {
     let place = of_maelstrom("", false);
     let server = place.serve("store");

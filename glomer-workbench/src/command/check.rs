@@ -7,9 +7,11 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::builder::{PossibleValue, PossibleValuesParser};
+use clap::parser::ValueSource;
 use glomer_checkers::input::history_in;
 
 use super::layout::{print, print_error};
+use super::stored_options::CheckOptions;
 use crate::checker::{Availability, Bank, ConsistencyModel};
 use crate::drivers::terminal;
 use crate::edn::Edn;
@@ -70,6 +72,10 @@ pub struct Args {
     /// gzip. A folder with such a file works, too; - reads standard input
     #[arg(value_name = "FILE")]
     pub history: PathBuf,
+
+    /// Whether the user did not choose the consistency models.
+    #[arg(skip)]
+    has_default_models: bool,
 }
 
 /// Limits the values of `--workload` to the names of these workloads, and of further objects that
@@ -94,6 +100,31 @@ pub(super) fn with_names(command: clap::Command, workloads: &Workloads) -> clap:
 }
 
 impl Args {
+    /// Notes which options have their defaults. The options of a stored run replace only these.
+    pub(super) fn note_defaults(&mut self, matches: &clap::ArgMatches) {
+        let source = matches.value_source("consistency_models");
+        self.has_default_models = source == Some(ValueSource::DefaultValue);
+    }
+
+    /// Adds the options of the run in a folder that the user did not give, and prints them.
+    fn with_options_of_run(mut self, dir: &Path) -> io::Result<Args> {
+        let mut stored = CheckOptions::of_folder(dir)?;
+        stored
+            .consistency_models
+            .take_if(|_| !self.has_default_models);
+        stored.availability.take_if(|_| self.availability.is_some());
+        let words = stored.to_args();
+        if !words.is_empty() {
+            let (words, file) = (words.join(" "), dir.join(stored.file));
+            print_error(&format!("Checking with {words}, from {}", file.display()));
+        }
+        if let Some(models) = stored.consistency_models {
+            self.consistency_models = models;
+        }
+        self.availability = self.availability.or(stored.availability);
+        Ok(self)
+    }
+
     fn expected(&self) -> Expected {
         let mut bank = match self.total_amount {
             Some(total) => Bank::new().total(total),
@@ -177,6 +208,10 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     if file != args.history {
         print_error(&format!("Checking {}", file.display()));
     }
+    let args = match file.parent().filter(|_| args.history.is_dir()) {
+        Some(dir) => &args.clone().with_options_of_run(dir)?,
+        None => args,
+    };
     let reader = args.reader().map_err(io::Error::other)?;
     let recording = reader.open(&file)?;
     for warning in &recording.warnings {

@@ -151,9 +151,14 @@ fn run(workloads: &Workloads) -> ExitCode {
     }
     let (grammar, mut words) = (grammar(workloads), env::args_os().collect());
     let moved = usage::move_node_arguments(&mut words, &grammar);
-    let parsed = grammar
-        .try_get_matches_from(&words)
-        .and_then(|matches| Arguments::from_arg_matches(&matches));
+    let parsed = grammar.try_get_matches_from(&words).and_then(|matches| {
+        let mut cli = Arguments::from_arg_matches(&matches)?;
+        if let (Command::Check(args), Some((_, matches))) = (&mut cli.command, matches.subcommand())
+        {
+            args.note_defaults(matches);
+        }
+        Ok(cli)
+    });
     let cli = match parsed {
         Ok(cli) => cli,
         Err(mut error) => {

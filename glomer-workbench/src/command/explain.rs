@@ -80,7 +80,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
 fn write_pages(dir: &Path, workload: Option<&str>, workloads: &Workloads) -> io::Result<StoredRun> {
     if !fs::metadata(dir).map_err(store::named(dir))?.is_dir() {
         return Err(io::Error::other(format!(
-            "{0}: not a folder. For a single file, use `glomer check {0} --report DIR`",
+            "{0}: not a folder. For a single file, use `glomer check {0}`",
             dir.display()
         )));
     }

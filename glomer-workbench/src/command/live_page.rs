@@ -17,7 +17,8 @@ use crate::engine::Engine;
 use crate::engine::journal::Journal;
 use crate::faults::plan::Plan;
 use crate::history::History;
-use crate::outcome::tested::Tested;
+use crate::outcome::judge::judge;
+use crate::outcome::rules::Rules;
 use crate::report::store::{self, RunDir};
 use crate::report::summary::RunSummary;
 use crate::report::{events, exports};
@@ -132,7 +133,7 @@ fn write(
         lacks_final_phase: true,
         ..Run::recorded(history, journal)
     };
-    let mut tested = Tested::check(plan, run, availability);
+    let mut tested = judge(plan, run, availability, Rules::default());
     tested.set_validity(Validity::Unknown);
     // A reader never sees a part of the data.
     let next = RunDir::within(dir.join(NEXT))?;

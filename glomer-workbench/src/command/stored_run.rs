@@ -263,7 +263,7 @@ impl Folder<'_> {
         let file = file.ok_or_else(|| {
             io::Error::other(format!(
                 "{}: not the folder of a run, since it has neither {SCHEDULE} nor a history such as \
-                 history.edn. For a single file, use `glomer check FILE --report DIR`",
+                 history.edn. For a single file, use `glomer check FILE`",
                 dir.display()
             ))
         })?;

@@ -4,7 +4,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use super::journal_file::JournalFile;
-use crate::engine::journal::{Journal, NetEvent};
+use crate::engine::journal::{Journal, NetEvent, TimerEvent};
 use crate::faults::plan::JournalLimits;
 
 /// Size of the events that go to the file at once, in bytes.
@@ -12,7 +12,7 @@ const BATCH: usize = 4 << 20;
 
 /// A journal that is being filled. As during a run, the events that exceed the memory go to a file.
 #[derive(Debug)]
-pub struct JournalLoader {
+pub(crate) struct JournalLoader {
     journal: Journal,
     folder: PathBuf,
     file: Option<JournalFile>,
@@ -20,7 +20,7 @@ pub struct JournalLoader {
 
 impl JournalLoader {
     /// Creates an empty journal. Its file, if it needs one, is in this folder and has no name.
-    pub fn new(folder: &Path) -> JournalLoader {
+    pub(crate) fn new(folder: &Path) -> JournalLoader {
         let mut journal = Journal::default();
         journal.store_after(JournalLimits::default().memory);
         JournalLoader {
@@ -34,7 +34,7 @@ impl JournalLoader {
     ///
     /// # Errors
     /// If the file cannot be written, or exceeds the limit of a run.
-    pub fn add(&mut self, event: &NetEvent) -> io::Result<()> {
+    pub(crate) fn add(&mut self, event: &NetEvent) -> io::Result<()> {
         let NetEvent {
             src, dest, body, ..
         } = event;
@@ -46,11 +46,16 @@ impl JournalLoader {
         Ok(())
     }
 
+    /// Adds a timer.
+    pub(crate) fn add_timer(&mut self, timer: TimerEvent) {
+        self.journal.add_timer(timer);
+    }
+
     /// Returns the journal.
     ///
     /// # Errors
     /// As [`add`](JournalLoader::add).
-    pub fn finish(mut self) -> io::Result<Journal> {
+    pub(crate) fn finish(mut self) -> io::Result<Journal> {
         if self.journal.waiting() > 0 {
             self.write()?;
         }

@@ -1,7 +1,8 @@
-//! `events.jsonl.gz`: the messages, faults, logs and states of a run, one line of JSON for each event.
+//! `events.jsonl.gz`: the messages, timers, faults, logs and states of a run, one line of JSON for each event.
 //!
-//! `docs/formats.md` describes the lines. The file has the messages in their order, then the faults,
-//! then the log and the states of one node after the other. So a reader holds only one node in memory.
+//! `docs/formats.md` describes the lines. The file has the messages in their order, then the timers
+//! and the faults, then the log and the states of one node after the other. So a reader holds only one
+//! node in memory.
 
 use std::borrow::Cow;
 use std::collections::HashMap;
@@ -23,7 +24,7 @@ use super::node_output::NodeOutput;
 use super::store;
 use crate::drivers::journal_loader::JournalLoader;
 use crate::edn::Edn;
-use crate::engine::journal::{EventKind, Journal, NetEvent};
+use crate::engine::journal::{EventKind, Journal, NetEvent, TimerEvent};
 use crate::faults::period::FaultPeriod;
 
 /// Name of the file.
@@ -118,6 +119,16 @@ pub(crate) fn write(
             write_line(&mut out, &network_line(&event, &mut in_flight))?;
         }
         journal.readable()?;
+        for timer in journal.timers() {
+            let line = Line {
+                event: "timer",
+                time: Some(timer.time),
+                node: Some(timer.node.as_str().into()),
+                text: Some(timer.what.as_str().into()),
+                ..Line::default()
+            };
+            write_line(&mut out, &line)?;
+        }
         for fault in faults {
             let line = Line {
                 event: "fault",
@@ -258,6 +269,14 @@ impl Reader<'_> {
                     start: needed(line.time, "time")?,
                     stop: line.until,
                     detail: detail.map_err(|error| io::Error::other(error.to_string()))?,
+                });
+            }
+            "timer" => {
+                self.held += text.len();
+                self.journal.add_timer(TimerEvent {
+                    time: needed(line.time, "time")?,
+                    node: needed(line.node, "node")?.into_owned(),
+                    what: needed(line.text, "text")?.into_owned(),
                 });
             }
             "log" | "state" | "states-end" => self.add_to_node(line)?,

@@ -221,7 +221,7 @@ pub(crate) fn stored_verdict(dir: &Path) -> io::Result<Option<Validity>> {
     if let Some(verdict) = parse_file(dir, results::FILE, results::validity)? {
         return Ok(verdict);
     }
-    let results = parse_file(dir, "results.edn", |text| Edn::parse(text))?;
+    let results = parse_file(dir, "results.edn", Edn::parse)?;
     Ok(results.as_ref().and_then(Validity::of))
 }
 
