@@ -19,7 +19,7 @@ use nix::unistd::Pid;
 use crate::load::{self, Account};
 
 /// The time without output after which a node counts as stuck, in milliseconds.
-const PATIENCE: u16 = 3000;
+const TIMEOUT: u16 = 3000;
 
 /// The end of the process after its input closed.
 #[derive(Clone, Copy)]
@@ -152,7 +152,7 @@ impl Node {
     /// `None` after a time without output.
     fn read(&mut self, output: &mut Vec<u8>) -> io::Result<Option<usize>> {
         let mut fds = [PollFd::new(self.stdout.as_fd(), PollFlags::POLLIN)];
-        if poll(&mut fds, PATIENCE)? == 0 {
+        if poll(&mut fds, TIMEOUT)? == 0 {
             return Ok(None);
         }
         let mut chunk = [0; 64 * 1024];

@@ -26,7 +26,7 @@ const INTERVAL: Duration = Duration::from_millis(200);
 /// The number of checks that find a function blocked before the watchdog reports it.
 const BLOCKED: u32 = 5;
 /// The environment variable with the time limit of a simulation, in seconds; 0 for no limit.
-const PATIENCE_VARIABLE: &str = "GLOMER_PATIENCE";
+const TIMEOUT_VARIABLE: &str = "GLOMER_PATIENCE";
 /// The exit code of a process with failed tests.
 const FAILED: i32 = 101;
 /// The maximum length of a noted message, in bytes.
@@ -191,7 +191,7 @@ fn look(thread: &WatchedThread, seen: &mut Observation, blocked: &mut BTreeMap<S
         let end = if ends {
             format!(
                 "\nThis ends the process, with all its tests, since nothing else can stop a handler. \
-                 {PATIENCE_VARIABLE}=60 would wait for 60 s."
+                 {TIMEOUT_VARIABLE}=60 would wait for 60 s."
             )
         } else {
             String::new()
@@ -226,7 +226,7 @@ impl Watch {
         static PATIENCE: OnceLock<Option<Duration>> = OnceLock::new();
 
         let patience = PATIENCE.get_or_init(|| {
-            let seconds = env::var(PATIENCE_VARIABLE).ok()?.trim().parse().ok()?;
+            let seconds = env::var(TIMEOUT_VARIABLE).ok()?.trim().parse().ok()?;
             Some(match seconds {
                 0 => Duration::MAX,
                 _ => Duration::from_secs(seconds),

@@ -184,7 +184,7 @@ where
             // After a restart, the parent has forgotten all reports.
             self.join(now);
         }
-        let was_away = self.hear(from, now);
+        let was_away = self.mark_reachable(from, now);
         let peer = self.peer(from, now);
         if let Some(ping) = news.ping {
             peer.take_ping(ping, now);
@@ -234,7 +234,7 @@ where
     // Incoming messages.
 
     /// Notes a sign of life. Returns whether the node was out of reach.
-    fn hear(&mut self, from: u32, now: Duration) -> bool {
+    fn mark_reachable(&mut self, from: u32, now: Duration) -> bool {
         let peer = self.peer(from, now);
         peer.heard_at = now;
         peer.asked = None;
@@ -259,9 +259,9 @@ where
         let place = self.holdings.place(StreamId { owner, run });
         self.peer(from, now).note(place, end);
         let (old, new) = self.holdings.extend(place, part.at, part.values, now);
-        if let Some(end) = self.holdings.loose_end(place) {
+        if let Some(end) = self.holdings.end_after_gap(place) {
             let ask_at = now + self.grace(from);
-            self.holdings.hear(place, end, from, ask_at);
+            self.holdings.note_source(place, end, from, ask_at);
         }
         if new > old {
             self.storage.grew(place, old, now);
@@ -285,7 +285,7 @@ where
             if owner < self.order.len() {
                 let place = self.holdings.place(StreamId { owner, run });
                 self.peer(from, now).note(place, len);
-                self.holdings.hear(place, len, from, ask_at);
+                self.holdings.note_source(place, len, from, ask_at);
             }
         }
     }

@@ -151,13 +151,13 @@ impl<T: Ord + Clone> Holdings<T> {
     }
 
     /// Returns the end of the part after a gap, if there is a gap.
-    pub(super) fn loose_end(&self, place: usize) -> Option<u64> {
+    pub(super) fn end_after_gap(&self, place: usize) -> Option<u64> {
         let (at, part) = self.streams[place].loose.last_key_value()?;
         Some(at + part.len() as u64)
     }
 
     /// Notes that `source` has a stream up to `goal`, which may be more than this node has.
-    pub(super) fn hear(&mut self, place: usize, goal: u64, source: u32, ask_at: Duration) {
+    pub(super) fn note_source(&mut self, place: usize, goal: u64, source: u32, ask_at: Duration) {
         let stream = &mut self.streams[place];
         if goal <= stream.len() {
             return;
@@ -243,7 +243,7 @@ mod tests {
                 holdings.extend(place, at, values, NOW);
             }
             assert_eq!(holdings.streams()[place].from(0), [1, 2, 3, 4, 5]);
-            assert!(holdings.loose_end(place).is_none());
+            assert!(holdings.end_after_gap(place).is_none());
             digests.insert(holdings.digest());
         }
         assert_eq!(digests.len(), 1);
@@ -256,7 +256,7 @@ mod tests {
         assert_eq!(holdings.extend(place, 2, vec![30], NOW), (0, 0));
         assert!(holdings.set().contains(&30));
         assert_eq!(holdings.digest(), Holdings::<u64>::new().digest());
-        assert_eq!(holdings.loose_end(place), Some(3));
+        assert_eq!(holdings.end_after_gap(place), Some(3));
 
         assert_eq!(holdings.extend(place, 0, vec![10, 20], NOW), (0, 3));
         assert_eq!(holdings.extend(place, 0, vec![10, 20], NOW), (3, 3));
@@ -268,10 +268,10 @@ mod tests {
     fn a_gap_ends_when_it_is_filled_or_given_up() {
         let mut holdings = Holdings::<u64>::new();
         let place = holdings.place(stream(7));
-        holdings.hear(place, 0, 3, NOW);
+        holdings.note_source(place, 0, 3, NOW);
         assert!(holdings.is_whole(), "nothing is missing of nothing");
-        holdings.hear(place, 2, 3, NOW);
-        holdings.hear(place, 1, 4, NOW);
+        holdings.note_source(place, 2, 3, NOW);
+        holdings.note_source(place, 1, 4, NOW);
         let gap = |it: &Holdings<u64>| it.gaps().map(|(_, gap)| (gap.goal, gap.source)).next();
         assert_eq!(gap(&holdings), Some((2, 3)));
         holdings.extend(place, 0, vec![1], NOW);
@@ -279,10 +279,10 @@ mod tests {
         holdings.extend(place, 1, vec![2], NOW);
         assert_eq!(gap(&holdings), None);
 
-        holdings.hear(place, 4, 3, NOW);
+        holdings.note_source(place, 4, 3, NOW);
         holdings.extend(place, 3, vec![4], NOW);
         assert_eq!(holdings.give_up(place), BTreeSet::from([4]));
-        assert!(holdings.is_whole() && holdings.loose_end(place).is_none());
+        assert!(holdings.is_whole() && holdings.end_after_gap(place).is_none());
     }
 
     #[test]

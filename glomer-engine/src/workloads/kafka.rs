@@ -85,7 +85,7 @@ pub struct Kafka {
     /// The time of each thread's last `assign`.
     assigned_at: Vec<Duration>,
     unseen: Unseen,
-    finale: Option<Finale>,
+    finale: Option<FinalPolls>,
     concurrency: usize,
     nodes: usize,
     latency: Duration,
@@ -208,7 +208,7 @@ impl Workload for Kafka {
     }
 
     fn final_step(&mut self, cx: FinalContext<'_>) -> FinalStep<Op> {
-        let finale = self.finale.get_or_insert_with(|| Finale {
+        let finale = self.finale.get_or_insert_with(|| FinalPolls {
             keys: self.highest.keys().copied().collect(),
             threads: vec![FinalReader::new(&self.highest); self.concurrency],
             middles: middles(&self.acknowledged),
@@ -312,7 +312,7 @@ impl Unseen {
 
 /// The final phase, in which each thread polls until it has seen every offset that was seen before.
 #[derive(Clone, Debug)]
-struct Finale {
+struct FinalPolls {
     keys: Vec<u64>,
     threads: Vec<FinalReader>,
     /// The offsets from which the first thread of each node polls again.
@@ -371,7 +371,7 @@ impl FinalReader {
     }
 }
 
-impl Finale {
+impl FinalPolls {
     fn step(&mut self, cx: FinalContext<'_>) -> FinalStep<Op> {
         let of_node = self
             .threads

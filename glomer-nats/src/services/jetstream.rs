@@ -26,7 +26,7 @@ use crate::nats::{Nats, Refusal};
 const HEADERS: usize = 1024;
 
 /// The time limit for one request to the server.
-const PATIENCE: Duration = Duration::from_secs(1);
+const TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The prefix of the subjects for requests to JetStream.
 pub(super) const API: &str = "$JS.API";
@@ -61,7 +61,7 @@ impl JetStreamLog {
         options: &Options,
     ) -> Result<JetStreamLog, String> {
         let mut context = jetstream::new(nats.client.clone());
-        context.set_timeout(PATIENCE);
+        context.set_timeout(TIMEOUT);
         let config = Config {
             name: name.clone(),
             description: Some("kept by glomer-nats services".to_owned()),
@@ -260,7 +260,7 @@ impl Log for JetStreamLog {
         let request = Request::new()
             .headers(headers)
             .payload(payload)
-            .timeout(Some(PATIENCE));
+            .timeout(Some(TIMEOUT));
         let subject = format!("{}.{key}", self.subject);
         let answer = self.nats.client.send_request(subject.clone(), request);
         let answer = match self.nats.unless_refused(&subject, answer).await {
@@ -279,7 +279,7 @@ impl Log for JetStreamLog {
                         Appended::Refused(error.to_string())
                     }
                     RequestErrorKind::TimedOut => Appended::Unknown(format!(
-                        "the stream did not acknowledge within {PATIENCE:?}"
+                        "the stream did not acknowledge within {TIMEOUT:?}"
                     )),
                     RequestErrorKind::Other => Appended::Unknown(error.to_string()),
                 };

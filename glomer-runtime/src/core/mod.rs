@@ -401,7 +401,7 @@ impl Core {
     // Messages that wait for their receivers.
 
     /// Notes that `init` came for the first time.
-    pub(crate) fn init_came(&self) {
+    pub(crate) fn mark_init_received(&self) {
         self.held.borrow_mut().init = self.now.get();
     }
 

@@ -46,7 +46,7 @@ impl<S: 'static> Node<S> {
         let identity = Identity::new(init.node_id, node_ids);
         // Only this line sets the identity, and it was unset above.
         let _ = self.core.identity.set(identity);
-        self.core.init_came();
+        self.core.mark_init_received();
         self.core.log(Level::Info, || {
             format!("node {} starts", self.core.node_id())
         });

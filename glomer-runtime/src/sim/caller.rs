@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use serde::Serialize;
 
-use super::network::Address;
+use super::passage::Address;
 use crate::message::Message;
 use crate::message::write::{self, Header, Src};
 

@@ -1,6 +1,6 @@
 //! Changes to the fate of single messages: what if this one had been lost?
 
-use super::network::{Dropped, Fate, MessageId, Passage};
+use super::passage::{Dropped, Fate, MessageId, Passage};
 use std::collections::BTreeMap;
 use std::env;
 use std::fmt;

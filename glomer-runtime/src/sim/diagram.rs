@@ -2,8 +2,9 @@
 
 use super::journal::{EntryKind, Journal, describe};
 use super::lanes::{Lanes, Mark};
-use super::network::{Address, Fate, Network};
+use super::network::Network;
 use super::packet::Packet;
+use super::passage::{Address, Fate};
 use super::recorder::RecordedEvent;
 use crate::message::read::body_text;
 use std::collections::BTreeSet;

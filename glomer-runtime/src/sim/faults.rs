@@ -5,8 +5,9 @@ use std::time::Duration;
 use super::cluster::Cluster;
 use super::disk::Health;
 use super::latency::Latency;
-use super::network::{Dropped, Fate, Handling, Held};
+use super::network::{Handling, Held};
 use super::outages::OutageKind;
+use super::passage::{Dropped, Fate};
 use super::warning::warn;
 
 impl<S> Cluster<S> {

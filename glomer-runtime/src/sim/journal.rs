@@ -1,7 +1,8 @@
 //! The events of a cluster.
 
-use super::network::{Dropped, Fate, MessageId, Network};
+use super::network::Network;
 use super::packet::Packet;
+use super::passage::{Dropped, Fate, MessageId};
 use super::recorder::{RecordedEvent, Recorder};
 use crate::log::Record;
 use serde_json::json;

@@ -277,6 +277,7 @@ mod latency;
 mod network;
 mod outages;
 mod packet;
+mod passage;
 mod program;
 mod recorder;
 mod search;
@@ -308,11 +309,10 @@ pub use journal::{Entry, EntryKind, Journal};
 #[doc(hidden)]
 pub use lanes::{Lanes, Mark};
 pub use latency::Latency;
-pub use network::{
-    Address, Delivery, Dropped, Fate, Handling, Held, MessageId, Network, Passage, Role,
-};
+pub use network::{Delivery, Handling, Held, Network, Role};
 #[doc(hidden)]
 pub use outages::{Outage, OutageKind};
+pub use passage::{Address, Dropped, Fate, MessageId, Passage};
 pub use program::Program;
 #[doc(hidden)]
 pub use search::{find_first, find_first_on};

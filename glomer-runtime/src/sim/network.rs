@@ -2,6 +2,7 @@
 
 use super::changes::{Changes, MessageChange};
 use super::latency::{Latency, nanos};
+use super::passage::{Address, Dropped, Fate, MessageId, Passage};
 use crate::rng::Rng;
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, HashMap, VecDeque};
@@ -9,20 +10,6 @@ use std::fmt;
 use std::hash::{BuildHasherDefault, Hasher};
 use std::sync::Arc;
 use std::time::Duration;
-
-/// A participant of a network, as a small number that is cheap to copy and compare.
-///
-/// [`Network::add`] assigns the numbers from 0 on. An address is valid only on its own network.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Address(u32);
-
-impl Address {
-    /// Returns the number of the address, counted from 0. Use it as an index into a `Vec` with one
-    /// item for each address.
-    pub const fn index(self) -> usize {
-        self.0 as usize
-    }
-}
 
 /// The role of a participant, which decides how the network treats its messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -34,31 +21,6 @@ pub enum Role {
     Client,
     /// A service such as `lin-kv`. Its messages are like those of servers.
     Service,
-}
-
-/// The number of a message, counted from 0 in the order of sending. Lost messages count. A
-/// duplicate has the number of its original.
-pub type MessageId = u64;
-
-/// The reason why a message did not arrive.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Dropped {
-    /// The link lost it ([`Network::set_loss`]). The network decides this when the message is sent.
-    Loss,
-    /// The receiver did not accept messages from the sender when this one arrived
-    /// ([`Network::block`], [`Network::partition`]).
-    Partition,
-    /// The receiver was down when it arrived ([`Network::take_down`]).
-    Down,
-}
-
-/// The outcome of a message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Fate {
-    /// The message reached its receiver.
-    Delivered,
-    /// The message did not reach its receiver.
-    Dropped(Dropped),
 }
 
 /// The order in which messages arrive.
@@ -96,7 +58,7 @@ pub enum Handling {
 pub struct Held(usize);
 
 /// The handling of the next message of a type on a link.
-struct Arranged {
+struct Interception {
     link: (Address, Address),
     kind: Box<str>,
     how: Handling,
@@ -113,25 +75,6 @@ impl fmt::Display for Handling {
             Handling::Hold => f.write_str("held"),
         }
     }
-}
-
-/// The end of a message's way through the network.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Passage<T> {
-    /// The number from [`Network::send`].
-    pub id: MessageId,
-    /// The sender.
-    pub src: Address,
-    /// The receiver.
-    pub dest: Address,
-    /// The message.
-    pub message: T,
-    /// When it was sent.
-    pub sent: Duration,
-    /// When it arrived or would have arrived.
-    pub due: Duration,
-    /// Whether it was delivered.
-    pub fate: Fate,
 }
 
 /// A simulated network with latency, reordering, loss and other faults. It follows Maelstrom's
@@ -185,7 +128,7 @@ pub struct Network<T> {
     /// The messages themselves, so that moving arrivals stays cheap.
     slots: Vec<Option<InFlight<T>>>,
     free: Vec<u32>,
-    arranged: Vec<Arranged>,
+    interceptions: Vec<Interception>,
     /// Messages that the network holds until their release.
     held: HashMap<MessageId, InFlight<T>>,
     changes: Changes<T>,
@@ -296,7 +239,7 @@ impl<T> Network<T> {
             overtaking: BinaryHeap::new(),
             slots: Vec::new(),
             free: Vec::new(),
-            arranged: Vec::new(),
+            interceptions: Vec::new(),
             held: HashMap::new(),
             changes: Changes::default(),
         }
@@ -385,9 +328,9 @@ impl<T> Network<T> {
 
     /// Describes the [arranged](Network::arrange) handlings that matched no message.
     pub(super) fn unused_handlings(&self) -> impl Iterator<Item = String> {
-        let arranged = self.arranged.iter();
+        let arranged = self.interceptions.iter();
         let unused = arranged.filter(|it| it.message.is_none() && it.how != Handling::Usual);
-        unused.map(|Arranged { link, kind, how, .. }| {
+        unused.map(|Interception { link, kind, how, .. }| {
             let method = match how {
                 Handling::Drop => "drop_next",
                 Handling::Delay(_) => "delay_next",
@@ -404,19 +347,19 @@ impl<T> Network<T> {
     /// Sets the handling of the next message that is [sent as](Network::send_as) this type on a
     /// link. Other messages are not affected.
     pub fn arrange(&mut self, src: Address, dest: Address, kind: &str, how: Handling) -> Held {
-        self.arranged.push(Arranged {
+        self.interceptions.push(Interception {
             link: (src, dest),
             kind: kind.into(),
             how,
             message: None,
         });
-        Held(self.arranged.len() - 1)
+        Held(self.interceptions.len() - 1)
     }
 
     /// Delivers a [held](Handling::Hold) message at `now`. If the message has not been sent yet,
     /// its handling will be as usual.
     pub fn release(&mut self, now: Duration, held: Held) {
-        let arranged = &mut self.arranged[held.0];
+        let arranged = &mut self.interceptions[held.0];
         match arranged.message {
             Some(id) => {
                 if let Some(flight) = self.held.remove(&id) {
@@ -723,7 +666,7 @@ impl<T: Clone> Network<T> {
     /// Sends a message and returns its number. Loss, duplication and latency are decided now.
     /// Whether the receiver accepts the message is decided when it arrives.
     pub fn send(&mut self, now: Duration, src: Address, dest: Address, message: T) -> MessageId {
-        self.send_so(now, src, dest, message, Handling::Usual)
+        self.send_with_handling(now, src, dest, message, Handling::Usual)
     }
 
     /// Like [`send`](Network::send), for a message with a type. [`arrange`](Network::arrange) may
@@ -736,17 +679,17 @@ impl<T: Clone> Network<T> {
         kind: &str,
         message: T,
     ) -> MessageId {
-        let mut arranged = self.arranged.iter_mut();
+        let mut arranged = self.interceptions.iter_mut();
         let arranged =
             arranged.find(|it| it.message.is_none() && it.link == (src, dest) && *it.kind == *kind);
         let how = arranged.map_or(Handling::Usual, |it| {
             it.message = Some(self.next_id);
             it.how
         });
-        self.send_so(now, src, dest, message, how)
+        self.send_with_handling(now, src, dest, message, how)
     }
 
-    fn send_so(
+    fn send_with_handling(
         &mut self,
         now: Duration,
         src: Address,

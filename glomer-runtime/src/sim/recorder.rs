@@ -1,7 +1,7 @@
 //! Records the events of a cluster.
 
-use super::network::{Address, Fate, MessageId};
 use super::packet::Packet;
+use super::passage::{Address, Fate, MessageId};
 use crate::log::Record;
 use std::collections::VecDeque;
 use std::time::Duration;

@@ -16,9 +16,10 @@ use super::host::Host;
 use super::invariant::{Invariant, Violation};
 use super::journal::Journal;
 use super::latency::Latency;
-use super::network::{self, Address, Delivery, Fate, Network, Role};
+use super::network::{self, Delivery, Network, Role};
 use super::outages::{OutageKind, Outages};
 use super::packet::Packet;
+use super::passage::{Address, Fate};
 use super::program::Program;
 use super::recorder::{RecordedEvent, Recorder};
 use super::traffic::Counters;
@@ -42,7 +43,7 @@ const EVENTS_AT_ONCE: u64 = 250_000;
 
 /// The number of further events allowed for each message that is in flight at that moment, or that
 /// a timer sends then.
-const EVENTS_PROVOKED: u64 = 16;
+const EVENTS_PER_MESSAGE: u64 = 16;
 
 /// The number of events that a failing test shows.
 const TRACE: usize = 60;
@@ -338,7 +339,7 @@ impl Simulation {
         self.host.tick(self.now, index);
         self.collect_output(index);
         if self.ticked[index].replace(self.now) != Some(self.now) {
-            self.allowance += EVENTS_PROVOKED * (self.network.sent() - sent);
+            self.allowance += EVENTS_PER_MESSAGE * (self.network.sent() - sent);
         }
     }
 
@@ -346,7 +347,7 @@ impl Simulation {
         if now > self.now {
             self.now = now;
             let in_flight = self.network.in_flight() as u64;
-            self.allowance = EVENTS_AT_ONCE + EVENTS_PROVOKED * in_flight;
+            self.allowance = EVENTS_AT_ONCE + EVENTS_PER_MESSAGE * in_flight;
         }
     }
 
@@ -403,8 +404,8 @@ impl Simulation {
         });
     }
 
-    fn arrive(&mut self, event: network::Passage<Packet>) {
-        let network::Passage {
+    fn arrive(&mut self, event: super::passage::Passage<Packet>) {
+        let super::passage::Passage {
             id,
             src,
             dest,

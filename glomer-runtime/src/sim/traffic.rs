@@ -1,6 +1,7 @@
 //! Counts messages and bytes.
 
-use super::network::{Address, Fate, Network, Role};
+use super::network::{Network, Role};
+use super::passage::{Address, Fate};
 use std::collections::{BTreeMap, HashMap};
 use std::ops::AddAssign;
 

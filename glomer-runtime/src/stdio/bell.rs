@@ -8,12 +8,12 @@ use std::task::{Wake, Waker};
 /// A pipe that becomes readable when a thread wakes the driver.
 pub(super) struct Bell {
     reader: PipeReader,
-    rope: Arc<Rope>,
+    waker: Arc<BellWaker>,
 }
 
-struct Rope(PipeWriter);
+struct BellWaker(PipeWriter);
 
-impl Wake for Rope {
+impl Wake for BellWaker {
     fn wake(self: Arc<Self>) {
         // The pipe cannot be full, since a node wakes its driver once for each sleep. It is open as
         // long as the bell exists.
@@ -26,12 +26,12 @@ impl Bell {
         let (reader, writer) = io::pipe()?;
         Ok(Self {
             reader,
-            rope: Arc::new(Rope(writer)),
+            waker: Arc::new(BellWaker(writer)),
         })
     }
 
     pub(super) fn waker(&self) -> Waker {
-        self.rope.clone().into()
+        self.waker.clone().into()
     }
 
     /// Ends the ringing. Blocks if the bell does not ring.

@@ -21,7 +21,7 @@ use crate::message::Init;
 use crate::node::AnyNode;
 
 /// How long the last log records wait for room on standard error.
-const LAST_WORDS: Duration = Duration::from_millis(100);
+const FLUSH_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// The default limit of a line, in bytes.
 const MAX_LINE: usize = 16 * 1024 * 1024;
@@ -132,7 +132,7 @@ impl Stdio {
                 ExitCode::FAILURE
             }
         };
-        stderr.write(LAST_WORDS);
+        stderr.write(FLUSH_TIMEOUT);
         code
     }
 }

@@ -26,7 +26,7 @@ use crate::report::summary::RunSummary;
 use crate::workloads::Workloads;
 
 /// The common parts of all runs of a command.
-pub(super) struct Job<'a> {
+pub(super) struct RunSetup<'a> {
     /// Options of the command.
     pub(super) options: &'a TestOptions,
     /// Workloads of the command.
@@ -42,7 +42,7 @@ pub(super) struct Job<'a> {
 }
 
 /// A checked run of the command.
-pub(super) struct Attempt {
+pub(super) struct CheckedRun {
     pub(super) tested: Tested,
     /// Options of the run.
     pub(super) options: TestOptions,
@@ -51,7 +51,7 @@ pub(super) struct Attempt {
     pub(super) original: Option<Original>,
 }
 
-impl Deref for Attempt {
+impl Deref for CheckedRun {
     type Target = Tested;
 
     fn deref(&self) -> &Tested {
@@ -59,7 +59,7 @@ impl Deref for Attempt {
     }
 }
 
-impl DerefMut for Attempt {
+impl DerefMut for CheckedRun {
     fn deref_mut(&mut self) -> &mut Tested {
         &mut self.tested
     }
@@ -67,13 +67,13 @@ impl DerefMut for Attempt {
 
 /// A run for comparison, and the directory of its logs.
 pub(super) struct Original {
-    pub(super) attempt: Box<Attempt>,
+    pub(super) attempt: Box<CheckedRun>,
     pub(super) logs: PathBuf,
     /// The verdict beside the schedule that the run repeats, if any.
     pub(super) stored_verdict: Option<String>,
 }
 
-impl Job<'_> {
+impl RunSetup<'_> {
     /// Runs a seed. If the run fails in virtual time, runs it again to find out whether it is
     /// repeatable.
     ///
@@ -84,7 +84,7 @@ impl Job<'_> {
         seed: u64,
         logs: &Path,
         mut progress: Option<&mut Progress>,
-    ) -> io::Result<Attempt> {
+    ) -> io::Result<CheckedRun> {
         let mut options = self.options.of_seed(seed).map_err(io::Error::other)?;
         if let Some(schedule) = self.schedule {
             options.use_recorded_delay(schedule);
@@ -154,7 +154,7 @@ impl Job<'_> {
         plan: Plan,
         logs: &Path,
         mut progress: Option<&mut Progress>,
-    ) -> io::Result<Attempt> {
+    ) -> io::Result<CheckedRun> {
         let dir = live_page::run_dir(logs).filter(|_| !options.is_virtual());
         if let (Some(progress), Some(dir)) = (&mut progress, &dir) {
             progress.set_follower(Some(live_page::begin(&plan, options.availability, dir)?));
@@ -167,7 +167,7 @@ impl Job<'_> {
         if let Some(progress) = &progress {
             progress.set_activity("checking the history");
         }
-        let attempt = Attempt::of(plan, run, options);
+        let attempt = CheckedRun::of(plan, run, options);
         let disks = Disks::new(logs, &node_names(&attempt.plan)?)?;
         disks.remove(attempt.ending() == Ending::Valid)?;
         Ok(attempt)
@@ -229,10 +229,10 @@ pub(super) fn hangs(run: &Run) -> bool {
     problem.is_some_and(|problem| matches!(problem.kind, ProblemKind::Hangs { .. }))
 }
 
-impl Attempt {
+impl CheckedRun {
     /// Judges a run.
-    pub(super) fn of(plan: Plan, run: Run, options: TestOptions) -> Attempt {
-        Attempt {
+    pub(super) fn of(plan: Plan, run: Run, options: TestOptions) -> CheckedRun {
+        CheckedRun {
             tested: judge(plan, run, options.availability, options.rules),
             options,
             original: None,

@@ -6,7 +6,7 @@ use std::io::{self, IsTerminal};
 
 use clap::builder::styling::{AnsiColor, Style};
 
-use super::attempt::Attempt;
+use super::attempt::CheckedRun;
 use crate::checker::set_full;
 use crate::history::OpType;
 use crate::outcome::results::Ending;
@@ -69,7 +69,7 @@ impl Paint {
 
 /// Returns the main figures of a run: the results of its operations, and the messages between
 /// nodes.
-pub(super) fn brief(attempt: &Attempt) -> String {
+pub(super) fn brief(attempt: &CheckedRun) -> String {
     let mut functions: Vec<(&str, [usize; 3])> = Vec::new();
     for op in attempt.run.history.client_ops() {
         let outcome = match op.kind {

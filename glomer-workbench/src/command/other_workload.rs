@@ -3,7 +3,7 @@
 use std::io;
 use std::sync::atomic::Ordering;
 
-use super::attempt::{Attempt, Job, hangs};
+use super::attempt::{CheckedRun, RunSetup, hangs};
 use super::scratch::Scratch;
 use super::test;
 use crate::drivers::NodeKind;
@@ -14,9 +14,9 @@ use crate::verdict::Validity;
 const TRIAL: &str = "test --bin node --node-count 1 --time-limit 2 --rate 20 --recovery-time 1 \
     --clock virtual -w";
 
-impl Job<'_> {
+impl RunSetup<'_> {
     /// Returns whether the user named no workload, and the nodes performed none of its writes.
-    pub(super) fn may_speak_another_workload(&self, attempt: &Attempt) -> bool {
+    pub(super) fn may_speak_another_workload(&self, attempt: &CheckedRun) -> bool {
         let ops = || attempt.run.history.client_ops();
         !self.options.is_given("--workload")
             && matches!(self.nodes, NodeKind::Processes(_))

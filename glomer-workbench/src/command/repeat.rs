@@ -4,16 +4,16 @@ use std::fs;
 use std::io;
 use std::path::Path;
 
-use super::attempt::{Attempt, Job};
+use super::attempt::{CheckedRun, RunSetup};
 use super::options::TestOptions;
 use crate::drivers::node_names;
 use crate::drivers::run::Timing;
 use crate::faults::plan::Plan;
 use crate::outcome::difference;
 
-impl Job<'_> {
+impl RunSetup<'_> {
     /// Repeats a failed run, and notes the first difference.
-    pub(super) fn repeat(&self, attempt: &mut Attempt, logs: &Path) -> io::Result<()> {
+    pub(super) fn repeat(&self, attempt: &mut CheckedRun, logs: &Path) -> io::Result<()> {
         let Timing::Virtual { unrepeatable, .. } = &attempt.run.timing else {
             return Ok(());
         };

@@ -7,7 +7,7 @@ use std::path::Path;
 use glomer_runtime::driver::NodeName;
 use jiff::Zoned;
 
-use super::attempt::{Attempt, Job, Original};
+use super::attempt::{CheckedRun, Original, RunSetup};
 use super::options::{ClockKind, GivenArguments, TURN_LATENCY, TestOptions};
 use super::smallest::Smallest;
 use super::this_program::{shell_command, this_program};
@@ -21,7 +21,7 @@ use crate::report::store::{RunDir, SCHEDULE, SMALLEST};
 use crate::report::summary::{RunSummary, StoredCase};
 use crate::report::{self, compare};
 
-impl Job<'_> {
+impl RunSetup<'_> {
     /// Returns whether the command replays the smallest run of an earlier command.
     pub(super) fn replays_smallest(&self) -> bool {
         let file = self.options.schedule.as_ref();
@@ -48,7 +48,7 @@ impl Job<'_> {
         Ok(dir)
     }
 
-    /// Writes the smallest run that [`shrink`](Job::shrink) found to the directory of the original
+    /// Writes the smallest run that [`shrink`](RunSetup::shrink) found to the directory of the original
     /// run, and describes it. Moves its logs there.
     ///
     /// # Errors
@@ -214,7 +214,7 @@ impl Original {
     }
 }
 
-impl Attempt {
+impl CheckedRun {
     /// Copies the logs and disks of the nodes.
     ///
     /// # Errors

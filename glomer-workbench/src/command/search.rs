@@ -11,7 +11,7 @@ use std::{fs, io, thread};
 
 use glomer_runtime::sim::find_first_on;
 
-use super::attempt::{Attempt, Job};
+use super::attempt::{CheckedRun, RunSetup};
 use super::brief::Paint;
 use super::layout::{fitted, print};
 use super::scratch::Scratch;
@@ -36,7 +36,7 @@ const RUNS_WITHOUT_SUCCESS: u64 = 30;
 ///
 /// # Errors
 /// If the options do not fit together, or files cannot be written or read.
-pub(super) fn run(job: &Job<'_>, seeds: &Seeds) -> io::Result<ExitCode> {
+pub(super) fn run(job: &RunSetup<'_>, seeds: &Seeds) -> io::Result<ExitCode> {
     let cores = thread::available_parallelism().map_or(1, NonZero::get);
     let jobs = job.options.jobs.unwrap_or(cores);
     let progress = Progress::new(job.options.quiet);
@@ -91,7 +91,7 @@ pub(super) fn run(job: &Job<'_>, seeds: &Seeds) -> io::Result<ExitCode> {
 }
 
 /// Returns the settings that the seed drew, for the line of a run.
-fn drawn(attempt: &Attempt) -> String {
+fn drawn(attempt: &CheckedRun) -> String {
     match attempt.drawn() {
         drawn if drawn.is_empty() => drawn,
         drawn => format!(" ({drawn})"),
@@ -109,7 +109,7 @@ fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 
 /// State that the threads of a search share.
 struct SeedSearch<'a> {
-    job: &'a Job<'a>,
+    job: &'a RunSetup<'a>,
     progress: &'a Progress,
     summary: Mutex<SearchSummary>,
     /// When the progress line last changed.
@@ -151,7 +151,7 @@ impl SeedSearch<'_> {
     }
 
     /// Runs a seed. Returns the run if it ends the search: it counts only if no earlier seed does so.
-    fn run_seed(&self, seed: u64, logs: &Path) -> io::Result<Option<Attempt>> {
+    fn run_seed(&self, seed: u64, logs: &Path) -> io::Result<Option<CheckedRun>> {
         if logs.exists() {
             fs::remove_dir_all(logs)?;
         }
@@ -170,7 +170,7 @@ impl SeedSearch<'_> {
     }
 
     /// Counts a run. Prints it if it failed, or with `--json`.
-    fn add(&self, mut attempt: Attempt, logs: &Path) -> io::Result<()> {
+    fn add(&self, mut attempt: CheckedRun, logs: &Path) -> io::Result<()> {
         let failure = match attempt.has_failed() {
             true => self.store_failure(&mut attempt, logs)?,
             false => Vec::new(),
@@ -196,7 +196,7 @@ impl SeedSearch<'_> {
     }
 
     /// Stores a failed run, and shrinks the first run of each kind of failure. Returns the texts to print.
-    fn store_failure(&self, attempt: &mut Attempt, logs: &Path) -> io::Result<Vec<String>> {
+    fn store_failure(&self, attempt: &mut CheckedRun, logs: &Path) -> io::Result<Vec<String>> {
         let (options, seed, kind) = (self.job.options, attempt.seed, attempt.main_failure());
         let (count, dir) = self.store(attempt, &kind, logs)?;
         let smallest = match &dir {
@@ -226,7 +226,7 @@ impl SeedSearch<'_> {
     /// this kind, and the directory of this one.
     fn store(
         &self,
-        attempt: &mut Attempt,
+        attempt: &mut CheckedRun,
         kind: &str,
         logs: &Path,
     ) -> io::Result<(u64, Option<PathBuf>)> {
@@ -244,7 +244,12 @@ impl SeedSearch<'_> {
     }
 
     /// Shrinks a run, and describes the smallest one that fails in the same way.
-    fn smallest(&self, attempt: &Attempt, logs: &Path, dir: &Path) -> io::Result<Option<String>> {
+    fn smallest(
+        &self,
+        attempt: &CheckedRun,
+        logs: &Path,
+        dir: &Path,
+    ) -> io::Result<Option<String>> {
         let threads = if self.job.options.until_failure {
             self.job.options.jobs.unwrap_or_else(cores)
         } else {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Instant;
 
-use super::attempt::Attempt;
+use super::attempt::CheckedRun;
 use crate::engine::Hits;
 use crate::outcome::results::Ending;
 use crate::outcome::summary::Summary;
@@ -41,7 +41,7 @@ impl SearchSummary {
     }
 
     /// Adds a run.
-    pub(super) fn count(&mut self, attempt: &Attempt) {
+    pub(super) fn count(&mut self, attempt: &CheckedRun) {
         let (seed, run) = (attempt.seed, &attempt.run);
         self.runs.add(attempt);
         self.hits += run.hits;

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use super::attempt::{Attempt, Job};
+use super::attempt::{CheckedRun, RunSetup};
 use super::layout::print;
 use super::options::{ClockKind, TestOptions};
 use super::program::{self, ProgramOptions};
@@ -111,7 +111,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         args: options.args.clone(),
     };
     let interrupt = test::interrupt()?;
-    let job = Job {
+    let job = RunSetup {
         options: &options,
         workloads,
         nodes: NodeKind::Processes(&launch),
@@ -175,7 +175,7 @@ fn check_faults(dir: &Path, schedule: &Schedule) -> io::Result<()> {
 }
 
 /// Returns whether a replay has the main failure of the stored run.
-fn fails_alike(stored: &Attempt, replay: &Attempt) -> bool {
+fn fails_alike(stored: &CheckedRun, replay: &CheckedRun) -> bool {
     // The place of a panic moves with each change of the program.
     if let (Some(then), Some(now)) = (&stored.run.problem, &replay.run.problem) {
         return then.name() == now.name();

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
-use super::attempt::{Attempt, Job, hangs};
+use super::attempt::{CheckedRun, RunSetup, hangs};
 use super::options::TestOptions;
 use crate::drivers::process::stay_on_one_core;
 use crate::drivers::progress::Progress;
@@ -21,10 +21,10 @@ const LIMIT: Duration = Duration::from_secs(30);
 pub(super) struct Smallest {
     /// The sizes of both runs, in words.
     pub(super) size: String,
-    pub(super) attempt: Attempt,
+    pub(super) attempt: CheckedRun,
 }
 
-impl Job<'_> {
+impl RunSetup<'_> {
     /// Searches for the smallest run that fails in the same way, if `attempt` has virtual time.
     /// `threads` is the number of parallel runs. Leaves the logs of the smallest run in `logs`.
     ///
@@ -32,7 +32,7 @@ impl Job<'_> {
     /// If files cannot be written or read.
     pub(super) fn shrink(
         &self,
-        attempt: &Attempt,
+        attempt: &CheckedRun,
         logs: &Path,
         threads: usize,
         progress: &Progress,
@@ -90,7 +90,7 @@ impl Job<'_> {
         }
         Ok(Some(Smallest {
             size: found.to_string(),
-            attempt: Attempt {
+            attempt: CheckedRun {
                 tested: found.outcome,
                 options: attempt.options.clone(),
                 original: None,

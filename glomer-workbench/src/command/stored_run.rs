@@ -13,7 +13,7 @@ use glomer_checkers::input::history_in;
 use glomer_runtime::driver::NodeName;
 use hdrhistogram::Histogram;
 
-use super::attempt::Attempt;
+use super::attempt::CheckedRun;
 use super::options::TestOptions;
 use super::recorded_messages::{self, RecordedMessages};
 use super::stored_options::{self, CheckOptions};
@@ -44,7 +44,7 @@ use crate::workloads::Workloads;
 
 /// A stored run, and what its page says of its options.
 pub(super) struct StoredRun {
-    pub(super) attempt: Attempt,
+    pub(super) attempt: CheckedRun,
     pub(super) options: Vec<(String, String)>,
     /// The command that repeats the run; empty if it is not known.
     pub(super) replay: String,
@@ -173,7 +173,7 @@ impl Folder<'_> {
         if let Some(findings) = summary.findings.take() {
             options.rules = findings.restore(&mut run);
         }
-        let mut attempt = Attempt::of(plan, run, options);
+        let mut attempt = CheckedRun::of(plan, run, options);
         // The checks of a test cannot be repeated without its code.
         for text in &summary.objections {
             let validity = Validity::of(&recorded).unwrap_or(Validity::False);
@@ -233,7 +233,7 @@ impl Folder<'_> {
         let options = test::options(&words, &workloads)?;
         let mut plan = plan_of_history(&options, &workloads, &summary.node_names)?;
         plan.seed = summary.seed.unwrap_or_default();
-        let mut attempt = Attempt::of(plan, run, options);
+        let mut attempt = CheckedRun::of(plan, run, options);
         keep_results(&mut attempt, &recorded, &summary);
         let nodes = summary
             .nodes
@@ -324,7 +324,7 @@ impl Folder<'_> {
         };
         let plan = plan_of_history(&options, &workloads, &nodes)?;
         Ok(StoredRun {
-            attempt: Attempt::of(plan, run, options),
+            attempt: CheckedRun::of(plan, run, options),
             options: described,
             replay: String::new(),
             faults: None,
@@ -512,7 +512,7 @@ fn recorded_verdict(recorded: &Edn, summary: &RunSummary) -> Verdict {
 }
 
 /// Replaces the results of a run with the stored ones.
-fn keep_results(attempt: &mut Attempt, recorded: &Edn, summary: &RunSummary) {
+fn keep_results(attempt: &mut CheckedRun, recorded: &Edn, summary: &RunSummary) {
     let verdict = recorded_verdict(recorded, summary);
     let results = &mut attempt.results;
     results.map = recorded.clone();

@@ -10,7 +10,7 @@ use clap::{Args as _, FromArgMatches};
 use signal_hook::consts::{SIGHUP, SIGINT, SIGQUIT, SIGTERM};
 use signal_hook::flag;
 
-use super::attempt::{Attempt, Job};
+use super::attempt::{CheckedRun, RunSetup};
 use super::brief::{Paint, brief};
 use super::layout::{fitted, print, print_error};
 use super::options::{GivenArguments, Ignored, TestOptions, with_names};
@@ -172,7 +172,7 @@ fn runs(
         is_search: role == Role::Search,
         ..options.clone()
     };
-    let job = Job {
+    let job = RunSetup {
         options,
         workloads,
         nodes,
@@ -230,7 +230,7 @@ fn ignores_hangup() -> bool {
     status.ok().is_none_or(|status| status.success())
 }
 
-fn one_run(job: &Job<'_>, seed: u64, number: usize) -> io::Result<Attempt> {
+fn one_run(job: &RunSetup<'_>, seed: u64, number: usize) -> io::Result<CheckedRun> {
     let options = job.options;
     let mut progress = Progress::new(options.quiet);
     let SavedRun {
@@ -284,7 +284,7 @@ fn one_run(job: &Job<'_>, seed: u64, number: usize) -> io::Result<Attempt> {
 
 /// A run with its results in the store.
 pub(super) struct SavedRun {
-    pub(super) attempt: Attempt,
+    pub(super) attempt: CheckedRun,
     pub(super) dir: RunDir,
     /// Description of the smallest run that fails in the same way.
     pub(super) smallest: Option<String>,
@@ -295,10 +295,10 @@ pub(super) struct SavedRun {
 /// Runs a seed and stores its results, and the smallest run that fails in the same way. `show`
 /// prints the results; its flag says whether to explain them.
 pub(super) fn run_and_save(
-    job: &Job<'_>,
+    job: &RunSetup<'_>,
     seed: u64,
     progress: &mut Progress,
-    show: impl FnOnce(&Attempt, bool, &Progress) -> io::Result<()>,
+    show: impl FnOnce(&CheckedRun, bool, &Progress) -> io::Result<()>,
 ) -> io::Result<SavedRun> {
     let dir = job.create_dir()?;
     progress.print(&fitted(format!(
@@ -313,11 +313,11 @@ pub(super) fn run_and_save(
 /// Writes the results of a run to its directory, which has the logs, and those of the smallest run
 /// that fails in the same way. `show` is as for [`run_and_save`].
 pub(super) fn save(
-    job: &Job<'_>,
-    attempt: Attempt,
+    job: &RunSetup<'_>,
+    attempt: CheckedRun,
     dir: RunDir,
     progress: &Progress,
-    show: impl FnOnce(&Attempt, bool, &Progress) -> io::Result<()>,
+    show: impl FnOnce(&CheckedRun, bool, &Progress) -> io::Result<()>,
 ) -> io::Result<SavedRun> {
     let logs = dir.logs().with_extension("shrink");
     let found = job.shrink(&attempt, &logs, cores(), progress)?;
@@ -350,7 +350,7 @@ pub(super) fn warn_of_unrepeatable(timing: &Timing, progress: &Progress) {
 fn show(
     options: &TestOptions,
     number: usize,
-    attempt: &Attempt,
+    attempt: &CheckedRun,
     explain: bool,
     progress: &Progress,
 ) -> io::Result<()> {

@@ -11,7 +11,7 @@ use std::time::Duration;
 use scraper::{ElementRef, Html, Selector};
 use tempfile::TempDir;
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A server that stops at the end of the test.
 struct Server {
@@ -49,7 +49,7 @@ impl Server {
     fn ask(&self, request: &str, headers: &str) -> String {
         let mut stream = TcpStream::connect(&self.address).unwrap();
         // A server that does not answer must not stop the tests.
-        stream.set_read_timeout(Some(PATIENCE)).unwrap();
+        stream.set_read_timeout(Some(TIMEOUT)).unwrap();
         write!(stream, "{request} HTTP/1.0\r\n{headers}\r\n").unwrap();
         let mut response = String::new();
         stream.read_to_string(&mut response).unwrap();
@@ -196,7 +196,7 @@ fn a_slow_download_does_not_block_other_requests() {
     let slow: Vec<TcpStream> = (0..8)
         .map(|_| {
             let mut stream = TcpStream::connect(&server.address).unwrap();
-            stream.set_read_timeout(Some(PATIENCE)).unwrap();
+            stream.set_read_timeout(Some(TIMEOUT)).unwrap();
             let path = "/broadcast/20260102T000000.000+0100/history.edn";
             write!(stream, "GET {path} HTTP/1.0\r\n\r\n").unwrap();
             // The server now sends the file.

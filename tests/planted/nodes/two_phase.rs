@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 /// A participant asks for the decision after this time.
-const PATIENCE: Duration = Duration::from_secs(1);
+const TIMEOUT: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) enum Mistake {
@@ -217,7 +217,7 @@ fn decide(store: &mut Store, cx: &Context, id: u64, commit: bool) {
 /// Asks for decisions whose message was lost.
 #[every("500ms")]
 fn ask(store: &mut Store, cx: &Context) {
-    let late = |promise: &Promise| promise.since + PATIENCE < cx.now();
+    let late = |promise: &Promise| promise.since + TIMEOUT < cx.now();
     let late = store.promises.iter().filter(|(_, promise)| late(promise));
     let late: Vec<(u64, String)> = late.map(|(id, it)| (*id, it.coordinator.clone())).collect();
     for (id, coordinator) in late {

@@ -17,7 +17,7 @@
 use rustc_hash::FxHashSet;
 
 use super::Effect;
-use super::search::{Call, Ending, Found, Room};
+use super::calls::{Call, Ending, Found, Room};
 use super::space::{StateId, Steps};
 
 /// The maximum number of configurations that the search remembers.

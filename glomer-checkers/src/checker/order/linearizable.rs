@@ -8,7 +8,8 @@ use crate::edn::Edn;
 use crate::history::typed::{Operation, Outcome, TypedHistory};
 use crate::verdict::{Reason, Validity, Verdict, merge_validity};
 
-use super::search::{Call, Ending, Found, MAX_HELD, search, search_long};
+use super::calls::{Call, Ending, Found};
+use super::search::{MAX_HELD, search, search_long};
 use super::space::Space;
 use super::why::explain;
 use super::{Model, Operations};

@@ -1,6 +1,7 @@
 //! Searches an order of operations that explains their results, according to a [`Model`] of the
 //! object.
 
+mod calls;
 mod deep;
 mod linearizable;
 mod model;
@@ -11,10 +12,10 @@ mod why;
 
 use crate::history::typed::Operation;
 
+pub(crate) use calls::{Ending, Found};
 pub use linearizable::linearizable;
 pub(crate) use linearizable::{Searched, search_each};
 pub use model::{Effect, Model};
-pub(crate) use search::{Ending, Found};
 pub use sequential::sequentially_consistent;
 
 /// Operations of a history.

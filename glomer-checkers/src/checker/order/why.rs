@@ -4,7 +4,7 @@ use crate::history::typed::{Moment, Operation};
 use crate::verdict::Reason;
 
 use super::Model;
-use super::search::Room;
+use super::calls::Room;
 
 /// The maximum number of states in the explanation.
 const STATES: usize = 3;

@@ -19,7 +19,7 @@ use clap::builder::PossibleValuesParser;
 use serde::{Deserialize, Serialize};
 
 use self::table::{CHALLENGES, Challenge};
-use super::attempt::{Attempt, Job};
+use super::attempt::{CheckedRun, RunSetup};
 use super::layout::{fitted, print};
 use super::options::{ClockKind, TestOptions, positive};
 use super::program::{self, ProgramOptions};
@@ -133,7 +133,7 @@ impl CompletedChallenges {
 }
 
 /// A challenge that was run.
-struct Attempted {
+struct ChallengeRun {
     outcome: ChallengeResult,
     /// Description of the smallest run that fails in the same way.
     smallest: Option<String>,
@@ -204,7 +204,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     let mut outcomes = Vec::new();
     let mut worst = Ending::Valid;
     for (challenge, program) in wanted.iter().zip(programs) {
-        let Attempted {
+        let ChallengeRun {
             outcome,
             smallest,
             ending,
@@ -258,7 +258,7 @@ impl Challenge {
         program: PathBuf,
         workloads: &Workloads,
         interrupt: &Arc<AtomicBool>,
-    ) -> io::Result<Attempted> {
+    ) -> io::Result<ChallengeRun> {
         let mut words = vec!["test".to_owned()];
         words.extend(self.options.split(' ').map(str::to_owned));
         let clock = args.clock.to_possible_value();
@@ -293,7 +293,7 @@ impl Challenge {
             program,
             args: options.args.clone(),
         };
-        let job = Job {
+        let job = RunSetup {
             options: &options,
             workloads,
             nodes: NodeKind::Processes(&launch),
@@ -320,7 +320,7 @@ impl Challenge {
             Ending::Valid if !outcome.done => Ending::Invalid,
             ending => ending,
         };
-        Ok(Attempted {
+        Ok(ChallengeRun {
             outcome,
             smallest: saved.smallest,
             ending,
@@ -331,7 +331,7 @@ impl Challenge {
     /// returns it with the summary of all.
     fn several(
         &self,
-        job: &Job<'_>,
+        job: &RunSetup<'_>,
         args: &Args,
         [first, second]: [u64; 2],
         progress: &mut Progress,
@@ -398,11 +398,11 @@ impl Challenge {
         self.options.contains("--nemesis")
     }
 
-    fn is_done(&self, attempt: &Attempt) -> bool {
+    fn is_done(&self, attempt: &CheckedRun) -> bool {
         attempt.ending() == Ending::Valid && self.met(attempt).iter().all(|target| target.met)
     }
 
-    fn met(&self, attempt: &Attempt) -> Vec<TargetResult> {
+    fn met(&self, attempt: &CheckedRun) -> Vec<TargetResult> {
         self.targets
             .iter()
             .map(|target| {
@@ -418,7 +418,7 @@ impl Challenge {
             .collect()
     }
 
-    fn outcome(&self, attempt: &Attempt, summary: &Summary, dir: &Path) -> ChallengeResult {
+    fn outcome(&self, attempt: &CheckedRun, summary: &Summary, dir: &Path) -> ChallengeResult {
         let warnings = match summary.total() {
             1 => attempt.results.warnings.clone(),
             _ => summary.warnings_of_runs(),

@@ -98,6 +98,6 @@ fn built() -> Option<Source> {
     }
     let folder = workbench.parent()?;
     // Cargo deletes its own checkouts after some weeks.
-    let is_cargo_s = folder.display().to_string().contains("/git/checkouts/");
-    (is_clone(folder) && !is_cargo_s).then(|| Source::Path(folder.to_owned()))
+    let is_cargo_checkout = folder.display().to_string().contains("/git/checkouts/");
+    (is_clone(folder) && !is_cargo_checkout).then(|| Source::Path(folder.to_owned()))
 }

@@ -9,7 +9,7 @@ use maud::html;
 use tiny_http::Request;
 
 use super::responses::document;
-use crate::command::attempt::Job;
+use crate::command::attempt::RunSetup;
 use crate::command::options::GivenArguments;
 use crate::command::test::{self, SavedRun};
 use crate::command::{consent, stored_options};
@@ -112,7 +112,7 @@ pub(super) fn run(
         program: options.program.find()?,
         args: options.args.clone(),
     };
-    let job = Job {
+    let job = RunSetup {
         options: &options,
         workloads,
         nodes: NodeKind::Processes(&launch),
