@@ -102,7 +102,7 @@ fn every_new_crate_passes_its_tests_with_the_published_packages() {
     let profiles = own
         .lines()
         .skip_while(|line| *line != "[profile.dev]")
-        .take_while(|line| *line != "[profile.release]")
+        .take_while(|line| *line != "[profile.quick]")
         // The packages are built again in any case, and sooner without optimisation.
         .filter(|line| !line.starts_with("glomer-"));
     let profiles = profiles.collect::<Vec<&str>>().join("\n");
@@ -201,6 +201,30 @@ fn without_the_alias_a_new_crate_has_no_files_for_it() {
     for file in [".cargo", "examples"] {
         assert!(!created.join(file).exists(), "{file}");
     }
+}
+
+#[test]
+fn every_new_crate_has_the_profile_that_the_manual_shows() {
+    let manual = read(Path::new(CLONE).join("docs/tutorial/1-echo.md"));
+    for workload in WORKLOADS {
+        let place = tempfile::tempdir().unwrap();
+        let created = glomer(place.path(), &["new", "node", "-w", workload]);
+        assert!(created.status.success(), "{}", stderr(&created));
+        let manifest = read(place.path().join("node/Cargo.toml"));
+        let profile = &manifest[manifest.find("[profile.dev]").expect(workload)..];
+        assert!(manual.contains(profile), "{workload}: {profile}");
+    }
+}
+
+#[test]
+fn in_a_workspace_the_profile_is_printed_for_the_root() {
+    let place = tempfile::tempdir().unwrap();
+    let root = "[workspace]\nresolver = \"3\"\nmembers = []\n";
+    fs::write(place.path().join("Cargo.toml"), root).unwrap();
+    let advice = stderr(&glomer(place.path(), &["new", "node"]));
+    assert!(advice.contains("[profile.dev]\nopt-level"), "{advice}");
+    let manifest = read(place.path().join("node/Cargo.toml"));
+    assert!(!manifest.contains("[profile"), "{manifest}");
 }
 
 /// Creates a crate, and returns its dependency on the runtime.

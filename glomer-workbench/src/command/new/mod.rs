@@ -141,7 +141,17 @@ pub fn run(args: &Args) -> io::Result<ExitCode> {
     let manifest = folder.join("Cargo.toml");
     let begun = fs::read_to_string(&manifest)?;
     let has_alias = node.workload == OWN || !is_installed();
-    store::write(&manifest, &filled(&begun, node, &source, has_alias))?;
+    let mut text = filled(&begun, node, &source, has_alias);
+    match enclosing_workspace(&manifest)? {
+        None => text.push_str(PROFILE),
+        Some(root) if fs::read_to_string(&root)?.contains("[profile.dev") => {}
+        Some(root) => print_error(&format_args!(
+            "Cargo reads profiles only from the root of a workspace. For fast tests, add this to \
+             {}:\n{PROFILE}",
+            root.display()
+        )),
+    }
+    store::write(&manifest, &text)?;
     let files = node.files.iter();
     for (path, text) in files.filter(|(path, _)| has_alias || *path != EXAMPLE) {
         // Code uses the name of the crate with underscores.
@@ -181,6 +191,22 @@ fn name(folder: &Path) -> io::Result<String> {
         io::Error::other(format!("{} is not a name for a crate", folder.display()))
     })?;
     Ok(name.to_owned())
+}
+
+/// Returns the root manifest of the workspace that a crate is a member of, if that is another one.
+fn enclosing_workspace(manifest: &Path) -> io::Result<Option<PathBuf>> {
+    let located = cargo()
+        .args(["locate-project", "--workspace", "--message-format=plain"])
+        .arg("--manifest-path")
+        .arg(manifest)
+        .output()
+        .map_err(no_cargo)?;
+    // `cargo new` has reported a workspace that it cannot join.
+    if !located.status.success() {
+        return Ok(None);
+    }
+    let root = PathBuf::from(String::from_utf8_lossy(&located.stdout).trim_end());
+    Ok((root.canonicalize()? != manifest.canonicalize()?).then_some(root))
 }
 
 fn write(folder: &Path, path: &str, text: &str) -> io::Result<()> {
@@ -252,13 +278,18 @@ unexpected_cfgs = { level = "warn", check-cfg = ['cfg(target_os, values("qnx"))'
 const ALIAS: &str = "\
 [alias]
 glomer = \"run --quiet --config term.progress.when='always' --config term.progress.width=80 --features command --example glomer --\"
-
-# Tests and `cargo glomer` simulate many seeds.
-[profile.dev.package]
-adya.opt-level = 1
-glomer-runtime.opt-level = 1
-serde_json.opt-level = 1
 ";
+
+/// The part of the manifest that makes tests fast.
+const PROFILE: &str = r#"
+# Tests simulate many seeds, which takes over ten times as long without optimisation.
+[profile.dev]
+opt-level = 2
+
+[profile.dev.package."*"]
+debug = false
+debug-assertions = false
+"#;
 
 fn readme(name: &str, [test, run, serve]: &[String; 3]) -> String {
     format!(
