@@ -16,7 +16,7 @@ use super::host::Host;
 use super::invariant::{Invariant, Violation};
 use super::journal::Journal;
 use super::latency::Latency;
-use super::network::{self, Delivery, Network, Role};
+use super::network::{Delivery, Network, Role};
 use super::outages::{OutageKind, Outages};
 use super::packet::Packet;
 use super::passage::{Address, Fate};
