@@ -1,0 +1,1 @@
+states("n1",[[-3484046,0,0,"Flood { messages: {} }"]],null,1)
