@@ -12,8 +12,8 @@ use std::thread;
 use glomer_runtime::sim::{ms, secs};
 use glomer_tests::Process;
 use glomer_workbench::drivers::Run;
-use glomer_workbench::drivers::by_turns::{self, RunControl};
 use glomer_workbench::drivers::process::Launch;
+use glomer_workbench::drivers::virtual_processes::{self, RunControl};
 use glomer_workbench::faults::Faults;
 use glomer_workbench::faults::plan::{HistoryLimits, JournalLimits, Plan};
 use glomer_workbench::history::History;
@@ -283,7 +283,7 @@ fn flooded(history: HistoryLimits, journal: JournalLimits, logs: &Path) -> Run {
         progress: None,
         log_stderr: false,
     };
-    by_turns::run(plan, ms(2), &launch, logs, control).unwrap()
+    virtual_processes::run(plan, ms(2), &launch, logs, control).unwrap()
 }
 
 #[test]

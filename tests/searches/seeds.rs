@@ -14,20 +14,18 @@ const BROADCAST: &str = env!("CARGO_BIN_EXE_broadcast-node");
 /// A node that sends each new value to its peers once, without retries.
 const PLANTED: &str = env!("CARGO_BIN_EXE_planted");
 
-impl Place {
-    fn flood(&self, options: &str) -> (Option<i32>, String) {
-        let given = "test -w broadcast --node-count 5 --nemesis partition --rate 10 --seed 0 \
+fn flood(place: &Place, options: &str) -> (Option<i32>, String) {
+    let given = "test -w broadcast --node-count 5 --nemesis partition --rate 10 --seed 0 \
                      --time-limit 20 --recovery-time 1 --bin";
-        let mut args: Vec<&str> = given.split_whitespace().collect();
-        args.push(PLANTED);
-        args.extend(options.split_whitespace());
-        args.extend(["--", "broadcast-does-not-retry"]);
-        self.glomer(&args)
-    }
+    let mut args: Vec<&str> = given.split_whitespace().collect();
+    args.push(PLANTED);
+    args.extend(options.split_whitespace());
+    args.extend(["--", "broadcast-does-not-retry"]);
+    place.glomer(&args)
+}
 
-    fn smallest(&self) -> PathBuf {
-        self.0.path().join("store/latest/smallest")
-    }
+fn smallest_folder(place: &Place) -> PathBuf {
+    place.0.path().join("store/latest/smallest")
 }
 
 #[test]
@@ -114,7 +112,7 @@ fn the_command_of_a_swarm_run_repeats_it() {
 fn a_search_draws_what_the_options_do_not_set() {
     let place = Place::new();
     let search = "--clock virtual --until-failure --no-shrink --jobs 2";
-    let (code, text) = place.flood(search);
+    let (code, text) = flood(&place, search);
     assert_eq!(code, Some(1), "{text}");
     let drawn = text.lines().find(|line| line.starts_with("seed "));
     let drawn = drawn.unwrap_or_else(|| panic!("{text}"));
@@ -125,7 +123,7 @@ fn a_search_draws_what_the_options_do_not_set() {
     );
     assert!(text.contains("\n1 run: 0 valid, 1 invalid"), "{text}");
     let history = place.kept("history.edn");
-    let again = place.flood(search);
+    let again = flood(&place, search);
     assert_eq!(
         (again.0, place.kept("history.edn")),
         (code, history.clone())
@@ -141,9 +139,10 @@ fn a_search_draws_what_the_options_do_not_set() {
     assert_eq!(place.kept("history.edn"), history, "{words:?}\n{text}");
 
     // Given options stay as they are.
-    let (_, text) = place.flood(&format!(
-        "{search} --latency 0 --nemesis-interval 10 --concurrency 5"
-    ));
+    let (_, text) = flood(
+        &place,
+        &format!("{search} --latency 0 --nemesis-interval 10 --concurrency 5"),
+    );
     let drawn = text.lines().find(|line| line.starts_with("seed "));
     assert!(
         drawn.is_some_and(|line| line.starts_with("seed 0 (partition): ")),
@@ -212,7 +211,7 @@ fn a_search_counts_warnings_of_valid_runs() {
 #[test]
 fn the_smallest_failing_run_is_printed_with_a_command_that_repeats_it() {
     let place = Place::new();
-    let (code, text) = place.flood("--clock virtual --until-failure --jobs 1");
+    let (code, text) = flood(&place, "--clock virtual --until-failure --jobs 1");
     assert_eq!(code, Some(1), "{text}");
     for part in [
         " → 1 operation, 1 fault (",
@@ -223,7 +222,7 @@ fn the_smallest_failing_run_is_printed_with_a_command_that_repeats_it() {
         assert!(text.contains(part), "{part} is not in {text}");
     }
     assert!(place.kept("index.html").contains("smallest/index.html"));
-    assert!(place.smallest().join("index.html").exists());
+    assert!(smallest_folder(&place).join("index.html").exists());
 
     let command = text
         .lines()
@@ -237,7 +236,7 @@ fn the_smallest_failing_run_is_printed_with_a_command_that_repeats_it() {
         .unwrap();
     assert_eq!(again.status.code(), Some(1), "{command}\n{again:?}");
     assert!(stdout(&again).contains("Why: value "), "{again:?}");
-    let kept = fs::read_to_string(place.smallest().join("history.edn"));
+    let kept = fs::read_to_string(smallest_folder(&place).join("history.edn"));
     assert!(kept.is_err(), "the smallest run was shrunk again");
     assert_eq!(
         place.kept("history.edn").matches(":f :broadcast").count(),
@@ -248,10 +247,10 @@ fn the_smallest_failing_run_is_printed_with_a_command_that_repeats_it() {
 #[test]
 fn a_stored_run_can_be_shrunk_later_and_replayed_in_real_time() {
     let place = Place::new();
-    let (code, text) = place.flood("--clock virtual --no-shrink");
+    let (code, text) = flood(&place, "--clock virtual --no-shrink");
     assert_eq!(code, Some(1), "{text}");
     assert!(!text.contains(" → 1 operation"), "{text}");
-    assert!(!place.smallest().exists());
+    assert!(!smallest_folder(&place).exists());
     let scratch = tempfile::tempdir().unwrap();
     let shrink = || {
         let mut glomer = Command::new(COMMAND);
@@ -270,8 +269,8 @@ fn a_stored_run_can_be_shrunk_later_and_replayed_in_real_time() {
     // The printed path must not begin with `latest`, which soon points to another run.
     assert!(text.contains("--schedule store/broadcast/2"), "{text}");
 
-    let schedule = place.smallest().join("schedule.json");
-    let (code, text) = place.flood(&format!("--schedule {}", schedule.display()));
+    let schedule = smallest_folder(&place).join("schedule.json");
+    let (code, text) = flood(&place, &format!("--schedule {}", schedule.display()));
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains("Why: value "), "{text}");
     assert_eq!(
@@ -304,7 +303,7 @@ fn a_stored_run_can_be_shrunk_later_and_replayed_in_real_time() {
         "{text}"
     );
 
-    let (code, text) = place.flood("--schedule nowhere.json");
+    let (code, text) = flood(&place, "--schedule nowhere.json");
     assert_eq!(code, Some(255));
     assert!(text.contains("nowhere.json: No such file"), "{text}");
 }
