@@ -440,7 +440,7 @@ fn wrong_usage_is_explained_and_ends_with_255() {
             "--bin node.sh -w lin-kv --concurrency 1n",
             "use --concurrency 2n",
         ),
-        ("--bin node.sh extra", "extra"),
+        ("--bin node.sh --extra", "--extra"),
     ];
     for (options, part) in cases {
         let command = format!("test -w echo {options}");

@@ -87,7 +87,9 @@ fn faults_that_only_tests_have_do_not_hinder_the_explanation() {
 
 #[test]
 fn the_command_shrinks_a_test_with_its_faults_and_exact_settings() {
+    // With more nodes, another one would pass the value on.
     let test = flooding()
+        .nodes(2)
         .nemesis(OneMessage::dropped("broadcast"))
         .nemesis_interval(ms(500))
         .latency(Latency::constant(Duration::from_micros(300)));

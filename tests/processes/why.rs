@@ -32,5 +32,5 @@ Analysis invalid!
     let page = std::fs::read_to_string(page).unwrap();
     let first = why.lines().next().unwrap().trim_start_matches("Why: ");
     assert!(page.contains(&format!("<b>{first}</b>")), "{first}");
-    assert!(page.contains("why the run is not valid"));
+    assert!(page.contains("Why the run is not valid"));
 }

@@ -195,13 +195,9 @@ fn serve_sends_no_stored_page_or_script() {
 #[test]
 fn a_script_among_the_data_of_an_earlier_version_is_an_error() {
     let place = Place::with(WHOLE[0]);
-    let file = format!("{RUN}/node-logs/n0.states.js");
-    fs::write(
-        place.path(&file),
-        format!("{};({SCRIPT})", place.read(&file)),
-    )
-    .unwrap();
-    place.expect(&format!("explain {RUN}"), 255, &file);
+    let file = "store/test/node-logs/n0.states.js";
+    fs::write(place.path(file), format!("{};({SCRIPT})", place.read(file))).unwrap();
+    place.expect("explain store/test", 255, file);
 }
 
 #[test]

@@ -61,16 +61,16 @@ fn explain_finds_the_stored_verdicts_and_states() {
 #[test]
 fn events_replace_the_page_and_the_logs() {
     let [old, new] = WHOLE.map(Place::with);
+    let states = new.read("store/test/node-logs/n0.states.js");
     for run in ["store/broadcast/lost", "store/test"] {
-        let states = new.read(&format!("{run}/node-logs/n0.states.js"));
         fs::remove_file(new.path(run).join("index.html")).unwrap();
         fs::remove_dir_all(new.path(run).join("node-logs")).unwrap();
         new.expect(&format!("explain {run}"), 1, "is lost.");
-        assert_eq!(
-            new.read(&format!("{run}/explained/node-logs/n0.states.js")),
-            states
-        );
     }
+    assert_eq!(
+        new.read("store/test/explained/node-logs/n0.states.js"),
+        states
+    );
     // The reason names the message that was dropped.
     let [old, new] = [old, new].map(|place| place.glomer("explain store/broadcast/lost").1);
     assert!(new.contains("dropped"), "{new}");

@@ -1,0 +1,1 @@
+states("n1",[[-964859,0,0,"Flood { messages: {} }"]],null,1)
