@@ -1,5 +1,5 @@
 //! Reads the data in pages, in every version of their format. Runs without a file of
-//! [events](super::events) have their messages nowhere else.
+//! events have their messages nowhere else.
 
 use std::collections::BTreeMap;
 use std::io;
