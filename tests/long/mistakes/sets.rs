@@ -177,11 +177,6 @@ const MISTAKES: &[Mistake] = &[
         at: At::Last,
         shown: Shown::Warning("n4 "),
     },
-    Mistake {
-        name: "cannot read in the end",
-        at: At::Every,
-        shown: Shown::Unknown("no final read"),
-    },
 ];
 
 /// Returns a test with the options of challenge 3c.
@@ -232,6 +227,27 @@ fn broadcast_shows_each_mistake() {
 #[test]
 fn g_set_shows_each_mistake() {
     assert_found(&challenge(GSet::default()), Set::new, MISTAKES);
+}
+
+#[test]
+fn a_search_fails_if_no_run_has_a_final_read() {
+    let mistake = Mistake {
+        name: "cannot read in the end",
+        at: At::Every,
+        shown: Shown::Unknown("no final read"),
+    };
+    // With partitions, the last read that succeeds may lack values, which counts as their loss.
+    for test in [
+        Test::new(workloads::Broadcast::default()),
+        Test::new(GSet::default()),
+    ] {
+        let test = test
+            .nodes(5)
+            .rate(10.0)
+            .latency(Latency::default())
+            .time_limit(secs(20));
+        assert_found(&test, Set::new, &[mistake]);
+    }
 }
 
 #[test]
