@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::support::{
-    Output, PLAIN, Running, Server, TestClient, carrier, carriers, example, until,
+    Output, PLAIN, Running, Server, TestClient, carrier, carriers, example, solution, until,
 };
 
 const NODES: [&str; 3] = ["n1", "n2", "n3"];
@@ -105,7 +105,7 @@ fn a_node_that_stores_its_values_in_seq_kv_survives_kills() {
     let url = server.url();
     let services = Running::start(&["services", "--server", &url, "--cluster", "test"]);
     services.prints("the services of the cluster test run");
-    let node = example("g-counter-node");
+    let node = solution("g_counter");
     let _nodes = carriers(&server, &NODES, &[node.to_str().unwrap()]);
     // The run deletes the values of earlier runs.
     let client = TestClient::new(&server);

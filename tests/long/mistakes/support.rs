@@ -19,9 +19,9 @@ pub(crate) enum At {
 /// How a run shows a mistake.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Shown {
-    /// The run is invalid, and its explanation or its results contain this text.
+    /// The run is invalid, and its explanation contains this text.
     Invalid(&'static str),
-    /// The run is unknown, and its explanation or its results contain this text.
+    /// The run is unknown, and its explanation contains this text.
     Unknown(&'static str),
     /// The run is valid, and a warning contains this text.
     Warning(&'static str),
@@ -76,11 +76,13 @@ fn program<S: 'static>(make: fn(Planted) -> S, mistake: Option<Mistake>) -> Prog
 
 /// Returns whether the run shows the mistake.
 fn shows(tested: &Tested, shown: Shown) -> bool {
-    // The explanation has only the main anomalies.
-    let names = |part: &str| format!("{tested}{}", tested.results.map).contains(part);
     match shown {
-        Shown::Invalid(part) => tested.validity() == Validity::False && names(part),
-        Shown::Unknown(part) => tested.validity() == Validity::Unknown && names(part),
+        Shown::Invalid(part) => {
+            tested.validity() == Validity::False && tested.to_string().contains(part)
+        }
+        Shown::Unknown(part) => {
+            tested.validity() == Validity::Unknown && tested.to_string().contains(part)
+        }
         Shown::Warning(part) => {
             let mut warnings = tested.results.warnings.iter();
             tested.validity() == Validity::True && warnings.any(|warning| warning.contains(part))

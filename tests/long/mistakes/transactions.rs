@@ -287,7 +287,7 @@ const fn at_both_ends(name: &'static str, why: &'static str) -> [Mistake; 2] {
 }
 
 const OF_LISTS: &[[Mistake; 2]] = &[
-    at_both_ends("writes before it reads", "internal"),
+    at_both_ends("writes before it reads", "future-read"),
     at_both_ends("reads before it writes", "internal"),
     at_both_ends("skips the first operation", "internal"),
     at_both_ends("skips the last operation", "internal"),
@@ -318,7 +318,7 @@ const OF_REGISTERS: &[[Mistake; 2]] = &[
     at_both_ends("reads before it writes", "internal"),
     at_both_ends("skips the first operation", "internal"),
     at_both_ends("keeps the first write of a transaction", "internal"),
-    at_both_ends("confuses keys", "future-read"),
+    at_both_ends("confuses keys", "unwritten-read"),
     at_both_ends("confuses clients", "unrequested-result"),
     at_both_ends("makes up values", "unwritten-read"),
     at_both_ends("refuses writes", "too few operations"),
