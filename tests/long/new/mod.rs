@@ -96,33 +96,12 @@ fn every_new_crate_passes_its_tests_with_the_published_packages() {
     let packages = Path::new(env!("CARGO_TARGET_TMPDIR")).join("packages");
     fs::create_dir_all(&packages).unwrap();
     let patch = packages::patch(&packages::unpacked_in(&packages));
-    // The lock, profiles and features of this workspace, so that Cargo can reuse dependencies. Without these
-    // features, .ci/fresh tests new crates.
-    let own = read(Path::new(CLONE).join("Cargo.toml"));
-    let profiles = own
-        .lines()
-        .skip_while(|line| *line != "[profile.dev]")
-        .take_while(|line| *line != "[profile.quick]")
-        // The packages are built again in any case, and sooner without optimisation.
-        .filter(|line| !line.starts_with("glomer-"));
-    let profiles = profiles.collect::<Vec<&str>>().join("\n");
-    let features = format!("{CLONE}/tests/features");
     let manifest = format!(
-        "[workspace]\nresolver = \"3\"\nmembers = [\"shared\"]\n\n{patch}\n{profiles}\n\
+        "[workspace]\nresolver = \"3\"\nmembers = []\n\n{patch}\n\
          [profile.release]\nopt-level = 0\n"
     );
-    let shared = format!(
-        "[package]\nname = \"shared\"\nedition = \"2024\"\n\n\
-         [dependencies]\nglomer-features = {{ path = {features:?} }}\n"
-    );
-    fs::create_dir_all(place.path().join("shared/src")).unwrap();
-    for (file, text) in [
-        ("Cargo.toml", manifest.as_str()),
-        ("shared/Cargo.toml", &shared),
-        ("shared/src/lib.rs", "\n"),
-    ] {
-        fs::write(place.path().join(file), text).unwrap();
-    }
+    fs::write(place.path().join("Cargo.toml"), manifest).unwrap();
+    // With the versions that this workspace has downloaded, the test needs no network.
     fs::copy(
         Path::new(CLONE).join("Cargo.lock"),
         place.path().join("Cargo.lock"),
@@ -134,6 +113,11 @@ fn every_new_crate_passes_its_tests_with_the_published_packages() {
         let name = format!("maelstrom-{workload}");
         let created = run(&published, place.path(), &["new", &name, "-w", workload]);
         assert!(created.status.success(), "{workload}: {}", stderr(&created));
+        // Cargo would ignore the profile of a member, and warn.
+        let manifest = read(place.path().join(name).join("Cargo.toml"));
+        assert!(!manifest.contains("[profile"), "{manifest}");
+        let advice = stderr(&created);
+        assert!(advice.contains("[profile.dev]\nopt-level"), "{advice}");
     }
     let members = read(place.path().join("Cargo.toml"));
     assert!(members.contains("maelstrom-own"), "{members}");

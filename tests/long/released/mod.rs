@@ -20,18 +20,42 @@ use std::process::{Command, Stdio};
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 const LISTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/released");
 
-/// This commit was released. `tests/released/2026-11-26` has the nodes, the examples and the
-/// documentation of the release before it, c3d6cfb, and uses every public item of that release.
-const COMMIT: &str = "7f13285";
+/// A released commit, and its programs.
+struct Release {
+    commit: &'static str,
+    packages: &'static [&'static str],
+}
 
-const PACKAGES: [&str; 6] = [
-    "broadcast",
-    "challenges",
-    "examples/locks",
-    "examples/tutorial",
-    "tests/released/2026-11-26",
-    "tests/released/commands",
-];
+/// `tests/released/2026-11-26` has the nodes, the examples and the documentation of the release
+/// before this one, c3d6cfb, and uses every public item of that release.
+const SECOND: Release = Release {
+    commit: "7f13285",
+    packages: &[
+        "broadcast",
+        "challenges",
+        "examples/locks",
+        "examples/tutorial",
+        "tests/released/2026-11-26",
+        COMMANDS,
+    ],
+};
+
+const THIRD: Release = Release {
+    commit: "1705490",
+    packages: &[
+        "broadcast",
+        "challenges",
+        "examples/locks",
+        "examples/tutorial",
+    ],
+};
+
+/// The package that compares today's commands with the lists.
+const COMMANDS: &str = "tests/released/commands";
+
+/// A package without code, on which the programs of [`THIRD`] depend. It turns on features of
+/// dependencies. Both workspaces have it, so that they share one build of today's crates.
+const FEATURES: &str = "tests/features";
 
 /// What the tests of the packages read.
 const DATA: &str = "glomer-workbench/tests/histories";
@@ -49,19 +73,24 @@ fn git(args: &[&str]) -> Command {
     git
 }
 
-/// Creates a workspace in which released programs use today's crates. Their paths in the workspace
-/// are the same as in this one, so that Cargo need not build them again.
-fn create_workspace(place: &Path) {
-    let _ = fs::remove_dir_all(place);
-    let programs = place.join(COMMIT);
-    fs::create_dir_all(&programs).unwrap();
+/// Writes folders of a commit into `place`.
+fn check_out(commit: &str, folders: &[&str], place: &Path) {
+    fs::create_dir_all(place).unwrap();
     let archive = place.join("programs.tar");
     let mut pack = git(&["archive", "--output"]);
-    pack.arg(&archive).args([COMMIT, "--", DATA]).args(PACKAGES);
+    pack.arg(&archive).args([commit, "--"]).args(folders);
     assert!(succeeds(&mut pack));
     let mut unpack = Command::new("tar");
-    unpack.arg("-xf").arg(&archive).arg("-C").arg(&programs);
+    unpack.arg("-xf").arg(&archive).arg("-C").arg(place);
     assert!(succeeds(&mut unpack));
+}
+
+/// Creates a workspace in which released programs use today's crates.
+fn create_workspace(&Release { commit, packages }: &Release, place: &Path) {
+    let _ = fs::remove_dir_all(place);
+    let programs = place.join(commit);
+    check_out(commit, &[packages, &[DATA]].concat(), &programs);
+    check_out(THIRD.commit, &[FEATURES], &place.join(THIRD.commit));
 
     for file in fs::read_dir(ROOT).unwrap() {
         let (file, name) = file.map(|file| (file.path(), file.file_name())).unwrap();
@@ -69,33 +98,44 @@ fn create_workspace(place: &Path) {
             symlink(file, place.join(name)).unwrap();
         }
     }
-    let commands = programs.join("tests/released/commands");
-    for list in fs::read_dir(LISTS).unwrap() {
-        let (list, name) = list.map(|list| (list.path(), list.file_name())).unwrap();
-        if list.extension().is_some_and(|extension| extension == "txt") {
-            fs::remove_file(commands.join(&name)).unwrap();
-            symlink(list, commands.join(name)).unwrap();
+    if packages.contains(&COMMANDS) {
+        let commands = programs.join(COMMANDS);
+        for list in fs::read_dir(LISTS).unwrap() {
+            let (list, name) = list.map(|list| (list.path(), list.file_name())).unwrap();
+            if list.extension().is_some_and(|extension| extension == "txt") {
+                fs::remove_file(commands.join(&name)).unwrap();
+                symlink(list, commands.join(name)).unwrap();
+            }
         }
     }
-    let mut members = PACKAGES
-        .map(|package| format!("{COMMIT}/{package}"))
-        .to_vec();
-    members.push("tests/features".to_owned());
-    let manifest = fs::read_to_string(Path::new(ROOT).join("Cargo.toml")).unwrap();
-    let manifest = manifest.lines().map(|line| match line.split(" = ").next() {
-        Some("members") => format!("members = {members:?}\ndefault-members = {members:?}\n"),
-        Some("default-members") => String::new(),
-        _ => format!("{line}\n"),
-    });
-    fs::write(place.join("Cargo.toml"), manifest.collect::<String>()).unwrap();
+    let features = format!("{}/{FEATURES}", THIRD.commit);
+    let members = packages.iter().map(|package| format!("{commit}/{package}"));
+    let members: Vec<String> = members.chain([features.clone()]).collect();
+    let today = fs::read_to_string(Path::new(ROOT).join("Cargo.toml")).unwrap();
+    let shared = today[today.find("[workspace.package]").unwrap()..].replace(
+        "[workspace.dependencies]\n",
+        &format!("[workspace.dependencies]\nglomer-features = {{ path = {features:?} }}\n"),
+    );
+    let manifest = format!(
+        "[workspace]\nresolver = \"3\"\nmembers = {members:?}\ndefault-members = {members:?}\n{shared}"
+    );
+    fs::write(place.join("Cargo.toml"), manifest).unwrap();
     fs::copy(Path::new(ROOT).join("Cargo.lock"), place.join("Cargo.lock")).unwrap();
 }
 
 #[test]
 fn released_programs_build_and_work() {
-    if !succeeds(git(&["cat-file", "-e", COMMIT]).stderr(Stdio::null())) {
+    // One after the other, because their programs have the same names.
+    for release in [SECOND, THIRD] {
+        build_and_test(&release);
+    }
+}
+
+fn build_and_test(release: &Release) {
+    let commit = release.commit;
+    if !succeeds(git(&["cat-file", "-e", commit]).stderr(Stdio::null())) {
         let missing = format!(
-            "commit {COMMIT} is not in the history of this folder. `git fetch --unshallow` gets it."
+            "commit {commit} is not in the history of this folder. `git fetch --unshallow` gets it."
         );
         let required = std::env::var_os("GLOMER_REQUIRE_HISTORY").is_some();
         assert!(!required, "GLOMER_REQUIRE_HISTORY is set, but {missing}");
@@ -104,7 +144,7 @@ fn released_programs_build_and_work() {
     }
     let target = Path::new(env!("CARGO_TARGET_TMPDIR")).parent().unwrap();
     let place = target.join("tmp/released");
-    create_workspace(&place);
+    create_workspace(release, &place);
     // Released programs have dependencies that today's crates lack. Without a network, the test goes
     // on with those that Cargo has.
     let mut fetch = Command::new(env!("CARGO"));
@@ -130,7 +170,7 @@ fn released_programs_build_and_work() {
         .unwrap();
     assert!(
         output.status.success(),
-        "a program of {COMMIT} does not build or work any more. Give back what it uses, as a \
+        "a program of {commit} does not build or work any more. Give back what it uses, as a \
          deprecated alias if it has a new name.\n{}{}",
         String::from_utf8_lossy(&output.stdout),
         String::from_utf8_lossy(&output.stderr)

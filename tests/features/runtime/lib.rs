@@ -1,1 +1,0 @@
-//! The part of `glomer-features` for tests that need only the runtime.
