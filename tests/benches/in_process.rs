@@ -7,7 +7,7 @@ use glomer_runtime::sim::{Latency, ms, secs};
 use glomer_workbench::Test;
 use glomer_workbench::workloads::Broadcast;
 
-// The module is a program of its own: its `main` and tests are unused here.
+// That crate has no library, so that `cargo expand -p broadcast` shows its handlers. Its `main` and tests are unused here.
 #[allow(dead_code, unused_imports)]
 #[path = "../../broadcast/src/main.rs"]
 mod broadcast;

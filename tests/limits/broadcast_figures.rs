@@ -11,6 +11,7 @@ use glomer_workbench::history::{History, Op, OpType, Process};
 use glomer_workbench::workloads::Broadcast;
 use glomer_workbench::{Test, Tested};
 
+// That crate has no library, so that `cargo expand -p broadcast` shows its handlers.
 #[allow(dead_code)]
 #[path = "../../broadcast/src/main.rs"]
 mod broadcast;

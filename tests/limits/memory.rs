@@ -317,7 +317,7 @@ fn a_run_whose_history_exceeds_the_limit_of_its_files_ends_early_and_is_checked(
     let run = flooded(limits, Default::default(), logs.path());
     let problem = run.problem.as_ref().unwrap();
     let said = problem.to_string();
-    for part in ["exceeds 0.001 GB", "Lower --rate or --time-limit"] {
+    for part in ["exceeds 0.001 GB", "Lower the rate or the time limit"] {
         assert!(said.contains(part), "{said}");
     }
 

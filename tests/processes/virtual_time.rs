@@ -70,7 +70,7 @@ fn a_program_without_the_clock_protocol_gets_an_explanation() {
             "{printed}"
         );
         assert!(printed.contains(expected), "{printed}");
-        assert!(printed.contains("Without --clock virtual"), "{printed}");
+        assert!(printed.contains("without the virtual clock"), "{printed}");
         assert!(
             printed.contains("1 run: "),
             "the search did not stop at the first run: {printed}"

@@ -31,7 +31,7 @@ pub fn clients_per_node(workload: &AnyWorkload, seed: u64) -> usize {
     1 + usize::from(has_two && workload.is_maelstroms())
 }
 
-/// Options of the command for the latency.
+/// The words with which `schedule.json` stores the latency. Its format has them from the command.
 const MEAN_LATENCY: &str = "--latency";
 const LATENCY_DIST: &str = "--latency-dist";
 const EXPONENTIAL: &str = "exponential";

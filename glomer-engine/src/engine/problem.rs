@@ -465,13 +465,13 @@ impl Problem {
                  {\"type\": \"init_ok\", \"in_reply_to\": M}, and flush its output.",
             ),
             ProblemKind::NoVirtualTime { .. } => Some(
-                "It does not reply to `init` either. Without --clock virtual, it runs in real time.",
+                "It does not reply to `init` either. Try it in real time, without the virtual clock.",
             ),
             ProblemKind::Hangs { .. } => Some(
                 "Check whether the node sleeps, waits for something outside of the run, or loops forever.",
             ),
             ProblemKind::LargeHistory { .. } => Some(
-                "The operations until then are checked. Lower --rate or --time-limit for a complete \
+                "The operations until then are checked. Lower the rate or the time limit for a complete \
                  run.",
             ),
             ProblemKind::StandsStill { .. } => Some(

@@ -94,7 +94,7 @@ impl Workload for LinKv {
         }
         Err(format!(
             "lin-kv needs two clients for each node, or a multiple of that: {size}, {}, …, not \
-             {concurrency}; use --concurrency 2n, 4n, …",
+             {concurrency}",
             2 * size
         ))
     }

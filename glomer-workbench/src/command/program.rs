@@ -126,7 +126,11 @@ impl ProgramOptions {
 
     fn build(&self) -> io::Result<PathBuf> {
         let mut command = cargo();
-        command.args(["build", "--release", "--quiet"]);
+        command.args(["build", "--quiet"]);
+        match std::env::var_os("GLOMER_PROFILE") {
+            Some(profile) => command.arg("--profile").arg(profile),
+            None => command.arg("--release"),
+        };
         command.arg("--message-format=json-render-diagnostics");
         if io::stderr().is_terminal() {
             command.args(SHOW_PROGRESS);

@@ -206,7 +206,17 @@ impl TestOptions {
             let mut fitting = fitting.filter(|setting| workload.can_run(setting).is_ok());
             setting = fitting.next().unwrap_or(setting);
         }
-        workload.can_run(&setting)?;
+        if let Err(error) = workload.can_run(&setting) {
+            let nodes = setting.nodes.len();
+            let fitting = (1..=MOST_PER_NODE).find(|count| {
+                setting.concurrency = count * nodes;
+                workload.can_run(&setting).is_ok()
+            });
+            return Err(match fitting {
+                Some(count) => format!("{error}; use --concurrency {count}n"),
+                None => error,
+            });
+        }
         Ok(self.plan_of(workload, setting, seed))
     }
 
