@@ -4,9 +4,8 @@ use std::borrow::Cow;
 use std::future::ready;
 use std::net::IpAddr;
 use std::path::PathBuf;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
 
 use async_nats::{AuthError, ConnectOptions, Event, ServerAddr};
 use tokio::sync::Notify;
@@ -26,6 +25,9 @@ const INTERVALS: u64 = 3;
 /// The maximum number of unread messages of a subscription. Further messages are dropped, with a
 /// warning.
 const UNREAD: usize = 4096;
+
+/// The minimum time between two warnings of dropped messages.
+const WARNING_PAUSE: Duration = Duration::from_secs(1);
 
 /// The time limit for the first message through a new connection.
 const FIRST_REPLY: Duration = Duration::from_secs(10);
@@ -108,7 +110,7 @@ impl ServerArgs {
     /// Returns an error if no server replies, if it rejects the credentials, if it is too old, or if
     /// the user cannot receive replies.
     pub(crate) async fn connect(&self, name: impl ToString) -> Result<Nats> {
-        let was_connected = AtomicBool::new(false);
+        let log = Mutex::new(EventLog::default());
         let refusals = RefusalSender::default();
         let (refused, prefix) = (refusals.clone(), self.inbox_prefix.clone());
         let lame_duck = Arc::new(Notify::new());
@@ -131,7 +133,10 @@ impl ServerArgs {
                 };
                 match refusal {
                     Some(refusal) => refused.send(refusal),
-                    None => log_event(&event, &was_connected),
+                    None => log
+                        .lock()
+                        .unwrap_or_else(PoisonError::into_inner)
+                        .write(&event),
                 }
                 async {}
             });
@@ -311,22 +316,41 @@ fn delay(attempts: usize) -> Duration {
     (Duration::from_millis(10) * 2_u32.pow(doubled)).min(Duration::from_secs(1))
 }
 
-/// Logs an event of the connection. `was_connected` stores whether it was connected before.
-fn log_event(event: &Event, was_connected: &AtomicBool) {
-    match event {
-        Event::Connected if was_connected.swap(true, Ordering::Relaxed) => {
-            tracing::info!("connected to NATS again");
+/// Logs the events of a connection.
+#[derive(Default)]
+struct EventLog {
+    was_connected: bool,
+    /// The number of dropped messages that the client has reported. In a burst, it misses some.
+    dropped: u64,
+    /// The time of the last warning of dropped messages.
+    warned: Option<Instant>,
+}
+
+impl EventLog {
+    fn write(&mut self, event: &Event) {
+        match event {
+            Event::Connected if self.was_connected => tracing::info!("connected to NATS again"),
+            Event::Connected => {
+                self.was_connected = true;
+                tracing::debug!("connected to NATS");
+            }
+            Event::Disconnected => tracing::warn!("the connection to NATS is lost; trying again"),
+            Event::SlowConsumer(_) => {
+                self.dropped += 1;
+                if self.warned.is_none_or(|at| at.elapsed() >= WARNING_PAUSE) {
+                    self.warned = Some(Instant::now());
+                    tracing::warn!(
+                        "messages arrive too fast and are dropped: at least {} so far",
+                        self.dropped
+                    );
+                }
+            }
+            Event::LameDuckMode => tracing::warn!("the NATS server will soon end (lame duck mode)"),
+            // This includes each failed attempt to reconnect.
+            Event::ClientError(error) => tracing::debug!("NATS: {error}"),
+            // This process closed the connection itself.
+            Event::Draining | Event::Closed => {}
+            other => tracing::warn!("NATS: {other}"),
         }
-        Event::Connected => tracing::debug!("connected to NATS"),
-        Event::Disconnected => tracing::warn!("the connection to NATS is lost; trying again"),
-        Event::SlowConsumer(_) => {
-            tracing::warn!("some messages were dropped, because they arrived too fast");
-        }
-        Event::LameDuckMode => tracing::warn!("the NATS server will soon end (lame duck mode)"),
-        // This includes each failed attempt to reconnect.
-        Event::ClientError(error) => tracing::debug!("NATS: {error}"),
-        // This process closed the connection itself.
-        Event::Draining | Event::Closed => {}
-        other => tracing::warn!("NATS: {other}"),
     }
 }

@@ -2,6 +2,8 @@
 //!
 //! A shell reads from a pipe which process groups exist. When this process ends, the pipe closes.
 //! Then the shell kills the remaining groups.
+//!
+//! The workbench has a similar shell, but this crate needs the workbench only for the command `test`.
 
 use std::io::Write;
 use std::os::unix::process::CommandExt;

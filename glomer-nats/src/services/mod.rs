@@ -149,8 +149,8 @@ pub(crate) async fn run(args: Args) -> Result<ExitCode> {
             successor = successor(&nats, &args) => successor,
         };
         let stopped = std::mem::replace(&mut services, successor).stop().await;
-        // This fails only if the connection is closed already.
-        let _ = nats.client.drain().await;
+        // This fails only if the connection is closed or lost already.
+        let _ = timeout(CLOSE_TIMEOUT, nats.client.drain()).await;
         if stopped.is_err() {
             break stopped;
         }
@@ -228,6 +228,7 @@ impl Services {
         let refusals = nats.refusals();
         let (stop, stopped) = watch::channel(false);
         let mut serving = JoinSet::new();
+        let grace = Duration::from_millis(options.timeout).saturating_add(CLOSE_TIMEOUT);
         for name in SERVICES {
             let service = Service::open(name, nats, cluster, options).await?;
             let serve = Arc::new(RunningService {
@@ -238,7 +239,12 @@ impl Services {
             });
             let requests = Inbound::open(nats, cluster.node(name)?, Some(GROUP)).await?;
             let answer = move |request| Arc::clone(&serve).handle(request);
-            serving.spawn(serve::serve_requests(requests, stopped.clone(), answer));
+            serving.spawn(serve::serve_requests(
+                requests,
+                stopped.clone(),
+                grace,
+                answer,
+            ));
         }
         nats.round_trip().await?;
         Ok(Services {
@@ -280,11 +286,11 @@ impl Services {
         let connects = self.nats.connects();
         // The services may have ended with the connection.
         let _ = self.stop.send(true);
-        let (mut done, mut answered, mut is_confirmed) = (Ok(()), 0, true);
+        let (mut done, mut remaining, mut is_confirmed) = (Ok(()), 0, true);
         while let Some(served) = self.serving.join_next().await {
             match served.map_err(Into::into).flatten() {
                 Ok(stopped) => {
-                    answered += stopped.answered;
+                    remaining += stopped.remaining;
                     is_confirmed &= stopped.is_confirmed;
                 }
                 Err(error) => done = done.and(Err(error)),
@@ -293,7 +299,7 @@ impl Services {
         let flushed = timeout(CLOSE_TIMEOUT, self.nats.round_trip()).await;
         if !(is_confirmed && matches!(flushed, Ok(Ok(()))) && self.nats.connects() == connects) {
             tracing::warn!(
-                "the server did not confirm the end of the services: their last {answered} replies \
+                "the server did not confirm the end of the services: their last {remaining} replies \
                  may be lost, and so may requests and replies that were in flight"
             );
         }

@@ -1,8 +1,11 @@
 //! Handles the requests of a service, from its start to its end.
 
+use std::time::Duration;
+
 use async_nats::Message;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
+use tokio::time::timeout;
 
 use crate::Result;
 use crate::inbound::Inbound;
@@ -13,13 +16,14 @@ const AT_ONCE: usize = 1024;
 /// The end of a service.
 #[derive(Debug)]
 pub(super) struct Stopped {
-    /// The number of requests that the service answered after it began to stop.
-    pub(super) answered: usize,
-    /// Whether the server has confirmed that it sends no more requests.
+    /// The number of requests that the service had to answer after it began to stop.
+    pub(super) remaining: usize,
+    /// Whether the server has confirmed that it sends no more requests, and all have been answered.
     pub(super) is_confirmed: bool,
 }
 
-/// Handles requests, each in a task, until it must stop. Then handles those that have arrived.
+/// Handles requests, each in a task, until it must stop. Then handles those that have arrived,
+/// for at most `grace`.
 ///
 /// # Errors
 /// If the connection is closed for good, or one of the tasks fails: a service that answers no more
@@ -27,6 +31,7 @@ pub(super) struct Stopped {
 pub(super) async fn serve_requests<F>(
     mut requests: Inbound,
     mut stop: watch::Receiver<bool>,
+    grace: Duration,
     answer: impl Fn(Message) -> F,
 ) -> Result<Stopped>
 where
@@ -48,14 +53,20 @@ where
         tasks.spawn(answer(request));
     });
     let is_confirmed = rest.await?;
-    let answered = tasks.len();
-    while let Some(task) = tasks.join_next().await {
-        done = done.and(task);
-    }
+    let remaining = tasks.len();
+    let finish = async {
+        while let Some(task) = tasks.join_next().await {
+            if done.is_ok() {
+                done = task;
+            }
+        }
+    };
+    // Without a connection, the client queues some replies, and the others would wait forever.
+    let in_time = timeout(grace, finish).await.is_ok();
     done?;
     Ok(Stopped {
-        answered,
-        is_confirmed,
+        remaining,
+        is_confirmed: is_confirmed && in_time,
     })
 }
 
@@ -99,7 +110,13 @@ mod tests {
     {
         let requests = Inbound::open(nats, "requests".to_owned(), Some("group"));
         let (_stop, stopped) = watch::channel(false);
-        serve_requests(requests.await.unwrap(), stopped, answer).await
+        serve_requests(
+            requests.await.unwrap(),
+            stopped,
+            Duration::from_secs(60),
+            answer,
+        )
+        .await
     }
 
     #[tokio::test]

@@ -132,6 +132,30 @@ fn services_and_nodes_warn_if_the_server_does_not_confirm_their_end() {
     node.prints("the last messages of n1, which may be lost: 0 since");
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn overloaded_services_count_dropped_requests_and_end_without_their_server() {
+    let Some(mut server) = Server::start() else {
+        return;
+    };
+    // The instance waits for JetStream while the requests arrive.
+    let distant = delayed(&server.url(), Duration::from_millis(100));
+    let mut instance = Instances::start(1, &distant).0.remove(0);
+    let client = async_nats::connect(server.url()).await.unwrap();
+    for key in 0..20_000 {
+        let body = json!({"type": "read", "key": key}).to_string();
+        let subject = "glomer.tested.node.lww-kv";
+        let sent = client.publish_with_reply(subject, "nobody", body.into());
+        sent.await.unwrap();
+    }
+    instance.prints("are dropped: at least 1 so far");
+    // More replies remain than the client queues without a connection.
+    server.kill();
+    instance.signal(Signal::SIGTERM);
+    assert_eq!(instance.ends(), Some(0));
+    let log = instance.prints("replies may be lost");
+    assert!(log.matches("are dropped").count() < 100, "{log}");
+}
+
 /// Publishes a request with a carriage return in its header, and waits until the server has passed
 /// it on.
 fn publish_with_carriage_return(server: &Server, subject: &str) {
