@@ -21,6 +21,17 @@ fn script(place: &Place, text: &str) -> PathBuf {
     path
 }
 
+/// Runs a command after `ulimit` with these arguments.
+fn with_open_files(limit: &str, command: &Command) -> Output {
+    Command::new("sh")
+        .args(["-c", &format!(r#"ulimit {limit} && exec "$0" "$@""#)])
+        .arg(command.get_program())
+        .args(command.get_args())
+        .current_dir(command.get_current_dir().unwrap())
+        .output()
+        .unwrap()
+}
+
 #[test]
 fn a_search_with_many_jobs_stays_within_the_limit_of_open_files() {
     let place = Place::new();
@@ -28,14 +39,8 @@ fn a_search_with_many_jobs_stays_within_the_limit_of_open_files() {
         "--node-count 12 --time-limit 1 --rate 5 --latency 10 --seed 1 --runs 16 --jobs 16";
     let search = place.command(Path::new(FLOOD), options);
     // The command can raise the first limit, but not the second.
-    for (limit, is_hard) in [("-Sn", false), ("-n", true)] {
-        let output = Command::new("sh")
-            .args(["-c", &format!(r#"ulimit {limit} 256 && exec "$0" "$@""#)])
-            .arg(search.get_program())
-            .args(search.get_args())
-            .current_dir(place.0.path())
-            .output()
-            .unwrap();
+    for (limit, is_hard) in [("-Sn 256", false), ("-n 256", true)] {
+        let output = with_open_files(limit, &search);
         let printed = stderr(&output);
         assert!(printed.contains("16 runs: 16 valid"), "{printed}");
         if is_hard {
@@ -43,6 +48,31 @@ fn a_search_with_many_jobs_stays_within_the_limit_of_open_files() {
             assert_eq!(printed.matches(warning).count(), 1, "{printed}");
         }
     }
+}
+
+/// A correct node with 40 threads that each wait for a pipe. It needs 83 open files.
+#[cfg(target_os = "linux")]
+const WAITS_FOR_PIPES: &str = r#"#!/usr/bin/env python3
+import json, os, sys, threading
+for _ in range(40):
+    threading.Thread(target=os.read, args=(os.pipe()[0], 1), daemon=True).start()
+for line in sys.stdin:
+    request = json.loads(line)
+    body = request["body"]
+    body = {"type": body["type"] + "_ok", "in_reply_to": body["msg_id"], "messages": []}
+    print(json.dumps({"src": request["dest"], "dest": request["src"], "body": body}), flush=True)
+"#;
+
+#[test]
+#[cfg(target_os = "linux")]
+fn a_tracer_without_enough_open_files_blames_no_node() {
+    let place = Place::new();
+    let test = place.command(&script(&place, WAITS_FOR_PIPES), "--time-limit 1 --seed 1");
+    let output = with_open_files("-n 100", &test);
+    let printed = stderr(&output);
+    assert_eq!(output.status.code(), Some(255), "{printed}");
+    assert!(printed.contains("error: cannot keep n"), "{printed}");
+    assert!(printed.contains("with ulimit -n"), "{printed}");
 }
 
 /// A node that outlives its input, with two children. On Linux, the second one leaves the process

@@ -96,6 +96,8 @@ pub(crate) struct Tracer {
     effort: Option<Effort>,
     exit: Option<ExitStatus>,
     unrepeatable: Option<String>,
+    /// The error of a file that the tracer could not open. It has then missed a wait of the program.
+    out_of_files: Option<io::Error>,
     /// Makes the type `!Send`: only the thread that started the trace can continue it.
     thread: PhantomData<*const ()>,
 }
@@ -112,7 +114,7 @@ impl Tracer {
         let lost = |error| Error::Lost { error };
         let began = Instant::now();
         let mut stops = 0;
-        while self.exit.is_none() {
+        while self.exit.is_none() && self.out_of_files.is_none() {
             if self.tasks.iter().any(Task::runs) {
                 self.event().map_err(lost)?;
                 stops += 1;
@@ -125,6 +127,9 @@ impl Tracer {
             } else if !self.schedule().map_err(lost)? {
                 break;
             }
+        }
+        if let Some(error) = self.out_of_files.take() {
+            return Err(lost(error));
         }
         self.output.take().map_err(lost)?;
         Ok(Some(Turn {

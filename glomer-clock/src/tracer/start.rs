@@ -131,6 +131,7 @@ impl Tracer {
             effort: None,
             exit: None,
             unrepeatable: (!is_fixed).then(|| RANDOM_ADDRESSES.to_owned()),
+            out_of_files: None,
             thread: PhantomData,
         })
     }

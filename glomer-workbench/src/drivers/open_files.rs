@@ -2,9 +2,11 @@
 //!
 //! The usual limit is 1,024 on Linux and 256 on macOS, and a search has a run on each core.
 
+use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Condvar, Mutex, PoisonError};
 
+use nix::errno::Errno;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 
 /// Files of a node: two pipes, and its log for writing and for reading.
@@ -16,6 +18,9 @@ pub(super) const PER_TRACED_NODE: u64 = 24;
 const PER_RUN: u64 = 16;
 /// Files of the process outside of runs.
 const SPARE: u64 = 128;
+
+/// The advice when the files [are exhausted](are_exhausted).
+pub(super) const ADVICE: &str = "raise the limit of open files with ulimit -n";
 
 /// The number of files that all current runs have reserved.
 static RESERVED: Mutex<u64> = Mutex::new(0);
@@ -59,6 +64,12 @@ impl Drop for OpenFiles {
         *RESERVED.lock().unwrap_or_else(PoisonError::into_inner) -= self.0;
         RELEASED.notify_all();
     }
+}
+
+/// Returns whether an error means that this process may open no more files.
+pub(super) fn are_exhausted(error: &io::Error) -> bool {
+    let number = error.raw_os_error().map(Errno::from_raw);
+    matches!(number, Some(Errno::EMFILE | Errno::ENFILE))
 }
 
 /// Raises the limit of open files towards `wanted`, and returns the new limit. Nodes inherit the

@@ -359,7 +359,7 @@ pub fn cores() -> usize {
 }
 
 /// Explains why an existing, executable program does not start, and what to do.
-fn explained(program: &Path, error: io::Error) -> io::Error {
+pub(super) fn explained(program: &Path, error: io::Error) -> io::Error {
     let program = program.display();
     let text = match error.raw_os_error().map(Errno::from_raw) {
         Some(Errno::ENOEXEC) => format!(
@@ -374,8 +374,8 @@ fn explained(program: &Path, error: io::Error) -> io::Error {
             "the interpreter of {program} does not exist; the first line of a script names it, as in \
              #!/usr/bin/env python3"
         ),
-        Some(Errno::EMFILE | Errno::ENFILE) => {
-            format!("{program}: {error}; raise the limit of open files with ulimit -n")
+        _ if open_files::are_exhausted(&error) => {
+            format!("{program}: {error}; {}", open_files::ADVICE)
         }
         _ => format!("{program}: {error}"),
     };

@@ -8,6 +8,7 @@ use std::time::Duration;
 use nix::libc;
 use nix::unistd::Pid;
 use rustix::fs::{FileType, OFlags, SeekFrom, fcntl_getfl, fstat, major, minor, seek, tell};
+use rustix::io::Errno;
 use rustix::net::sockopt::{Timeout, socket_timeout};
 use rustix::process::{PidfdGetfdFlags, pidfd_getfd};
 
@@ -21,11 +22,15 @@ const MEMORY_DEVICES: u32 = 1;
 const LARGEST_PAGE: i64 = 64 << 10;
 
 impl Tracer {
-    /// Returns a file of a process.
+    /// Returns a file of a process. If this process may open no more files, the turn fails.
     pub(in crate::tracer) fn file(&mut self, pid: Pid, number: u64) -> Option<OwnedFd> {
         let process = self.process(pid)?;
         let number = Some(number as i32).filter(|number| *number >= 0)?;
-        pidfd_getfd(process.handle.as_ref()?, number, PidfdGetfdFlags::empty()).ok()
+        let file = pidfd_getfd(process.handle.as_ref()?, number, PidfdGetfdFlags::empty());
+        if let Err(error @ (Errno::MFILE | Errno::NFILE)) = file {
+            self.out_of_files = Some(error.into());
+        }
+        file.ok()
     }
 
     /// Returns the signals that files report to a process. Only the process itself can see them

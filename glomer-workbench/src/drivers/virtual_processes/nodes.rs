@@ -76,7 +76,7 @@ pub(super) struct ProcessNodes<'a> {
     /// The state that a node showed in its last turn.
     pub(super) new_state: Option<String>,
     pub(super) timers: Timers,
-    /// Why the states cannot be checked.
+    /// The error that has ended the run, and is not the fault of a node.
     pub(super) failure: Option<io::Error>,
 }
 
@@ -309,7 +309,7 @@ impl ProcessNodes<'_> {
         }
     }
 
-    /// Ends the run because the states cannot be checked.
+    /// Ends the run with an error that is not the fault of a node.
     fn fail(&mut self, error: io::Error) -> Box<Problem> {
         self.failure.get_or_insert(error);
         Box::new(Problem::interrupted())
@@ -328,7 +328,10 @@ impl ProcessNodes<'_> {
             Some(VirtualProcess::Traced(process)) => {
                 let (name, interrupt) = (&slot.name, self.control.interrupt);
                 let line = |line: &[u8]| sent(node, line);
-                slot.next = process.end_turn(name, TURN_LIMIT, interrupt, line)?;
+                slot.next = match process.end_turn(name, TURN_LIMIT, interrupt, line) {
+                    Ok(next) => next?,
+                    Err(error) => return Err(self.fail(error)),
+                };
                 slot.is_in_turn = false;
                 if let Some(why) = process.unrepeatable() {
                     self.stray.get_or_insert_with(|| format!("{name}: {why}"));

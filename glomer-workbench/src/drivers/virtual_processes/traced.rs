@@ -10,7 +10,8 @@ use std::time::Duration;
 use glomer_clock::{Error, Program, Turn};
 use memchr::memrchr;
 
-use crate::drivers::process::{LINE_LIMIT, Launch, describe};
+use crate::drivers::open_files;
+use crate::drivers::process::{LINE_LIMIT, Launch, describe, explained};
 use crate::engine::problem::{Problem, ProblemKind};
 
 /// Interval at which the driver looks for an interruption.
@@ -47,7 +48,14 @@ impl Traced {
     /// If the program cannot be started, or not in virtual time.
     pub(super) fn spawn(launch: &Launch, disk: &Path, log: File, seed: u64) -> io::Result<Traced> {
         let command = launch.command(&of_fixed_length(disk));
-        let program = Program::spawn_with(command, seed, Stdio::from(log))?;
+        let spawned = Program::spawn_with(command, seed, Stdio::from(log));
+        let program = spawned.map_err(|error| match error {
+            Error::NotStarted { error } => explained(&launch.program, error),
+            Error::Lost { error } if open_files::are_exhausted(&error) => {
+                explained(&launch.program, error)
+            }
+            error => error.into(),
+        })?;
         Ok(Traced {
             program,
             unfinished: Vec::new(),
@@ -61,31 +69,39 @@ impl Traced {
     }
 
     /// Waits until the turn is over, and hands over the lines that the program wrote. Returns when
-    /// the program wants its next turn.
+    /// the program wants its next turn, or the problem of the node.
+    ///
+    /// # Errors
+    /// If `glomer-clock` runs out of open files, which is not the fault of the node.
     pub(super) fn end_turn(
         &mut self,
         name: &str,
         limit: Duration,
         interrupt: &AtomicBool,
         mut line: impl FnMut(&[u8]),
-    ) -> Result<Option<Duration>, Box<Problem>> {
-        let failed = |kind| Box::new(Problem::of(name, kind));
+    ) -> io::Result<Result<Option<Duration>, Box<Problem>>> {
+        let failed = |kind| Ok(Err(Box::new(Problem::of(name, kind))));
         let Turn {
             output, next, exit, ..
         } = loop {
             match self.program.proceed(LOOK_INTERVAL) {
                 Ok(Some(turn)) => break turn,
                 Ok(None) if interrupt.load(Ordering::Relaxed) => {
-                    return Err(Box::new(Problem::interrupted()));
+                    return Ok(Err(Box::new(Problem::interrupted())));
                 }
                 Ok(None) if self.program.worked() < limit => {}
                 Ok(None) | Err(Error::NeverRests { .. }) => {
-                    return Err(failed(ProblemKind::Hangs { after: limit }));
+                    return failed(ProblemKind::Hangs { after: limit });
+                }
+                Err(Error::Lost { error }) if open_files::are_exhausted(&error) => {
+                    let advice = open_files::ADVICE;
+                    let text = format!("cannot keep {name} in virtual time: {error}; {advice}");
+                    return Err(io::Error::new(error.kind(), text));
                 }
                 Err(error) => {
                     let status = error.to_string();
                     let ready = self.has_sent;
-                    return Err(failed(ProblemKind::Crashed { status, ready }));
+                    return failed(ProblemKind::Crashed { status, ready });
                 }
             }
         };
@@ -97,13 +113,13 @@ impl Traced {
             self.unfinished.drain(..=end);
         }
         if self.unfinished.len() > LINE_LIMIT {
-            return Err(failed(ProblemKind::LineTooLong { limit: LINE_LIMIT }));
+            return failed(ProblemKind::LineTooLong { limit: LINE_LIMIT });
         }
         if let Some(status) = exit {
             let (status, ready) = (describe(status), self.has_sent);
-            return Err(failed(ProblemKind::Crashed { status, ready }));
+            return failed(ProblemKind::Crashed { status, ready });
         }
-        Ok(next)
+        Ok(Ok(next))
     }
 
     /// Returns the text after the last line break.
