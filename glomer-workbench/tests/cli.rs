@@ -550,11 +550,9 @@ fn a_wrong_or_missing_option_is_answered_with_the_right_one() {
         let output = place.glomer(&args.split(' ').collect::<Vec<_>>());
         let right = args.replace("./", "--bin ./");
         assert_eq!(output.status.code(), Some(255));
-        assert!(
-            stderr(&output).ends_with(&format!("glomer {right}\n")),
-            "{}",
-            stderr(&output)
-        );
+        // A path with a space is in quotes.
+        let printed = stderr(&output).replace("glomer' ", "glomer ");
+        assert!(printed.ends_with(&format!("glomer {right}\n")), "{printed}");
     }
     let of_workload = |name| stderr(&place.glomer(&["test", "--bin", "node.sh", "-w", name]));
     assert!(of_workload("tickets").contains("Type `cargo glomer`"));

@@ -364,9 +364,12 @@ fn messages_that_exceed_memory_are_read_from_a_file() {
 /// Runs a command of the workbench that may have so many MiB of data.
 fn within(mib: u64, arguments: &str, place: &Path) {
     let command = env!("CARGO_BIN_EXE_workbench");
-    let script = format!("ulimit -d {} && exec {command} {arguments}", 1024 * mib);
+    let script = format!(r#"ulimit -d {} && exec "$0" {arguments}"#, 1024 * mib);
     let mut shell = Command::new("sh");
-    let output = shell.args(["-c", &script]).current_dir(place).output();
+    let output = shell
+        .args(["-c", &script, command])
+        .current_dir(place)
+        .output();
     let output = output.unwrap();
     let stderr = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{arguments}: {stderr}");
@@ -377,7 +380,7 @@ fn the_memory_per_operation_of_runs_and_checks_is_bounded() {
     let place = tempfile::tempdir().unwrap();
     let node = env!("CARGO_BIN_EXE_turns");
     let run = format!(
-        "test -w echo --bin {node} --node-count 1 --concurrency 20 --rate 5000 --time-limit 20 \
+        "test -w echo --bin '{node}' --node-count 1 --concurrency 20 --rate 5000 --time-limit 20 \
          --clock virtual --seed 1 --quiet"
     );
     within(RUN_MIB, &run, place.path());

@@ -1,5 +1,6 @@
 //! What the command prints fits into the terminal, and lines end behind a word.
 
+use std::os::unix::fs::symlink;
 use std::path::Path;
 use std::process::Command;
 
@@ -20,7 +21,7 @@ with contextlib.suppress(OSError):
 fn output(place: &Path, width: usize, args: &str) -> String {
     let output = Command::new("python3")
         .args(["-c", TERMINAL, &width.to_string()])
-        .arg(env!("CARGO_BIN_EXE_workbench"))
+        .arg("./glomer")
         .args(args.split_whitespace())
         .env("NO_COLOR", "1")
         .current_dir(place)
@@ -37,8 +38,9 @@ fn output(place: &Path, width: usize, args: &str) -> String {
 #[test]
 fn a_failed_run_fits_into_the_terminal() {
     let place = tempfile::tempdir().unwrap();
-    let node = place.path().join("flood");
-    std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_flood"), node).unwrap();
+    // The paths of the programs may have spaces, and a command with quotes stays on one line.
+    symlink(env!("CARGO_BIN_EXE_workbench"), place.path().join("glomer")).unwrap();
+    symlink(env!("CARGO_BIN_EXE_flood"), place.path().join("flood")).unwrap();
     let run = "test -q -w broadcast --bin flood --node-count 3 --time-limit 5 --rate 10 --latency 10 \
                --nemesis partition --nemesis-interval 1 --clock virtual --seed 1";
     for (width, args) in [
