@@ -241,6 +241,19 @@ impl Reason {
         }
     }
 
+    /// Cites operations that the lines already name, by the indices of their invocations.
+    #[must_use]
+    pub fn citing(mut self, operations: impl IntoIterator<Item = usize>) -> Reason {
+        self.operations.extend(operations);
+        self
+    }
+
+    /// Names the key of the object in the headline.
+    pub(crate) fn at_key(mut self, key: &Edn) -> Reason {
+        self.headline = format!("at key {key}, {}", self.headline);
+        self
+    }
+
     /// Returns the headline, without a full stop.
     pub fn headline(&self) -> &str {
         &self.headline

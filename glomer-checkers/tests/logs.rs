@@ -41,7 +41,7 @@ fn the_logs_of_several_clients_can_follow_each_other() {
         let log = writer.clone() + &operation("1", "read", value, "20", "30");
         let warnings = assert_registers(&log, expected);
         assert!(
-            warnings[0].starts_with("the times go back at entry 4"),
+            warnings[0].starts_with("the times go back at line 5"),
             "{warnings:?}"
         );
         // The newest entry first, as viewers of logs show it.

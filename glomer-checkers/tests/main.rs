@@ -3,6 +3,7 @@
 mod edn;
 mod history;
 mod input;
+mod log_forms;
 mod logs;
 mod objects;
 mod order;

@@ -11,7 +11,7 @@ fn recorded(name: &str) -> String {
     format!("{}/{file}", env!("CARGO_MANIFEST_DIR"))
 }
 
-fn check(args: &[&str], input: &str) -> Output {
+pub(crate) fn check(args: &[&str], input: &str) -> Output {
     let mut child = Command::new(env!("CARGO_BIN_EXE_glomer"))
         .arg("check")
         .args(args)
@@ -25,8 +25,15 @@ fn check(args: &[&str], input: &str) -> Output {
     child.wait_with_output().unwrap()
 }
 
-fn text(bytes: &[u8]) -> &str {
+pub(crate) fn text(bytes: &[u8]) -> &str {
     std::str::from_utf8(bytes).unwrap()
+}
+
+/// Returns standard error without the lines that say what the command understood.
+fn answer(output: &Output) -> String {
+    let lines = text(&output.stderr).split_inclusive('\n');
+    let is_mapping = |line: &&str| line.starts_with("Checking as ") || line.starts_with("  ");
+    lines.skip_while(is_mapping).collect()
 }
 
 #[test]
@@ -44,7 +51,7 @@ fn exit_code_0_means_valid() {
         keys,
         ["exceptions", "stats", "availability", "workload", "valid?"]
     );
-    assert_eq!(text(&output.stderr), "");
+    assert_eq!(answer(&output), "");
 }
 
 #[test]
@@ -181,11 +188,11 @@ fn the_explanation_goes_to_stderr_and_into_the_results() {
     let output = check(&["-w", "broadcast", &recorded("bcast_lossy")], "");
     assert_eq!(output.status.code(), Some(1), "{output:?}");
     assert_eq!(
-        text(&output.stderr),
+        answer(&output),
         "Why: value 3 is lost.\n  \
-         The node of process 4 acknowledged it at 0.319 s (operation 8).\n  \
-         A client read it from the node of process 4 at 20.046 s (operation 405).\n  \
-         The final read from the node of process 1 at 20.047 s (operation 406) lacks it. \
+         The node of process 4 acknowledged it at 318628475 (lines 9 and 10).\n  \
+         A client read it from the node of process 4 at 20046298065 (lines 406 and 408).\n  \
+         The final read from the node of process 1 at 20047435045 (lines 407 and 410) lacks it. \
          The same holds for 5 other values.\n"
     );
     let results = Edn::parse(text(&output.stdout)).unwrap();
@@ -213,7 +220,7 @@ fn without_final_reads_a_counter_is_checked_by_all_reads() {
     let output = check(&["-w", "g-counter", "-"], history);
     assert_eq!(output.status.code(), Some(1), "{output:?}");
     let why = "Why: a read returned 500, but at most 1 was possible.";
-    assert!(text(&output.stderr).starts_with(why), "{output:?}");
+    assert!(answer(&output).starts_with(why), "{output:?}");
 }
 
 /// The history of a single register, whose values have no key.
@@ -299,12 +306,14 @@ fn the_workload_follows_from_the_operations() {
     let output = check(&[&recorded("pn_lossy")], "");
     assert_eq!(output.status.code(), Some(1), "{output:?}");
     assert!(
-        text(&output.stderr).starts_with("Checking as g-counter\nWhy: "),
+        text(&output.stderr).starts_with("Checking as g-counter\n")
+            && answer(&output).starts_with("Why: "),
         "{output:?}"
     );
     let output = check(&["-"], REGISTER);
     assert!(
-        text(&output.stderr).starts_with("Checking as lin-kv\nWhy: "),
+        text(&output.stderr).starts_with("Checking as lin-kv\n")
+            && answer(&output).starts_with("Why: "),
         "{output:?}"
     );
     let unknown = "{:process 0, :type :invoke, :f :dance} {:process 0, :type :ok, :f :dance}";
@@ -322,6 +331,14 @@ fn a_run_in_a_store_knows_its_workload() {
     let run = dir.path().join("store/pn-counter/20261224T015144");
     std::fs::create_dir_all(&run).unwrap();
     std::fs::copy(recorded("pn_lossy"), run.join("history.edn")).unwrap();
+    // The name of a folder alone does not make it a run.
+    let output = check(&[run.to_str().unwrap()], "");
+    assert!(
+        text(&output.stderr).contains("\nChecking as g-counter\n"),
+        "{output:?}"
+    );
+    let log = "INFO Command line:\nlein run test -w pn-counter --bin node\n";
+    std::fs::write(run.join("jepsen.log"), log).unwrap();
     let output = check(&[run.to_str().unwrap()], "");
     assert_eq!(output.status.code(), Some(1), "{output:?}");
     assert!(
@@ -419,13 +436,23 @@ fn the_page_on_logs_shows_what_happens() {
     assert_eq!(shop.lines().count(), 10);
     let output = run(block("sh", 1), shop);
     assert_eq!(output.status.code(), Some(1), "{output:?}");
-    assert_eq!(text(&output.stderr), block("text", 1));
-    let output = run(block("sh", 2), block("json", 2));
+    // Only a terminal gets the closing sentence.
+    assert_eq!(
+        text(&output.stderr).to_owned() + "Analysis invalid!\n",
+        block("text", 1)
+    );
+    let output = run(block("sh", 3), block("json", 2));
+    assert_eq!(output.status.code(), Some(255), "{output:?}");
+    let refusal = block("text", 2).replace("orders.jsonl", "-");
+    assert!(text(&output.stderr).ends_with(&refusal), "{output:?}");
+    let output = run(block("sh", 4), block("json", 2));
+    assert_eq!(output.status.code(), Some(0), "{output:?}");
+    let output = run(block("sh", 5), block("json", 3));
     assert_eq!(output.status.code(), Some(1), "{output:?}");
     assert!(text(&output.stderr).contains("read 2"), "{output:?}");
     // The clients one after the other, as `cat` leaves them.
     let mut lines: Vec<&str> = shop.lines().collect();
     lines.sort_by_key(|line| line.split(',').next());
-    let output = run(block("sh", 3), &lines.join("\n"));
+    let output = run(block("sh", 6), &lines.join("\n"));
     assert_eq!(output.status.code(), Some(1), "{output:?}");
 }

@@ -16,7 +16,7 @@ for line in sys.stdin:
 
 /// Runs a program in a terminal, and prints its output. `pty.spawn` would hang on macOS before
 /// Python 3.10. At the end, a read fails on Linux, and is empty on macOS.
-const TERMINAL: &str = "
+pub(crate) const TERMINAL: &str = "
 import contextlib, os, pty, sys
 child, terminal = pty.fork()
 if child == 0:

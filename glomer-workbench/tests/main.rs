@@ -2,6 +2,7 @@
 //! because linking takes longer than compiling most of them.
 
 mod check_command;
+mod check_logs;
 mod checkers_recorded;
 mod cli;
 mod cli_terminal;

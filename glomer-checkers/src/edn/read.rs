@@ -91,6 +91,12 @@ impl<'a> Items<'a> {
         Self { reader, within }
     }
 
+    /// Returns the position of the next value in the text, in bytes.
+    pub(crate) fn position(&mut self) -> usize {
+        self.reader.skip_blank();
+        self.reader.at
+    }
+
     fn next_value(&mut self) -> Result<Option<Edn>, EdnError> {
         let Some((start, close)) = self.within else {
             return self.reader.next();

@@ -2,18 +2,20 @@
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::HistoryError;
-use super::clock::Clock;
+use super::clock::{Clock, time_text};
 use super::entry::{Op, OpType, Process};
+use super::error::HistoryError;
 use super::excerpt::Excerpt;
 use super::order::{CLIENT, in_order};
-use super::requests::{are_finished_transactions, ids_fit, numbered, paired};
+use super::origins::{Origins, Place};
+use super::pairing::{are_finished_transactions, ids_fit, ordered_by_time, paired, sort_by_time};
 use crate::edn::Edn;
 
 /// The entries read so far.
 #[derive(Debug)]
 pub(super) struct Collector {
     ops: Vec<Op>,
+    origins: Origins,
     clock: Clock,
     /// Whether the entries have a `:process`, according to the first one.
     has_processes: Option<bool>,
@@ -27,13 +29,14 @@ pub(super) struct Collector {
     names: FxHashMap<String, u64>,
 }
 
-/// A history, and what its reader should know about the file.
-pub(super) type Collected = (Vec<Op>, Vec<String>);
+/// A history, the places of its entries in the file, and warnings.
+pub(super) type Collected = (Vec<Op>, Origins, Vec<String>);
 
 impl Collector {
     pub(super) fn new() -> Collector {
         Collector {
             ops: Vec::new(),
+            origins: Origins::default(),
             clock: Clock::new(),
             has_processes: None,
             has_indices: false,
@@ -44,7 +47,10 @@ impl Collector {
     }
 
     /// Adds an entry in the notation of Jepsen.
-    pub(super) fn push(&mut self, map: Edn) -> Result<(), HistoryError> {
+    pub(super) fn push(&mut self, place: Place, map: Edn) -> Result<(), HistoryError> {
+        // The history itself keeps the times that are whole numbers.
+        let time = map.get("time").filter(|time| time.as_int().is_none());
+        self.origins.push(place, time.map(time_text).as_deref());
         let position = self.ops.len();
         let wrong = |message| HistoryError::Op { position, message };
         let next = self.ops.last().map_or(0, |op| op.index + 1);
@@ -86,12 +92,13 @@ impl Collector {
     /// Returns the history, and warnings.
     pub(super) fn finish(mut self) -> Result<Collected, HistoryError> {
         self.number_names();
+        self.origins.unit = self.has_times.then_some(self.clock.unit());
         if are_finished_transactions(&self.ops) {
             if self.has_processes == Some(false) {
                 let processes = self.ops.iter_mut().zip(0..);
                 processes.for_each(|(op, number)| op.process = Process::Client(number));
             }
-            return Ok((self.ops, Vec::new()));
+            return Ok((self.ops, self.origins, Vec::new()));
         }
         if self.has_processes == Some(false) {
             find_processes(&mut self.ops)?;
@@ -101,11 +108,11 @@ impl Collector {
             .filter(|_| self.has_times && !self.has_indices);
         let wrong = check_processes(&self.ops);
         if back.is_none() && wrong.is_ok() {
-            return Ok((self.ops, Vec::new()));
+            return Ok((self.ops, self.origins, Vec::new()));
         }
-        let entries = self.ops.into_iter();
+        let entries = self.ops.into_iter().enumerate();
         let mut entries: Vec<(Op, Edn)> = entries
-            .map(|op| (id(&op), op))
+            .map(|(index, op)| (id(&op), Op { index, ..op }))
             .map(|(id, op)| (op, id))
             .collect();
         if back.is_none() && !ids_fit(&entries) {
@@ -114,11 +121,12 @@ impl Collector {
         if back.is_some() {
             sort_by_time(&mut entries);
         }
-        let (operations, others) = paired(entries, back.is_some())?;
-        Ok((
-            numbered(in_order(operations, others)),
-            back.map(ordered_by_time).into_iter().collect(),
-        ))
+        let (operations, others) = paired(entries, back.is_some())
+            .map_err(|(origin, message)| self.origins.place(origin).error(message))?;
+        let warning = back.map(|origin| ordered_by_time(self.origins.place(origin)));
+        let mut ops = in_order(operations, others);
+        self.origins.renumber(&mut ops);
+        Ok((ops, self.origins, warning.into_iter().collect()))
     }
 
     /// Gives clients with names the smallest free numbers.
@@ -143,23 +151,6 @@ impl Collector {
     }
 }
 
-/// Returns a warning that the entries were sorted. `position` is the first one that was out of order.
-pub(super) fn ordered_by_time(position: usize) -> String {
-    format!(
-        "the times go back at entry {position}, so the entries are ordered by time. If several \
-         machines wrote the times, their clocks must agree"
-    )
-}
-
-/// Sorts entries by time. Those at the same time keep their order.
-pub(super) fn sort_by_time(entries: &mut [(Op, Edn)]) {
-    // Some tools write the newest entry first.
-    if entries.is_sorted_by(|(one, _), (next, _)| one.time >= next.time) {
-        entries.reverse();
-    }
-    entries.sort_by_key(|(op, _)| op.time);
-}
-
 /// Returns the identifier that an entry has beside the fields of Jepsen.
 fn id(op: &Op) -> Edn {
     let mut extra = op.extra.iter();
@@ -169,15 +160,15 @@ fn id(op: &Op) -> Edn {
 
 /// Checks that each process has one operation at a time.
 fn check_processes(ops: &[Op]) -> Result<(), HistoryError> {
-    let mut under_way = FxHashSet::default();
+    let mut in_flight = FxHashSet::default();
     for (position, op) in ops.iter().enumerate() {
         let Process::Client(number) = op.process else {
             continue;
         };
         let (fits, state) = match op.kind {
-            OpType::Invoke => (under_way.insert(number), "still has an operation in flight"),
+            OpType::Invoke => (in_flight.insert(number), "still has an operation in flight"),
             _ => (
-                under_way.remove(&number),
+                in_flight.remove(&number),
                 "completes an operation that it did not invoke",
             ),
         };
@@ -192,15 +183,15 @@ fn check_processes(ops: &[Op]) -> Result<(), HistoryError> {
 
 /// Assigns processes to entries that have none. Each operation in flight gets a process of its own.
 fn find_processes(ops: &mut [Op]) -> Result<(), HistoryError> {
-    let mut under_way: FxHashSet<u64> = FxHashSet::default();
+    let mut in_flight: FxHashSet<u64> = FxHashSet::default();
     let mut open: Vec<(u64, usize)> = Vec::new();
     for position in 0..ops.len() {
         let (before, rest) = ops.split_at_mut(position);
         let op = &mut rest[0];
         if op.kind == OpType::Invoke {
-            let number = (0..).find(|number| !under_way.contains(number));
+            let number = (0..).find(|number| !in_flight.contains(number));
             let number = number.unwrap_or_default();
-            under_way.insert(number);
+            in_flight.insert(number);
             open.push((number, position));
             op.process = Process::Client(number);
             continue;
@@ -223,7 +214,7 @@ fn find_processes(ops: &mut [Op]) -> Result<(), HistoryError> {
             HistoryError::Op { position, message }
         })?;
         let (number, _) = open.remove(place);
-        under_way.remove(&number);
+        in_flight.remove(&number);
         op.process = Process::Client(number);
     }
     Ok(())

@@ -6,6 +6,12 @@ use super::clock::Clock;
 use super::excerpt::Excerpt;
 use crate::edn::Edn;
 
+/// The name under which an entry has the key of its object.
+pub(super) const KEY: &str = "key";
+
+/// The name of the error of a `cas` that returned `false`, because the register had another value.
+pub(crate) const REFUSED: &str = "returned-false";
+
 /// The type of a history entry.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -126,6 +132,12 @@ impl Op {
             map.insert("error", error.clone());
         }
         map
+    }
+
+    /// Returns the key that the entry has beside its value, if any.
+    pub(crate) fn key(&self) -> Option<&Edn> {
+        let mut extra = self.extra.iter();
+        extra.find_map(|(name, key)| (name == KEY).then_some(key))
     }
 
     /// Returns the operation as results print it: `#jepsen.history.Op{…}`.

@@ -42,7 +42,7 @@ pub(super) fn in_order(mut operations: Vec<Whole>, others: Vec<(i64, Op)>) -> Ve
             events.push((operation.end, true, number));
         }
     }
-    events.sort();
+    events.sort_unstable();
     for moment in events.chunk_by_mut(|one, other| one.0 == other.0) {
         // The order of a single client's own operations is known.
         let client = operations[moment[0].2].process();
@@ -66,7 +66,7 @@ pub(super) fn in_order(mut operations: Vec<Whole>, others: Vec<(i64, Op)>) -> Ve
             if completion.is_some_and(|end| end.kind != OpType::Info) {
                 free.push(processes[number]);
             }
-            free.sort_by(|one, other| other.cmp(one));
+            free.sort_by_key(|process| std::cmp::Reverse(*process));
             continue;
         }
         processes[number] = free.pop().unwrap_or_else(|| {

@@ -3,20 +3,22 @@
 use std::fmt;
 use std::io;
 use std::path::Path;
+use std::str::FromStr;
 
-use serde_json::value::RawValue;
-
-use super::collect::{Collected, Collector};
+use super::collect::Collector;
 use super::entry::{OpType, is_transaction, plain_name};
-use super::fields::{Fields, Named};
-use super::requests::Requests;
-use super::table::Table;
-use super::{History, HistoryError, LOG_HEAD, etcd, log};
-use crate::edn::{Edn, Items};
+use super::error::HistoryError;
+use super::origins::Place;
+use super::own::{self, Named, Survey};
+use super::recorded::History;
+use super::recording::Recording;
+use super::source::Source;
+use super::{etcd, log};
+use crate::edn::Edn;
 use crate::input;
 
-/// The number of entries that show the fields of a log.
-const SAMPLE: usize = 200;
+/// The maximum number of lines before the first operation of a log of Jepsen.
+const LOG_HEAD: usize = 10_000;
 
 /// Reads histories, also in the notation of other programs.
 ///
@@ -46,16 +48,6 @@ pub struct Reader {
     named: Named,
 }
 
-/// A history from a file.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Recording {
-    /// The history.
-    pub history: History,
-    /// What the reader assumed, in sentences.
-    pub warnings: Vec<String>,
-}
-
 impl Reader {
     /// Creates a reader that knows the usual names.
     pub fn new() -> Reader {
@@ -69,11 +61,13 @@ impl Reader {
     /// | --- | --- |
     /// | `f` | the operation, such as `read` |
     /// | `value`, `key` | its argument, or the result of a read; its key |
-    /// | `result`, `error` | the result, if it is not in the field of the argument; the error |
+    /// | `result` | the result, if it is not in the field of the argument |
+    /// | `expected`, `new` | the old and the new value of a `cas` |
+    /// | `outcome`, `error`, `found` | whether it succeeded; its error; whether a read found a value |
     /// | `process` | the client |
-    /// | `start`, `end` | the times of a whole operation |
+    /// | `start`, `end`, `duration` | the times of a whole operation; a unit may follow the key: `duration=took:ms` |
     /// | `type`, `time`, `id` | for entries that are a start or an end: which of them, when, and of which request |
-    /// | `index` | the position of the entry |
+    /// | `ignore` | a key that does not matter |
     ///
     /// # Errors
     /// Returns an error if this is not a known field with a key.
@@ -82,7 +76,8 @@ impl Reader {
         Ok(self)
     }
 
-    /// Translates a word of the log, such as `read=GET`, `ok=200` or `invoke=sending`.
+    /// Translates a word of the log, such as `read=GET`, `ok=200` or `invoke=sending`. `nil=WORD`
+    /// names the word for no value, and `fault=WORD` marks entries that are not operations.
     ///
     /// # Errors
     /// Returns an error if the text has no `=`.
@@ -97,104 +92,106 @@ impl Reader {
     /// Returns an error if the path has no readable history. The message names the file and says
     /// what to do.
     pub fn open(&self, path: impl AsRef<Path>) -> io::Result<Recording> {
-        let file = input::history_in(path.as_ref())?;
-        let named = |kind, error: &dyn fmt::Display| {
-            io::Error::new(kind, format!("{}: {error}", file.display()))
-        };
-        let text = input::read(&file).map_err(|error| named(error.kind(), &error))?;
-        self.read(&text)
-            .map_err(|error| named(io::ErrorKind::InvalidData, &error))
+        read_file(path.as_ref(), |text| self.read(text))
     }
 
     /// Reads EDN, JSON (if the first key is a string), a log of Jepsen, or a table with the names of its
     /// columns, such as CSV.
     ///
     /// # Errors
-    /// Returns an error in the same cases as [`History::from_edn`].
+    /// Returns an error in the same cases as [`History::from_edn`], and if a log lacks a field that
+    /// its operations need.
     pub fn read(&self, text: &str) -> Result<Recording, HistoryError> {
-        let text = without_frame(text);
-        let start = text.trim_start();
-        let is_json = start.starts_with(['[', '{'])
-            && start
-                .trim_start_matches(|c: char| c.is_whitespace() || "[{".contains(c))
-                .starts_with('"');
-        let collected = if is_json {
-            self.json(text)
-        } else if self.named.is_empty() && text.lines().take(LOG_HEAD).any(log::is_operation) {
-            jepsen_log(text)
-        } else if let Some(table) = Table::find(text) {
-            self.table(table)
-        } else {
-            self.edn(text)
-        };
-        let (ops, warnings) = collected?;
-        Ok(Recording {
-            history: History(ops),
-            warnings,
-        })
-    }
-
-    pub(super) fn edn(&self, text: &str) -> Result<Collected, HistoryError> {
-        let mut entries = Entries::new(self);
-        for value in Items::of(text) {
-            entries.add(value?)?;
+        let source = Source::of(text);
+        if self.named.is_empty() && is_jepsens_log(&source, text) {
+            return jepsen_log(text);
         }
-        entries.finish()
-    }
-
-    fn table(&self, table: Table<'_>) -> Result<Collected, HistoryError> {
-        let mut entries = Entries::new(self);
-        for entry in table.entries().map_err(HistoryError::Json)? {
-            entries.add(entry)?;
-        }
-        entries.finish()
-    }
-
-    pub(super) fn json(&self, text: &str) -> Result<Collected, HistoryError> {
-        let json = |error: serde_json::Error| HistoryError::Json(error.to_string());
-        let mut entries = Entries::new(self);
-        for value in serde_json::Deserializer::from_str(text).into_iter::<&RawValue>() {
-            let value = value.map_err(json)?.get();
-            if value.starts_with('[') {
-                let items: Vec<&RawValue> = serde_json::from_str(value).map_err(json)?;
-                for item in items {
-                    entries.add(Edn::from_json(item.get()).map_err(json)?)?;
-                }
-            } else {
-                entries.add(Edn::from_json(value).map_err(json)?)?;
-            }
-        }
-        entries.finish()
+        read_entries(&source, &self.named)
     }
 }
 
-/// Returns a text without comments above the entries, and without the fence of a code block, which
-/// copied text may have.
-fn without_frame(text: &str) -> &str {
-    let is_frame = |line: &str| {
-        let line = line.trim();
-        line.is_empty()
-            || line == "#"
-            || ["# ", "//", "```"]
-                .iter()
-                .any(|mark| line.starts_with(mark))
-    };
-    let mut rest = text;
-    while let Some((line, after)) = rest.split_once('\n')
-        && is_frame(line)
-    {
-        rest = after;
+impl History {
+    /// Reads the history in a file or a folder. [`input`](crate::input) lists the supported files.
+    /// For a log with a notation of its own, use [`Reader`], which also returns its guesses.
+    ///
+    /// # Errors
+    /// Returns an error if the path has no readable history. The message names the file and says
+    /// what to do.
+    pub fn open(path: impl AsRef<Path>) -> io::Result<Self> {
+        read_file(path.as_ref(), str::parse)
     }
-    let end = rest.trim_end();
-    end.strip_suffix("```").unwrap_or(rest)
+
+    /// Reads a `history.edn`: a sequence of operation maps, or one vector or list of them.
+    ///
+    /// # Errors
+    /// Returns an error in these cases:
+    ///
+    /// - the text is not EDN
+    /// - an entry is not an operation
+    /// - indices repeat or decrease
+    /// - a process completes an operation that it did not invoke
+    /// - a process invokes an operation while another one of it is in flight
+    pub fn from_edn(text: &str) -> Result<Self, HistoryError> {
+        history_of(&Source::edn(text))
+    }
+
+    /// Reads a `history.jsonl`: a sequence of JSON objects, or one array of them. Also reads the
+    /// operations that etcd's robustness tests keep, of one client or several.
+    ///
+    /// # Errors
+    /// Returns an error in the same cases as [`History::from_edn`].
+    pub fn from_jsonl(text: &str) -> Result<Self, HistoryError> {
+        history_of(&Source::json(text))
+    }
+
+    /// Reads the operations in a log of Jepsen: lines such as `0 :invoke :read nil`, separated by
+    /// tabs. Skips all other lines.
+    ///
+    /// # Errors
+    /// Returns an error in the same cases as [`History::from_edn`], and if no line has an
+    /// operation.
+    pub fn from_log(text: &str) -> Result<Self, HistoryError> {
+        Ok(jepsen_log(text)?.history)
+    }
+}
+
+/// Reads EDN, JSON (if the first key is a string), a table, or a log of Jepsen.
+impl FromStr for History {
+    type Err = HistoryError;
+
+    fn from_str(text: &str) -> Result<Self, HistoryError> {
+        let source = Source::of(text).strict();
+        match is_jepsens_log(&source, text) {
+            true => History::from_log(text),
+            false => history_of(&source),
+        }
+    }
+}
+
+fn read_file<T>(path: &Path, read: impl Fn(&str) -> Result<T, HistoryError>) -> io::Result<T> {
+    let file = input::history_in(path)?;
+    let named = |kind, error: &dyn fmt::Display| {
+        io::Error::new(kind, format!("{}: {error}", file.display()))
+    };
+    let text = input::read(&file).map_err(|error| named(error.kind(), &error))?;
+    read(&text).map_err(|error| named(io::ErrorKind::InvalidData, &error))
+}
+
+/// Reads a history for a caller that gets no warnings.
+fn history_of(source: &Source<'_>) -> Result<History, HistoryError> {
+    Ok(read_entries(source, &Named::default())?.history)
+}
+
+fn is_jepsens_log(source: &Source<'_>, text: &str) -> bool {
+    !source.is_json() && text.lines().take(LOG_HEAD).any(log::is_operation)
 }
 
 /// Reads the operations in a log of Jepsen.
-pub(super) fn jepsen_log(text: &str) -> Result<Collected, HistoryError> {
+fn jepsen_log(text: &str) -> Result<Recording, HistoryError> {
     let mut entries = Collector::new();
-    for line in text.lines() {
+    for (line, number) in text.lines().zip(1..) {
         if let Some(op) = log::operation(line) {
-            entries.push(op)?;
+            entries.push(Place::Line(number), op)?;
         }
     }
     if entries.is_empty() {
@@ -204,116 +201,51 @@ pub(super) fn jepsen_log(text: &str) -> Result<Collected, HistoryError> {
                 .to_owned(),
         ));
     }
-    entries.finish()
+    Ok(Recording::of_tool("Jepsen", entries.finish()?))
 }
 
-/// The entries of a file. The first ones show their form.
-enum Form {
-    Unknown(Vec<Edn>),
+/// The entries of a file so far, in the notation that the first one has.
+enum Entries {
     Jepsen(Collector),
     Etcd(Vec<Edn>),
-    Other(Requests),
+    Own(Survey),
 }
 
-struct Entries<'a> {
-    named: &'a Named,
-    form: Form,
-}
-
-impl Entries<'_> {
-    fn new(reader: &Reader) -> Entries<'_> {
-        Entries {
-            named: &reader.named,
-            form: Form::Unknown(Vec::new()),
-        }
-    }
-
-    fn add(&mut self, entry: Edn) -> Result<(), HistoryError> {
-        match &mut self.form {
-            Form::Jepsen(entries) => entries.push(entry),
-            Form::Etcd(operations) => {
-                operations.push(entry);
-                Ok(())
-            }
-            Form::Other(requests) => requests.push(&entry),
-            Form::Unknown(sample) if sample.is_empty() && self.named.is_empty() => {
-                if etcd::is_operation(&entry) {
-                    self.form = Form::Etcd(vec![entry]);
-                    return Ok(());
-                }
-                if is_jepsens(&entry) {
-                    let mut entries = Collector::new();
-                    entries.push(entry)?;
-                    self.form = Form::Jepsen(entries);
-                    return Ok(());
-                }
-                self.add_other(entry)
-            }
-            Form::Unknown(_) => self.add_other(entry),
-        }
-    }
-
-    /// Adds an entry of another log, or all entries of an object around them.
-    fn add_other(&mut self, entry: Edn) -> Result<(), HistoryError> {
-        let Form::Unknown(sample) = &mut self.form else {
-            return self.add(entry);
-        };
-        if sample.is_empty()
-            && let Some(items) = within(&entry)
-        {
-            let items = items.to_vec();
-            return items.into_iter().try_for_each(|item| self.add(item));
-        }
-        sample.push(entry);
-        if sample.len() == SAMPLE {
-            self.find_fields()?;
+fn read_entries(source: &Source<'_>, named: &Named) -> Result<Recording, HistoryError> {
+    let mut entries = None;
+    let left_out = source.each(&mut |place, entry| {
+        let entries = entries.get_or_insert_with(|| match named.is_empty() {
+            true if etcd::is_operation(&entry) => Entries::Etcd(Vec::new()),
+            true if is_jepsens(&entry) => Entries::Jepsen(Collector::new()),
+            _ => Entries::Own(Survey::default()),
+        });
+        match entries {
+            Entries::Jepsen(entries) => entries.push(place, entry)?,
+            Entries::Etcd(operations) => operations.push(entry),
+            Entries::Own(survey) => survey.add(place, &entry)?,
         }
         Ok(())
-    }
-
-    /// Finds the fields in the first entries.
-    fn find_fields(&mut self) -> Result<(), HistoryError> {
-        let Form::Unknown(sample) = &mut self.form else {
-            return Ok(());
-        };
-        let sample = std::mem::take(sample);
-        let wrong = |position, message| HistoryError::Op { position, message };
-        if let Some(place) = sample
-            .iter()
-            .position(|entry| !matches!(entry, Edn::Map(_)))
-        {
-            let shown = super::Excerpt(&sample[place]);
-            let message = format!("expected an operation map, found {shown}");
-            return Err(wrong(place, message));
+    })?;
+    let mut recording = match entries {
+        None => Recording::default(),
+        Some(Entries::Own(survey)) => Recording::of_log(source, &survey, named)?,
+        Some(Entries::Etcd(operations)) => {
+            let ops = etcd::history(&operations)
+                .map_err(|(position, message)| HistoryError::Op { position, message })?;
+            Recording::of_tool("etcd", (ops, Default::default(), Vec::new()))
         }
-        let fields = Fields::find(&sample, self.named).map_err(|message| {
-            let shown = super::Excerpt(&sample[0]);
-            wrong(0, format!("{shown} {message}"))
-        })?;
-        let mut requests = Requests::new(fields, &sample);
-        for entry in &sample {
-            requests.push(entry)?;
-        }
-        self.form = Form::Other(requests);
-        Ok(())
-    }
-
-    fn finish(mut self) -> Result<Collected, HistoryError> {
-        if matches!(&self.form, Form::Unknown(sample) if !sample.is_empty()) {
-            self.find_fields()?;
-        }
-        match self.form {
-            Form::Unknown(_) => Ok((Vec::new(), Vec::new())),
-            Form::Jepsen(entries) => entries.finish(),
-            Form::Etcd(operations) => {
-                let ops = etcd::history(&operations);
-                let ops =
-                    ops.map_err(|(position, message)| HistoryError::Op { position, message })?;
-                Ok((ops, Vec::new()))
+        Some(Entries::Jepsen(entries)) => {
+            let collected = entries.finish()?;
+            if own::only_resembles_jepsens(&collected.0, source.is_edn()) {
+                drop(collected);
+                Recording::of_log(source, &Survey::of(source)?, named)?
+            } else {
+                Recording::of_tool("Jepsen", collected)
             }
-            Form::Other(requests) => requests.finish(),
         }
-    }
+    };
+    recording.leave_out(&left_out);
+    Ok(recording)
 }
 
 /// Returns whether an entry is in the notation of Jepsen.
@@ -334,21 +266,6 @@ fn is_jepsens(entry: &Edn) -> bool {
         .and_then(OpType::from_name);
     let has_function = field("f").is_some() || field("value").is_some_and(is_transaction);
     let has_client = field("client").is_some() && field("process").is_none();
-    kind.is_some() && has_function && !has_client
-}
-
-/// Returns the entries in an object around them, such as `{"events": […]}`.
-fn within(entry: &Edn) -> Option<&[Edn]> {
-    let Edn::Map(fields) = entry else { return None };
-    let is_entry = |item: &Edn| matches!(item, Edn::Map(fields) if fields.len() > 1);
-    let mut lists = fields.iter().filter_map(|(_, value)| {
-        let items = value.as_seq()?;
-        (!items.is_empty() && items.iter().all(is_entry)).then_some(items)
-    });
-    let first = lists.next()?;
-    let is_request = |(key, _): &(Edn, Edn)| {
-        let key = plain_name(key).unwrap_or_default().to_lowercase();
-        ["type", "f", "op", "process", "client"].contains(&key.as_str())
-    };
-    (lists.next().is_none() && !fields.iter().any(is_request)).then_some(first)
+    let is_whole = kind != Some(OpType::Invoke) && own::has_end(entry);
+    kind.is_some() && has_function && !has_client && !is_whole
 }

@@ -1,98 +1,162 @@
 //! Reads tables: CSV files, and what spreadsheets make of them.
 
+use std::borrow::Cow;
+
+use csv::{ReaderBuilder, StringRecord};
+
+use super::error::HistoryError;
 use crate::edn::Edn;
 
-const SEPARATORS: [char; 4] = [',', ';', '\t', '|'];
+const SEPARATORS: [u8; 4] = *b",;\t|";
 
-/// A table with the names of its columns.
-pub(super) struct Table<'a> {
-    text: &'a str,
-    separator: char,
-    /// The columns, and the number of lines up to them.
+/// The maximum number of lines above the names of the columns.
+const TITLE_LINES: usize = 20;
+
+/// The layout of a table.
+pub(super) struct Table {
+    separator: u8,
     names: Vec<String>,
-    line: usize,
+    /// The position of the first row in the text, in bytes.
+    start: usize,
 }
 
-impl<'a> Table<'a> {
+/// Receives the position of a row, and its entry or what is wrong with it.
+type Visit<'v> = dyn FnMut(usize, Result<Edn, String>) -> Result<(), HistoryError> + 'v;
+
+impl Table {
     /// Finds the names of the columns. Returns `None` if the text is not a table.
-    pub(super) fn find(text: &'a str) -> Option<Table<'a>> {
-        let mut rest = text;
-        let mut line = 0;
+    pub(super) fn find(text: &str) -> Option<Table> {
+        let mut start = 0;
         // Exports have a title or empty lines above the table.
-        while line < 20 && !rest.is_empty() {
-            let start = rest.lines().next()?;
-            let count = |separator: &char| start.matches(*separator).count();
-            let separator = SEPARATORS
-                .into_iter()
-                .max_by_key(|separator| count(separator))?;
-            let (cells, after, lines) = row(rest, separator);
-            line += lines;
-            let names: Vec<String> = cells.into_iter().map(|cell| cell.text).collect();
-            let is_name = |name: &String| {
-                let name = name.trim();
-                name.is_empty() || name.starts_with(|c: char| c.is_alphabetic() || c == '_')
-            };
-            let is_named = names.iter().filter(|name| !name.trim().is_empty()).count() > 1;
-            if is_named && names.iter().all(is_name) && !start.contains(['{', '[', '(']) {
-                return Some(Table {
-                    text: after,
-                    separator,
-                    names,
-                    line,
-                });
-            }
-            let is_title = names.iter().filter(|name| !name.trim().is_empty()).count() < 2;
-            if !is_title || start.starts_with(['{', '[', '(', '#', ':']) {
+        for line in text.split_inclusive('\n').take(TITLE_LINES) {
+            if line.starts_with(['{', '[', '(', ':']) {
                 return None;
             }
-            rest = after;
+            let count = |separator: &u8| line.matches(char::from(*separator)).count();
+            let separator = SEPARATORS.into_iter().max_by_key(count)?;
+            let row = rows(line, separator)
+                .into_records()
+                .next()
+                .transpose()
+                .ok()?;
+            let cells = row.iter().flatten();
+            let names: Vec<String> = cells
+                .map(|name| name.trim().trim_matches('"').to_owned())
+                .collect();
+            start += line.len();
+            if names.iter().filter(|name| !name.is_empty()).count() < 2 {
+                if line.starts_with('#') {
+                    return None;
+                }
+                continue;
+            }
+            let is_name = |name: &String| {
+                name.is_empty() || name.starts_with(|c: char| c.is_alphabetic() || c == '_')
+            };
+            // A unit may follow a name, as in `start (ms)`.
+            let is_table = names.iter().all(is_name) && !line.contains(['{', '[']);
+            return is_table.then_some(Table {
+                separator,
+                names,
+                start,
+            });
         }
         None
     }
 
-    /// Returns the rows as entries.
-    ///
-    /// # Errors
-    /// Returns an error if a spreadsheet rounded a number.
-    pub(super) fn entries(self) -> Result<Vec<Edn>, String> {
-        let mut entries = Vec::new();
-        let (mut rest, mut line) = (self.text, self.line);
-        while !rest.is_empty() {
-            let (cells, after, lines) = row(rest, self.separator);
-            rest = after;
-            line += lines;
-            if cells.iter().all(|cell| cell.text.trim().is_empty()) {
+    /// Removes the space that people type between a separator and a quote, because CSV would read
+    /// such a quote as text.
+    pub(super) fn tidy<'a>(&self, text: &'a str) -> Cow<'a, str> {
+        let (head, body) = text.split_at(self.start);
+        let separator = char::from(self.separator);
+        let spaced = format!("{separator} \"");
+        // Within a quoted cell, quotes are doubled.
+        let opens_cell = |after: &str| {
+            !after.starts_with('"') || after[1..].starts_with([separator, '\r', '\n'])
+        };
+        if !body.split(&spaced).skip(1).any(opens_cell) {
+            return text.into();
+        }
+        (head.to_owned() + &body.replace(&spaced, &format!("{separator}\""))).into()
+    }
+
+    /// Calls `visit` for each row. If `may_be_cut` and the last row is cut, returns its position.
+    pub(super) fn each(
+        &self,
+        text: &str,
+        may_be_cut: bool,
+        visit: &mut Visit<'_>,
+    ) -> Result<Option<usize>, HistoryError> {
+        let body = &text[self.start..];
+        let mut reader = rows(body, self.separator);
+        let mut row = StringRecord::new();
+        let (mut from, mut are_full) = (0, None);
+        while reader
+            .read_record(&mut row)
+            .map_err(|error| HistoryError::Json(error.to_string()))?
+        {
+            let to = reader.position().byte() as usize;
+            let raw = body[from..to].trim_start_matches(['\r', '\n']);
+            let at = self.start + to - raw.len();
+            from = to;
+            // Joined files repeat the names.
+            let cells = || row.iter().map(str::trim);
+            if cells().all(str::is_empty) || cells().eq(self.names.iter().map(String::as_str)) {
                 continue;
             }
-            let mut fields = Vec::with_capacity(cells.len());
-            for (name, cell) in self.names.iter().zip(&cells) {
-                let value = cell
-                    .value(self.separator)
-                    .map_err(|error| format!("line {line}, column {}: {error}", name.trim()))?;
-                if !name.trim().is_empty() {
-                    fields.push((Edn::String(name.trim().to_owned()), value));
-                }
+            let is_full = row.len() >= self.names.len();
+            let is_unfinished = to == body.len() && !body.ends_with(['\r', '\n']);
+            if may_be_cut && is_unfinished && !is_full && are_full == Some(true) {
+                return Ok(Some(at));
             }
-            entries.push(Edn::Map(fields));
+            are_full = Some(is_full && are_full != Some(false));
+            visit(at, self.entry(&row, raw))?;
         }
-        Ok(entries)
+        Ok(None)
     }
-}
 
-struct Cell {
-    text: String,
-    is_quoted: bool,
-}
+    /// Converts a row. `raw` is its text, which alone shows whether an empty cell has quotes.
+    fn entry(&self, row: &StringRecord, raw: &str) -> Result<Edn, String> {
+        if let Some(cell) = row
+            .iter()
+            .skip(self.names.len())
+            .find(|cell| !cell.trim().is_empty())
+        {
+            return Err(format!(
+                "after the last column: the cell `{cell}` has no name. Put quotes around each cell \
+                 that contains `{}`",
+                char::from(self.separator)
+            ));
+        }
+        let mut fields = Vec::with_capacity(row.len());
+        let mut at = 0;
+        for (name, cell) in self.names.iter().zip(row) {
+            let is_quoted = raw.as_bytes().get(at) == Some(&b'"');
+            at += cell.len()
+                + 1
+                + if is_quoted {
+                    2 + cell.matches('"').count()
+                } else {
+                    0
+                };
+            if !name.is_empty() {
+                let value = self.value(cell, is_quoted);
+                let value = value.map_err(|error| format!("column {name}: {error}"))?;
+                fields.push((Edn::String(name.clone()), value));
+            }
+        }
+        Ok(Edn::Map(fields))
+    }
 
-impl Cell {
-    fn value(&self, separator: char) -> Result<Edn, String> {
+    /// Converts a cell. A cell stays text unless its number prints back the same, so that `007`
+    /// differs from `7`, and `1.10` from `1.1`.
+    fn value(&self, cell: &str, is_quoted: bool) -> Result<Edn, String> {
         // Some keyboards write full-width digits.
         let digit = |c: char| match c {
             '０'..='９' => char::from(b'0' + (c as u32 - '０' as u32) as u8),
             c => c,
         };
-        let text: String = self.text.trim().chars().map(digit).collect();
-        let text = text.as_str();
+        let text: String = cell.trim().chars().map(digit).collect();
         let is_number = text.starts_with(|c: char| c.is_ascii_digit() || c == '-');
         if is_number && text.to_uppercase().contains("E+") {
             return Err(format!(
@@ -100,65 +164,43 @@ impl Cell {
                  decimals, and save the file again"
             ));
         }
-        Ok(match text {
-            "" if self.is_quoted => "".into(),
+        Ok(match text.as_str() {
+            "" if is_quoted => "".into(),
             "" | "nil" | "null" | "NULL" => Edn::Nil,
-            "true" | "TRUE" => true.into(),
-            "false" | "FALSE" => false.into(),
-            _ if text.starts_with(['[', '{']) => match Edn::from_json(text) {
+            "true" | "True" | "TRUE" => true.into(),
+            "false" | "False" | "FALSE" => false.into(),
+            _ if text.starts_with(['[', '{']) => match Edn::from_json(&text) {
                 Ok(value) => value,
-                Err(_) => Edn::parse(text).unwrap_or_else(|_| text.into()),
+                Err(_) => Edn::parse(&text).unwrap_or_else(|_| text.into()),
             },
-            _ => match (text.parse::<i64>(), text.parse::<f64>()) {
-                // `007` is a name.
-                (Ok(number), _) if number.to_string() == text => number.into(),
-                (_, Ok(number)) if is_number && text.contains('.') => number.into(),
-                // Where decimals have a comma, columns have semicolons.
-                _ => match text.replace(',', ".").parse::<f64>() {
-                    Ok(number) if separator != ',' && is_number && text.contains(',') => {
-                        number.into()
-                    }
-                    _ => text.into(),
-                },
-            },
+            _ if is_number => self.number(&text).unwrap_or_else(|| text.into()),
+            _ => text.into(),
         })
+    }
+
+    fn number(&self, text: &str) -> Option<Edn> {
+        // Where decimals have a comma, columns have semicolons.
+        let text = match self.separator {
+            b',' => text.to_owned(),
+            _ => text.replace(',', "."),
+        };
+        let number = match text.parse() {
+            Ok(whole) => Edn::Int(whole),
+            Err(_) => Edn::Float(text.parse().ok()?),
+        };
+        let printed = match number {
+            Edn::Float(decimal) => format!("{decimal:?}"),
+            _ => number.to_string(),
+        };
+        (printed == text).then_some(number)
     }
 }
 
-/// Returns the cells of the first row, the rest of the text, and the number of lines of the row.
-fn row(text: &str, separator: char) -> (Vec<Cell>, &str, usize) {
-    let mut cells = Vec::new();
-    let mut cell = Cell {
-        text: String::new(),
-        is_quoted: false,
-    };
-    let (mut within, mut lines) = (false, 1);
-    let mut chars = text.char_indices().peekable();
-    while let Some((at, c)) = chars.next() {
-        match c {
-            '"' if within && chars.next_if(|(_, next)| *next == '"').is_some() => {
-                cell.text.push('"')
-            }
-            '"' if within || cell.text.trim().is_empty() => {
-                (within, cell.is_quoted) = (!within, true);
-            }
-            '\n' if !within => {
-                cells.push(cell);
-                return (cells, &text[at + 1..], lines);
-            }
-            c if c == separator && !within => {
-                let next = Cell {
-                    text: String::new(),
-                    is_quoted: false,
-                };
-                cells.push(std::mem::replace(&mut cell, next));
-            }
-            c => {
-                lines += usize::from(c == '\n');
-                cell.text.push(c);
-            }
-        }
-    }
-    cells.push(cell);
-    (cells, "", lines)
+fn rows(text: &str, separator: u8) -> csv::Reader<&[u8]> {
+    let mut builder = ReaderBuilder::new();
+    builder
+        .delimiter(separator)
+        .has_headers(false)
+        .flexible(true);
+    builder.from_reader(text.as_bytes())
 }

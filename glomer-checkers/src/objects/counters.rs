@@ -1,6 +1,6 @@
 //! Counters.
 
-use super::AddOrRead;
+use super::add_or_read::AddOrRead;
 use crate::checker::{self, CounterOp};
 use crate::edn::Edn;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};

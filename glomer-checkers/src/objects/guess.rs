@@ -63,7 +63,7 @@ fn functions(history: &History) -> Vec<&str> {
 }
 
 /// Returns the names of the objects that fit the operations of a history.
-fn likely(history: &History) -> Vec<&'static str> {
+pub fn likely(history: &History) -> Vec<&'static str> {
     let functions = functions(history);
     let has_only = |known: &[&str]| functions.iter().all(|f| known.contains(f));
     let has = |f| functions.contains(&f);
@@ -96,6 +96,12 @@ fn likely(history: &History) -> Vec<&'static str> {
     } else {
         Vec::new()
     }
+}
+
+/// Returns whether an object has a function with this name.
+pub fn is_known_function(f: &str) -> bool {
+    let others = "generate broadcast add transfer enqueue dequeue drain acquire release send poll assign txn";
+    REGISTERS.contains(&f) || others.split(' ').any(|other| other == f)
 }
 
 /// The operations on registers, first those that only read.

@@ -6,8 +6,8 @@ use crate::history::notation::{self, Notation, NotedOp};
 use crate::history::typed::{Operation, Outcome, TypedHistory};
 use crate::verdict::Verdict;
 
-/// An operation of a client on a lock. The value is the name of the lock, if there are several
-/// locks.
+/// An operation of a client on a lock. If there are several locks, the key or else the value is the
+/// name of the lock.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AcquireOrRelease {
     /// Acquire the lock.
@@ -25,9 +25,11 @@ impl NotedOp for AcquireOrRelease {
     }
 
     fn read(notation: &Notation) -> Result<Self, String> {
+        let key = notation.extra.iter().find(|(name, _)| name == "key");
+        let lock = key.map_or(&notation.value, |(_, key)| key).clone();
         match notation.f.as_str() {
-            "acquire" => Ok(Self::Acquire(notation.value.clone())),
-            "release" => Ok(Self::Release(notation.value.clone())),
+            "acquire" => Ok(Self::Acquire(lock)),
+            "release" => Ok(Self::Release(lock)),
             other => Err(notation::unknown(other, &["acquire", "release"])),
         }
     }

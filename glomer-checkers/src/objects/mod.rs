@@ -24,8 +24,11 @@ mod add_or_read;
 mod bank;
 mod broadcast;
 mod counters;
+mod expected;
 mod guess;
 mod ids;
+mod initial_values;
+mod keyed;
 mod locks;
 mod logs;
 mod multi_register;
@@ -36,7 +39,9 @@ mod transactions;
 
 use std::fmt;
 
-use crate::checker::{self, Bank, ConsistencyModel, Delivery, ListOp, RegisterOp};
+use self::initial_values::with_initial_values;
+use self::keyed::each_key;
+use crate::checker::{self, ConsistencyModel, Delivery, ListOp, RegisterOp};
 use crate::edn::Edn;
 use crate::history::History;
 use crate::history::notation::{NotedOp, NotedOutput};
@@ -51,9 +56,10 @@ pub use bank::{TransferOrRead, transfers};
 pub use broadcast::{BroadcastOp, broadcast};
 #[doc(hidden)]
 pub use counters::counter;
+pub use expected::Expected;
 #[doc(hidden)]
-pub use guess::advice;
-pub use guess::guess;
+pub use guess::{advice, likely};
+pub use guess::{guess, is_known_function};
 #[doc(hidden)]
 pub use ids::{Generate, unique_ids};
 #[doc(hidden)]
@@ -72,29 +78,6 @@ pub use registers::{Function, KeyedOp, KeyedOutput, registers, with_key};
 pub use sets::set;
 #[doc(hidden)]
 pub use transactions::{NotedMop, Txn};
-
-/// Requirements that differ between histories of the same object.
-#[derive(Clone, Debug)]
-#[non_exhaustive]
-pub struct Expected {
-    /// The consistency models for transactions. All of them must hold. Default: strict
-    /// serializability.
-    pub consistency_models: Vec<ConsistencyModel>,
-    /// The checker for banks. Default: the total of most reads, and no negative balances.
-    pub bank: Bank,
-    /// The value of each register at the start. Default: null.
-    pub initial_value: Edn,
-}
-
-impl Default for Expected {
-    fn default() -> Expected {
-        Expected {
-            consistency_models: vec![ConsistencyModel::STRICT_SERIALIZABLE],
-            bank: Bank::new(),
-            initial_value: Edn::Nil,
-        }
-    }
-}
 
 /// A kind of object that histories can be checked as.
 #[derive(Clone, Copy)]
@@ -130,6 +113,15 @@ fn typed<Op: NotedOp, Output: NotedOutput>(
     }
 }
 
+fn rw_register(record: &History, models: &[ConsistencyModel]) -> Verdict {
+    typed(
+        record,
+        |history: &TypedHistory<Txn<RegisterOp<Edn, Edn>>, _>| {
+            checker::rw_register(history, models)
+        },
+    )
+}
+
 const OBJECTS: [Object; 16] = [
     Object {
         name: "lin-kv",
@@ -137,7 +129,7 @@ const OBJECTS: [Object; 16] = [
         about: "A register, or a map of them; linearizable",
         check: |record, expected| {
             typed(record, |history| {
-                registers::foreign_registers(history, &expected.initial_value)
+                registers::foreign_registers(history, expected)
             })
         },
         meaning: |_| None,
@@ -164,16 +156,11 @@ const OBJECTS: [Object; 16] = [
         others: &["rw-register"],
         about: "Transactions over registers",
         check: |record, expected| {
-            let clean = checker::txn::clean_registers(record, &expected.consistency_models);
-            if let Some(verdict) = clean {
-                return verdict;
-            }
-            typed(
-                record,
-                |history: &TypedHistory<Txn<RegisterOp<Edn, Edn>>, _>| {
-                    checker::rw_register(history, &expected.consistency_models)
-                },
-            )
+            with_initial_values(record, expected, |record| {
+                let models = &expected.consistency_models;
+                checker::txn::clean_registers(record, models)
+                    .unwrap_or_else(|| rw_register(record, models))
+            })
         },
         meaning: checker::txn::meaning,
     },
@@ -182,19 +169,9 @@ const OBJECTS: [Object; 16] = [
         others: &[],
         about: "Transactions over registers; no two reads disagree about the order of writes",
         check: |record, expected| {
-            // Long forks are possible under weaker models.
-            let models = match expected.consistency_models.as_slice() {
-                [ConsistencyModel::STRICT_SERIALIZABLE] => {
-                    vec![ConsistencyModel::SNAPSHOT_ISOLATION]
-                }
-                models => models.to_vec(),
-            };
-            typed(
-                record,
-                |history: &TypedHistory<Txn<RegisterOp<Edn, Edn>>, _>| {
-                    checker::rw_register(history, &models)
-                },
-            )
+            with_initial_values(record, expected, |record| {
+                rw_register(record, &expected.long_fork_models())
+            })
         },
         meaning: checker::txn::meaning,
     },
@@ -213,21 +190,21 @@ const OBJECTS: [Object; 16] = [
         name: "g-set",
         others: &["set", "set-full"],
         about: "A set that only grows; no element is lost",
-        check: |record, _| typed(record, set),
+        check: |record, _| each_key(record, |record| typed(record, set)),
         meaning: checker::set_full::meaning,
     },
     Object {
         name: "g-counter",
         others: &["counter"],
         about: "A counter that grows",
-        check: |record, _| typed(record, counter),
+        check: |record, _| each_key(record, |record| typed(record, counter)),
         meaning: checker::counter::meaning,
     },
     Object {
         name: "pn-counter",
         others: &[],
         about: "A counter that grows and shrinks",
-        check: |record, _| typed(record, counter),
+        check: |record, _| each_key(record, |record| typed(record, counter)),
         meaning: checker::counter::meaning,
     },
     Object {
@@ -262,14 +239,22 @@ const OBJECTS: [Object; 16] = [
         name: "queue",
         others: &[],
         about: "A queue; each element comes out once",
-        check: |record, _| typed(record, |history| queues(history, Delivery::ExactlyOnce)),
+        check: |record, _| {
+            each_key(record, |record| {
+                typed(record, |history| queues(history, Delivery::ExactlyOnce))
+            })
+        },
         meaning: checker::queue::meaning,
     },
     Object {
         name: "total-queue",
         others: &[],
         about: "A queue; each element comes out at least once",
-        check: |record, _| typed(record, |history| queues(history, Delivery::AtLeastOnce)),
+        check: |record, _| {
+            each_key(record, |record| {
+                typed(record, |history| queues(history, Delivery::AtLeastOnce))
+            })
+        },
         meaning: checker::queue::meaning,
     },
     Object {
@@ -332,6 +317,71 @@ impl Object {
             return nothing();
         }
         advice(self.name, history, (self.check)(history, expected))
+    }
+
+    /// Returns whether the check depends on [`Expected::consistency_models`].
+    pub fn has_models(&self) -> bool {
+        ["lin-kv", "txn-list-append", "txn-rw-register", "long-fork"].contains(&self.name)
+    }
+
+    /// Returns whether the check depends on [`Expected::initial_value`].
+    pub fn has_initial_value(&self) -> bool {
+        self.has_unknown_initial_values() || self.name == "multi-register"
+    }
+
+    /// Returns whether the check depends on [`Expected::unknown_initial_values`].
+    pub fn has_unknown_initial_values(&self) -> bool {
+        ["lin-kv", "txn-rw-register", "long-fork"].contains(&self.name)
+    }
+
+    /// Returns whether a history has one such object for each key beside its values.
+    pub fn has_keys(&self, history: &History) -> bool {
+        match self.name {
+            "g-set" | "g-counter" | "pn-counter" | "queue" | "total-queue" => {
+                keyed::has_keys(history)
+            }
+            "lin-kv" | "mutex" | "fenced-lock" => history
+                .client_ops()
+                .any(|op| op.key().is_some_and(|key| !key.is_nil())),
+            _ => false,
+        }
+    }
+
+    /// Returns whether a read returned a value that no operation wrote, so that the registers may not
+    /// have been empty at the start.
+    pub fn has_unwritten_reads(&self, history: &History) -> bool {
+        match self.name {
+            "lin-kv" => TypedHistory::read(history)
+                .is_ok_and(|history| registers::has_unwritten_reads(&history)),
+            _ => {
+                self.has_unknown_initial_values() && !initial_values::unwritten(history).is_empty()
+            }
+        }
+    }
+
+    /// Describes in one line what [`check`](Object::check) requires of a history.
+    pub fn model(&self, history: &History, expected: &Expected) -> String {
+        let names = |models: &[ConsistencyModel]| {
+            let names: Vec<&str> = models.iter().map(|model| model.name()).collect();
+            names.join(", ")
+        };
+        let mut model = match self.name {
+            "lin-kv" if expected.needs_linearizability() => "linearizable".to_owned(),
+            "long-fork" => names(&expected.long_fork_models()),
+            _ if self.has_models() => names(&expected.consistency_models),
+            _ => self.about[..1].to_lowercase() + &self.about[1..],
+        };
+        if self.has_keys(history) {
+            model += "; one object for each key";
+        } else if self.name != "lin-kv" && history.client_ops().any(|op| op.key().is_some()) {
+            model += "; one object for all keys";
+        }
+        match &expected.initial_value {
+            _ if !self.has_initial_value() => model,
+            _ if expected.unknown_initial_values => model + "; registers begin with any value",
+            Edn::Nil => model + "; registers begin empty",
+            value => format!("{model}; registers begin with {value}"),
+        }
     }
 
     /// Returns the meaning of a figure or an anomaly.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use super::Txn;
+use super::transactions::Txn;
 use crate::checker::{Effect, Model, RegisterOp, linearizable};
 use crate::edn::Edn;
 use crate::history::typed::TypedHistory;

@@ -1,6 +1,6 @@
 //! Grow-only sets.
 
-use super::AddOrRead;
+use super::add_or_read::AddOrRead;
 use crate::checker::{SetOp, set_full};
 use crate::edn::Edn;
 use crate::history::typed::TypedHistory;

@@ -56,7 +56,7 @@ impl Paint {
         }
     }
 
-    fn verdict(self, ending: Ending, line: &str) -> String {
+    pub(super) fn verdict(self, ending: Ending, line: &str) -> String {
         let color = match ending {
             Ending::Valid => AnsiColor::Green,
             Ending::Unknown => AnsiColor::Yellow,

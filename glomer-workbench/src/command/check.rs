@@ -1,278 +1,205 @@
 //! `glomer check`: checks a recorded history of Glomer, Maelstrom, Jepsen or another tool.
 
+pub(super) mod checker;
+mod options;
+mod page;
 mod shown;
 
-use std::io;
-use std::path::{Path, PathBuf};
+use std::io::{self, IsTerminal};
+use std::path::Path;
 use std::process::ExitCode;
 
-use clap::builder::{PossibleValue, PossibleValuesParser};
-use clap::parser::ValueSource;
 use glomer_checkers::input::history_in;
 
+use self::checker::{Checker, Requirements};
+use self::page::Page;
+use super::brief::Paint;
 use super::layout::{print, print_error};
-use super::stored_options::CheckOptions;
-use crate::checker::{Availability, Bank, ConsistencyModel};
+use super::stored_options::{self, CheckOptions};
 use crate::drivers::terminal;
 use crate::edn::Edn;
-use crate::history::{History, Reader};
-use crate::objects::{self, Expected, Object};
+use crate::history::{History, Recording};
+use crate::objects::{self, Object};
 use crate::outcome::explanation::Explanation;
 use crate::outcome::results::Ending;
-use crate::outcome::verdicts::{Verdicts, check_history, with_verdict};
-use crate::workloads::{LinKv, Setting, Workload, Workloads};
+use crate::outcome::verdicts::Verdicts;
+use crate::report::summary::RunSummary;
+use crate::workloads::{LinKv, Workload, Workloads};
 
-/// The options of `glomer check`. Options with the same names in `glomer test` have the same
-/// meaning.
-#[derive(Clone, Debug, clap::Args)]
-#[command(after_help = Ending::EXIT_CODES)]
-pub struct Args {
-    /// Workload of the history. Default: the one that fits its operations
-    #[arg(short, long, value_name = "NAME")]
-    pub workload: Option<String>,
-
-    /// Fraction of operations that must succeed: a number from 0 to 1, or total
-    #[arg(long, value_name = "EXPECTED")]
-    pub availability: Option<Availability>,
-
-    /// Consistency models that transactions must satisfy, separated by commas
-    #[arg(
-        long,
-        value_name = "MODELS",
-        value_delimiter = ',',
-        default_value = ConsistencyModel::STRICT_SERIALIZABLE.name()
-    )]
-    pub consistency_models: Vec<ConsistencyModel>,
-
-    /// Total of all accounts of a bank. Default: the total that most reads have
-    #[arg(long, value_name = "AMOUNT", allow_negative_numbers = true)]
-    pub total_amount: Option<i64>,
-
-    /// Allow balances below zero in a bank
-    #[arg(long)]
-    pub allow_negative_balances: bool,
-
-    /// Value of each register at the start. Default: none
-    #[arg(long, value_name = "VALUE", allow_negative_numbers = true)]
-    pub initial_value: Option<String>,
-
-    /// Key of a field in the entries of the file, such as f=action or value=request.body
-    #[arg(long, value_name = "NAME=KEY")]
-    pub field: Vec<String>,
-
-    /// Word of the file for an operation or an outcome, such as read=GET or ok=200
-    #[arg(long, value_name = "NAME=WORD")]
-    pub word: Vec<String>,
-
-    /// Print the results as JSON, with all cases of each anomaly
-    #[arg(long)]
-    pub json: bool,
-
-    /// File with the history: operations in EDN, JSON or CSV, or a log of Jepsen, also compressed with
-    /// gzip. A folder with such a file works, too; - reads standard input
-    #[arg(value_name = "FILE")]
-    pub history: PathBuf,
-
-    /// Whether the user did not choose the consistency models.
-    #[arg(skip)]
-    has_default_models: bool,
-}
-
-/// Limits the values of `--workload` to the names of these workloads, and of further objects that
-/// have a checker.
-pub(super) fn with_names(command: clap::Command, workloads: &Workloads) -> clap::Command {
-    let own = workloads.iter();
-    let own = own.map(|workload| (workload.name(), workload.about()));
-    let others = Object::all().iter();
-    let others = others.map(|object| (object.name(), object.about()));
-    let others = others.filter(|(name, _)| workloads.get(name).is_err());
-    let names = own.chain(others).map(|(name, about)| {
-        let value = PossibleValue::new(name).help(about);
-        match Object::named(name) {
-            Ok(object) => value.aliases(object.other_names()),
-            Err(_) => value,
-        }
-    });
-    let names: Vec<PossibleValue> = names.collect();
-    command.mut_arg("workload", |arg| {
-        arg.value_parser(PossibleValuesParser::new(names))
-    })
-}
-
-impl Args {
-    /// Notes which options have their defaults. The options of a stored run replace only these.
-    pub(super) fn note_defaults(&mut self, matches: &clap::ArgMatches) {
-        let source = matches.value_source("consistency_models");
-        self.has_default_models = source == Some(ValueSource::DefaultValue);
-    }
-
-    /// Adds the options of the run in a folder that the user did not give, and prints them.
-    fn with_options_of_run(mut self, dir: &Path) -> io::Result<Args> {
-        let mut stored = CheckOptions::of_folder(dir)?;
-        stored
-            .consistency_models
-            .take_if(|_| !self.has_default_models);
-        stored.availability.take_if(|_| self.availability.is_some());
-        let words = stored.to_args();
-        if !words.is_empty() {
-            let (words, file) = (words.join(" "), dir.join(stored.file));
-            print_error(&format!("Checking with {words}, from {}", file.display()));
-        }
-        if let Some(models) = stored.consistency_models {
-            self.consistency_models = models;
-        }
-        self.availability = self.availability.or(stored.availability);
-        Ok(self)
-    }
-
-    fn expected(&self) -> Expected {
-        let mut bank = match self.total_amount {
-            Some(total) => Bank::new().total(total),
-            None => Bank::new(),
-        };
-        if self.allow_negative_balances {
-            bank = bank.with_negative_balances();
-        }
-        let mut expected = Expected::default();
-        expected
-            .consistency_models
-            .clone_from(&self.consistency_models);
-        expected.bank = bank;
-        if let Some(value) = &self.initial_value {
-            expected.initial_value = match Edn::parse(value) {
-                Ok(Edn::Symbol(_)) | Err(_) => value.as_str().into(),
-                Ok(value) => value,
-            };
-        }
-        expected
-    }
-
-    fn reader(&self) -> Result<Reader, String> {
-        let mut fields = self.field.iter();
-        let reader = fields.try_fold(Reader::new(), |reader, field| reader.field(field));
-        let mut words = self.word.iter();
-        words.try_fold(reader?, |reader, word| reader.word(word))
-    }
-
-    /// Checks a history with the workload of this name or, if the command has none, with the
-    /// checker for the object of this name. `is_run` says whether the history is that of a run, whose
-    /// verdict must stay the same.
-    fn check(
-        &self,
-        name: &str,
-        is_run: bool,
-        history: &History,
-        workloads: &Workloads,
-    ) -> Result<Verdicts, String> {
-        let object = Object::named(name);
-        let workload = workloads.get(name).or_else(|error| match &object {
-            Ok(object) => workloads.get(object.name()),
-            Err(_) => Err(error),
-        });
-        if history.client_ops().next().is_none() {
-            return Ok(with_verdict(objects::nothing(), history, None));
-        }
-        match (workload, object) {
-            // The checker of the object also knows what stores do that are no nodes.
-            (Ok(_), Ok(object)) if object.name() == LinKv::NAME && !is_run => {
-                let verdict = object.check(history, &self.expected());
-                Ok(with_verdict(verdict, history, self.availability))
-            }
-            (Ok(workload), _) => {
-                let mut setting = Setting::new(1);
-                setting.consistency_models = self.consistency_models.clone();
-                // A history does not say which process sent its requests to which node.
-                setting.concurrency = 0;
-                Ok(check_history(
-                    workload,
-                    &setting,
-                    history,
-                    self.availability,
-                ))
-            }
-            (Err(_), Ok(object)) => {
-                let verdict = object.check(history, &self.expected());
-                Ok(with_verdict(verdict, history, self.availability))
-            }
-            (Err(error), Err(_)) => Err(error),
-        }
-    }
-}
+pub use self::options::Args;
+pub(super) use self::options::with_names;
 
 /// Checks the history and prints the results.
 ///
 /// # Errors
-/// If the history cannot be read, or the results cannot be written.
+/// If the history cannot be read, its verdict depends on a guess, or the results cannot be written.
 pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
+    if let Some(dir) = &args.report {
+        page::require_free(dir)?;
+    }
     let file = history_in(&args.history)?;
     if file != args.history {
         print_error(&format!("Checking {}", file.display()));
     }
     let args = match file.parent().filter(|_| args.history.is_dir()) {
+        Some(dir) if page::is_report(dir) => {
+            return Err(io::Error::other(format!(
+                "{}: this is a report of `glomer check`. Check the log itself, or show the report \
+                 with `glomer explain`",
+                dir.display()
+            )));
+        }
         Some(dir) => &args.clone().with_options_of_run(dir)?,
         None => args,
     };
-    let reader = args.reader().map_err(io::Error::other)?;
-    let recording = reader.open(&file)?;
-    for warning in &recording.warnings {
+    let refusal = |error: String| io::Error::other(format!("{}: {error}", file.display()));
+    let mut recording = args.reader().map_err(io::Error::other)?.open(&file)?;
+    let run = workload_of_run(&file, workloads).filter(|_| !recording.is_own_log());
+    if run.is_some() && recording.is_cut() {
+        let error = "the history of this run is cut: copy the whole file";
+        return Err(refusal(error.to_owned()));
+    }
+    let name = args.workload.as_deref().or(run);
+    let Some(name) = name.or_else(|| guess(&recording.history)) else {
+        print_mapping("Read", &recording.mapping());
+        print_warnings(&recording.warnings);
+        return Err(refusal(no_workload(&recording.history)));
+    };
+    if Object::named(name).is_ok_and(|object| object.name() == LinKv::NAME)
+        && let Some(key) = key_of(&file).filter(|_| !recording.is_own_log())
+    {
+        objects::with_key(&mut recording.history, &key);
+    }
+    let requirements = Requirements {
+        expected: args.expected(),
+        availability: args.availability,
+        has_models: !args.has_default_models,
+        has_initial_value: args.initial_value.is_some(),
+        has_bank: args.total_amount.is_some() || args.allow_negative_balances,
+        is_run: run.is_some(),
+    };
+    let checker = Checker::new(name, requirements, &recording, workloads);
+    let checker = checker.map_err(io::Error::other)?;
+    let mut mapping = recording.mapping();
+    mapping.insert(0, format!("model: {}", checker.model(&recording.history)));
+    if recording.history.client_ops().next().is_some() {
+        print_mapping(&format!("Checking as {name}"), &mapping);
+    }
+    let mut warnings = [recording.warnings.as_slice(), checker.ignored_options()].concat();
+
+    let checked = checker.check(&recording.history);
+    let hint = checker.confirm(&recording, &checked);
+    // A refusal repeats the warning about its guess.
+    warnings.retain(|warning| !hint.as_ref().is_err_and(|error| error.contains(warning)));
+    print_warnings(&warnings);
+    let hint = hint.map_err(refusal)?;
+    // The page of a run numbers its operations, so the reasons of a run keep these numbers.
+    print_answer(args, &recording, &checked, hint.as_slice(), run.is_none())?;
+    if let Some(dir) = &args.report {
+        warnings.extend(hint);
+        let page = Page {
+            file: &file,
+            workload: name,
+            mapping: &mapping,
+            warnings,
+        };
+        let page = page.write(dir, recording, &checked)?;
+        print_error(&format!("Full report: {}", page.display()));
+    }
+    Ok(Ending::of(None, checked.validity()).exit_code())
+}
+
+fn print_mapping(heading: &str, lines: &[String]) {
+    print_error(&format!("{heading}\n  {}", lines.join("\n  ")));
+}
+
+fn print_warnings(warnings: &[String]) {
+    for warning in warnings {
         print_error(&format!("Warning: {warning}."));
     }
-    let mut history = recording.history;
-    let run = workload_of_run(&file, workloads);
-    let name = match (&args.workload, run) {
-        (Some(name), _) => name,
-        (None, Some(name)) => name,
-        (None, None) => match (objects::guess(&history), history.client_ops().next()) {
-            (Some(name), _) => name,
-            (None, None) => "",
-            (None, Some(op)) => {
-                return Err(io::Error::other(format!(
-                    "no workload fits the operations of the history, such as `{}`: name the workload \
-                     with `--workload`, or the operations with `--word`",
-                    op.f
-                )));
-            }
-        },
+}
+
+/// Prints the reasons. Standard output gets the results for a program, or a sentence for a person.
+fn print_answer(
+    args: &Args,
+    recording: &Recording,
+    checked: &Verdicts,
+    hints: &[String],
+    cites_file: bool,
+) -> io::Result<()> {
+    let cited = |text: &str| match cites_file {
+        true => recording.cite(text),
+        false => text.to_owned(),
     };
-    if args.workload.is_none() && !name.is_empty() {
-        print_error(&format!("Checking as {name}"));
-    }
-    let object = Object::named(name);
-    if object.is_ok_and(|object| object.name() == LinKv::NAME)
-        && let Some(key) = key_of(&file)
-    {
-        objects::with_key(&mut history, &key);
-    }
-    let checked = args.check(name, run.is_some(), &history, workloads);
-    let checked = checked.map_err(io::Error::other)?;
-    let mut results = checked.to_edn(&history);
+    let why = Explanation::of_history(checked.by_importance()).brief();
+    let ending = Ending::of(None, checked.validity());
+    let is_for_person = io::stdout().is_terminal() && !args.json;
+    let is_explained =
+        ending == Ending::Valid || !why.is_empty() || checked.workload.error().is_some();
     if args.json {
+        let results = checked.to_edn(&recording.history);
         terminal::print(&serde_json::to_string_pretty(&results)?)?;
-    } else {
+    } else if !is_for_person || !is_explained {
+        let mut results = checked.to_edn(&recording.history);
         if let Some(note) = shown::shorten(&mut results) {
             print_error(&note);
         }
         print(&results.shown(Edn::RESULTS_WIDTH))?;
     }
-    for warning in checked.warnings() {
-        print_error(&format!("Warning: {warning}."));
-    }
-    let why = Explanation::of_history(checked.by_importance()).brief();
+    print_warnings(&checked.warnings().map(cited).collect::<Vec<String>>());
     if !why.is_empty() {
-        print_error(&why);
+        print_error(&cited(&why));
     }
     if let Some(error) = checked.workload.error() {
-        print_error(&format!("Unknown: {error}."));
+        print_error(&format!("Unknown: {}.", cited(error)));
     }
-    Ok(Ending::of(None, checked.validity()).exit_code())
+    print_warnings(hints);
+    if !is_for_person {
+        return Ok(());
+    }
+    if why.ends_with(":why.") {
+        print_error(&"`--json` prints the results.");
+    }
+    let paint = Paint::of_stdout();
+    print(&match checked.stats.warnings().first() {
+        Some(caveat) if ending == Ending::Valid => {
+            paint.verdict(Ending::Unknown, &format!("Valid, but {caveat}."))
+        }
+        _ => paint.verdict(ending, ending.closing_line()),
+    })
 }
 
-/// Returns the workload of a run in a store, `store/WORKLOAD/TIME/history.edn`.
-fn workload_of_run<'a>(path: &Path, workloads: &'a Workloads) -> Option<&'a str> {
-    let path = path.canonicalize().ok()?;
-    let folder = path.parent()?.parent()?.file_name()?.to_str()?;
-    let workload = workloads.get(folder).ok()?;
-    Some(workload.name())
+/// Returns the workload that fits the operations. Any workload fits a history without operations.
+fn guess(history: &History) -> Option<&'static str> {
+    let is_empty = history.client_ops().next().is_none();
+    objects::guess(history).or(is_empty.then_some(LinKv::NAME))
+}
+
+fn no_workload(history: &History) -> String {
+    let mut functions = history.client_ops().map(|op| op.f.as_str());
+    let unknown = functions.find(|f| !objects::is_known_function(f));
+    let first = history.client_ops().next().map(|op| op.f.as_str());
+    format!(
+        "no workload fits the operations of the history, such as `{}`: name the workload with \
+         `--workload`, or the operations with `--word`, such as `--word read=WORD`. \
+         `--word fault=WORD` leaves an operation out",
+        unknown.or(first).unwrap_or_default()
+    )
+}
+
+/// Returns the workload if the file is the history of a run, whose other files name the workload.
+fn workload_of_run<'a>(file: &Path, workloads: &'a Workloads) -> Option<&'a str> {
+    let file = file.canonicalize().ok()?;
+    let (dir, name) = (file.parent()?, file.file_name()?.to_str()?);
+    if !name.starts_with("history.") || page::is_report(dir) {
+        return None;
+    }
+    let name = RunSummary::open(dir).ok().flatten();
+    let name = name
+        .and_then(|summary| summary.workload)
+        .or_else(|| Some(stored_options::schedule(dir).ok()?.workload))
+        .or_else(|| CheckOptions::of_folder(dir).ok()?.workload)?;
+    Some(workloads.get(&name).ok()?.name())
 }
 
 /// Returns the key of a history that Jepsen's independent checker stored in a directory for each

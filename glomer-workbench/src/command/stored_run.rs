@@ -14,6 +14,7 @@ use glomer_runtime::driver::NodeName;
 use hdrhistogram::Histogram;
 
 use super::attempt::CheckedRun;
+use super::check::checker::confirm_log;
 use super::options::TestOptions;
 use super::recorded_messages::{self, RecordedMessages};
 use super::stored_options::{self, CheckOptions};
@@ -323,8 +324,12 @@ impl Folder<'_> {
             ..Run::recorded(history, journal)
         };
         let plan = plan_of_history(&options, &workloads, &nodes)?;
+        let attempt = CheckedRun::of(plan, run, options);
+        if stored.workload.is_none() {
+            confirm_log(&file, name, attempt.validity(), self.workloads)?;
+        }
         Ok(StoredRun {
-            attempt: CheckedRun::of(plan, run, options),
+            attempt,
             options: described,
             replay: String::new(),
             faults: None,
@@ -501,9 +506,9 @@ fn recorded_verdict(recorded: &Edn, summary: &RunSummary) -> Verdict {
     for (place, stored) in items(recorded, WHY).enumerate() {
         let mut reason = Reason::new(stored.get("what").and_then(Edn::name).unwrap_or_default());
         let operations = items(stored, "operations");
-        let mut operations = operations.filter_map(|it| usize::try_from(it.as_int()?).ok());
+        reason = reason.citing(operations.filter_map(|it| usize::try_from(it.as_int()?).ok()));
         for line in items(stored, "because").filter_map(Edn::name) {
-            reason = reason.because(line, operations.by_ref().collect::<Vec<_>>());
+            reason = reason.because(line, []);
         }
         reason.mark(summary.marked.get(place).into_iter().flatten().copied());
         verdict = verdict.because(reason);

@@ -42,6 +42,18 @@ impl Pair<'_> {
         }
     }
 
+    /// Returns the process, with the name that a log has for its client.
+    pub(super) fn process(&self) -> String {
+        let Op { process, extra, .. } = self.invocation;
+        match extra.iter().find(|(key, _)| key == "client") {
+            Some((_, client)) => match client.name() {
+                Some(name) => format!("{process} ({name})"),
+                None => format!("{process} (client {client})"),
+            },
+            None => process.to_string(),
+        }
+    }
+
     /// Returns the time from invocation to completion, in ns.
     pub(super) fn latency(&self) -> Option<i64> {
         self.completion.map(|op| op.time - self.invocation.time)

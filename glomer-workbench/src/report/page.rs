@@ -327,7 +327,7 @@ fn history_row(row: &Row<'_>) -> Markup {
     let op = row.op();
     let (process, outcome, completion, latency) = match row {
         Row::Client(operation) => (
-            op.process.to_string(),
+            operation.process(),
             operation.outcome().name(),
             operation.completion,
             operation.latency(),

@@ -26,15 +26,12 @@
 //!
 //! Keys that only these rules rule out have a reason that says so.
 
-use rustc_hash::FxHashSet;
-
-use super::model::{Registers, Value};
-use super::texts::with_texts_as_written;
-use super::{Function, KeyedOp as Op, KeyedOutput};
+use super::model::{Registers, Value, error_name};
+use super::operation::{Function, KeyedOp as Op, KeyedOutput};
 use crate::checker::order::{Ending, Found, Searched, search_each};
 use crate::edn::Edn;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
-use crate::history::{Excerpt, OpType};
+use crate::history::{Excerpt, OpType, REFUSED};
 use crate::verdict::{Validity, Verdict, merge_validity};
 
 /// The maximum number of configurations and paths in results.
@@ -48,67 +45,12 @@ pub fn registers(history: &TypedHistory<Op, KeyedOutput>) -> Verdict {
     registers_from(history, &Edn::Nil, "")
 }
 
-/// Checks that each key is linearizable, in a history of another tool. `initial` is the first value of
-/// each register.
-///
-/// If the history is invalid, this function looks for two causes that are no mistake of the system:
-/// reads may return numbers as texts, and registers may begin with another value. Then the reason names
-/// the option for that value. The verdict is unknown if registers often begin so, such as with 0.
-pub(in crate::objects) fn foreign_registers(
+/// Checks that each key is linearizable. `hint` follows the remark that no operation wrote a value.
+pub(super) fn registers_from(
     history: &TypedHistory<Op, KeyedOutput>,
     initial: &Edn,
+    hint: &str,
 ) -> Verdict {
-    let verdict = registers_from(history, initial, "");
-    if verdict.validity() != Validity::False {
-        return verdict;
-    }
-    if let Some((converted, warning)) = with_texts_as_written(history, initial) {
-        return foreign_registers(&converted, initial).warn(warning);
-    }
-    // A single read shows only that the value was there before all writes.
-    let explains = |value: &Edn| registers_from(history, value, "").validity() == Validity::True;
-    match first_unwritten(history).filter(explains) {
-        Some(value) => {
-            let hint = format!(" If registers begin with it, add `--initial-value '{value}'`.");
-            let verdict = registers_from(history, initial, &hint);
-            match is_blank(&value) {
-                true => verdict.undecided(),
-                false => verdict,
-            }
-        }
-        None => verdict,
-    }
-}
-
-/// Returns whether a value is one that registers often begin with.
-fn is_blank(value: &Edn) -> bool {
-    match value {
-        Edn::Int(0) | Edn::Bool(false) => true,
-        Edn::Float(number) => *number == 0.0,
-        Edn::String(text) => ["", "0"].contains(&text.as_str()),
-        value => value.as_seq().is_some_and(<[Edn]>::is_empty),
-    }
-}
-
-/// Returns the first value that a read returned although no operation wrote it.
-fn first_unwritten(history: &TypedHistory<Op, KeyedOutput>) -> Option<Edn> {
-    let mut written = FxHashSet::default();
-    for operation in history {
-        if let Function::Write(value) | Function::Cas(_, value) = &operation.op.f {
-            written.insert((&operation.op.key, value));
-        }
-    }
-    history.iter().find_map(|operation| {
-        let read = &operation.output()?.value;
-        let is_read = matches!(operation.op.f, Function::Read | Function::Get);
-        let is_unwritten =
-            is_read && !read.is_nil() && !written.contains(&(&operation.op.key, read));
-        is_unwritten.then(|| read.clone())
-    })
-}
-
-/// Checks that each key is linearizable. `hint` follows the remark that no operation wrote a value.
-fn registers_from(history: &TypedHistory<Op, KeyedOutput>, initial: &Edn, hint: &str) -> Verdict {
     let (exact, knossos) = (
         Registers::exact(history, initial),
         Registers::knossos(history, initial),
@@ -156,11 +98,19 @@ fn registers_from(history: &TypedHistory<Op, KeyedOutput>, initial: &Edn, hint: 
         };
         let is_accepted = register.model().is_exact() && register.validity() == Validity::False;
         Some(match is_accepted {
-            true => reason.because("Maelstrom accepts this.", []),
-            false => reason,
+            true if is_of_maelstrom(register) => reason.because("Maelstrom accepts this.", []),
+            _ => reason,
         })
     });
     reasons.fold(verdict, Verdict::because)
+}
+
+/// Returns whether Maelstrom could have recorded the operations: its clients never get `false`.
+fn is_of_maelstrom(register: &Register<'_>) -> bool {
+    !register
+        .operations
+        .iter()
+        .any(|operation| error_name(operation) == Some(REFUSED))
 }
 
 /// Returns a sentence for a read whose value no successful operation wrote.

@@ -31,10 +31,10 @@ fn place(op: &Op) -> Place {
 /// Returns the history with the key of each operation in its value. Returns `None` if the keys are
 /// already there.
 pub(super) fn with_keys(history: &History) -> Option<History> {
-    if history.client_ops().any(|op| key_beside(op).is_some()) {
+    if history.client_ops().any(|op| op.key().is_some()) {
         let mut keyed = history.clone();
         for op in clients(&mut keyed) {
-            let key = key_beside(op).cloned().unwrap_or_default();
+            let key = op.key().cloned().unwrap_or_default();
             wrap(op, key);
         }
         return Some(keyed);
@@ -65,11 +65,6 @@ fn is_bare(history: &History) -> bool {
         }
     }
     is_bare
-}
-
-fn key_beside(op: &Op) -> Option<&Edn> {
-    let mut extra = op.extra.iter();
-    extra.find_map(|(name, key)| (name == "key").then_some(key))
 }
 
 fn clients(history: &mut History) -> impl Iterator<Item = &mut Op> {

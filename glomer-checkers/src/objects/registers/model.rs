@@ -2,14 +2,19 @@
 
 use std::fmt;
 
-use super::{Function, KeyedOp as Op, KeyedOutput};
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use super::operation::{Function, KeyedOp as Op, KeyedOutput};
 use crate::checker::{Effect, Model};
 use crate::edn::Edn;
+use crate::history::REFUSED;
 use crate::history::typed::{Operation, Outcome, TypedHistory};
 
 /// Registers that all start with the same value.
 pub(super) struct Registers {
     initial: Value,
+    /// The results of the reads that may be the first to show an unknown initial value.
+    first_reads: FxHashSet<KeyedOutput>,
     /// Whether a read of null from a single register may mean an unknown value.
     has_unknown_reads: bool,
     /// Whether values only change by writes and appends.
@@ -22,10 +27,50 @@ pub(super) struct Registers {
 struct Errors {
     missing: KeyedOutput,
     mismatch: KeyedOutput,
+    refused: KeyedOutput,
 }
 
 const MISSING: &str = "key-does-not-exist";
 const MISMATCH: &str = "precondition-failed";
+
+/// Returns the initial value of a register that may begin with any value. No client writes a symbol.
+pub(super) fn unknown() -> Edn {
+    Edn::Symbol(UNKNOWN.to_owned())
+}
+
+const UNKNOWN: &str = "unknown";
+
+fn is_unknown(value: &Edn) -> bool {
+    matches!(value, Edn::Symbol(name) if name == UNKNOWN)
+}
+
+/// Returns the name of the error of an operation. Maelstrom's clients note a name and a text.
+pub(super) fn error_name(operation: &Operation<Op, KeyedOutput>) -> Option<&str> {
+    operation.error.as_ref()?.as_seq()?.first()?.name()
+}
+
+/// Returns the results of the reads that began before any operation had settled the value of their
+/// register. Only these can change the state, and the search is much faster for all others.
+fn first_reads(history: &TypedHistory<Op, KeyedOutput>) -> FxHashSet<KeyedOutput> {
+    let mut settled: FxHashMap<&Edn, usize> = FxHashMap::default();
+    let mut reads = FxHashSet::default();
+    for operation in history {
+        let (Some(output), Some(end)) = (operation.output(), operation.completed) else {
+            continue;
+        };
+        let settled = settled.entry(&operation.op.key).or_insert(usize::MAX);
+        let is_read = matches!(operation.op.f, Function::Read | Function::Get);
+        if is_read && operation.invoked.index < *settled {
+            reads.insert(output.clone());
+        }
+        if is_read && !output.value.is_nil()
+            || matches!(operation.op.f, Function::Write(_) | Function::Cas(..))
+        {
+            *settled = end.index.min(*settled);
+        }
+    }
+    reads
+}
 
 impl Registers {
     pub(super) fn knossos(history: &TypedHistory<Op, KeyedOutput>, initial: &Edn) -> Registers {
@@ -35,6 +80,11 @@ impl Registers {
         };
         Registers {
             initial: Value(initial.clone()),
+            first_reads: if is_unknown(initial) {
+                first_reads(history)
+            } else {
+                FxHashSet::default()
+            },
             has_unknown_reads: !history.iter().any(deletes),
             only_grows: !history
                 .iter()
@@ -52,8 +102,46 @@ impl Registers {
             errors: Some(Errors {
                 missing: output(MISSING),
                 mismatch: output(MISMATCH),
+                refused: output(REFUSED),
             }),
             ..Registers::knossos(history, initial)
+        }
+    }
+
+    /// Creates the model for a search without real time, in which any read may come first.
+    pub(super) fn sequential(history: &TypedHistory<Op, KeyedOutput>, initial: &Edn) -> Registers {
+        let outputs = history
+            .iter()
+            .filter_map(Operation::output)
+            .filter(|_| is_unknown(initial));
+        Registers {
+            first_reads: outputs.cloned().collect(),
+            ..Registers::exact(history, initial)
+        }
+    }
+
+    /// Returns whether a `cas` failed because the register had another value.
+    fn is_mismatch(&self, output: Option<&KeyedOutput>) -> bool {
+        self.is_error(output, MISMATCH) || self.is_error(output, REFUSED)
+    }
+
+    /// Returns whether a read of null says nothing about its register.
+    fn may_be_unknown(&self, op: &Op) -> bool {
+        op.f == Function::Read && self.has_unknown_reads && (!self.is_exact() || op.key.is_nil())
+    }
+
+    /// Returns the state after an operation on a register whose value nobody has seen yet.
+    fn first_step(&self, op: &Op, output: Option<&KeyedOutput>) -> Edn {
+        let returned = output.map(|output| &output.value);
+        match (&op.f, returned) {
+            _ if self.is_error(output, MISSING) || self.is_mismatch(output) => unknown(),
+            (Function::Write(new) | Function::Cas(_, new), _) => new.clone(),
+            (Function::Read, Some(Edn::Nil)) if self.may_be_unknown(op) => unknown(),
+            (Function::Read | Function::Get, Some(read)) => read.clone(),
+            (Function::Add(_), Some(sum)) if !sum.is_nil() => {
+                number(sum).map_or_else(unknown, Edn::from)
+            }
+            _ => unknown(),
         }
     }
 
@@ -96,9 +184,8 @@ impl Model for Registers {
         let (Outcome::Fail, Some(errors)) = (&operation.outcome, &self.errors) else {
             return operation.output();
         };
-        // Maelstrom's clients note an error as its name and its text.
-        let error = operation.error.as_ref()?.as_seq()?.first()?.name()?;
-        match (error, &operation.op.f) {
+        match (error_name(operation)?, &operation.op.f) {
+            (REFUSED, Function::Cas(..)) => Some(&errors.refused),
             (MISSING, _) => Some(&errors.missing),
             (MISMATCH, Function::Cas(..)) => Some(&errors.mismatch),
             _ => None,
@@ -106,18 +193,19 @@ impl Model for Registers {
     }
 
     fn step(&self, value: &Value, op: &Op, output: Option<&KeyedOutput>) -> Option<Value> {
+        if is_unknown(&value.0) {
+            return Some(Value(self.first_step(op, output)));
+        }
         if self.is_error(output, MISSING) {
             return value.0.is_nil().then(|| value.clone());
         }
         match &op.f {
-            Function::Cas(from, _) if self.is_error(output, MISMATCH) => {
+            Function::Cas(from, _) if self.is_mismatch(output) => {
                 (value.0 != *from).then(|| value.clone())
             }
             Function::Read => output
                 .is_none_or(|output| {
-                    let is_unknown = !self.is_exact() || op.key.is_nil();
-                    let is_unknown = is_unknown && self.has_unknown_reads;
-                    output.value.is_nil() && is_unknown || output.value == value.0
+                    output.value.is_nil() && self.may_be_unknown(op) || output.value == value.0
                 })
                 .then(|| value.clone()),
             Function::Get => output
@@ -142,14 +230,21 @@ impl Model for Registers {
     fn leads_to(&self, value: &Value, _: &Op, output: Option<&KeyedOutput>) -> bool {
         let read = output.map(|output| &output.value);
         match (self.only_grows, value.0.name(), read) {
-            (true, Some(text), Some(Edn::String(read))) => read.starts_with(text),
+            (true, Some(text), Some(Edn::String(read))) if !is_unknown(&value.0) => {
+                read.starts_with(text)
+            }
             _ => true,
         }
     }
 
     fn effect(&self, op: &Op, output: Option<&KeyedOutput>) -> Effect {
         match op.f {
-            _ if self.is_error(output, MISSING) || self.is_error(output, MISMATCH) => Effect::Reads,
+            _ if self.is_error(output, MISSING) || self.is_mismatch(output) => Effect::Reads,
+            Function::Read | Function::Get
+                if output.is_some_and(|it| self.first_reads.contains(it)) =>
+            {
+                Effect::Any
+            }
             Function::Read | Function::Get => Effect::Reads,
             Function::Write(_) => Effect::Writes,
             Function::Cas(..) | Function::Append(_) | Function::Add(_) => Effect::Any,
@@ -166,6 +261,9 @@ impl Model for Registers {
             if self.is_error(output, error) {
                 return format!("{} with error {code} ({error})", self.words(op, None));
             }
+        }
+        if self.is_error(output, REFUSED) {
+            return format!("{}, which returned false", self.words(op, None));
         }
         match (&op.f, output) {
             (Function::Read | Function::Get, Some(output)) => {

@@ -2,7 +2,7 @@
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::{Function, KeyedOp, KeyedOutput};
+use super::operation::{Function, KeyedOp, KeyedOutput};
 use crate::edn::Edn;
 use crate::history::typed::{Outcome, TypedHistory};
 

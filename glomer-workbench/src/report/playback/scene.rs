@@ -214,7 +214,7 @@ fn operation<'a>(pair: &Pair<'a>, is_cited: bool) -> Operation<'a> {
     } = *pair;
     Operation(
         invocation.index,
-        invocation.process.to_string(),
+        pair.process(),
         &invocation.f,
         text(Some(&invocation.value)),
         invocation.time,

@@ -1,0 +1,571 @@
+//! The first step of reading a log: finds from the survey which key is which field.
+//!
+//! The user may name the keys. Otherwise a key needs a usual name and values that fit: a `type` can
+//! be the type of an entry or the operation.
+
+use super::doubt::option;
+use super::names::{Field, Named, among, plain, unit_in, unit_name};
+use super::survey::{Column, Survey};
+use super::times::{TimeRange, any_unit, date_unit, duration_with_unit};
+use super::words::{self, Meaning, is_known, some_of};
+use crate::edn::Edn;
+use crate::history::error::HistoryError;
+
+/// The form of a log.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Form {
+    /// Each entry is a whole operation with its start and end.
+    Whole,
+    /// Each entry is the start or the end of an operation.
+    StartsAndEnds,
+    /// Each entry is the end of a transaction. The starts are unknown.
+    Ends,
+}
+
+/// The names of the value in a map of results.
+const INNER: [&str; 7] = ["value", "Value", "val", "Val", "v", "result", "Result"];
+
+/// The keys of a transfer whose argument is not in one field.
+pub(super) const TRANSFER: [&str; 3] = ["from", "to", "amount"];
+
+/// The columns of a log that are its fields.
+pub(super) struct Mapping<'a> {
+    pub(super) named: &'a Named,
+    pub(super) survey: &'a Survey,
+    pub(super) form: Form,
+    columns: Vec<&'a Column>,
+    /// A log may have several fields for outcomes and errors.
+    fields: Vec<(Field, &'a Column)>,
+    /// The nanoseconds in a unit of each time, and whether the log shows that unit.
+    units: Vec<(Field, i64, bool)>,
+}
+
+impl<'a> Mapping<'a> {
+    /// # Errors
+    /// Returns an error that names the keys if the log lacks a field that it needs.
+    pub(super) fn find(survey: &'a Survey, named: &'a Named) -> Result<Mapping<'a>, HistoryError> {
+        let mut mapping = Mapping {
+            named,
+            survey,
+            form: Form::Ends,
+            columns: survey.columns(),
+            fields: Vec::new(),
+            units: Vec::new(),
+        };
+        mapping.take_named()?;
+        mapping.find_form();
+        for field in [Field::F, Field::Process, Field::Key] {
+            mapping.find_one(field);
+        }
+        if mapping.has_function("cas") {
+            mapping.find_one(Field::Expected);
+            mapping.find_one(Field::New);
+        }
+        mapping.find_outcomes();
+        for field in [Field::Found, Field::Result, Field::Value] {
+            mapping.find_one(field);
+        }
+        mapping.require_fields()?;
+        mapping.find_units()?;
+        Ok(mapping)
+    }
+
+    pub(super) fn column(&self, field: Field) -> Option<&'a Column> {
+        self.all(field).next()
+    }
+
+    pub(super) fn all(&self, field: Field) -> impl Iterator<Item = &'a Column> {
+        let same = self.fields.iter().filter(move |(other, _)| *other == field);
+        same.map(|(_, column)| *column)
+    }
+
+    pub(super) fn has(&self, field: Field) -> bool {
+        self.column(field).is_some()
+    }
+
+    /// Returns a field of an entry, unless it is missing or null.
+    pub(super) fn get<'e>(&self, field: Field, entry: &'e Edn) -> Option<&'e Edn> {
+        self.all(field).find_map(|column| column.of(entry))
+    }
+
+    pub(super) fn unit(&self, field: Field) -> i64 {
+        let unit = self.units.iter().find(|(other, ..)| *other == field);
+        unit.map_or(1, |(_, unit, _)| *unit)
+    }
+
+    /// Returns whether the log shows the unit of its times.
+    pub(super) fn has_unit(&self) -> bool {
+        let has_stamps = |field| self.all(field).any(|column| column.times.has_stamps);
+        let mut units = self.units.iter();
+        units.all(|(field, _, is_shown)| {
+            *is_shown || has_stamps(*field) || *field == Field::Duration
+        })
+    }
+
+    /// Returns a warning for each word that the user named in vain.
+    pub(super) fn unused_words(&self) -> Vec<String> {
+        let has = |fields: &[Field], word: &str| {
+            let mut columns = fields.iter().flat_map(|field| self.all(*field));
+            columns.any(|column| {
+                let is_word = |other: &str| other.trim().trim_start_matches(':') == word;
+                column.has_more_words || !column.is_plain() || column.count_words(is_word) > 0
+            })
+        };
+        let outcomes = [Field::Type, Field::Outcome, Field::Error, Field::Result];
+        let unused = self.named.words.iter().filter_map(|(word, name)| {
+            let place = match name.as_str() {
+                _ if word.is_empty() || self.named.is_nil(word) => return None,
+                _ if words::is_outcome_name(name) => (!has(&outcomes, word)).then_some("outcome"),
+                _ => (!has(&[Field::F, Field::Type], word)).then_some("operation"),
+            }?;
+            let option = option("word", &format!("{name}={word}"));
+            Some(format!(
+                "`{option}` has no effect, because no {place} has that word"
+            ))
+        });
+        unused.collect()
+    }
+
+    /// Returns whether the user said that each value is a pair of a key and a value.
+    pub(super) fn has_keys_in_values(&self) -> bool {
+        let key = self.named.field(Field::Key).map(|named| &named.key);
+        key.is_some() && key == self.column(Field::Value).map(|column| &column.name)
+    }
+
+    /// Returns whether a word of the field `type` marks a start. Porcupine's events have `false`.
+    pub(super) fn is_start(&self, word: &str) -> bool {
+        self.named.is_start(word) || word == "false" && self.named.given_meaning(word).is_none()
+    }
+
+    /// Returns the result of an entry, without the map around it.
+    pub(super) fn result<'e>(&self, entry: &'e Edn) -> Option<&'e Edn> {
+        let column = self.column(Field::Result)?;
+        let result = column.of(entry)?;
+        let Some(fields) = result.as_map() else {
+            return Some(result);
+        };
+        let values = self.column(Field::Value);
+        if fields
+            .iter()
+            .filter_map(|(key, _)| key.name())
+            .any(|key| self.is_part_of_values(key))
+            && values.is_some()
+        {
+            return Some(result);
+        }
+        let is_other_field = |key: &Edn| {
+            let mut inner = self
+                .fields
+                .iter()
+                .filter(|(_, other)| other.is_within(column));
+            inner.any(|(_, other)| Some(other.key()) == key.name())
+        };
+        let left: Vec<&(Edn, Edn)> = fields
+            .iter()
+            .filter(|(key, _)| !is_other_field(key))
+            .collect();
+        let inner = match (self.inner_key(), left.as_slice()) {
+            (_, [(Edn::String(_), flag @ Edn::Bool(_))]) => Some(flag),
+            (Some(key), _) => result.get(key),
+            (None, []) => None,
+            (None, [(Edn::String(_), only)]) => Some(only),
+            (None, _) => Some(result),
+        };
+        inner.filter(|inner| !inner.is_nil())
+    }
+
+    /// Returns the key under which maps of results have their value.
+    fn inner_key(&self) -> Option<&'static str> {
+        let column = self.column(Field::Result)?;
+        let is_inner = |key: &&str| column.has_child(key) && !self.is_part_of_values(key);
+        INNER.into_iter().find(is_inner)
+    }
+
+    /// Returns whether written values are maps with this key.
+    fn is_part_of_values(&self, key: &str) -> bool {
+        let is_value = |column: &&&Column| among(&plain(column.key()), "value val v");
+        let is_written = |column: &&Column| {
+            column
+                .outer_keys()
+                .all(|key| Field::Result.rank(key).is_none())
+        };
+        let mut values = self
+            .columns
+            .iter()
+            .filter(is_value)
+            .copied()
+            .filter(is_written);
+        values.any(|column| column.has_child(key))
+    }
+
+    /// Returns the columns with values that no field reads.
+    pub(super) fn unread(&self) -> Vec<&'a Column> {
+        let has_transfers = self.has_function("transfer");
+        let is_read = |column: &Column| {
+            let within = |(field, outer): &(Field, &Column)| {
+                column.is_within(outer)
+                    && (*field != Field::Result
+                        || self.inner_key().is_none_or(|key| {
+                            column.name[outer.name.len() + 1..].split('.').next() == Some(key)
+                        }))
+            };
+            self.is_used(column)
+                || self.fields.iter().any(within)
+                || has_transfers && TRANSFER.contains(&column.name.as_str())
+        };
+        let columns = self.columns.iter().copied();
+        columns
+            .filter(|column| column.count > column.maps && !is_read(column))
+            .collect()
+    }
+
+    /// Describes the fields as `--field` would name them.
+    pub(super) fn describe(&self) -> String {
+        let fields = self
+            .fields
+            .iter()
+            .filter(|(field, _)| !matches!(field, Field::Ignore | Field::Index));
+        let mut fields: Vec<&(Field, &Column)> = fields.collect();
+        fields.sort_by_key(|(field, _)| *field as u8);
+        some_of(fields.into_iter().map(|(field, column)| {
+            let shown = self
+                .units
+                .iter()
+                .find(|(other, _, is_shown)| other == field && *is_shown);
+            let suffix = match (field, shown, self.inner_key()) {
+                (Field::Result, _, Some(key)) => format!(".{key}"),
+                (_, Some((_, unit, _)), _) if column.times.has_numbers() => {
+                    format!(":{}", unit_name(*unit))
+                }
+                _ => String::new(),
+            };
+            format!("{}={}{suffix}", field.name(), column.name)
+        }))
+    }
+
+    fn is_used(&self, column: &Column) -> bool {
+        self.fields
+            .iter()
+            .any(|(_, used)| std::ptr::eq(*used, column))
+    }
+
+    fn has_function(&self, f: &str) -> bool {
+        let is_f = |word: &str| self.named.function(word).is_some_and(|other| other == f);
+        self.column(Field::F)
+            .is_some_and(|column| column.count_words(is_f) > 0)
+    }
+
+    fn take_named(&mut self) -> Result<(), HistoryError> {
+        for named in self
+            .named
+            .fields
+            .iter()
+            .filter(|named| !named.key.is_empty())
+        {
+            let Some(&column) = self.columns.iter().find(|column| column.name == named.key) else {
+                return Err(HistoryError::Json(format!(
+                    "no entry has the key `{}`, which `--field {}={0}` names: the keys are {}",
+                    named.key,
+                    named.field.name(),
+                    self.survey.keys()
+                )));
+            };
+            let is_value = || match self.named.field(Field::Value) {
+                Some(value) => value.key == named.key,
+                None => Field::Value.rank(column.key()).is_some(),
+            };
+            match named.field {
+                Field::Key if column.lists > 0 && is_value() => {}
+                Field::Type if !self.marks_starts(column) => {
+                    self.fields.push((Field::Outcome, column))
+                }
+                field => self.fields.push((field, column)),
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns whether a column tells starts from ends.
+    fn marks_starts(&self, column: &Column) -> bool {
+        let starts = column.count_words(|word| self.is_start(word));
+        let may_be_whole = || {
+            let has = |field| self.named.field(field).is_some() || self.best(field).is_some();
+            has(Field::End) || has(Field::Duration)
+        };
+        // Each end has a start, but a log may have other entries, too.
+        let is_frequent = starts > 0 && 4 * starts >= self.survey.entries();
+        if column.booleans() > 0 {
+            let is_named = self
+                .named
+                .field(Field::Type)
+                .is_some_and(|named| named.key == column.name);
+            return is_frequent
+                && (is_named || among(&plain(column.key()), "kind type"))
+                && !may_be_whole();
+        }
+        is_frequent && (starts < column.count || !may_be_whole())
+    }
+
+    fn find_form(&mut self) {
+        if !self.has(Field::Type) {
+            let marker = self
+                .candidates(Field::Type)
+                .into_iter()
+                .find(|column| self.marks_starts(column));
+            self.fields
+                .extend(marker.map(|column| (Field::Type, column)));
+        }
+        if self.has(Field::Type) {
+            self.form = Form::StartsAndEnds;
+            self.find_one(Field::Time);
+            self.find_one(Field::Id);
+            return;
+        }
+        for field in [Field::Start, Field::End, Field::Duration] {
+            if self.times() < 2 {
+                self.find_one(field);
+            }
+        }
+        // Next to a duration, a time may be the start or the end.
+        if self.has(Field::End) && self.times() < 2 {
+            let time = self.column(Field::Time).or_else(|| self.best(Field::Time));
+            self.fields.retain(|(field, _)| *field != Field::Time);
+            self.fields
+                .extend(time.map(|column| (Field::Start, column)));
+        }
+        if self.times() >= 2 {
+            self.form = Form::Whole;
+        }
+    }
+
+    /// Counts which of the start, the end and the duration are known.
+    fn times(&self) -> usize {
+        let times = [Field::Start, Field::End, Field::Duration];
+        times.into_iter().filter(|field| self.has(*field)).count()
+    }
+
+    /// Returns the free columns with a usual name of a field, the preferred first.
+    fn candidates(&self, field: Field) -> Vec<&'a Column> {
+        let ranked = self.columns.iter().filter_map(|column| {
+            let is_free = !self.is_used(column) && self.may_hold(field, column);
+            Some((field.rank(column.key()).filter(|_| is_free)?, *column))
+        });
+        let mut ranked: Vec<(usize, &Column)> = ranked.collect();
+        ranked.sort_by_key(|(rank, _)| *rank);
+        ranked.into_iter().map(|(_, column)| column).collect()
+    }
+
+    /// Returns whether the maps around a column allow this field.
+    fn may_hold(&self, field: Field, column: &Column) -> bool {
+        let is_of_result = matches!(
+            field,
+            Field::Result | Field::Error | Field::Outcome | Field::Found
+        );
+        let mut named = self
+            .fields
+            .iter()
+            .filter(|(field, _)| matches!(field, Field::Value | Field::Ignore));
+        !named.any(|(_, outer)| column.is_within(outer))
+            && column
+                .outer_keys()
+                .all(|outer| match plain(outer).as_str() {
+                    "value" | "val" | "v" => matches!(
+                        field,
+                        Field::Key | Field::Value | Field::Expected | Field::New
+                    ),
+                    _ if Field::Result.rank(outer).is_some() => {
+                        is_of_result && !self.is_part_of_values(column.key())
+                    }
+                    _ => true,
+                })
+    }
+
+    /// Returns the best column for a field. A key of a few entries, such as those about faults, does
+    /// not win against a key of most.
+    fn best(&self, field: Field) -> Option<&'a Column> {
+        let mut columns = self.candidates(field);
+        columns.retain(|column| self.fits(field, column));
+        let most = columns.iter().map(|column| column.count).max()?;
+        match field {
+            Field::Result | Field::Value | Field::Expected | Field::New => {}
+            _ => columns.retain(|column| 2 * column.count > most || most == 0),
+        }
+        if field == Field::F {
+            let is_known = |word: &str| self.named.function(word).is_some_and(|f| is_known(&f));
+            columns.sort_by_key(|column| column.count_words(is_known) == 0);
+        }
+        columns.first().copied()
+    }
+
+    fn find_one(&mut self, field: Field) {
+        if self.named.field(field).is_none() {
+            self.fields
+                .extend(self.best(field).map(|column| (field, column)));
+        }
+    }
+
+    /// Returns whether the values of a column are of the right kind for a field.
+    fn fits(&self, field: Field, column: &Column) -> bool {
+        match field {
+            Field::F => {
+                let is_function = |word: &str| {
+                    self.named.function(word).is_some() && words::usual_meaning(word).is_none()
+                };
+                let functions = column.count_words(is_function);
+                let is_named = |word: &str| self.named.names_of(word).next().is_some();
+                2 * functions > column.count
+                    || column.count_words(|word| is_function(word) && is_named(word)) > 0
+            }
+            Field::Process | Field::Id | Field::Key => column.count > 0 && column.maps == 0,
+            // No operation may have ended.
+            Field::End if column.count == 0 => Field::Result.rank(column.key()).is_none(),
+            Field::Start | Field::End | Field::Time => 2 * column.times.count > column.count,
+            Field::Duration => {
+                column.times.count > 0
+                    || column.count_words(|word| duration_with_unit(word).is_some()) > 0
+            }
+            Field::Found => column.count > 0 && column.booleans() == column.count,
+            // The map around other fields is not a value.
+            Field::Value => !self.fields.iter().any(|(field, other)| {
+                other.is_within(column) && !matches!(field, Field::Expected | Field::New)
+            }),
+            _ => true,
+        }
+    }
+
+    fn find_outcomes(&mut self) {
+        let mut outcomes = self.candidates(Field::Outcome);
+        outcomes.retain(|column| column.count > 0 && column.is_plain());
+        self.fields
+            .extend(outcomes.into_iter().map(|column| (Field::Outcome, column)));
+        // Keys such as `state` and `result` may hold anything, so their words decide.
+        for column in self.candidates(Field::Type) {
+            let is_outcome = |word: &str| {
+                let is_name = word.starts_with(char::is_alphabetic) && !among(word, "true false");
+                is_name && self.named.known_meaning(word).is_some() && !self.is_written(word)
+            };
+            let known = column.count_words(is_outcome);
+            let is_result = Field::Result.rank(column.key()).is_some();
+            if known > 0 && (known == column.count || !is_result && 2 * known > column.count) {
+                self.fields.push((Field::Outcome, column));
+            }
+        }
+        if self.named.field(Field::Error).is_none() {
+            let errors = self.candidates(Field::Error);
+            let is_inner = |column: &Column| errors.iter().any(|outer| column.is_within(outer));
+            let outer = errors.iter().filter(|column| !is_inner(column));
+            self.fields
+                .extend(outer.map(|column| (Field::Error, *column)));
+        }
+        // Flags such as `"timeout": true`.
+        for column in self.columns.clone() {
+            let is_flag = column.count > 0 && column.booleans() == column.count;
+            let is_free = !self.is_used(column) && self.may_hold(Field::Error, column);
+            if is_flag && is_free && words::usual_meaning(column.key()) == Some(Meaning::Info) {
+                self.fields.push((Field::Error, column));
+            }
+        }
+    }
+
+    /// Returns whether a word is among the values of the log, so that a result may be that value.
+    pub(super) fn is_written(&self, word: &str) -> bool {
+        let values = self
+            .column(Field::Value)
+            .or_else(|| self.best(Field::Value));
+        values.is_some_and(|column| match word {
+            "true" | "false" => column.booleans() > 0,
+            word => column.words.contains_key(word),
+        })
+    }
+
+    fn require_fields(&self) -> Result<(), HistoryError> {
+        let keys = self.survey.keys();
+        let values = self.column(Field::Value);
+        let are_transactions =
+            values.is_some_and(|column| column.count > 0 && column.transactions == column.count);
+        if !self.has(Field::F) && !are_transactions {
+            return Err(self.survey.error(&format!(
+                "has no :f, the operation, such as read or write. Name the key that has it, \
+                 `--field f=KEY`: the keys are {keys}. Name operations that are numbers with \
+                 `--word`, such as `--word read=0`"
+            )));
+        }
+        if self.form != Form::Ends || are_transactions {
+            return Ok(());
+        }
+        let time = self.column(Field::Time).or_else(|| self.best(Field::Time));
+        if let (true, Some(Column { name, .. })) = (self.has(Field::Duration), time) {
+            return Err(self.survey.error(&format!(
+                "has a duration, but `{name}` may be the start or the end: add \
+                 `--field start={name}` or `--field end={name}`"
+            )));
+        }
+        let what = match self.has(Field::Outcome) {
+            true => "is the end of an operation, and no entry is a start",
+            false => "has no :type, and no times of a start and an end",
+        };
+        Err(self.survey.error(&format!(
+            "{what}. If other keys say it, name them: `--field start=KEY --field end=KEY`, \
+             `--field start=KEY --field duration=KEY`, or `--field type=KEY --word invoke=WORD`: \
+             the keys are {keys}"
+        )))
+    }
+
+    /// Finds the unit of each time. An unknown unit does no harm while all times have the same one.
+    fn find_units(&mut self) -> Result<(), HistoryError> {
+        let stated = |field: Field, column: &Column| {
+            let given = self.named.field(field).and_then(|named| named.unit);
+            given.or_else(|| unit_in(column.key()))
+        };
+        let moments = self
+            .fields
+            .iter()
+            .filter(|(field, _)| field.is_time() && *field != Field::Duration);
+        let moments: Vec<(Field, &Column)> = moments.copied().collect();
+        let ranges: Vec<&TimeRange> = moments.iter().map(|(_, column)| &column.times).collect();
+        let has_stamps = ranges.iter().any(|range| range.has_stamps);
+        let shown = moments
+            .iter()
+            .find_map(|(field, column)| stated(*field, column));
+        let shown = shown.or_else(|| date_unit(&ranges));
+        let durations = self.column(Field::Duration);
+        let all = ranges
+            .iter()
+            .copied()
+            .chain(durations.map(|column| &column.times));
+        let assumed = any_unit(&all.collect::<Vec<&TimeRange>>());
+        let unknown = |field: Field, column: &Column, beside: &str| {
+            HistoryError::Json(format!(
+                "the unit of `{}` is unknown, and matters beside {beside}: add `--field {}={0}:UNIT`, \
+                 with s, ms, us or ns as the unit",
+                column.name,
+                field.name()
+            ))
+        };
+        let mut units = Vec::new();
+        for &(field, column) in &moments {
+            let unit = stated(field, column).or(shown);
+            if unit.is_none() && has_stamps && column.times.has_numbers() {
+                return Err(unknown(field, column, "timestamps"));
+            }
+            units.push((field, unit.unwrap_or(assumed), unit.is_some()));
+        }
+        if let (Some(column), Some(&(field, moment))) = (durations, moments.first()) {
+            let unit = stated(Field::Duration, column);
+            let has_unit = unit.is_some() || !column.times.has_numbers();
+            match (has_unit, shown.is_some() || has_stamps) {
+                (true, false) => return Err(unknown(field, moment, &format!("`{}`", column.name))),
+                (false, true) => {
+                    return Err(unknown(
+                        Field::Duration,
+                        column,
+                        &format!("`{}`", moment.name),
+                    ));
+                }
+                _ => units.push((Field::Duration, unit.unwrap_or(assumed), unit.is_some())),
+            }
+        }
+        self.units = units;
+        Ok(())
+    }
+}

@@ -1,0 +1,80 @@
+//! Reads people's own logs, in two steps. The first finds a mapping from a survey of the whole file.
+//! The second applies it to each entry. What the file leaves open becomes a [`Doubt`].
+
+mod doubt;
+mod mapping;
+mod names;
+mod operations;
+mod outcomes;
+mod survey;
+mod times;
+mod unread;
+mod values;
+mod words;
+
+use self::mapping::Mapping;
+use self::names::Field;
+use self::operations::{Log, Operations};
+use super::entry::{Op, OpType, Process};
+use super::error::HistoryError;
+use super::source::Source;
+use crate::edn::Edn;
+
+pub(super) use self::doubt::{Doubt, trials};
+pub(super) use self::names::Named;
+pub(super) use self::survey::Survey;
+pub(super) use self::words::some_of;
+
+/// Reads the log that a survey describes.
+pub(super) fn read(
+    source: &Source<'_>,
+    survey: &Survey,
+    named: &Named,
+) -> Result<Log, HistoryError> {
+    let mapping = Mapping::find(survey, named)?;
+    let mut operations = Operations::new(&mapping);
+    source.each(&mut |place, entry| operations.push(place, &entry))?;
+    operations.finish()
+}
+
+/// Returns whether an entry has the end or the duration of a whole operation.
+pub(super) fn has_end(entry: &Edn) -> bool {
+    let mut keys = entry
+        .as_map()
+        .unwrap_or_default()
+        .iter()
+        .filter_map(|(key, _)| key.name());
+    keys.any(|key| Field::End.rank(key).is_some() || Field::Duration.rank(key).is_some())
+}
+
+/// Returns whether a history has the `type` and `f` of Jepsen, but its values, outcomes or times under
+/// other keys.
+pub(super) fn only_resembles_jepsens(ops: &[Op], is_edn: bool) -> bool {
+    let ops = || ops.iter().filter(|op| op.process != Process::Nemesis);
+    let mut others: Vec<&str> = Vec::new();
+    for (key, _) in ops().flat_map(|op| &op.extra) {
+        if others.len() < 32 && !others.contains(&key.as_str()) {
+            others.push(key);
+        }
+    }
+    others.retain(|key| !names::among(key, "key client id node"));
+    let lacks_values = |is_meant: &dyn Fn(&Op) -> bool| {
+        let mut meant = ops().filter(|op| is_meant(op)).peekable();
+        meant.peek().is_some() && meant.all(|op| op.value.is_nil())
+    };
+    if others.is_empty() {
+        return !is_edn && lacks_values(&|op| words::is_write(&op.f));
+    }
+    let has_times = || ops().any(|op| op.time != 0);
+    let is_field = |key: &&str| {
+        let fields = [Field::Outcome, Field::Error, Field::Found, Field::Result];
+        fields.iter().any(|field| field.rank(key).is_some())
+            || Field::Time.rank(key).is_some() && !has_times()
+    };
+    // The tests of Jepsen add keys of their own to the entries, with any name.
+    let is_plain_json =
+        || !is_edn && !ops().any(|op| op.is_final) && ops().all(|op| words::is_known(&op.f));
+    lacks_values(&|op| words::needs_argument(&op.f))
+        || !is_edn && lacks_values(&|op| words::is_reader(&op.f) && op.kind == OpType::Ok)
+        || others.iter().any(is_field) && is_plain_json()
+}

@@ -1,0 +1,276 @@
+//! The fields of people's own logs, their usual names, and the names that the user gives.
+
+use crate::history::clock::SECOND;
+
+/// What a key of an entry means.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Field {
+    /// Whether an entry is a start or an end.
+    Type,
+    F,
+    Process,
+    Start,
+    End,
+    Duration,
+    Time,
+    Id,
+    Key,
+    /// The old value of a `cas`.
+    Expected,
+    /// The new value of a `cas`.
+    New,
+    Outcome,
+    Error,
+    /// Whether a read found a value.
+    Found,
+    Result,
+    Value,
+    Ignore,
+    /// Accepted for older scripts. The order of a log comes from its times or its lines.
+    Index,
+}
+
+/// Each field with its name in `--field`, and its usual names, the preferred first.
+const FIELDS: [(Field, &str, &str); 18] = [
+    (
+        Field::Type,
+        "type",
+        "type kind phase event stage status state outcome result op action msg message",
+    ),
+    (
+        Field::F,
+        "f",
+        "f op operation function func fn method action command cmd request req type kind name \
+         event",
+    ),
+    (
+        Field::Process,
+        "process",
+        "process client clientid clientname worker workerid thread threadid session sessionid \
+         connection conn proc processid pid user node who",
+    ),
+    (
+        Field::Start,
+        "start",
+        "start starttime startedat started startts startns startms call calltime begin \
+         begintime began invoke invoketime invoked invokedat requesttime sent sentat",
+    ),
+    (
+        Field::End,
+        "end",
+        "end endtime endedat ended endts endns endms return returntime returned returnedat \
+         finish finishtime finished finishedat complete completed completedat completetime \
+         done stop responsetime received receivedat",
+    ),
+    (
+        Field::Duration,
+        "duration",
+        "duration latency elapsed took dur",
+    ),
+    (
+        Field::Time,
+        "time",
+        "time timestamp ts at when t date datetime now timens",
+    ),
+    (
+        Field::Id,
+        "id",
+        "id opid operationid requestid reqid callid msgid messageid traceid correlationid",
+    ),
+    (Field::Key, "key", "key k register item"),
+    (
+        Field::Expected,
+        "expected",
+        "from old expected expect prev oldvalue expectedvalue",
+    ),
+    (Field::New, "new", "to new desired update newvalue"),
+    (
+        Field::Outcome,
+        "outcome",
+        "ok success succeeded status statuscode httpstatus outcome",
+    ),
+    (Field::Error, "error", "error err exception failure"),
+    (Field::Found, "found", "found exists"),
+    (
+        Field::Result,
+        "result",
+        "result output out returned return response resp reply ret read",
+    ),
+    (
+        Field::Value,
+        "value",
+        "value val v arg args argument arguments input params data element txn ops",
+    ),
+    (Field::Ignore, "ignore", ""),
+    (Field::Index, "index", ""),
+];
+
+/// The units of times, in nanoseconds, each with its spellings.
+const UNITS: [(i64, &str); 4] = [
+    (1, "ns nano nanos nanoseconds nsec"),
+    (1_000, "us µs micro micros microseconds usec"),
+    (1_000_000, "ms milli millis milliseconds msec"),
+    (SECOND, "s sec secs seconds"),
+];
+
+impl Field {
+    fn row(self) -> (&'static str, &'static str) {
+        let row = FIELDS.iter().find(|(field, ..)| *field == self);
+        row.map_or(("", ""), |(_, name, usual)| (name, usual))
+    }
+
+    /// Returns the name in `--field`.
+    pub(super) fn name(self) -> &'static str {
+        self.row().0
+    }
+
+    pub(super) fn is_time(self) -> bool {
+        matches!(
+            self,
+            Field::Start | Field::End | Field::Duration | Field::Time
+        )
+    }
+
+    /// Returns the rank of a key among the usual names of this field, from 0. The spelling does not
+    /// matter, and the name of a time may have a unit.
+    pub(super) fn rank(self, key: &str) -> Option<usize> {
+        let position = |name: &str| {
+            self.row()
+                .1
+                .split_whitespace()
+                .position(|usual| usual == name)
+        };
+        position(&plain(key)).or_else(|| {
+            let is_noise = |word: &String| {
+                unit(word).is_some() || among(word, "t time timestamp ts at unix epoch utc mono")
+            };
+            let stem: String = words(key)
+                .into_iter()
+                .filter(|word| !is_noise(word))
+                .collect();
+            let rank = position(if stem.is_empty() { "time" } else { &stem });
+            rank.filter(|_| self.is_time()).map(|rank| rank + 100)
+        })
+    }
+}
+
+/// Returns whether a word is one of those in a list, which spaces separate.
+pub(super) fn among(word: &str, list: &str) -> bool {
+    list.split(' ').any(|other| other == word)
+}
+
+/// Returns a name without case and punctuation.
+pub(super) fn plain(name: &str) -> String {
+    let letters = name.chars().filter(|c| c.is_alphanumeric());
+    letters.flat_map(char::to_lowercase).collect()
+}
+
+/// Splits a name such as `start_ns`, `startNs` or `start (ns)` into words in lower case.
+pub(super) fn words(name: &str) -> Vec<String> {
+    let mut spaced = String::new();
+    let mut follows_lower = false;
+    for c in name.chars() {
+        if c.is_uppercase() && follows_lower {
+            spaced.push(' ');
+        }
+        follows_lower = c.is_lowercase();
+        spaced.push(if c.is_alphanumeric() { c } else { ' ' });
+    }
+    spaced.split_whitespace().map(str::to_lowercase).collect()
+}
+
+/// Returns the nanoseconds of the unit with this name.
+fn unit(word: &str) -> Option<i64> {
+    UNITS
+        .iter()
+        .find(|(_, names)| among(word, names))
+        .map(|(unit, _)| *unit)
+}
+
+/// Returns the unit that a key names, as `start_ms` and `startms` do.
+pub(super) fn unit_in(key: &str) -> Option<i64> {
+    let plain = plain(key);
+    let joined = || unit(plain.strip_prefix("start").or(plain.strip_prefix("end"))?);
+    words(key)
+        .iter()
+        .rev()
+        .find_map(|word| unit(word))
+        .or_else(joined)
+}
+
+/// Returns the short name of a unit.
+pub(super) fn unit_name(unit: i64) -> &'static str {
+    let names = UNITS.iter().find(|(other, _)| *other == unit);
+    names
+        .and_then(|(_, names)| names.split(' ').next())
+        .unwrap_or_default()
+}
+
+/// A field that the user named.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct NamedField {
+    pub(super) field: Field,
+    /// The key, or the keys of nested maps with dots between them. Empty if the log lacks the field.
+    pub(super) key: String,
+    pub(super) unit: Option<i64>,
+}
+
+/// The fields and words that the user named.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(in crate::history) struct Named {
+    pub(super) fields: Vec<NamedField>,
+    /// The words of the file, each with the one that Glomer knows.
+    pub(super) words: Vec<(String, String)>,
+}
+
+impl Named {
+    /// Adds a field, such as `f=action`, `value=request.body` or `duration=took:ms`.
+    pub(in crate::history) fn add_field(&mut self, text: &str) -> Result<(), String> {
+        let (name, key) = text
+            .split_once('=')
+            .ok_or_else(|| format!("`{text}` is not NAME=KEY, such as f=action"))?;
+        let (name, key) = (name.trim(), key.trim());
+        let Some(&(field, ..)) = FIELDS.iter().find(|(_, known, _)| *known == name) else {
+            let names = FIELDS.iter().filter(|(field, ..)| *field != Field::Index);
+            let names: Vec<&str> = names.map(|(_, name, _)| *name).collect();
+            return Err(format!(
+                "unknown field `{name}`, expected one of: {}",
+                names.join(", ")
+            ));
+        };
+        let (key, unit) = match key.rsplit_once(':') {
+            Some((key, name)) if field.is_time() && unit(name).is_some() => (key, unit(name)),
+            _ => (key, None),
+        };
+        let key = key.to_owned();
+        self.fields.push(NamedField { field, key, unit });
+        Ok(())
+    }
+
+    /// Adds a word, such as `read=GET`.
+    pub(in crate::history) fn add_word(&mut self, text: &str) -> Result<(), String> {
+        let (name, word) = text
+            .split_once('=')
+            .ok_or_else(|| format!("`{text}` is not NAME=WORD, such as read=GET"))?;
+        self.words
+            .push((word.trim().to_owned(), name.trim().to_owned()));
+        Ok(())
+    }
+
+    pub(in crate::history) fn is_empty(&self) -> bool {
+        self.fields.is_empty() && self.words.is_empty()
+    }
+
+    pub(super) fn field(&self, field: Field) -> Option<&NamedField> {
+        self.fields.iter().find(|named| named.field == field)
+    }
+
+    /// Returns the names that the user gave to a word.
+    pub(super) fn names_of<'a>(&'a self, word: &'a str) -> impl Iterator<Item = &'a str> {
+        let same = self
+            .words
+            .iter()
+            .filter(move |(other, _)| other == word.trim());
+        same.map(|(_, name)| name.as_str())
+    }
+}

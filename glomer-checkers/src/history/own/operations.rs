@@ -1,0 +1,484 @@
+//! The second step of reading a log: applies the mapping to each entry.
+
+use rustc_hash::FxHashMap;
+
+use super::doubt::{Doubt, option};
+use super::mapping::{Form, Mapping, TRANSFER};
+use super::names::Field;
+use super::outcomes::Outcomes;
+use super::times::{duration_with_unit, is_never};
+use super::unread::Unread;
+use super::values::{find_nil, require_values, settle_pairs};
+use super::words::{FAULT, is_known, is_write, some_of, text};
+use crate::edn::Edn;
+use crate::history::clock::{Time, time_text};
+use crate::history::entry::{KEY, Op, OpType, Process, is_transaction, plain_name};
+use crate::history::error::HistoryError;
+use crate::history::excerpt::Excerpt;
+use crate::history::order::{CLIENT, Whole, in_order};
+use crate::history::origins::{Origins, Place};
+use crate::history::pairing::{ordered_by_time, paired, sort_by_time};
+
+/// The history of a log, and what the reader understood.
+pub(in crate::history) struct Log {
+    pub(in crate::history) ops: Vec<Op>,
+    pub(in crate::history) origins: Origins,
+    /// The description of the mapping, in lines.
+    pub(in crate::history) mapping: Vec<String>,
+    pub(in crate::history) has_clients: bool,
+    /// Whether the log shows the unit of its times.
+    pub(in crate::history) has_unit: bool,
+    /// The values that the reader took for no value.
+    pub(in crate::history) nil_words: Vec<Edn>,
+    pub(in crate::history) warnings: Vec<String>,
+    pub(in crate::history) doubts: Vec<Doubt>,
+}
+
+/// A time in nanoseconds, and in the words of the file.
+type Moment = (i64, String);
+
+/// The operations of a log so far. The index of each start and end is its origin.
+pub(super) struct Operations<'a> {
+    mapping: &'a Mapping<'a>,
+    outcomes: Outcomes<'a>,
+    unread: Vec<Unread<'a>>,
+    origins: Origins,
+    /// The process of each client.
+    clients: FxHashMap<Edn, u64>,
+    /// Whether the first client has a number, which then is its process.
+    has_numbers: Option<bool>,
+    /// The starts and ends that are entries of their own, each with its identifier.
+    halves: Vec<(Op, Edn)>,
+    whole: Vec<Whole>,
+    /// The number of entries that are not operations, and the first of them.
+    left_out: Option<(usize, Place)>,
+    /// The first start or end without a time.
+    timeless: Option<Place>,
+}
+
+impl<'a> Operations<'a> {
+    pub(super) fn new(mapping: &'a Mapping<'a>) -> Operations<'a> {
+        Operations {
+            mapping,
+            outcomes: Outcomes::new(mapping),
+            unread: Unread::all(mapping),
+            origins: Origins::default(),
+            clients: FxHashMap::default(),
+            has_numbers: None,
+            halves: Vec::new(),
+            whole: Vec::new(),
+            left_out: None,
+            timeless: None,
+        }
+    }
+
+    pub(super) fn push(&mut self, place: Place, entry: &Edn) -> Result<(), HistoryError> {
+        let mapping = self.mapping;
+        let wrong = |message: String| place.error(format!("{} {message}", Excerpt(entry)));
+        let word = |field| mapping.get(field, entry).and_then(text).unwrap_or_default();
+        let (f_word, type_word) = (word(Field::F), word(Field::Type));
+        let is_start = mapping.form == Form::StartsAndEnds && mapping.is_start(&type_word);
+        let is_end = mapping.form == Form::StartsAndEnds && !is_start;
+        // The end may repeat nothing of the start.
+        let f = mapping
+            .named
+            .function(&f_word)
+            .filter(|_| !is_end || !f_word.is_empty());
+        if self.is_about_fault(entry, f.as_deref(), &type_word) {
+            self.left_out.get_or_insert((0, place)).0 += 1;
+            return Ok(());
+        }
+        let f = match f {
+            Some(f) => f,
+            None if mapping.get(Field::Value, entry).is_some_and(is_transaction) => {
+                "txn".to_owned()
+            }
+            None if is_end => String::new(),
+            None => {
+                let [read, fault] =
+                    ["read", FAULT].map(|name| option("word", &format!("{name}={f_word}")));
+                return Err(wrong(format!(
+                    "has no :f, the operation. Name it, such as `{read}`, or leave such entries out: `{fault}`"
+                )));
+            }
+        };
+        let mut op = self.request(entry, f);
+        if mapping.form == Form::Whole {
+            let (start, end) = self.span(entry).map_err(wrong)?;
+            (op.time, op.index) = (start.0, self.origins.push(place, Some(&start.1)));
+            let completion = end.map(|(time, own)| {
+                let index = self.origins.push(place, Some(&own));
+                let mut end = Op {
+                    time,
+                    index,
+                    ..op.clone()
+                };
+                self.outcomes.read(entry, &mut end);
+                end
+            });
+            let (last, has_ended) = (completion.as_ref().unwrap_or(&op), completion.is_some());
+            self.unread
+                .iter_mut()
+                .for_each(|key| key.watch(entry, last, has_ended));
+            self.whole.push(Whole {
+                start: op.time,
+                end: completion.as_ref().map_or(i64::MAX, |end| end.time),
+                invocation: op,
+                completion,
+            });
+            return Ok(());
+        }
+        let time = self.moment(Field::Time, entry).map_err(wrong)?;
+        if time.is_none() {
+            self.timeless.get_or_insert(place);
+        }
+        op.index = self
+            .origins
+            .push(place, time.as_ref().map(|(_, own)| own.as_str()));
+        op.time = time.map_or(0, |(time, _)| time);
+        if !is_start {
+            op.kind = OpType::Ok;
+            self.outcomes.read(entry, &mut op);
+        }
+        self.unread
+            .iter_mut()
+            .for_each(|key| key.watch(entry, &op, !is_start));
+        self.halves.push((
+            op,
+            mapping.get(Field::Id, entry).cloned().unwrap_or_default(),
+        ));
+        Ok(())
+    }
+
+    /// Returns whether an entry is not an operation: it has neither a known function, nor data, nor
+    /// the client and the time of an operation.
+    fn is_about_fault(&self, entry: &Edn, f: Option<&str>, type_word: &str) -> bool {
+        let mapping = self.mapping;
+        let has = |field| {
+            mapping
+                .get(field, entry)
+                .is_some_and(|value| value.name() != Some(""))
+        };
+        let is_marked =
+            !type_word.is_empty() && mapping.named.names_of(type_word).any(|name| name == FAULT);
+        if is_marked
+            || f == Some(FAULT)
+            || mapping.get(Field::Process, entry).and_then(plain_name) == Some("nemesis")
+        {
+            return true;
+        }
+        if f.is_some_and(is_known)
+            || [Field::Key, Field::Value, Field::Result]
+                .into_iter()
+                .any(has)
+        {
+            return false;
+        }
+        let is_of_client = has(Field::Process) || f.is_some() && !mapping.has(Field::Process);
+        match mapping.form {
+            Form::Whole => !(is_of_client && (has(Field::Start) || has(Field::End))),
+            Form::Ends => !is_of_client,
+            Form::StartsAndEnds => {
+                let is_bare_end = f.is_none() && mapping.named.known_meaning(type_word).is_some();
+                !(is_of_client || is_bare_end || has(Field::Id))
+            }
+        }
+    }
+
+    /// Returns the start of an operation, without its time.
+    fn request(&mut self, entry: &Edn, f: String) -> Op {
+        let client = self.mapping.get(Field::Process, entry);
+        let process = self.process(client);
+        let value = self.argument(entry, &f);
+        let mut op = Op::new(OpType::Invoke, process, f, value);
+        let client = client.filter(|client| Edn::from(process) != **client);
+        let extra = [(CLIENT, client), (KEY, self.mapping.get(Field::Key, entry))];
+        op.extra
+            .reserve_exact(extra.iter().filter(|(_, value)| value.is_some()).count());
+        op.extra.extend(
+            extra
+                .into_iter()
+                .filter_map(|(name, value)| Some((name.to_owned(), value?.clone()))),
+        );
+        op
+    }
+
+    fn process(&mut self, client: Option<&Edn>) -> Process {
+        // Go omits the number 0.
+        let client = client.unwrap_or(&Edn::Int(0));
+        if let Some(process) = self.clients.get(client) {
+            return Process::Client(*process);
+        }
+        let number = client
+            .as_int()
+            .and_then(|number| u64::try_from(number).ok());
+        let count = self.clients.len() as u64;
+        let process = match *self.has_numbers.get_or_insert(number.is_some()) {
+            true => number.unwrap_or((1 << 32) + count),
+            false => count,
+        };
+        self.clients.insert(client.clone(), process);
+        Process::Client(process)
+    }
+
+    /// Returns the argument of an operation. A `cas` and a transfer may have theirs in several fields.
+    fn argument(&self, entry: &Edn, f: &str) -> Edn {
+        let get = |field| self.mapping.get(field, entry).cloned();
+        let value = get(Field::Value);
+        match f {
+            "cas" if self.mapping.has(Field::Expected) => {
+                match (get(Field::Expected), get(Field::New), value) {
+                    (None, None, Some(pair)) if pair.as_seq().is_some() => pair,
+                    (expected, new, value) => {
+                        Edn::vector([expected, new.or(value)].map(Option::unwrap_or_default))
+                    }
+                }
+            }
+            "transfer" if value.is_none() => {
+                let parts = TRANSFER
+                    .into_iter()
+                    .map(|key| Some((key, entry.get(key)?.clone())));
+                parts
+                    .collect::<Option<Vec<(&str, Edn)>>>()
+                    .map(Edn::map)
+                    .unwrap_or_default()
+            }
+            _ => value.unwrap_or_default(),
+        }
+    }
+
+    /// Returns a time or a duration of an entry. Returns `None` if it is missing or means "never".
+    fn moment(&self, field: Field, entry: &Edn) -> Result<Option<Moment>, String> {
+        let Some(value) = self
+            .mapping
+            .get(field, entry)
+            .filter(|value| !is_never(value))
+        else {
+            return Ok(None);
+        };
+        let time = match Time::of(value) {
+            // A negative number means "never", and may overflow in a large unit.
+            Some(Time::Whole(..0)) if field == Field::End => Time::of(value).map(|time| {
+                time.nanoseconds(self.mapping.unit(field))
+                    .unwrap_or(i64::MIN)
+            }),
+            Some(time) => time.nanoseconds(self.mapping.unit(field)),
+            None if field == Field::Duration => value.name().and_then(duration_with_unit),
+            None => None,
+        };
+        let time =
+            time.ok_or_else(|| format!("has the {} {value}, which is not a time", field.name()))?;
+        Ok(Some((time, time_text(value).into_owned())))
+    }
+
+    /// Returns the start and the end of a whole operation.
+    fn span(&self, entry: &Edn) -> Result<(Moment, Option<Moment>), String> {
+        let (start, end) = (
+            self.moment(Field::Start, entry)?,
+            self.moment(Field::End, entry)?,
+        );
+        let duration = self
+            .moment(Field::Duration, entry)?
+            .filter(|(duration, _)| *duration >= 0);
+        let (start, end) = match (start, end, duration) {
+            (Some(start), None, Some(duration)) if !self.mapping.has(Field::End) => {
+                let end = (
+                    start.0.saturating_add(duration.0),
+                    format!("{} + {}", start.1, duration.1),
+                );
+                (start, Some(end))
+            }
+            (None, Some(end), Some(duration)) => (
+                (
+                    end.0.saturating_sub(duration.0),
+                    format!("{} - {}", end.1, duration.1),
+                ),
+                Some(end),
+            ),
+            (Some(start), end, _) => (start, end),
+            (None, ..) => {
+                return Err("has no start. Each operation needs one, also if it is 0".to_owned());
+            }
+        };
+        match end {
+            Some((end, _)) if end < start.0 && end <= 0 => Ok((start, None)),
+            Some((end, _)) if end < start.0 => Err(
+                "ends before it starts. If the end is a duration, add `--field duration=KEY`"
+                    .to_owned(),
+            ),
+            end => Ok((start, end)),
+        }
+    }
+
+    pub(super) fn finish(mut self) -> Result<Log, HistoryError> {
+        let mapping = self.mapping;
+        let mut warnings = Vec::new();
+        let changes = self
+            .halves
+            .windows(2)
+            .filter(|pair| pair[0].0.process != pair[1].0.process);
+        let is_by_client = self.clients.len() > 1 && changes.count() < self.clients.len();
+        if mapping.form == Form::StartsAndEnds {
+            warnings.extend(self.pair()?);
+        }
+        self.settle()?;
+        require_values(&self.whole, mapping, &self.unread, &self.origins)?;
+        let (mut nil_words, nil_doubt) = find_nil(&mut self.whole, mapping, &self.origins);
+        let mut doubts = self
+            .outcomes
+            .doubts(!self.unread.iter().any(Unread::may_have_outcomes));
+        doubts.extend(nil_doubt);
+        doubts.extend(settle_pairs(&mut self.whole, mapping));
+        let has_locks = self
+            .whole
+            .iter()
+            .any(|operation| operation.invocation.f == "acquire");
+        doubts.extend(
+            self.unread
+                .iter()
+                .filter_map(|key| key.doubt(mapping, has_locks, is_by_client)),
+        );
+
+        let guesses = doubts.iter().filter(|doubt| doubt.needs_warning);
+        warnings.extend(guesses.take(4).map(Doubt::to_string));
+        warnings.extend(self.left_out.map(|(count, first)| match count {
+            1 => format!("left out {first}, which is not an operation of a client"),
+            _ => format!(
+                "left out {count} entries that are not operations of clients; the first is {first}"
+            ),
+        }));
+        if mapping.has(Field::Index) {
+            warnings.push(
+                "`--field index` has no effect: the times or the lines give the order".to_owned(),
+            );
+        }
+        warnings.extend(mapping.unused_words());
+        let description = self.describe(&nil_words);
+        nil_words.extend(self.outcomes.nil_words());
+
+        let mut ops = match mapping.form {
+            Form::Ends => self.halves.into_iter().map(|(op, _)| op).collect(),
+            Form::Whole | Form::StartsAndEnds => in_order(self.whole, Vec::new()),
+        };
+        name_gets(&mut ops);
+        // Dates become times since the start.
+        let first = ops.iter().map(|op| op.time).min().unwrap_or_default();
+        if first > 1_000_000_000_000_000_000 {
+            ops.iter_mut().for_each(|op| op.time -= first);
+        }
+        self.origins.unit = self.timeless.is_none().then_some(1);
+        self.origins.renumber(&mut ops);
+        Ok(Log {
+            ops,
+            origins: self.origins,
+            mapping: description,
+            has_clients: mapping.has(Field::Process),
+            has_unit: mapping.has_unit(),
+            nil_words,
+            warnings,
+            doubts,
+        })
+    }
+
+    /// Joins starts and ends. Returns a warning if the order is not the expected one.
+    fn pair(&mut self) -> Result<Option<String>, HistoryError> {
+        let mut halves = std::mem::take(&mut self.halves);
+        let back = halves
+            .windows(2)
+            .find(|pair| pair[1].0.time < pair[0].0.time);
+        let back = back
+            .filter(|_| self.timeless.is_none())
+            .map(|pair| self.origins.place(pair[1].0.index));
+        if back.is_some() {
+            sort_by_time(&mut halves);
+        }
+        (self.whole, _) = paired(halves, back.is_some()).map_err(|(origin, message)| {
+            let advice = "If the entry is not an operation, name its word: `--word fault=WORD`";
+            self.origins
+                .place(origin)
+                .error(format!("{message}. {advice}"))
+        })?;
+        let timeless = self.timeless.filter(|_| self.mapping.has(Field::Time));
+        let timeless =
+            timeless.map(|place| format!("{place} has no time, so the order of the file counts"));
+        Ok(back.map(ordered_by_time).or(timeless))
+    }
+
+    /// Gives each end its outcome.
+    fn settle(&mut self) -> Result<(), HistoryError> {
+        let ends = self
+            .whole
+            .iter()
+            .filter_map(|operation| operation.completion.as_ref());
+        ends.chain(self.halves.iter().map(|(end, _)| end))
+            .for_each(|end| self.outcomes.observe(end));
+        for Whole {
+            invocation,
+            completion,
+            ..
+        } in &mut self.whole
+        {
+            match completion {
+                Some(end) => self
+                    .outcomes
+                    .settle(&mut invocation.value, end, &self.origins)?,
+                None => self.outcomes.count_without_end(),
+            }
+        }
+        for (end, _) in &mut self.halves {
+            self.outcomes
+                .settle(&mut end.value.clone(), end, &self.origins)?;
+        }
+        Ok(())
+    }
+
+    fn describe(&self, nil_words: &[Edn]) -> Vec<String> {
+        let starts = self.whole.iter().map(|operation| &operation.invocation);
+        let mut functions: FxHashMap<&str, usize> = FxHashMap::default();
+        for op in starts.chain(self.halves.iter().map(|(end, _)| end)) {
+            *functions.entry(&op.f).or_default() += 1;
+        }
+        let mut functions: Vec<(&str, usize)> = functions.into_iter().collect();
+        functions.sort_unstable();
+        let functions = functions
+            .into_iter()
+            .map(|(f, count)| format!("{count} {f}"));
+        let mut lines = vec![
+            format!("fields: {}", self.mapping.describe()),
+            format!("operations: {}", some_of(functions)),
+            format!("outcomes: {}", self.outcomes.describe()),
+        ];
+        if !nil_words.is_empty() {
+            lines.push(format!(
+                "no value: {}",
+                some_of(nil_words.iter().map(Edn::to_string))
+            ));
+        }
+        let unread = self
+            .mapping
+            .unread()
+            .into_iter()
+            .chain(self.mapping.all(Field::Ignore));
+        let unread = some_of(unread.map(|column| &column.name));
+        lines.push(format!(
+            "not read: {}",
+            if unread.is_empty() {
+                "nothing"
+            } else {
+                &unread
+            }
+        ));
+        lines
+    }
+}
+
+/// Renames the reads of a register without a key to `get`: null then means that it has no value, and
+/// not an unknown one, as in histories of Knossos.
+fn name_gets(ops: &mut [Op]) {
+    if ops.iter().any(|op| is_write(&op.f) || op.f == "cas") {
+        let keyless = ops
+            .iter_mut()
+            .filter(|op| op.f == "read" && op.key().is_none_or(Edn::is_nil));
+        keyless.for_each(|op| "get".clone_into(&mut op.f));
+    }
+}

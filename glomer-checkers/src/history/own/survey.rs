@@ -1,0 +1,217 @@
+//! Surveys a whole log: which keys its entries have, and which kinds of values.
+
+use rustc_hash::FxHashMap;
+
+use super::times::TimeRange;
+use super::words::{some_of, text, usual_meaning};
+use crate::edn::Edn;
+use crate::history::entry::is_transaction;
+use crate::history::error::HistoryError;
+use crate::history::excerpt::Excerpt;
+use crate::history::origins::Place;
+use crate::history::source::Source;
+
+/// The maximum depth of a key in nested maps.
+const DEPTH: usize = 4;
+/// The maximum number of keys of one map. Values may be maps with ever new keys.
+const KEYS: usize = 200;
+/// The number of different words that a column keeps.
+const WORDS: usize = 64;
+
+/// All values under one key.
+#[derive(Debug, Default)]
+pub(super) struct Column {
+    /// The key, or the keys of nested maps.
+    path: Vec<String>,
+    /// The path with dots between its keys.
+    pub(super) name: String,
+    children: FxHashMap<String, usize>,
+    /// The number of values other than null.
+    pub(super) count: usize,
+    pub(super) maps: usize,
+    pub(super) lists: usize,
+    pub(super) transactions: usize,
+    /// The first plain values and all usual words for outcomes, with their counts.
+    pub(super) words: FxHashMap<String, usize>,
+    /// Whether `words` lacks some values.
+    pub(super) has_more_words: bool,
+    pub(super) times: TimeRange,
+}
+
+impl Column {
+    /// Returns the value of an entry, unless it is missing or null.
+    pub(super) fn of<'e>(&self, entry: &'e Edn) -> Option<&'e Edn> {
+        let value = self
+            .path
+            .iter()
+            .try_fold(entry, |value, key| value.get(key));
+        value.filter(|value| !value.is_nil())
+    }
+
+    /// Returns the last key. The columns of a table may have the dots of flattened maps.
+    pub(super) fn key(&self) -> &str {
+        self.name.rsplit('.').next().unwrap_or_default()
+    }
+
+    /// Returns the keys of the maps around the values.
+    pub(super) fn outer_keys(&self) -> impl Iterator<Item = &str> {
+        self.name.rsplit('.').skip(1)
+    }
+
+    pub(super) fn is_within(&self, outer: &Column) -> bool {
+        self.path.len() > outer.path.len() && self.path.starts_with(&outer.path)
+    }
+
+    pub(super) fn has_child(&self, key: &str) -> bool {
+        self.children.contains_key(key)
+    }
+
+    pub(super) fn is_plain(&self) -> bool {
+        self.maps + self.lists == 0
+    }
+
+    /// Counts the values whose word passes a test.
+    pub(super) fn count_words(&self, test: impl Fn(&str) -> bool) -> usize {
+        let passing = self.words.iter().filter(|(word, _)| test(word));
+        passing.map(|(_, count)| count).sum()
+    }
+
+    pub(super) fn booleans(&self) -> usize {
+        self.count_words(|word| word == "true" || word == "false")
+    }
+
+    fn add(&mut self, value: &Edn) {
+        if value.is_nil() {
+            return;
+        }
+        self.count += 1;
+        self.times.add(value);
+        match value {
+            Edn::Map(_) => self.maps += 1,
+            Edn::List(_) | Edn::Vector(_) | Edn::Set(_) => {
+                self.lists += 1;
+                self.transactions += usize::from(is_transaction(value));
+            }
+            Edn::Int(_) | Edn::Float(_) if self.has_more_words => {}
+            _ => self.add_word(value),
+        }
+    }
+
+    fn add_word(&mut self, value: &Edn) {
+        let Some(word) = text(value) else { return };
+        let matters = || {
+            let is_short_word = word.len() < 20 && !word.contains(|c: char| c.is_ascii_digit());
+            value.as_bool().is_some() || is_short_word && usual_meaning(&word).is_some()
+        };
+        if let Some(count) = self.words.get_mut(&*word) {
+            *count += 1;
+        } else if self.words.len() < WORDS || matters() {
+            self.words.insert(word.into_owned(), 1);
+        } else {
+            self.has_more_words = true;
+        }
+    }
+}
+
+/// The columns of a log.
+#[derive(Debug)]
+pub(in crate::history) struct Survey {
+    /// The first column stands for the entries themselves.
+    columns: Vec<Column>,
+    /// The first entry, for messages.
+    first: Option<(Place, String)>,
+}
+
+impl Default for Survey {
+    fn default() -> Survey {
+        Survey {
+            columns: vec![Column::default()],
+            first: None,
+        }
+    }
+}
+
+impl Survey {
+    pub(in crate::history) fn of(source: &Source<'_>) -> Result<Survey, HistoryError> {
+        let mut survey = Survey::default();
+        source.each(&mut |place, entry| survey.add(place, &entry))?;
+        Ok(survey)
+    }
+
+    pub(in crate::history) fn add(
+        &mut self,
+        place: Place,
+        entry: &Edn,
+    ) -> Result<(), HistoryError> {
+        let entry = match entry {
+            Edn::Tagged(_, entry) => entry,
+            entry => entry,
+        };
+        if entry.as_map().is_none() {
+            return Err(place.error(format!(
+                "expected an operation map, found {}",
+                Excerpt(entry)
+            )));
+        }
+        self.first
+            .get_or_insert_with(|| (place, Excerpt(entry).to_string()));
+        self.add_to(0, entry);
+        Ok(())
+    }
+
+    fn add_to(&mut self, column: usize, value: &Edn) {
+        self.columns[column].add(value);
+        if self.columns[column].path.len() == DEPTH {
+            return;
+        }
+        for (key, value) in value.as_map().unwrap_or_default() {
+            if let Some(child) = key.name().and_then(|key| self.child(column, key)) {
+                self.add_to(child, value);
+            }
+        }
+    }
+
+    fn child(&mut self, column: usize, key: &str) -> Option<usize> {
+        let next = self.columns.len();
+        let outer = &mut self.columns[column];
+        if let Some(child) = outer.children.get(key) {
+            return Some(*child);
+        }
+        if column > 0 && (outer.children.len() >= KEYS || next >= 10 * KEYS) {
+            return None;
+        }
+        outer.children.insert(key.to_owned(), next);
+        let path = [outer.path.as_slice(), &[key.to_owned()]].concat();
+        self.columns.push(Column {
+            name: path.join("."),
+            path,
+            ..Column::default()
+        });
+        Some(next)
+    }
+
+    pub(super) fn entries(&self) -> usize {
+        self.columns[0].count
+    }
+
+    /// Returns the columns, the outer ones first.
+    pub(super) fn columns(&self) -> Vec<&Column> {
+        let mut columns: Vec<&Column> = self.columns[1..].iter().collect();
+        columns.sort_by_key(|column| column.path.len());
+        columns
+    }
+
+    /// Lists the keys for a message.
+    pub(super) fn keys(&self) -> String {
+        some_of(self.columns().into_iter().map(|column| &column.name))
+    }
+
+    /// Returns an error about all entries, with the first one as an example.
+    pub(super) fn error(&self, message: &str) -> HistoryError {
+        let (place, entry) = self
+            .first
+            .clone()
+            .unwrap_or((Place::Line(1), String::new()));
+        place.error(format!("{entry} {message}"))
+    }
+}

@@ -1,0 +1,225 @@
+//! Watches the keys that no field reads, because one of them may be a field with an unusual name.
+
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use super::doubt::{Doubt, Effect, Reading};
+use super::mapping::{Form, Mapping};
+use super::names::{Field, among, words};
+use super::survey::Column;
+use super::words::{
+    Meaning, http_meaning, is_blank, is_reader, meaning_of_part, text, usual_meaning,
+};
+use crate::edn::Edn;
+use crate::history::entry::Op;
+
+/// The maximum number of watched keys.
+const KEYS: usize = 32;
+/// The maximum number of kept values of a key, and of words in a field for outcomes.
+const FEW: usize = 8;
+
+/// A key that no field reads.
+pub(super) struct Unread<'a> {
+    pub(super) column: &'a Column,
+    /// The first functions whose entries have the key.
+    pub(super) functions: FxHashSet<String>,
+    /// The first values in the ends of reads.
+    pub(super) of_reads: Vec<Edn>,
+    /// The words of ends, each with its count and whether a read with it returned a value. Stops
+    /// growing beyond [`FEW`].
+    words: Vec<(String, usize, bool)>,
+    /// The word in the first end of each function.
+    first_words: FxHashMap<String, String>,
+    /// Whether the ends of one function differ in this key. If not, the key is part of a request.
+    varies: bool,
+    /// Whether a read that returned a value has the key.
+    is_in_success: bool,
+}
+
+impl<'a> Unread<'a> {
+    pub(super) fn all(mapping: &Mapping<'a>) -> Vec<Unread<'a>> {
+        let columns = mapping.unread().into_iter().take(KEYS);
+        let watched = columns.map(|column| Unread {
+            column,
+            functions: FxHashSet::default(),
+            of_reads: Vec::new(),
+            words: Vec::new(),
+            first_words: FxHashMap::default(),
+            varies: false,
+            is_in_success: false,
+        });
+        watched.collect()
+    }
+
+    /// Notes an entry. The function of an end is empty if only its start has it.
+    pub(super) fn watch(&mut self, entry: &Edn, op: &Op, is_end: bool) {
+        let value = self.column.of(entry);
+        let is_read = is_end && (op.f.is_empty() || is_reader(&op.f));
+        if let Some(value) = value.filter(|value| value.name() != Some("")) {
+            if self.functions.len() < KEYS && !self.functions.contains(&op.f) {
+                self.functions.insert(op.f.clone());
+            }
+            if is_read && self.of_reads.len() < FEW && !self.of_reads.contains(value) {
+                self.of_reads.push(value.clone());
+            }
+        }
+        let has_returned = is_read && !is_blank(&op.value);
+        self.is_in_success |= has_returned && value.is_some_and(|value| !is_blank(value));
+        if is_end && self.words.len() <= FEW {
+            let word = value.and_then(text).unwrap_or_default();
+            match self.first_words.get(&op.f) {
+                Some(first) => self.varies |= *first != word,
+                None => _ = self.first_words.insert(op.f.clone(), word.to_string()),
+            }
+            match self.words.iter_mut().find(|(other, ..)| *other == word) {
+                Some((_, count, returned)) => {
+                    (*count, *returned) = (*count + 1, *returned || has_returned)
+                }
+                None => self.words.push((word.into_owned(), 1, has_returned)),
+            }
+        }
+    }
+
+    /// Returns the doubts about this key. `is_by_client` says that the log has the entries of one
+    /// client after those of another.
+    pub(super) fn doubt(
+        &self,
+        mapping: &Mapping<'_>,
+        has_locks: bool,
+        is_by_client: bool,
+    ) -> Option<Doubt> {
+        let name = &self.column.name;
+        let lacks = |field| !mapping.has(field) && mapping.named.field(field).is_none();
+        let entries = mapping.survey.entries();
+        let mut readings = self.as_outcome();
+        if self.may_be_error() {
+            readings = vec![Reading::new(Effect::Explains, "it is the error").field("error", name)];
+        }
+        if lacks(Field::Key) && !self.is_telling() && self.may_be_name(entries, has_locks) {
+            let key = Reading::new(Effect::Explains, "it names the object of an operation");
+            readings.push(key.field("key", name));
+        }
+        if lacks(Field::Process) && self.may_be_name(entries, has_locks) {
+            // Only the holder may release a lock.
+            let effect = if has_locks {
+                Effect::Changes
+            } else {
+                Effect::Explains
+            };
+            readings.push(Reading::new(effect, "it names the client").field("process", name));
+        }
+        let is_time = self.column.times.count == entries
+            && (self.column.has_more_words || 2 * self.column.words.len() > entries);
+        if mapping.form == Form::StartsAndEnds && lacks(Field::Time) && is_by_client && is_time {
+            readings.push(Reading::new(Effect::Changes, "it is the time").field("time", name));
+        }
+        if readings.is_empty() {
+            return None;
+        }
+        readings.push(Reading::new(Effect::Chosen, "it does not matter").field("ignore", name));
+        Some(Doubt {
+            guess: format!("the key `{name}` is not read"),
+            readings,
+            needs_warning: false,
+        })
+    }
+
+    pub(super) fn may_have_outcomes(&self) -> bool {
+        self.may_be_error() || !self.as_outcome().is_empty()
+    }
+
+    fn names_server(&self) -> bool {
+        let servers = "node server replica host endpoint peer leader region addr address";
+        let words = words(self.column.key());
+        words.iter().any(|word| among(word, servers))
+    }
+
+    /// Returns whether the key has texts in some ends of a function, and in no read that succeeded.
+    fn may_be_error(&self) -> bool {
+        let column = self.column;
+        let has_texts = column.booleans() == 0 && column.times.count < column.count;
+        let is_omitted = self.words.iter().any(|(word, ..)| word.is_empty());
+        has_texts && is_omitted && self.varies && !self.is_in_success && !self.names_server()
+    }
+
+    /// Returns whether the values may be the names of objects or clients.
+    fn may_be_name(&self, entries: usize, has_locks: bool) -> bool {
+        let column = self.column;
+        // Only locks are worth checking with one operation each.
+        let repeats = has_locks || column.has_more_words || column.words.len() < column.count;
+        let is_name = column.is_plain()
+            && column.booleans() == 0
+            && !column.times.has_fractions
+            && !column.times.has_stamps;
+        let varies = column.words.len() > 1 || column.count < entries;
+        is_name && !self.names_server() && repeats && varies && 4 * column.count > entries
+    }
+
+    /// Returns whether the name or the words of the key suggest an outcome.
+    fn is_telling(&self) -> bool {
+        let column = self.column;
+        let is_code = words(column.key())
+            .iter()
+            .any(|word| among(word, "code rc errno status err error exit"));
+        column.booleans() == column.count
+            || is_code
+            || column.count_words(|word| meaning(word).is_some()) == column.count
+            || column
+                .count_words(|word| !word.starts_with(char::is_numeric) && meaning(word).is_some())
+                > 0
+    }
+
+    /// Returns the readings in which some words of this key mark failures.
+    fn as_outcome(&self) -> Vec<Reading> {
+        let column = self.column;
+        if !column.is_plain() || !(2..=FEW).contains(&self.words.len()) {
+            return Vec::new();
+        }
+        // Unknown words count, too, if one of them is in all reads that returned a value, and in more.
+        let mut returned = self.words.iter().filter(|(.., returned)| *returned);
+        let has_one_success = matches!(
+            (returned.next(), returned.next()),
+            (Some((_, 2.., _)), None)
+        );
+        if !(self.is_telling() || has_one_success && self.varies && !self.names_server()) {
+            return Vec::new();
+        }
+        // A read that returned a value succeeded. Without such a read, any one word may mean success.
+        let is_success = |(word, _, returned): &&(String, usize, bool)| {
+            *returned || meaning(word) == Some(Meaning::Ok)
+        };
+        let certain: Vec<&str> = self
+            .words
+            .iter()
+            .filter(is_success)
+            .map(|(word, ..)| word.as_str())
+            .collect();
+        let choices: Vec<Vec<&str>> = match certain.len() {
+            0 => self
+                .words
+                .iter()
+                .map(|(word, ..)| vec![word.as_str()])
+                .collect(),
+            count if count == self.words.len() => Vec::new(),
+            _ => vec![certain],
+        };
+        let readings = choices.into_iter().map(|successes| {
+            let reading =
+                Reading::new(Effect::Explains, "it is the outcome").field("outcome", &column.name);
+            self.words.iter().fold(reading, |reading, (word, ..)| {
+                match successes.contains(&word.as_str()) {
+                    true if word.is_empty() => reading,
+                    false if meaning(word) == Some(Meaning::Nil) => reading,
+                    true => reading.word("ok", word),
+                    false => reading.word("info", word),
+                }
+            })
+        });
+        readings.collect()
+    }
+}
+
+fn meaning(word: &str) -> Option<Meaning> {
+    usual_meaning(word)
+        .or(http_meaning(word))
+        .or(meaning_of_part(word))
+}

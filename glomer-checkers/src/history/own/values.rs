@@ -1,0 +1,292 @@
+//! Makes sure that the values of a log were found, and finds its word for no value.
+
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use super::doubt::{Doubt, Effect, Reading, option};
+use super::mapping::Mapping;
+use super::names::Field;
+use super::unread::Unread;
+use super::words::{
+    Meaning, is_blank, is_reader, is_write, meaning_of_part, needs_argument, some_of, text,
+    usual_meaning,
+};
+use crate::edn::Edn;
+use crate::history::entry::{KEY, Op, OpType, is_transaction};
+use crate::history::error::HistoryError;
+use crate::history::excerpt::Excerpt;
+use crate::history::order::Whole;
+use crate::history::origins::Origins;
+
+/// Returns the ends of the reads that succeeded.
+fn reads(operations: &[Whole]) -> impl Iterator<Item = &Op> {
+    let ends = operations
+        .iter()
+        .filter_map(|operation| operation.completion.as_ref());
+    ends.filter(|end| end.kind == OpType::Ok && is_reader(&end.f))
+}
+
+/// Returns the values that operations write.
+fn written(operations: &[Whole]) -> impl Iterator<Item = &Edn> {
+    operations
+        .iter()
+        .filter_map(|Whole { invocation, .. }| match invocation.f.as_str() {
+            "cas" => invocation.value.as_seq()?.last(),
+            f => needs_argument(f).then_some(&invocation.value),
+        })
+}
+
+/// Returns an error if the arguments or the results of a function are under a key that is not read.
+pub(super) fn require_values(
+    operations: &[Whole],
+    mapping: &Mapping<'_>,
+    unread: &[Unread<'_>],
+    origins: &Origins,
+) -> Result<(), HistoryError> {
+    let refuse = |op: &Op, what: &str, field: Field, likely: Vec<&Unread<'_>>| {
+        let name = field.name();
+        let advice = match likely.as_slice() {
+            [only] => option("field", &format!("{name}={}", only.column.name)),
+            _ => format!("--field {name}=KEY"),
+        };
+        let keys = match likely.len() {
+            0 | 1 => format!("the keys are {}", mapping.survey.keys()),
+            _ => format!(
+                "the keys that are not read are {}",
+                some_of(likely.iter().map(|key| &key.column.name))
+            ),
+        };
+        Err(origins.place(op.index).error(format!(
+            "{what}. Name the key that has it, `{advice}`: {keys}"
+        )))
+    };
+    let having = |f: &str| {
+        unread
+            .iter()
+            .filter(|key| key.functions.contains(f))
+            .collect::<Vec<_>>()
+    };
+
+    let writes = operations.iter().map(|operation| &operation.invocation);
+    let writes = writes.filter(|start| needs_argument(&start.f));
+    // Go omits a zero, so a function without values only counts if it has another key.
+    let has_any = writes.clone().any(|start| !start.value.is_nil());
+    let mut lacking = first_without(writes, |value| !value.is_nil()).into_iter();
+    if let Some(start) = lacking.find(|start| !has_any || !having(&start.f).is_empty()) {
+        return refuse(
+            start,
+            &format!("no `{}` has a value", start.f),
+            Field::Value,
+            having(&start.f),
+        );
+    }
+    let mut starts = operations.iter().map(|operation| &operation.invocation);
+    if let Some(cas) =
+        starts.find(|start| start.f == "cas" && !matches!(start.value.as_seq(), Some([_, _])))
+    {
+        return refuse(
+            cas,
+            "this `cas` has no expected value",
+            Field::Expected,
+            having("cas"),
+        );
+    }
+
+    let is_named = mapping.named.field(Field::Result).is_some();
+    for end in first_without(reads(operations), |value| !is_blank(value)) {
+        let may_be_result = |key: &&Unread<'_>| {
+            let is_written = |read: &Edn| {
+                let read = read.as_seq().and_then(<[Edn]>::first).unwrap_or(read);
+                written(operations)
+                    .any(|value| value == read || text(read).is_some() && text(value) == text(read))
+            };
+            let is_of_reads = key.functions.iter().all(|f| f.is_empty() || is_reader(f));
+            !key.of_reads.is_empty() && (is_of_reads || key.of_reads.iter().any(is_written))
+        };
+        let likely: Vec<&Unread<'_>> = unread.iter().filter(may_be_result).collect();
+        if !likely.is_empty() && !is_named || end.f == "generate" && end.value.is_nil() {
+            return refuse(
+                end,
+                &format!("no `{}` has a result", end.f),
+                Field::Result,
+                likely,
+            );
+        }
+    }
+
+    // A map around the value would differ from every written value.
+    let has_writes = operations
+        .iter()
+        .any(|operation| is_write(&operation.invocation.f));
+    let is_map = |value: &Edn| value.as_map().is_some();
+    let mut results = reads(operations)
+        .filter(|end| !is_blank(&end.value))
+        .peekable();
+    if let Some(&end) = results.peek()
+        && has_writes
+        && results.all(|end| is_map(&end.value))
+        && !written(operations).any(is_map)
+    {
+        let what = format!(
+            "reads return maps such as {}, and not a written value",
+            Excerpt(&end.value)
+        );
+        return refuse(end, &what, Field::Result, Vec::new());
+    }
+    Ok(())
+}
+
+/// Returns the first entry of each function none of whose values passes a test.
+fn first_without<'o>(
+    ops: impl Iterator<Item = &'o Op>,
+    test: impl Fn(&Edn) -> bool,
+) -> Vec<&'o Op> {
+    let mut functions: FxHashMap<&str, (&Op, bool)> = FxHashMap::default();
+    for op in ops {
+        functions.entry(&op.f).or_insert((op, false)).1 |= test(&op.value);
+    }
+    let mut firsts: Vec<&Op> = functions
+        .into_values()
+        .filter(|(_, passes)| !passes)
+        .map(|(op, _)| op)
+        .collect();
+    firsts.sort_by_key(|op| op.index);
+    firsts
+}
+
+/// Replaces the words for no value in results by null. Returns these words, and a doubt about a
+/// result that may be another such word.
+pub(super) fn find_nil(
+    operations: &mut [Whole],
+    mapping: &Mapping<'_>,
+    origins: &Origins,
+) -> (Vec<Edn>, Option<Doubt>) {
+    let named = mapping.named;
+    // Appends and sums return values that nobody wrote.
+    let computes = |operation: &Whole| {
+        let f = &operation.invocation.f;
+        ["append", "add", "generate"].contains(&f.as_str())
+            || f.starts_with("inc")
+            || f.starts_with("dec")
+    };
+    let may_guess = !operations.iter().any(computes);
+    let may_be_nil = |value: &Edn| match value {
+        Edn::String(word) => !word.contains(|c: char| c.is_ascii_digit()) && word.len() < 40,
+        value => matches!(value, Edn::Int(-1 | 0) | Edn::Bool(false)),
+    };
+    let mut unwritten: FxHashSet<&Edn> = reads(operations)
+        .map(|end| &end.value)
+        .filter(|value| may_be_nil(value))
+        .collect();
+    if !unwritten.is_empty() {
+        written(operations).for_each(|value| _ = unwritten.remove(value));
+    }
+    let is_usual = |value: &&&Edn| value.name().and_then(usual_meaning) == Some(Meaning::Nil);
+    let usual: Vec<Edn> = unwritten
+        .iter()
+        .filter(is_usual)
+        .map(|value| (*value).clone())
+        .collect();
+    let has_word = named.words.iter().any(|(word, _)| named.is_nil(word));
+    let unclear =
+        reads(operations).find(|end| unwritten.contains(&end.value) && !usual.contains(&end.value));
+    let doubt = unclear.filter(|_| may_guess).and_then(|end| {
+        let word = text(&end.value).filter(|word| !named.is_nil(word) && !named.is_nil("null"))?;
+        let mut readings =
+            vec![Reading::new(Effect::Relaxes, "it stands for no value").word("nil", &word)];
+        if meaning_of_part(&word) == Some(Meaning::Info) && mapping.has(Field::Result) {
+            readings = vec![Reading::new(Effect::Relaxes, "it is an error").word("info", &word)];
+        }
+        readings.push(
+            Reading::new(Effect::Chosen, "only null stands for no value").word("nil", "null"),
+        );
+        let (value, place) = (Excerpt(&end.value), origins.place(end.index));
+        Some(Doubt {
+            guess: format!("{value} in {place} counts as a value, although no operation wrote it"),
+            readings,
+            needs_warning: false,
+        })
+    });
+
+    let mut words: Vec<Edn> = Vec::new();
+    if usual.is_empty() && !has_word {
+        return (words, doubt);
+    }
+    let mut clear = |value: &mut Edn| {
+        if !value.is_nil()
+            && (usual.contains(value) || text(value).is_some_and(|word| named.is_nil(&word)))
+        {
+            let word = std::mem::take(value);
+            if !words.contains(&word) {
+                words.push(word);
+            }
+        }
+    };
+    for Whole {
+        invocation,
+        completion,
+        ..
+    } in operations
+    {
+        for op in completion.iter_mut().chain([invocation]) {
+            let is_txn = is_transaction(&op.value);
+            match (&mut op.value, op.f.as_str()) {
+                (Edn::Vector(pair), "cas") => pair.iter_mut().for_each(&mut clear),
+                (Edn::Vector(mops), _) if is_txn => {
+                    for mop in mops {
+                        if let Edn::Vector(parts) = mop {
+                            parts.iter_mut().skip(2).for_each(&mut clear);
+                        }
+                    }
+                }
+                (value, f) if is_reader(f) || is_write(f) => clear(value),
+                _ => {}
+            }
+        }
+    }
+    (words, doubt)
+}
+
+/// Decides whether the pairs that a log without keys writes are values, or `[key value]` as in
+/// Jepsen's histories. Returns a doubt if the log does not show it.
+pub(super) fn settle_pairs(operations: &mut [Whole], mapping: &Mapping<'_>) -> Option<Doubt> {
+    let is_pair = |value: &Edn| matches!(value.as_seq(), Some([_, _])) && !is_transaction(value);
+    let writes = || {
+        let starts = operations.iter().map(|operation| &operation.invocation);
+        starts.filter(|start| is_write(&start.f) && !start.value.is_nil())
+    };
+    if mapping.has(Field::Key)
+        || mapping.has_keys_in_values()
+        || !writes().any(|start| is_pair(&start.value))
+    {
+        return None;
+    }
+    if mapping.named.field(Field::Key).is_some() || !writes().all(|start| is_pair(&start.value)) {
+        for Whole {
+            invocation,
+            completion,
+            ..
+        } in operations
+        {
+            for op in completion.iter_mut().chain([invocation]) {
+                op.extra.push((KEY.to_owned(), Edn::Nil));
+            }
+        }
+        return None;
+    }
+    let shows_key =
+        |Whole { invocation, .. }: &Whole| match (invocation.f.as_str(), invocation.value.as_seq())
+        {
+            ("read" | "get", Some([_, Edn::Nil])) => true,
+            ("cas", Some([key, change])) => !is_pair(key) && is_pair(change),
+            _ => false,
+        };
+    let name = &mapping.column(Field::Value)?.name;
+    (!operations.iter().any(shows_key)).then(|| Doubt {
+        guess: format!("each pair in `{name}` counts as a key and its value"),
+        readings: vec![
+            Reading::new(Effect::Chosen, "that is right").field("key", name),
+            Reading::new(Effect::Changes, "one register holds the pairs").field("key", ""),
+        ],
+        needs_warning: true,
+    })
+}

@@ -1,0 +1,261 @@
+//! A history from a file, with what the reader understood and what it had to guess.
+
+use rustc_hash::FxHashSet;
+
+use super::collect::Collected;
+use super::entry::{KEY, OpType};
+use super::error::HistoryError;
+use super::order::CLIENT;
+use super::origins::{Origins, Style};
+use super::own::{self, Doubt, Named, Survey};
+use super::recorded::History;
+use super::source::{LeftOut, Source};
+use crate::edn::Edn;
+use crate::verdict::Validity;
+
+/// A history from a file.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Recording {
+    /// The history.
+    pub history: History,
+    /// What the reader assumed, in sentences.
+    pub warnings: Vec<String>,
+    notation: Notation,
+    origins: Origins,
+    is_cut: bool,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+enum Notation {
+    /// The file has no entries.
+    #[default]
+    None,
+    /// The notation of the tool with this name.
+    Tool(&'static str),
+    Own(Box<OwnLog>),
+}
+
+/// What the reader understood of somebody's own log.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct OwnLog {
+    mapping: Vec<String>,
+    has_clients: bool,
+    has_unit: bool,
+    nil_words: Vec<Edn>,
+    doubts: Vec<Doubt>,
+    named: Named,
+    /// The text of the file, to read it in other ways. Empty without doubts.
+    text: String,
+}
+
+impl Recording {
+    pub(super) fn of_tool(tool: &'static str, (ops, origins, warnings): Collected) -> Recording {
+        Recording {
+            history: History(ops),
+            warnings,
+            notation: Notation::Tool(tool),
+            origins,
+            is_cut: false,
+        }
+    }
+
+    pub(super) fn of_log(
+        source: &Source<'_>,
+        survey: &Survey,
+        named: &Named,
+    ) -> Result<Recording, HistoryError> {
+        let log = own::read(source, survey, named)?;
+        let text = if log.doubts.is_empty() {
+            ""
+        } else {
+            source.original()
+        };
+        Ok(Recording {
+            history: History(log.ops),
+            warnings: log.warnings,
+            notation: Notation::Own(Box::new(OwnLog {
+                mapping: log.mapping,
+                has_clients: log.has_clients,
+                has_unit: log.has_unit,
+                nil_words: log.nil_words,
+                doubts: log.doubts,
+                named: named.clone(),
+                text: text.to_owned(),
+            })),
+            origins: log.origins,
+            is_cut: false,
+        })
+    }
+
+    /// Adds warnings about the lines without an entry.
+    pub(super) fn leave_out(&mut self, lines: &LeftOut) {
+        if let Some(first) = lines.texts.first() {
+            self.warnings.push(match lines.texts.len() {
+                1 => format!("left out line {first}, which is not JSON"),
+                count => {
+                    format!("left out {count} lines that are not JSON; the first is line {first}")
+                }
+            });
+        }
+        if let Some(line) = lines.cut {
+            self.is_cut = true;
+            self.warnings
+                .push(format!("left out line {line}, the last one, which is cut"));
+        }
+    }
+
+    fn own(&self) -> Option<&OwnLog> {
+        match &self.notation {
+            Notation::Own(log) => Some(log),
+            Notation::None | Notation::Tool(_) => None,
+        }
+    }
+
+    /// Returns whether the file has a notation of its own, and not that of Jepsen or etcd.
+    pub fn is_own_log(&self) -> bool {
+        self.own().is_some()
+    }
+
+    /// Returns whether the reader left out a last line that was cut.
+    pub fn is_cut(&self) -> bool {
+        self.is_cut
+    }
+
+    /// Returns what the reader understood, in a few lines: which key is which field, how many
+    /// operations have each outcome and by which words, and which keys it did not read.
+    pub fn mapping(&self) -> Vec<String> {
+        let tool = match &self.notation {
+            Notation::None => return Vec::new(),
+            Notation::Own(log) => return log.mapping.clone(),
+            Notation::Tool(tool) => tool,
+        };
+        let count = |kind| {
+            self.history
+                .client_ops()
+                .filter(|op| op.kind == kind)
+                .count()
+        };
+        let [starts, ok, failed, info] =
+            [OpType::Invoke, OpType::Ok, OpType::Fail, OpType::Info].map(count);
+        let unknown = info + starts.saturating_sub(ok + failed + info);
+        let mut lines = vec![
+            format!("fields: those of {tool}"),
+            format!("outcomes: {ok} ok, {failed} failed, {unknown} unknown"),
+        ];
+        let extra = self.history.client_ops().flat_map(|op| &op.extra);
+        let others: FxHashSet<&str> = extra.map(|(name, _)| name.as_str()).collect();
+        let mut others: Vec<&str> = others
+            .into_iter()
+            .filter(|name| ![KEY, CLIENT].contains(name))
+            .collect();
+        others.sort_unstable();
+        if !others.is_empty() {
+            lines.push(format!("other keys: {}", own::some_of(others)));
+        }
+        lines
+    }
+
+    /// Rewrites a reason or a warning of a checker in the terms of the file: its lines, the names of
+    /// its clients, and its own times.
+    pub fn cite(&self, text: &str) -> String {
+        self.origins.cite(&self.history.0, self.style(false), text)
+    }
+
+    /// Rewrites a text like [`cite`](Self::cite), but keeps the numbers of its operations.
+    pub fn annotate(&self, text: &str) -> String {
+        self.origins.cite(&self.history.0, self.style(true), text)
+    }
+
+    fn style(&self, keeps_numbers: bool) -> Style {
+        let role = match self.own() {
+            Some(log) => log.has_clients.then_some("client"),
+            None => Some("process"),
+        };
+        Style {
+            role,
+            keeps_numbers,
+        }
+    }
+
+    /// Returns whether the reader took this value for the log's word for no value.
+    pub fn means_no_value(&self, value: &Edn) -> bool {
+        self.own().is_some_and(|log| log.nil_words.contains(value))
+    }
+
+    /// Returns the history with times that a picture can show. If the file has no times, or does not
+    /// show their unit, also returns a sentence that says what the times stand for.
+    pub fn into_timed_history(self) -> (History, Option<String>) {
+        const MILLISECOND: i64 = 1_000_000;
+        let has_unit = self.own().is_none_or(|log| log.has_unit);
+        let mut history = self.history;
+        let times = || history.0.iter().map(|op| op.time);
+        let (first, last) = (times().min().unwrap_or(0), times().max().unwrap_or(0));
+        if first == last {
+            let ops = history.0.iter_mut().zip(0..);
+            ops.for_each(|(op, position)| op.time = position * MILLISECOND);
+            let note = "The file has no times, so the time line has 1 ms for each start and end.";
+            return (history, Some(note.to_owned()));
+        }
+        let span = last.saturating_sub(first);
+        // Without a unit, whole numbers count as nanoseconds, which are too short to see.
+        let is_short = span < MILLISECOND;
+        if first > span || first < 0 {
+            let ops = history.0.iter_mut();
+            ops.for_each(|op| op.time = op.time.saturating_sub(first));
+        }
+        if is_short && !has_unit {
+            history.0.iter_mut().for_each(|op| op.time *= MILLISECOND);
+        }
+        let note = "The file does not show the unit of its times, so the unit of the time line is a guess.";
+        (history, (!has_unit).then(|| note.to_owned()))
+    }
+
+    /// Confirms that a verdict does not depend on a guess of the reader, such as the meaning of an
+    /// unknown outcome. `check` judges the history that each other reading of the file gives.
+    ///
+    /// ```
+    /// use glomer_checkers::history::{History, Reader};
+    /// use glomer_checkers::objects::{Expected, Object};
+    ///
+    /// let recording = Reader::new().read(r#"
+    ///     {"op": "put", "value": 1, "status": "ok", "start": 0, "end": 1}
+    ///     {"op": "put", "value": 2, "status": "shed", "start": 2, "end": 3}
+    ///     {"op": "get", "value": 1, "status": "ok", "start": 4, "end": 5}"#)?;
+    /// let registers = Object::named("lin-kv")?;
+    /// let check = |history: &History| registers.check(history, &Expected::default()).validity();
+    /// let error = recording.confirm(check(&recording.history), check).unwrap_err();
+    /// assert!(error.contains("`--word info=shed`"));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    ///
+    /// # Errors
+    /// Returns an error if another reading has another verdict. The message names the guess, and the
+    /// options that settle it.
+    pub fn confirm(
+        &self,
+        validity: Validity,
+        check: impl Fn(&History) -> Validity,
+    ) -> Result<(), String> {
+        let Some(log) = self.own().filter(|_| validity != Validity::Unknown) else {
+            return Ok(());
+        };
+        let is_invalid = validity == Validity::False;
+        let trials = own::trials(&log.doubts, is_invalid);
+        if trials.is_empty() {
+            return Ok(());
+        }
+        let source = Source::of(&log.text);
+        let survey = Survey::of(&source).map_err(|error| error.to_string())?;
+        for trial in trials {
+            // A reading that the file contradicts is not a possible one.
+            let Ok(other) = own::read(&source, &survey, &trial.applied_to(&log.named)?) else {
+                continue;
+            };
+            if (check(&History(other.ops)) == Validity::False) != is_invalid {
+                return Err(trial.to_string());
+            }
+        }
+        Ok(())
+    }
+}

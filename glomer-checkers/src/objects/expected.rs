@@ -1,0 +1,48 @@
+//! What the user expects of a history, beyond its object.
+
+use crate::checker::{Bank, ConsistencyModel};
+use crate::edn::Edn;
+
+/// Requirements that differ between histories of the same object.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Expected {
+    /// The consistency models for transactions and registers. All of them must hold. Default: strict
+    /// serializability, which for registers is linearizability.
+    pub consistency_models: Vec<ConsistencyModel>,
+    /// The checker for banks. Default: the total of most reads, and no negative balances.
+    pub bank: Bank,
+    /// The value of each register at the start. Default: null.
+    pub initial_value: Edn,
+    /// Whether each register may begin with any value, as in a store that was not empty. Default:
+    /// `false`.
+    pub unknown_initial_values: bool,
+}
+
+impl Default for Expected {
+    fn default() -> Expected {
+        Expected {
+            consistency_models: vec![ConsistencyModel::STRICT_SERIALIZABLE],
+            bank: Bank::new(),
+            initial_value: Edn::Nil,
+            unknown_initial_values: false,
+        }
+    }
+}
+
+impl Expected {
+    /// Returns whether the models need each single operation to take effect between its start and end.
+    pub(super) fn needs_linearizability(&self) -> bool {
+        let mut names = self.consistency_models.iter().map(|model| model.name());
+        self.consistency_models.is_empty()
+            || names.any(|name| ["linearizable", "strict-serializable"].contains(&name))
+    }
+
+    /// Returns the models of the object `long-fork`. Long forks are possible under weaker ones.
+    pub(super) fn long_fork_models(&self) -> Vec<ConsistencyModel> {
+        match self.consistency_models.as_slice() {
+            [ConsistencyModel::STRICT_SERIALIZABLE] => vec![ConsistencyModel::SNAPSHOT_ISOLATION],
+            models => models.to_vec(),
+        }
+    }
+}

@@ -1,0 +1,76 @@
+//! Checks one set, counter or queue for each key of a history.
+
+use std::collections::BTreeMap;
+
+use rustc_hash::FxHashMap;
+
+use crate::edn::Edn;
+use crate::history::{History, Op, OpType};
+use crate::verdict::{Validity, Verdict, merge_validity};
+
+/// Returns whether each function names keys. If only some do, such as the enqueues of messages with
+/// keys, the others concern the whole object.
+pub(super) fn has_keys(history: &History) -> bool {
+    let mut functions: FxHashMap<&str, bool> = FxHashMap::default();
+    for op in history.client_ops().filter(|op| op.kind == OpType::Invoke) {
+        *functions.entry(&op.f).or_default() |= op.key().is_some();
+    }
+    !functions.is_empty() && functions.into_values().all(|has_key| has_key)
+}
+
+/// Checks the operations of each key by themselves. With several keys, the figures have the layout of
+/// Jepsen's independent checker.
+pub(super) fn each_key(history: &History, check: impl Fn(&History) -> Verdict) -> Verdict {
+    if !has_keys(history) {
+        return check(history);
+    }
+    let mut objects: BTreeMap<&Edn, Vec<&Op>> = BTreeMap::new();
+    for (start, end) in history.pairs() {
+        let key = start.key().unwrap_or(&Edn::Nil);
+        objects
+            .entry(key)
+            .or_default()
+            .extend([start].into_iter().chain(end));
+    }
+    if objects.len() == 1 {
+        return check(history);
+    }
+    let verdicts = objects.into_iter().map(|(key, mut ops)| {
+        ops.sort_by_key(|op| op.index);
+        (key, check(&History(ops.into_iter().cloned().collect())))
+    });
+    let mut verdicts: Vec<(&Edn, Verdict)> = verdicts.collect();
+    let validity = merge_validity(verdicts.iter().map(|(_, verdict)| verdict.validity()));
+    let results = verdicts
+        .iter()
+        .map(|(key, verdict)| ((*key).clone(), verdict.to_edn(history)));
+    let failures = verdicts
+        .iter()
+        .filter(|(_, verdict)| verdict.validity() == Validity::False);
+    let error = verdicts
+        .iter()
+        .find_map(|(key, verdict)| Some(format!("at key {key}, {}", verdict.error()?)));
+    let mut merged = match error.filter(|_| validity == Validity::Unknown) {
+        Some(error) => Verdict::unknown(error),
+        None => Verdict::new(validity),
+    }
+    .figure("results", Edn::Map(results.collect()))
+    .figure(
+        "failures",
+        Edn::vector(failures.map(|(key, _)| (*key).clone())),
+    );
+    verdicts.sort_by_key(|(_, verdict)| std::cmp::Reverse(verdict.validity()));
+    for (key, verdict) in &verdicts {
+        for reason in verdict
+            .reasons()
+            .iter()
+            .filter(|_| verdict.validity() != Validity::True)
+        {
+            merged = merged.because(reason.clone().at_key(key));
+        }
+        for warning in verdict.warnings() {
+            merged = merged.warn(format!("at key {key}, {warning}"));
+        }
+    }
+    merged
+}

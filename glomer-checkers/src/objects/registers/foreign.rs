@@ -1,0 +1,118 @@
+//! Checks the registers in a history of another tool, whose store may differ from Maelstrom's.
+
+use rustc_hash::FxHashSet;
+
+use super::check::registers_from;
+use super::model::{Registers, unknown};
+use super::operation::{Function, KeyedOp as Op, KeyedOutput};
+use super::texts::with_texts_as_written;
+use crate::checker::{ConsistencyModel, sequentially_consistent};
+use crate::edn::Edn;
+use crate::history::typed::TypedHistory;
+use crate::objects::expected::Expected;
+use crate::verdict::{Validity, Verdict};
+
+/// Checks that the registers satisfy the expected models.
+///
+/// Linearizable registers satisfy every model, and sequentially consistent ones every model without
+/// real time. Beyond that, the verdict for another model is unknown.
+pub(in crate::objects) fn foreign_registers(
+    history: &TypedHistory<Op, KeyedOutput>,
+    expected: &Expected,
+) -> Verdict {
+    let initial = match expected.unknown_initial_values {
+        true => unknown(),
+        false => expected.initial_value.clone(),
+    };
+    let linearizable = linearizable_registers(history, &initial);
+    let models = &expected.consistency_models;
+    if linearizable.validity() == Validity::True || expected.needs_linearizability() {
+        return linearizable;
+    }
+    let converted = with_texts_as_written(history, &initial);
+    let history = converted.as_ref().map_or(history, |(history, _)| history);
+    let verdict = sequentially_consistent(history, &Registers::sequential(history, &initial));
+    let undecided: Option<&ConsistencyModel> = match verdict.validity() {
+        Validity::True => models
+            .iter()
+            .find(|model| model.without_real_time().is_some()),
+        _ if models.iter().any(|model| model.name() == "sequential") => None,
+        _ => models.first(),
+    };
+    match undecided {
+        None => converted
+            .into_iter()
+            .fold(verdict, |verdict, (_, warning)| verdict.warn(warning)),
+        Some(model) => Verdict::unknown(format!(
+            "the registers are not linearizable, and `{model}` cannot be checked for registers: use \
+             `--consistency-models linearizable` or `--consistency-models sequential`"
+        )),
+    }
+}
+
+/// Returns whether a read returned a value that no operation wrote to its register or computed.
+pub(in crate::objects) fn has_unwritten_reads(history: &TypedHistory<Op, KeyedOutput>) -> bool {
+    let mut functions = history.iter().map(|operation| &operation.op.f);
+    let converted = with_texts_as_written(history, &Edn::Nil);
+    let history = converted.as_ref().map_or(history, |(history, _)| history);
+    !functions.any(|f| matches!(f, Function::Append(_) | Function::Add(_)))
+        && unwritten(history).any(|value| value.name() != Some(""))
+}
+
+/// Checks that each key is linearizable. `initial` is the first value of each register.
+///
+/// If the history is invalid, this function looks for two causes that are no mistake of the system:
+/// reads may return numbers as texts, and registers may begin with another value. Then the reason names
+/// the option for that value. The verdict is unknown if registers often begin so, such as with 0.
+fn linearizable_registers(history: &TypedHistory<Op, KeyedOutput>, initial: &Edn) -> Verdict {
+    let verdict = registers_from(history, initial, "");
+    if verdict.validity() != Validity::False {
+        return verdict;
+    }
+    if let Some((converted, warning)) = with_texts_as_written(history, initial) {
+        return linearizable_registers(&converted, initial).warn(warning);
+    }
+    // A single read shows only that the value was there before all writes.
+    let explains = |value: &Edn| registers_from(history, value, "").validity() == Validity::True;
+    match unwritten(history)
+        .next()
+        .filter(|value| *initial != unknown() && explains(value))
+    {
+        Some(value) => {
+            let hint = format!(" If registers begin with it, add `--initial-value '{value}'`.");
+            let verdict = registers_from(history, initial, &hint);
+            match is_blank(&value) {
+                true => verdict.undecided(),
+                false => verdict,
+            }
+        }
+        None => verdict,
+    }
+}
+
+/// Returns whether a value is one that registers often begin with.
+fn is_blank(value: &Edn) -> bool {
+    match value {
+        Edn::Int(0) | Edn::Bool(false) => true,
+        Edn::Float(number) => *number == 0.0,
+        Edn::String(text) => ["", "0"].contains(&text.as_str()),
+        value => value.as_seq().is_some_and(<[Edn]>::is_empty),
+    }
+}
+
+/// Returns the values that reads returned although no operation wrote them.
+fn unwritten(history: &TypedHistory<Op, KeyedOutput>) -> impl Iterator<Item = Edn> {
+    let mut written = FxHashSet::default();
+    for operation in history {
+        if let Function::Write(value) | Function::Cas(_, value) = &operation.op.f {
+            written.insert((&operation.op.key, value));
+        }
+    }
+    history.iter().filter_map(move |operation| {
+        let read = &operation.output()?.value;
+        let is_read = matches!(operation.op.f, Function::Read | Function::Get);
+        let is_unwritten =
+            is_read && !read.is_nil() && !written.contains(&(&operation.op.key, read));
+        is_unwritten.then(|| read.clone())
+    })
+}

@@ -1,0 +1,625 @@
+//! Writes correct and wrong histories in many forms. No form may change a verdict.
+//!
+//! The reader may refuse a form. With the options that describe the form, it must give the verdict.
+
+use std::collections::BTreeMap;
+
+use glomer_checkers::history::{History, Reader};
+use glomer_checkers::objects::{Expected, Object, guess};
+use glomer_checkers::verdict::Validity;
+use serde_json::{Map, Value, json};
+
+/// Default number of seeds. `GLOMER_LOG_FORMS` sets another one.
+const SEEDS: u64 = 400;
+
+/// A linear congruential generator, so that a seed gives the same log in every version.
+struct Dice(u64);
+
+impl Dice {
+    fn new(seed: u64) -> Dice {
+        Dice(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15))
+    }
+
+    fn below(&mut self, limit: u64) -> u64 {
+        self.0 = self
+            .0
+            .wrapping_mul(6_364_136_223_846_793_005)
+            .wrapping_add(1);
+        (self.0 >> 33) % limit
+    }
+
+    fn pick<T: Copy>(&mut self, items: &[T]) -> T {
+        items[self.below(items.len() as u64) as usize]
+    }
+
+    /// Returns one of some words. The last word is unknown to the reader, and rarer than the others.
+    fn name(&mut self, words: &'static str) -> &'static str {
+        let words: Vec<&str> = words.split(' ').collect();
+        let known = words.len() - usize::from(self.below(2) > 0);
+        self.pick(&words[..known])
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Outcome {
+    Ok,
+    /// A `cas` found another value.
+    Declined,
+    Error,
+    NeverEnded,
+}
+
+#[derive(Clone, Debug)]
+struct Operation {
+    client: u64,
+    f: &'static str,
+    key: u64,
+    expected: u64,
+    /// The argument, or the result of a `get`.
+    value: Option<u64>,
+    outcome: Outcome,
+    /// In milliseconds.
+    start: u64,
+    end: u64,
+}
+
+/// Returns linearizable operations. A wrong history ends with a stale, a lost or an invented value.
+fn history(dice: &mut Dice, is_correct: bool) -> Vec<Operation> {
+    let mut store: BTreeMap<u64, u64> = BTreeMap::new();
+    let mut operations = Vec::new();
+    // In a long history, the first error comes late.
+    let (count, first_error) = dice.pick(&[(3, 0), (8, 0), (20, 0), (20, 0), (40, 0), (230, 205)]);
+    let mut clients = [0, 1, 2, 3];
+    for number in 0..count {
+        let (key, new, now) = (dice.below(3), 1000 + number, 100 + 10 * number);
+        let old = store.get(&key).copied();
+        let f = dice.pick(&["put", "put", "put", "get", "get", "get", "cas", "delete"]);
+        let expected = dice.pick(&[old.unwrap_or(7), 7]);
+        let outcome = match dice.below(12) {
+            0 | 1 if number >= first_error => Outcome::Error,
+            2 if number >= first_error => Outcome::NeverEnded,
+            _ if f == "cas" && old != Some(expected) => Outcome::Declined,
+            _ => Outcome::Ok,
+        };
+        if outcome == Outcome::Ok || dice.below(2) == 0 {
+            match f {
+                "put" => _ = store.insert(key, new),
+                "cas" if old == Some(expected) => _ = store.insert(key, new),
+                "delete" => _ = store.remove(&key),
+                _ => {}
+            }
+        }
+        let client = &mut clients[number as usize % 4];
+        operations.push(Operation {
+            client: *client,
+            f,
+            key,
+            expected,
+            value: match f {
+                "get" => old.filter(|_| outcome == Outcome::Ok),
+                "delete" => None,
+                _ => Some(new),
+            },
+            outcome,
+            start: now - 1 - dice.below(15),
+            end: now + 1 + dice.below(15),
+        });
+        if outcome == Outcome::NeverEnded {
+            *client += 4;
+        }
+    }
+    // No earlier operation with an unknown outcome has this key, so none explains the last read.
+    let wrong = dice.pick(&[Some(1), None, Some(999)]);
+    let last = if is_correct { Some(2) } else { wrong };
+    let ending = [
+        ("put", Some(1)),
+        ("get", Some(1)),
+        ("put", Some(2)),
+        ("get", last),
+    ];
+    for ((f, value), number) in ending.into_iter().zip(count + 5..) {
+        operations.push(Operation {
+            client: clients[number as usize % 4],
+            f,
+            key: 3,
+            expected: 0,
+            value,
+            outcome: Outcome::Ok,
+            start: 100 + 10 * number,
+            end: 105 + 10 * number,
+        });
+    }
+    operations
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Outcomes {
+    /// The key of an error, and its value in a success.
+    Error(&'static str, Option<&'static str>),
+    /// A key, and its JSON for a success and for an error.
+    Words(&'static str, &'static str, &'static str),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum NoValue {
+    Null,
+    Word(&'static str),
+    Error(&'static str),
+    FoundFalse,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Times {
+    Small,
+    NanosecondsFromASecond,
+    Seconds,
+    MillisecondsSince1970,
+    Stamps,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Entries {
+    Whole,
+    WithDuration,
+    StartsAndEnds,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Format {
+    Lines,
+    Array,
+    Table(char),
+}
+
+/// One way to write a log.
+#[derive(Debug)]
+struct Form {
+    client: &'static str,
+    f: &'static str,
+    key: &'static str,
+    value: &'static str,
+    result: &'static str,
+    start: &'static str,
+    end: &'static str,
+    put: &'static str,
+    get: &'static str,
+    /// The prefixes of the keys of requests and of replies.
+    nesting: (&'static str, &'static str),
+    has_texts: bool,
+    omits_null: bool,
+    has_other_keys: bool,
+    has_fault: bool,
+    outcomes: Outcomes,
+    /// The text of an error. `#` stands for a number.
+    error: &'static str,
+    no_value: NoValue,
+    times: Times,
+    /// The JSON of an end that never came.
+    never: &'static str,
+    entries: Entries,
+    format: Format,
+    order: &'static str,
+}
+
+type Entry = Vec<(String, Value)>;
+
+impl Form {
+    fn draw(dice: &mut Dice) -> Form {
+        let value = dice.name("value val Value data payload");
+        let times = dice.pick(&[
+            Times::Small,
+            Times::NanosecondsFromASecond,
+            Times::Seconds,
+            Times::MillisecondsSince1970,
+            Times::Stamps,
+        ]);
+        let (start, end) = match times {
+            Times::NanosecondsFromASecond => {
+                dice.pick(&[("call_ns", "return_ns"), ("start", "end")])
+            }
+            _ => dice.pick(&[
+                ("start", "end"),
+                ("Call", "Return"),
+                ("startedAt", "finishedAt"),
+                ("begin_time", "end_time"),
+                ("t0", "t1"),
+            ]),
+        };
+        let nesting = dice.pick(&[("", ""), ("", ""), ("input.", "output.")]);
+        let (put, get) = dice.pick(&[
+            ("put", "get"),
+            ("PUT", "GET"),
+            ("write", "read"),
+            ("Set", "Get"),
+            ("put", "get"),
+            ("store", "load"),
+        ]);
+        let never = match times {
+            Times::Stamps => dice.pick(&["null", "\"0001-01-01T00:00:00Z\""]),
+            _ => dice.pick(&["null", "-1", "0", "9223372036854775807", "\"Infinity\""]),
+        };
+        let other_result = dice.name("result output got");
+        Form {
+            client: dice.name("client worker_id ClientId thread actor"),
+            f: dice.name("op action method kind did"),
+            key: dice.name("key Key k item path"),
+            value,
+            result: match nesting.1 {
+                "" => dice.pick(&[value, other_result]),
+                _ => "value",
+            },
+            start,
+            end,
+            put,
+            get,
+            nesting,
+            has_texts: dice.below(2) == 0,
+            omits_null: dice.below(2) == 0,
+            has_other_keys: dice.below(3) == 0,
+            has_fault: dice.below(4) == 0,
+            outcomes: dice.pick(&[
+                Outcomes::Error("error", None),
+                Outcomes::Error("err", Some("")),
+                Outcomes::Error("err", Some("OK")),
+                Outcomes::Error("trouble", None),
+                Outcomes::Words("ok", "true", "false"),
+                Outcomes::Words("status", "200", "503"),
+                Outcomes::Words("status", "\"ok\"", "\"timeout\""),
+                Outcomes::Words("outcome", "\"success\"", "\"shed\""),
+                Outcomes::Words("status", "\"fine\"", "\"broken\""),
+                Outcomes::Words("acked", "true", "false"),
+                Outcomes::Words("rc", "0", "5"),
+                Outcomes::Words("mood", "\"sunny\"", "\"grim\""),
+            ]),
+            error: dice.pick(&["timeout", "connection # reset", "boom"]),
+            no_value: dice.pick(&[
+                NoValue::Null,
+                NoValue::Null,
+                NoValue::Null,
+                NoValue::Word("NotFound"),
+                NoValue::Word("<none>"),
+                NoValue::Error("key not found"),
+                NoValue::Error("ErrNoKey"),
+                NoValue::Error("vacant"),
+                NoValue::FoundFalse,
+            ]),
+            times,
+            never,
+            entries: dice.pick(&[
+                Entries::Whole,
+                Entries::Whole,
+                Entries::WithDuration,
+                Entries::StartsAndEnds,
+            ]),
+            format: dice.pick(&[
+                Format::Lines,
+                Format::Lines,
+                Format::Array,
+                Format::Table(','),
+                Format::Table(';'),
+            ]),
+            order: dice.pick(&["time", "client", "reverse", "random"]),
+        }
+    }
+
+    /// Returns whether the reader knows all names of fields and operations.
+    fn has_usual_names(&self) -> bool {
+        let names = [
+            self.client,
+            self.f,
+            self.key,
+            self.value,
+            self.result,
+            self.start,
+            self.put,
+        ];
+        let unusual = ["actor", "did", "path", "payload", "got", "t0", "store"];
+        !names.iter().any(|name| unusual.contains(name))
+    }
+
+    /// Returns the keys of errors and of the results of a `cas`.
+    fn keys(&self) -> (&'static str, &'static str) {
+        let error = match self.outcomes {
+            Outcomes::Error(key, _) => key,
+            Outcomes::Words(..) => "error",
+        };
+        match self.nesting.1.is_empty() && self.result == self.value {
+            true => (error, "result"),
+            false => (error, self.result),
+        }
+    }
+
+    fn time(&self, ms: u64) -> Value {
+        match self.times {
+            Times::Small => json!(ms),
+            Times::NanosecondsFromASecond => json!(1_200_000_000 + ms * 1_000_000),
+            Times::Seconds => json!(ms as f64 / 1000.0),
+            Times::MillisecondsSince1970 => json!(1_767_000_000_000 + ms),
+            Times::Stamps => json!(format!(
+                "2026-01-02T03:04:{:02}.{:03}Z",
+                ms / 1000,
+                ms % 1000
+            )),
+        }
+    }
+
+    fn shown(&self, value: Option<u64>) -> Value {
+        match self.has_texts {
+            true => json!(value.map(|value| format!("v{value}"))),
+            false => json!(value),
+        }
+    }
+
+    fn request(&self, operation: &Operation) -> Entry {
+        let f = match operation.f {
+            "put" => self.put,
+            "get" => self.get,
+            f => f,
+        };
+        let mut fields = vec![
+            (self.f, json!(f)),
+            (self.key, json!(format!("k{}", operation.key))),
+            (
+                self.value,
+                self.shown(operation.value.filter(|_| operation.f != "get")),
+            ),
+        ];
+        if operation.f == "cas" {
+            fields.push(("expected", self.shown(Some(operation.expected))));
+        }
+        within(self.nesting.0, fields)
+    }
+
+    fn reply(&self, operation: &Operation) -> Entry {
+        let is_error = matches!(operation.outcome, Outcome::Error | Outcome::NeverEnded);
+        let (error, swapped) = self.keys();
+        let mut fields = vec![match self.outcomes {
+            Outcomes::Error(key, _) if is_error => (
+                key,
+                json!(self.error.replace('#', &operation.start.to_string())),
+            ),
+            Outcomes::Error(key, success) => (key, json!(success)),
+            Outcomes::Words(key, _, word) if is_error => (key, word.parse().unwrap()),
+            Outcomes::Words(key, word, _) => (key, word.parse().unwrap()),
+        }];
+        match (operation.f, operation.value, self.no_value) {
+            _ if is_error => {}
+            ("cas", ..) => fields.push((swapped, json!(operation.outcome == Outcome::Ok))),
+            ("get", None, NoValue::Word(word)) => fields.push((self.result, json!(word))),
+            ("get", None, NoValue::Error(text)) => fields.push((error, json!(text))),
+            ("get", value, no_value) => {
+                fields.push((self.result, self.shown(value)));
+                fields.extend(
+                    (no_value == NoValue::FoundFalse).then_some(("found", json!(value.is_some()))),
+                );
+            }
+            _ => {}
+        }
+        within(self.nesting.1, fields)
+    }
+
+    /// Returns the entries of an operation, each with its time.
+    fn entries(&self, operation: &Operation) -> Vec<(u64, Entry)> {
+        let Operation {
+            start, end, client, ..
+        } = *operation;
+        let has_ended = operation.outcome != Outcome::NeverEnded;
+        let entry = |mut own: Vec<(&str, Value)>, parts: &[Entry]| {
+            own.push((
+                self.client,
+                if self.has_texts {
+                    json!(format!("c{client}"))
+                } else {
+                    json!(client)
+                },
+            ));
+            if self.has_other_keys {
+                own.extend([
+                    ("server", json!(format!("n{}", start % 3))),
+                    ("level", json!("INFO")),
+                ]);
+            }
+            [within("", own), parts.concat()].concat()
+        };
+        let parts = [self.request(operation), self.reply(operation)];
+        let second = match self.entries {
+            Entries::Whole if has_ended => (self.end, self.time(end)),
+            Entries::Whole => (self.end, self.never.parse().unwrap()),
+            Entries::WithDuration => ("duration_ms", json!(has_ended.then_some(end - start))),
+            Entries::StartsAndEnds => {
+                let half = |word: &str, time: u64, part: &[Entry]| {
+                    (
+                        time,
+                        entry(vec![("event", json!(word)), ("ts", self.time(time))], part),
+                    )
+                };
+                let ended = has_ended.then(|| half("return", end, &parts[1..]));
+                return [half("call", start, &parts[..1])]
+                    .into_iter()
+                    .chain(ended)
+                    .collect();
+            }
+        };
+        vec![(
+            start,
+            entry(vec![(self.start, self.time(start)), second], &parts),
+        )]
+    }
+
+    fn write(&self, operations: &[Operation], dice: &mut Dice) -> String {
+        let mut entries: Vec<(u64, Entry)> = Vec::new();
+        for operation in operations {
+            entries.extend(self.entries(operation).into_iter().map(|(time, entry)| {
+                let rank = match self.order {
+                    "time" => time,
+                    "client" => operation.client,
+                    "reverse" => u64::MAX - time,
+                    _ => dice.below(1 << 20),
+                };
+                (rank, entry)
+            }));
+        }
+        entries.sort_by_key(|(rank, _)| *rank);
+        let mut entries: Vec<Entry> = entries.into_iter().map(|(_, entry)| entry).collect();
+        if self.has_fault {
+            let fault = vec![("fault", json!("kill")), ("victim", json!("n2"))];
+            entries.insert(dice.below(entries.len() as u64) as usize, within("", fault));
+        }
+        let objects = || {
+            entries
+                .iter()
+                .map(|entry| self.object(entry))
+                .collect::<Vec<String>>()
+        };
+        match self.format {
+            Format::Lines => objects().join("\n"),
+            Format::Array => format!("[\n{}\n]", objects().join(",\n")),
+            Format::Table(separator) => table(&entries, separator),
+        }
+    }
+
+    fn object(&self, entry: &Entry) -> String {
+        let mut object = Value::Object(Map::new());
+        for (path, value) in entry
+            .iter()
+            .filter(|(_, value)| !self.omits_null || !value.is_null())
+        {
+            *path.split('.').fold(&mut object, |map, key| &mut map[key]) = value.clone();
+        }
+        object.to_string().replace("\"Infinity\"", "Infinity")
+    }
+
+    /// Returns a reader with the options that the author of the log would give.
+    fn reader(&self, log: &str) -> Reader {
+        let (request, reply) = self.nesting;
+        let mut fields = vec![
+            format!("process={}", self.client),
+            format!("f={request}{}", self.f),
+            format!("key={request}{}", self.key),
+            format!("value={request}{}", self.value),
+        ];
+        let mut words = vec![format!("put={}", self.put), format!("get={}", self.get)];
+        if !reply.is_empty() || self.result != self.value {
+            fields.push(format!("result={reply}{}", self.result));
+        }
+        match (self.entries, self.times) {
+            (Entries::StartsAndEnds, _) => {}
+            (Entries::Whole, _) => {
+                fields.extend([format!("start={}", self.start), format!("end={}", self.end)])
+            }
+            (_, Times::NanosecondsFromASecond) => fields.push(format!("start={}:ns", self.start)),
+            (_, Times::Seconds) => fields.push(format!("start={}:s", self.start)),
+            _ => fields.push(format!("start={}:ms", self.start)),
+        }
+        match self.outcomes {
+            Outcomes::Error(key, _) if log.contains(key) => {
+                fields.push(format!("error={reply}{key}"))
+            }
+            Outcomes::Error(..) => {}
+            Outcomes::Words(key, ok, info) => {
+                fields.push(format!("outcome={reply}{key}"));
+                words.extend(
+                    [format!("ok={ok}"), format!("info={info}")].map(|word| word.replace('"', "")),
+                );
+            }
+        }
+        words.push(format!("info={}", self.error));
+        if let NoValue::Word(word) | NoValue::Error(word) = self.no_value {
+            words.push(format!("nil={word}"));
+        }
+        let reader = fields
+            .iter()
+            .fold(Reader::new(), |reader, field| reader.field(field).unwrap());
+        words
+            .iter()
+            .fold(reader, |reader, word| reader.word(word).unwrap())
+    }
+}
+
+fn within(prefix: &str, fields: Vec<(&str, Value)>) -> Entry {
+    let fields = fields.into_iter();
+    fields
+        .map(|(key, value)| (format!("{prefix}{key}"), value))
+        .collect()
+}
+
+fn table(entries: &[Entry], separator: char) -> String {
+    let mut names: Vec<&str> = Vec::new();
+    for (name, _) in entries.iter().flatten() {
+        if !names.contains(&name.as_str()) {
+            names.push(name);
+        }
+    }
+    let separator = separator.to_string();
+    let mut text = names.join(&separator) + "\r\n";
+    for entry in entries {
+        let cells = names
+            .iter()
+            .map(|name| match entry.iter().rfind(|(key, _)| key == name) {
+                None | Some((_, Value::Null)) => String::new(),
+                Some((_, Value::String(text))) => text.clone(),
+                Some((_, value)) if separator == ";" => value.to_string().replace('.', ","),
+                Some((_, value)) => value.to_string(),
+            });
+        text += &(cells.collect::<Vec<String>>().join(&separator) + "\r\n");
+    }
+    text
+}
+
+/// Returns whether a log is valid, or the reason why it has no verdict.
+fn judge(reader: &Reader, log: &str) -> Result<bool, String> {
+    let recording = reader.read(log).map_err(|error| error.to_string())?;
+    let object = Object::named(guess(&recording.history).ok_or("no workload fits")?)?;
+    let check = |history: &History| object.check(history, &Expected::default()).validity();
+    let validity = check(&recording.history);
+    recording.confirm(validity, check)?;
+    match validity {
+        Validity::Unknown => Err("unknown".to_owned()),
+        validity => Ok(validity == Validity::True),
+    }
+}
+
+#[test]
+fn no_form_of_a_log_changes_its_verdict() {
+    let seeds = std::env::var("GLOMER_LOG_FORMS").map_or(SEEDS, |count| count.parse().unwrap());
+    let mut failures = Vec::new();
+    // The refused and all forms: first those with unusual names, then the others.
+    let mut counts = [(0, 0); 2];
+    for seed in 0..seeds {
+        let mut dice = Dice::new(seed);
+        let is_correct = seed % 2 == 0;
+        let operations = history(&mut dice, is_correct);
+        let form = Form::draw(&mut dice);
+        let log = form.write(&operations, &mut dice);
+        let (plain, described) = (judge(&Reader::new(), &log), judge(&form.reader(&log), &log));
+        let (refused, all) = &mut counts[usize::from(form.has_usual_names())];
+        (*refused, *all) = (*refused + u64::from(plain.is_err()), *all + 1);
+        if plain == Ok(!is_correct) || described != Ok(is_correct) {
+            failures.push((
+                log.len(),
+                format!("seed {seed}, correct: {is_correct}, without options: {plain:?}, with: {described:?}\n{form:?}\n{log}"),
+            ));
+        }
+    }
+    for ((refused, all), names) in counts.into_iter().zip(["unusual", "usual"]) {
+        println!("With {names} names, {refused} of {all} forms need options.");
+    }
+    failures.sort();
+    let shortest: Vec<&str> = failures
+        .iter()
+        .take(8)
+        .map(|(_, text)| text.as_str())
+        .collect();
+    assert!(
+        failures.is_empty(),
+        "{} forms failed:\n\n{}",
+        failures.len(),
+        shortest.join("\n\n")
+    );
+    // A reader that refuses everything would pass so far.
+    let (refused, all) = counts[1];
+    assert!(
+        2 * refused < all,
+        "{refused} of {all} usual forms were refused"
+    );
+}

@@ -1,0 +1,309 @@
+//! Chooses the checker of a history, and makes sure that its verdict does not depend on a guess.
+
+use std::io;
+use std::path::Path;
+
+use crate::checker::Availability;
+use crate::edn::Edn;
+use crate::history::{History, OpType, Reader, Recording};
+use crate::objects::{self, Expected, Object};
+use crate::outcome::verdicts::{Verdicts, check_history, with_verdict};
+use crate::verdict::{Reason, Validity, Verdict};
+use crate::workloads::{AnyWorkload, LinKv, Setting, Workload, Workloads};
+
+/// The user's requirements for a history.
+#[derive(Clone, Default)]
+pub(super) struct Requirements {
+    pub(super) expected: Expected,
+    pub(super) availability: Option<Availability>,
+    /// Whether the user gave the consistency models.
+    pub(super) has_models: bool,
+    /// Whether the user gave an initial value, perhaps null.
+    pub(super) has_initial_value: bool,
+    /// Whether the user gave an option for banks.
+    pub(super) has_bank: bool,
+    /// Whether the history is that of a run, whose verdict must stay the same.
+    pub(super) is_run: bool,
+}
+
+/// A workload of the command, or else an object. The name of either may be that of both.
+#[derive(Clone, Copy)]
+enum Subject<'a> {
+    Workload(&'a AnyWorkload),
+    Object(Object),
+    Both(&'a AnyWorkload, Object),
+}
+
+/// The checker of one file.
+#[derive(Clone)]
+pub(super) struct Checker<'a> {
+    subject: Subject<'a>,
+    requirements: Requirements,
+    is_own_log: bool,
+    ignored_options: Vec<String>,
+}
+
+impl<'a> Checker<'a> {
+    /// Returns the checker of the workload or object with this name.
+    ///
+    /// # Errors
+    /// If the name is unknown, or the checker cannot meet a requirement that would change the verdict.
+    pub(super) fn new(
+        name: &str,
+        mut requirements: Requirements,
+        recording: &Recording,
+        workloads: &'a Workloads,
+    ) -> Result<Checker<'a>, String> {
+        let subject = match (workloads.get(name), Object::named(name)) {
+            (Ok(workload), Ok(object)) => Subject::Both(workload, object),
+            (Ok(workload), Err(_)) => Subject::Workload(workload),
+            (Err(_), Ok(object)) => match workloads.get(object.name()) {
+                Ok(workload) => Subject::Both(workload, object),
+                Err(_) => Subject::Object(object),
+            },
+            (Err(error), Err(_)) => return Err(error),
+        };
+        if recording.means_no_value(&requirements.expected.initial_value) {
+            requirements.expected.initial_value = Edn::Nil;
+        }
+        let mut checker = Checker {
+            subject,
+            requirements,
+            is_own_log: recording.is_own_log(),
+            ignored_options: Vec::new(),
+        };
+        checker.ignored_options = checker.find_ignored_options(name)?;
+        Ok(checker)
+    }
+
+    fn object(&self) -> Option<Object> {
+        match self.subject {
+            Subject::Object(object) | Subject::Both(_, object) => Some(object),
+            Subject::Workload(_) => None,
+        }
+    }
+
+    /// Returns a warning for each option without an effect. Released scripts may pass such options.
+    fn find_ignored_options(&self, name: &str) -> Result<Vec<String>, String> {
+        let (given, object) = (&self.requirements, self.object());
+        let has = |test: fn(&Object) -> bool| object.as_ref().is_some_and(test);
+        if given.expected.unknown_initial_values && !has(Object::has_unknown_initial_values) {
+            return Err(format!(
+                "{name} cannot be checked with `--unknown-initial-values`: only lin-kv, \
+                 txn-rw-register and long-fork can"
+            ));
+        }
+        let initial = &given.expected.initial_value;
+        if has(|it| it.name().ends_with("-counter")) && !matches!(initial, Edn::Nil | Edn::Int(0)) {
+            return Err(format!(
+                "a counter begins with 0, so `--initial-value` does not apply: begin the history \
+                 with an `add` of {initial}"
+            ));
+        }
+        // A workload of another crate may use the models.
+        let may_have_models = has(Object::has_models) || object.is_none() && name != "echo";
+        let ignored = [
+            ("`--consistency-models`", given.has_models, may_have_models),
+            (
+                "`--initial-value`",
+                given.has_initial_value,
+                has(Object::has_initial_value),
+            ),
+            (
+                "an option for banks",
+                given.has_bank,
+                has(|it| it.name() == "bank"),
+            ),
+        ];
+        let ignored = ignored.into_iter();
+        let ignored = ignored.filter(|(_, is_given, is_used)| *is_given && !is_used);
+        Ok(ignored
+            .map(|(option, ..)| format!("{option} has no effect on {name}"))
+            .collect())
+    }
+
+    pub(super) fn ignored_options(&self) -> &[String] {
+        &self.ignored_options
+    }
+
+    /// Returns whether a history needs what only the checker of the object knows: keys, initial values,
+    /// and the habits of stores that are not nodes.
+    fn needs(&self, object: Object, history: &History) -> bool {
+        let given = &self.requirements;
+        let has_values = given.expected.unknown_initial_values
+            || object.has_initial_value() && !given.expected.initial_value.is_nil();
+        has_values
+            || match object.name() {
+                LinKv::NAME => given.has_models || !given.is_run,
+                _ => !given.is_run && object.has_keys(history),
+            }
+    }
+
+    /// Describes in one line what must hold.
+    pub(super) fn model(&self, history: &History) -> String {
+        let mut expected = self.requirements.expected.clone();
+        match self.subject {
+            Subject::Workload(workload) => workload.about().to_owned(),
+            Subject::Both(workload, object) if !self.needs(object, history) => {
+                if object.name() == LinKv::NAME {
+                    expected = Expected::default();
+                }
+                // A workload of another crate may have the name of an object.
+                match Workloads::default().get(workload.name()) {
+                    Ok(_) => object.model(history, &expected),
+                    Err(_) => workload.about().to_owned(),
+                }
+            }
+            Subject::Object(object) | Subject::Both(_, object) => object.model(history, &expected),
+        }
+    }
+
+    pub(super) fn check(&self, history: &History) -> Verdicts {
+        let Requirements {
+            expected,
+            availability,
+            ..
+        } = &self.requirements;
+        if history.client_ops().next().is_none() {
+            return with_verdict(objects::nothing(), history, None);
+        }
+        let of_object =
+            |object: Object| with_verdict(object.check(history, expected), history, *availability);
+        let mut checked = match self.subject {
+            Subject::Object(object) => of_object(object),
+            Subject::Both(_, object) if self.needs(object, history) => of_object(object),
+            Subject::Workload(workload) | Subject::Both(workload, _) => {
+                let mut setting = Setting::new(1);
+                setting.consistency_models = expected.consistency_models.clone();
+                // A history does not say which process sent its requests to which node.
+                setting.concurrency = 0;
+                check_history(workload, &setting, history, *availability)
+            }
+        };
+        if self.is_own_log {
+            checked.stats = stats_of_log(&checked.stats, history);
+        }
+        checked
+    }
+
+    /// Confirms that the verdict depends neither on a guess of the reader nor on the assumption that
+    /// the store was empty. Returns a hint if Jepsen's notation implies that assumption.
+    ///
+    /// # Errors
+    /// If the verdict depends on a guess. The message names the options that settle the guess.
+    pub(super) fn confirm(
+        &self,
+        recording: &Recording,
+        checked: &Verdicts,
+    ) -> Result<Option<String>, String> {
+        let (given, history) = (&self.requirements, &recording.history);
+        let validity = checked.workload.validity();
+        recording.confirm(validity, |other| self.check(other).workload.validity())?;
+        // The checker of transactions only warns of a value that nobody wrote.
+        let is_suspect = validity == Validity::False || !checked.workload.warnings().is_empty();
+        let has_unwritten_reads = is_suspect
+            && !given.is_run
+            && self
+                .object()
+                .is_some_and(|it| it.has_unwritten_reads(history));
+        if !has_unwritten_reads {
+            return Ok(None);
+        }
+        if validity == Validity::False && recording.is_cut() {
+            return Err(CUT_WRITE.to_owned());
+        }
+        if given.expected.unknown_initial_values
+            || given.has_initial_value && validity != Validity::True
+        {
+            return Ok(None);
+        }
+        let mut other = self.clone();
+        other.requirements.expected.unknown_initial_values = true;
+        let not_empty = |history: &History| other.check(history).workload.validity();
+        match (validity, not_empty(history)) {
+            (Validity::False, Validity::True) if !self.is_own_log => Ok(Some(format!(
+                "{UNWRITTEN}. If the store was not empty at the start, add {NOT_EMPTY}"
+            ))),
+            (Validity::False, Validity::True) => Err(format!(
+                "{GUESS}\n  {UNWRITTEN}. Add {NOT_EMPTY} if the store was not empty at the start, or \
+                 `--initial-value null` if it was."
+            )),
+            (Validity::True, Validity::False) => Err(format!(
+                "{GUESS}\n  {UNWRITTEN}. Add {NOT_EMPTY}, because the store was not empty at the start."
+            )),
+            // Only both guesses together may explain the history.
+            (Validity::False, Validity::False) => {
+                recording.confirm(validity, not_empty).map(|()| None)
+            }
+            _ => Ok(None),
+        }
+    }
+}
+
+const GUESS: &str = "no verdict, because it depends on a guess:";
+const UNWRITTEN: &str = "a read returned a value that no operation wrote";
+const NOT_EMPTY: &str = "`--unknown-initial-values` or `--initial-value VALUE`";
+const CUT_WRITE: &str = "no verdict, because the cut line may have written a value that a read returned. \
+    Complete the line, or delete it if it wrote nothing";
+
+/// Returns the verdict on the counts of somebody's own log. Unlike a workload, such a log does not
+/// promise that each function succeeds: its only `cas` may rightly fail.
+fn stats_of_log(stats: &Verdict, history: &History) -> Verdict {
+    let succeeded = || history.client_ops().filter(|op| op.kind == OpType::Ok);
+    let is_read = |f: &str| ["read", "get", "dequeue", "drain", "poll"].contains(&f);
+    let shows_nothing = succeeded().next().is_none()
+        || history.client_ops().any(|op| is_read(&op.f)) && !succeeded().any(|op| is_read(&op.f));
+    let mut verdict = Verdict::new(match shows_nothing {
+        true => Validity::Unknown,
+        false => Validity::True,
+    });
+    for (name, figure) in stats.figures() {
+        verdict = verdict.figure(name, figure.clone());
+    }
+    for reason in stats.reasons() {
+        verdict = match shows_nothing {
+            true => verdict.because(reason.clone()),
+            false => verdict.warn(reason.headline()),
+        };
+    }
+    let only_writes = || {
+        let mut functions = history.client_ops().map(|op| op.f.as_str());
+        functions.all(|f| ["write", "put", "set", "append", "delete", "del"].contains(&f))
+    };
+    match shows_nothing {
+        true if stats.reasons().is_empty() => {
+            verdict.because(Reason::new("no read or other result is in the log"))
+        }
+        false if only_writes() => {
+            verdict.warn("the log has no reads, so it shows nothing about the values")
+        }
+        _ => verdict,
+    }
+}
+
+/// Confirms the verdict that the checker of a workload gave to the history in a file, if that is
+/// somebody's own log. Only `glomer check` has the options for such logs.
+///
+/// # Errors
+/// If `glomer check` gives another verdict, or none.
+pub(in crate::command) fn confirm_log(
+    file: &Path,
+    name: &str,
+    validity: Validity,
+    workloads: &Workloads,
+) -> io::Result<()> {
+    let recording = Reader::new().open(file)?;
+    if !recording.is_own_log() {
+        return Ok(());
+    }
+    let checker = Checker::new(name, Requirements::default(), &recording, workloads);
+    let checker = checker.map_err(io::Error::other)?;
+    let checked = checker.check(&recording.history);
+    if checked.validity() == validity && checker.confirm(&recording, &checked).is_ok() {
+        return Ok(());
+    }
+    Err(io::Error::other(format!(
+        "{}: this log needs the reader of `glomer check`, whose option `--report DIR` writes the page",
+        file.display()
+    )))
+}

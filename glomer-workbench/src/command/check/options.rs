@@ -1,0 +1,162 @@
+//! The options of `glomer check`.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use clap::builder::{PossibleValue, PossibleValuesParser};
+use clap::parser::ValueSource;
+
+use crate::checker::{Availability, Bank, ConsistencyModel};
+use crate::command::layout::print_error;
+use crate::command::stored_options::CheckOptions;
+use crate::edn::Edn;
+use crate::history::Reader;
+use crate::objects::{Expected, Object};
+use crate::outcome::results::Ending;
+use crate::workloads::Workloads;
+
+/// The options of `glomer check`. Options with the same names in `glomer test` have the same
+/// meaning.
+#[derive(Clone, Debug, clap::Args)]
+#[command(after_help = Ending::EXIT_CODES)]
+pub struct Args {
+    /// Workload of the history. Default: the one that fits its operations
+    #[arg(short, long, value_name = "NAME")]
+    pub workload: Option<String>,
+
+    /// Fraction of operations that must succeed: a number from 0 to 1, or total
+    #[arg(long, value_name = "EXPECTED")]
+    pub availability: Option<Availability>,
+
+    /// Consistency models that transactions or registers must satisfy, separated by commas
+    #[arg(
+        long,
+        value_name = "MODELS",
+        value_delimiter = ',',
+        default_value = ConsistencyModel::STRICT_SERIALIZABLE.name()
+    )]
+    pub consistency_models: Vec<ConsistencyModel>,
+
+    /// Total of all accounts of a bank. Default: the total that most reads have
+    #[arg(long, value_name = "AMOUNT", allow_negative_numbers = true)]
+    pub total_amount: Option<i64>,
+
+    /// Allow balances below zero in a bank
+    #[arg(long)]
+    pub allow_negative_balances: bool,
+
+    /// Value of each register at the start. Default: none
+    #[arg(long, value_name = "VALUE", allow_negative_numbers = true)]
+    pub initial_value: Option<String>,
+
+    /// Let each register begin with any value, as in a store that was not empty
+    #[arg(long, conflicts_with = "initial_value")]
+    pub unknown_initial_values: bool,
+
+    /// Key of a field in the entries of the file, such as f=action or value=request.body
+    #[arg(long, value_name = "NAME=KEY")]
+    pub field: Vec<String>,
+
+    /// Word of the file for an operation or an outcome, such as read=GET or ok=200
+    #[arg(long, value_name = "NAME=WORD")]
+    pub word: Vec<String>,
+
+    /// Print the results as JSON, with all cases of each anomaly
+    #[arg(long)]
+    pub json: bool,
+
+    /// Write a page with the explanation and the operations of each client to this folder
+    #[arg(long, value_name = "DIR")]
+    pub report: Option<PathBuf>,
+
+    /// File with the history: operations in EDN, JSON or CSV, or a log of Jepsen, also compressed with
+    /// gzip. A folder with such a file works, too; - reads standard input
+    #[arg(value_name = "FILE")]
+    pub history: PathBuf,
+
+    /// Whether the user did not choose the consistency models.
+    #[arg(skip)]
+    pub(super) has_default_models: bool,
+}
+
+/// Limits the values of `--workload` to the names of these workloads, and of further objects that
+/// have a checker.
+pub(in crate::command) fn with_names(
+    command: clap::Command,
+    workloads: &Workloads,
+) -> clap::Command {
+    let own = workloads.iter();
+    let own = own.map(|workload| (workload.name(), workload.about()));
+    let others = Object::all().iter();
+    let others = others.map(|object| (object.name(), object.about()));
+    let others = others.filter(|(name, _)| workloads.get(name).is_err());
+    let names = own.chain(others).map(|(name, about)| {
+        let value = PossibleValue::new(name).help(about);
+        match Object::named(name) {
+            Ok(object) => value.aliases(object.other_names()),
+            Err(_) => value,
+        }
+    });
+    let names: Vec<PossibleValue> = names.collect();
+    command.mut_arg("workload", |arg| {
+        arg.value_parser(PossibleValuesParser::new(names))
+    })
+}
+
+impl Args {
+    /// Notes which options have their defaults. The options of a stored run replace only these.
+    pub(in crate::command) fn note_defaults(&mut self, matches: &clap::ArgMatches) {
+        let source = matches.value_source("consistency_models");
+        self.has_default_models = source == Some(ValueSource::DefaultValue);
+    }
+
+    /// Adds the options of the run in a folder that the user did not give, and prints them.
+    pub(super) fn with_options_of_run(mut self, dir: &Path) -> io::Result<Args> {
+        let mut stored = CheckOptions::of_folder(dir)?;
+        stored
+            .consistency_models
+            .take_if(|_| !self.has_default_models);
+        stored.availability.take_if(|_| self.availability.is_some());
+        let words = stored.to_args();
+        if !words.is_empty() {
+            let (words, file) = (words.join(" "), dir.join(stored.file));
+            print_error(&format!("Checking with {words}, from {}", file.display()));
+        }
+        if let Some(models) = stored.consistency_models {
+            self.consistency_models = models;
+        }
+        self.availability = self.availability.or(stored.availability);
+        Ok(self)
+    }
+
+    pub(super) fn expected(&self) -> Expected {
+        let mut bank = match self.total_amount {
+            Some(total) => Bank::new().total(total),
+            None => Bank::new(),
+        };
+        if self.allow_negative_balances {
+            bank = bank.with_negative_balances();
+        }
+        let mut expected = Expected::default();
+        expected
+            .consistency_models
+            .clone_from(&self.consistency_models);
+        expected.bank = bank;
+        expected.unknown_initial_values = self.unknown_initial_values;
+        if let Some(value) = &self.initial_value {
+            expected.initial_value = match Edn::parse(value) {
+                _ if value == "null" => Edn::Nil,
+                Ok(Edn::Symbol(_)) | Err(_) => value.as_str().into(),
+                Ok(value) => value,
+            };
+        }
+        expected
+    }
+
+    pub(super) fn reader(&self) -> Result<Reader, String> {
+        let mut fields = self.field.iter();
+        let reader = fields.try_fold(Reader::new(), |reader, field| reader.field(field));
+        let mut words = self.word.iter();
+        words.try_fold(reader?, |reader, word| reader.word(word))
+    }
+}

@@ -1,0 +1,135 @@
+//! Writes a checked history as a run without messages, with its page.
+
+use std::fs;
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
+
+use crate::drivers::node_errors::NodeErrors;
+use crate::engine::journal::Journal;
+use crate::faults::Faults;
+use crate::history::Recording;
+use crate::objects::Object;
+use crate::outcome::explanation::Explanation;
+use crate::outcome::results::{Ending, Results};
+use crate::outcome::verdicts::Verdicts;
+use crate::report::store::{self, RunDir};
+use crate::report::summary::RunSummary;
+use crate::report::{self, ReportInput, events, exports, stand_in};
+use crate::verdict::{Reason, Verdict, capital};
+
+/// The option in `run.json` that names the checked file. Only reports of `glomer check` have it.
+const CHECKED: &str = "checked file";
+
+/// Returns whether `glomer check` wrote this folder.
+pub(super) fn is_report(dir: &Path) -> bool {
+    let summary = RunSummary::open(dir).ok().flatten();
+    summary.is_some_and(|summary| summary.options.iter().any(|(name, _)| name == CHECKED))
+}
+
+/// Makes sure that a report overwrites nothing but an earlier report.
+///
+/// # Errors
+/// If `dir` is a file, or a folder with other files.
+pub(super) fn require_free(dir: &Path) -> io::Result<()> {
+    let is_empty = match fs::read_dir(dir) {
+        Err(error) if error.kind() == ErrorKind::NotFound => true,
+        files => files.map_err(store::named(dir))?.next().is_none(),
+    };
+    match is_empty || is_report(dir) {
+        true => Ok(()),
+        false => Err(io::Error::other(format!(
+            "{}: the folder has other files, which `--report` might overwrite. Name a new folder",
+            dir.display()
+        ))),
+    }
+}
+
+/// What the page of a checked file shows beside its history and verdicts.
+pub(super) struct Page<'a> {
+    pub(super) file: &'a Path,
+    pub(super) workload: &'a str,
+    /// What the command understood, in lines such as `model: linearizable`.
+    pub(super) mapping: &'a [String],
+    /// The warnings that are not those of the checkers.
+    pub(super) warnings: Vec<String>,
+}
+
+impl Page<'_> {
+    /// Writes the files of a run to `dir`, and returns the path of the page.
+    ///
+    /// # Errors
+    /// If a file cannot be written.
+    pub(super) fn write(
+        self,
+        dir: &Path,
+        recording: Recording,
+        checked: &Verdicts,
+    ) -> io::Result<PathBuf> {
+        let mut results = results(&recording, checked, self.warnings);
+        let lines = self.mapping.iter().filter_map(|line| line.split_once(": "));
+        let mut options = vec![(CHECKED.to_owned(), self.file.display().to_string())];
+        options.extend(lines.map(|(name, text)| (name.to_owned(), text.to_owned())));
+        let (history, note) = recording.into_timed_history();
+        results.warnings.extend(note);
+        results.update_map();
+        let (ending, journal) = (Ending::of(None, results.validity), Journal::default());
+        let workload = Object::named(self.workload).map_or(self.workload, |it| it.name());
+
+        store::make_dir(dir)?;
+        let run = RunDir::at(dir);
+        let summary = RunSummary {
+            options: options.clone(),
+            ..RunSummary::of_results(workload, &[], &history, &results)
+        };
+        summary.write(&run)?;
+        exports::write_results(&run, &results.map, ending)?;
+        exports::write_history(&run, &history)?;
+        events::write(dir, &journal, &[], &[], &run.logs())?;
+        let input = ReportInput {
+            workload: &stand_in::workload(workload, checked.workload.clone()),
+            options: &options,
+            seed: 0,
+            replay: "",
+            problem: None,
+            history: &history,
+            nemesis: &Faults::none(),
+            journal: &journal,
+            results: &results,
+            node_errors: &NodeErrors::default(),
+            unrepeatable: None,
+            ending,
+            logs: &[],
+            files: &exports::files_in(dir),
+        };
+        report::write(dir, &input)?;
+        Ok(dir.join("index.html"))
+    }
+}
+
+/// Returns the results, whose reasons cite the file and keep the numbers by which the page links
+/// operations.
+fn results(recording: &Recording, checked: &Verdicts, warnings: Vec<String>) -> Results {
+    let mut cited = Verdict::new(checked.validity());
+    for reason in Explanation::of_history(checked.by_importance()).reasons() {
+        let mut new = Reason::new(recording.annotate(reason.headline()));
+        for line in reason.lines() {
+            new = new.because(recording.annotate(&line), []);
+        }
+        cited = cited.because(new.citing(reason.operations().iter().copied()));
+    }
+    if let Some(error) = checked.workload.error() {
+        cited = cited.because(Reason::new(recording.annotate(error)));
+    }
+    let of_checkers = checked.warnings().map(|warning| recording.cite(warning));
+    let warnings = warnings.into_iter().chain(of_checkers);
+    Results {
+        validity: checked.validity(),
+        map: checked.to_edn(&recording.history),
+        checked: checked.clone(),
+        why: Explanation::of_history([("workload", &cited)]),
+        warnings: warnings.map(|warning| capital(&warning) + ".").collect(),
+        asked_nothing: false,
+        delivery: None,
+        messages_per_operation: None,
+    }
+}
