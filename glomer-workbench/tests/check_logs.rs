@@ -206,7 +206,9 @@ fn options_apply_or_say_that_they_do_not() {
     let skew = "{:type :invoke, :process 0, :value [[:r 1 nil] [:w 2 7]]}
         {:type :invoke, :process 1, :value [[:r 2 nil] [:w 1 7]]}
         {:type :ok, :process 0, :value [[:r 1 0] [:w 2 7]]}
-        {:type :ok, :process 1, :value [[:r 2 0] [:w 1 7]]}";
+        {:type :ok, :process 1, :value [[:r 2 0] [:w 1 7]]}
+        {:type :invoke, :process 0, :value [[:r 1 nil] [:r 2 nil]]}
+        {:type :ok, :process 0, :value [[:r 1 7] [:r 2 7]]}";
     expect(skew, "--initial-value 0", INVALID, "registers begin with 0");
     expect_advice(skew, "--unknown-initial-values", INVALID);
 
@@ -238,7 +240,11 @@ fn a_store_may_not_have_been_empty() {
         r#"get "key": "a", "value": 4"#,
         r#"get "key": "b", "value": 9"#,
     );
-    expect_advice(&log(&[a, b, a]), "--unknown-initial-values", VALID);
+    expect_advice(
+        &log(&[a, b, r#"put "key": "a", "value": 1"#]),
+        "--unknown-initial-values",
+        VALID,
+    );
     expect_advice(
         &log(&[a, b, r#"delete "key": "a""#]),
         "--initial-value null",

@@ -385,10 +385,10 @@ impl<'a> Outcomes<'a> {
             .collect()
     }
 
-    /// Returns the results that stand for no value.
+    /// Returns the words that stand for no value.
     pub(super) fn nil_words(&self) -> impl Iterator<Item = Edn> {
         let signals = self.signals.iter();
-        let signals = signals.filter(|it| it.is_result && it.endings[Ending::Nil as usize] > 0);
+        let signals = signals.filter(|it| it.endings[Ending::Nil as usize] > 0);
         signals.map(|signal| signal.word.as_str().into())
     }
 
