@@ -99,10 +99,10 @@ fn invocations_are_paired_with_their_completions() {
 fn errors_have_the_operation_and_the_cause() {
     for (text, expected) in [
         ("{:type :invoke", "line 1, column 1: never closed"),
-        ("7", "operation 0: expected an operation map, found 7"),
+        ("7", "line 1: expected an operation map, found 7"),
         (
             "{:process 0, :f :read}",
-            "operation 0: {:process 0, :f :read} has no :type",
+            "line 1: {:process 0, :f :read} has no :type",
         ),
         (
             "{:type :done, :process 0, :f :read}",
