@@ -55,7 +55,7 @@
 //! | --- | --- |
 //! | a request of a known type | Its handler runs and replies. `in_reply_to` is the `msg_id` of the request. |
 //! | a message without `msg_id` | Its handler runs. The runtime sends no reply. |
-//! | the reply to a pending rpc | Completes the rpc. An `error` body becomes `Err`. Any other type than `<type>_ok` becomes error 13. |
+//! | the reply to a pending rpc | Completes the rpc. An `error` body becomes `Err`. For other types than `<type>_ok`, see [`Message::REPLY_TYPES`]. |
 //! | any other reply: unknown, late or repeated | Ignored, and logged at level debug. |
 //! | an unknown type | Error 10 not-supported, with the type. |
 //! | a known type from a sender that `from = …` excludes | Error 10 not-supported, with the sender. |

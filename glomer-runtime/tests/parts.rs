@@ -117,6 +117,38 @@ fn a_generic_state_with_free_handlers_gets_a_warning() {
     assert!(warnings.contains("make it a `#[part]`"), "{warnings}");
 }
 
+mod renamed {
+    use glomer_runtime as glomer;
+
+    #[derive(Default)]
+    pub(super) struct Spelled;
+
+    #[glomer::handlers(crate = glomer)]
+    impl Spelled {
+        #[glomer::handler("by_path")]
+        fn by_path(&self) {}
+
+        #[cfg_attr(test, glomer::prelude::handler("enabled", reply = "value"))]
+        fn enabled(&self) -> u64 {
+            self.disabled()
+        }
+
+        #[cfg_attr(not(test), inline, handler("disabled", reply = "value"))]
+        fn disabled(&self) -> u64 {
+            7
+        }
+    }
+}
+
+#[test]
+fn the_attribute_of_a_method_may_have_a_path_or_a_condition() {
+    let node = &mut start::<renamed::Spelled>();
+    let mut reply = |kind| ask(node, "c1", json!({"type": kind}));
+    assert_eq!(reply("by_path")["type"], "by_path_ok");
+    assert_eq!(reply("enabled")["value"], 7);
+    assert_eq!(reply("disabled")["code"], Error::NOT_SUPPORTED);
+}
+
 // Generic methods.
 
 trait Schema {
@@ -321,6 +353,74 @@ fn a_reaction_that_panics_fails_the_request() {
     assert_eq!(reply["code"], Error::CRASH);
     let reply: Value = ask(&mut node, "c1", json!({"type": "total"}));
     assert_eq!(reply["total"], 13);
+}
+
+#[derive(Default, Parts)]
+struct Unlucky {
+    #[part(on_change = Self::stumble)]
+    counter: Counter,
+}
+
+#[handlers]
+impl Unlucky {
+    fn stumble(&mut self, _: &Context) {
+        panic!("unlucky");
+    }
+}
+
+#[derive(Default, Parts)]
+struct AtOnce(#[part] Unlucky);
+
+#[handler("init")]
+fn store_at_once(_: &mut AtOnce, cx: &Context) {
+    cx.disk().put("started", &true);
+}
+
+#[derive(Default, Parts)]
+struct InTask(#[part] Unlucky);
+
+#[handler("init")]
+async fn store_in_task(state: &Shared<InTask>, cx: &Context) {
+    state.with(|_| cx.disk().put("started", &true));
+}
+
+#[test]
+fn a_reaction_that_panics_after_init_does_not_undo_init() {
+    fn check<S: Default + 'static>() {
+        let mut node = start::<S>();
+        assert!(log(&mut node).contains("after `init` panicked"));
+        assert_eq!(
+            node.disk(|disk| disk.value("started").is_some()),
+            Some(true)
+        );
+    }
+    check::<AtOnce>();
+    check::<InTask>();
+}
+
+// Mistakes.
+
+#[derive(Default)]
+struct Unmarked;
+
+#[handler("idle")]
+fn idle(_: &Unmarked) {}
+
+#[test]
+fn a_node_without_a_part_names_the_attributes_that_add_it() {
+    let way_out = "write `#[part]` on it and `#[derive(Parts)]` on its struct";
+    let node = &mut start::<Unmarked>();
+    let mut text = |kind| ask(node, "n2", json!({"type": kind}))["text"].to_string();
+    for (kind, part) in [("reach", "Counter"), ("fetch", "Store")] {
+        let (text, hint) = (
+            text(kind),
+            format!("a field of the type `{part}`, {way_out}"),
+        );
+        assert!(text.contains(&hint), "{text}");
+    }
+    assert!(!text("reset").contains("#[part]"));
+    let error = Node::<(Counter,)>::new(0).unwrap_err().to_string();
+    assert!(error.contains(way_out), "{error}");
 }
 
 #[derive(Default, Parts)]

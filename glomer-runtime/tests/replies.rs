@@ -2,13 +2,14 @@
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
+use std::marker::PhantomData;
 
 use glomer_runtime::sim::{Cluster, Latency, ms, secs};
-use glomer_runtime::{Backoff, prelude::*};
-use serde::Serialize;
+use glomer_runtime::{Backoff, Node, prelude::*};
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::support::{ask, bodies, feed, start};
+use super::support::{ask, bodies, feed, log, start};
 
 #[derive(Default)]
 struct State {
@@ -148,6 +149,83 @@ fn a_reply_of_another_type_is_not_a_success() {
         assert_eq!((&reply["code"], &reply["text"]), (&json!(13), &json!(text)));
     }
     assert_eq!(relayed(json!({}))["code"], 13);
+}
+
+/// A request to another program, whose reply is an `R`.
+#[derive(Serialize)]
+struct Foreign<R, const LISTS: bool>(PhantomData<R>);
+
+impl<R: 'static, const LISTS: bool> Message for Foreign<R, LISTS> {
+    const TYPE: &'static str = "vote";
+    const REPLY_TYPES: &'static [&'static str] = if LISTS { &["yes", "vote_res"] } else { &[] };
+    type Reply = R;
+}
+
+#[derive(Debug, Deserialize)]
+struct Ballot {
+    granted: bool,
+}
+
+#[handler("canvass", reply = "granted")]
+async fn canvass(_: &Shared<State>, cx: &Context, with: String) -> Result<bool, Error> {
+    Ok(match &*with {
+        "list" => {
+            cx.rpc("n2", &Foreign::<(), true>(PhantomData)).await?;
+            true
+        }
+        "list and contents" => {
+            let vote = Foreign::<Ballot, true>(PhantomData);
+            cx.rpc("n2", vote).await?.granted
+        }
+        "contents" => {
+            let vote = Foreign::<Ballot, false>(PhantomData);
+            cx.rpc("n2", vote).await?.granted
+        }
+        "handler" => cx.rpc("n2", Canvass { with }).await?,
+        _ => {
+            cx.rpc("n2", Foreign::<(), false>(PhantomData)).await?;
+            true
+        }
+    })
+}
+
+/// Returns the reply to a client after this reply of another program.
+fn canvassed(node: &mut Node<State>, with: &str, mut reply: Value) -> Value {
+    let request = json!({"type": "canvass", "with": with});
+    reply["in_reply_to"] = ask(node, "c1", request)["msg_id"].take();
+    feed(node, "n2", reply).remove(0)
+}
+
+#[test]
+fn a_message_accepts_the_reply_types_that_it_lists_and_no_others() {
+    let node = &mut start::<State>();
+    let mut reply = |with, kind| canvassed(node, with, json!({"type": kind, "granted": true}));
+    for with in ["list", "list and contents"] {
+        for kind in ["yes", "vote_res", "vote_ok"] {
+            assert_eq!(reply(with, kind)["granted"], true, "{with}: {kind}");
+        }
+        let text = "reply to `vote`: its type is `no`, expected `yes`, `vote_res` or `error`";
+        assert_eq!(reply(with, "no")["text"], text);
+    }
+    assert_eq!(reply("handler", "vote_res")["code"], Error::CRASH);
+    assert_eq!(log(node), "");
+}
+
+#[test]
+fn without_a_list_another_reply_type_needs_contents_and_gets_one_warning() {
+    let node = &mut start::<State>();
+    let text = "reply to `vote`: its type is `vote_res`, expected `vote_ok` or `error`; if this \
+                type means success, list it in `Message::REPLY_TYPES`";
+    for with in ["contents", "nothing"] {
+        let reply = canvassed(node, with, json!({"type": "vote_res", "why": "full"}));
+        assert_eq!((&reply["code"], &reply["text"]), (&json!(13), &json!(text)));
+    }
+    assert_eq!(log(node), "");
+    for granted in [true, false] {
+        let reply = json!({"type": "vote_res", "granted": granted});
+        assert_eq!(canvassed(node, "contents", reply)["granted"], granted);
+    }
+    assert_eq!(log(node), format!("accepted a {text}\n"));
 }
 
 #[test]

@@ -311,6 +311,7 @@ fn documentation(
 
 fn message_impl(handler: &Handler, message: &Message) -> TokenStream {
     let wire_type = &handler.wire_type;
+    let reply_type = format!("{wire_type}_ok");
     let reply_field = handler.reply_field.as_ref().map(|field| {
         quote! {
             const REPLY_FIELD: __private::Option<&'static str> = __private::Some(#field);
@@ -338,6 +339,7 @@ fn message_impl(handler: &Handler, message: &Message) -> TokenStream {
     quote! {
         impl #generics __private::Message for #message {
             const TYPE: &'static str = #wire_type;
+            const REPLY_TYPES: &'static [&'static str] = &[#reply_type];
             #reply_field
             type Reply = #reply;
         }

@@ -29,8 +29,14 @@ pub(crate) fn warning(name: &Ident, wire_type: &str) -> Option<String> {
 
 /// Returns whether a name between these texts is a trait.
 fn is_trait(before: &str, after: &str) -> bool {
-    let is_part_of_name = after.starts_with(|c: char| c.is_alphanumeric() || c == '_');
-    let is_bound = before.ends_with(':') && after.starts_with('>');
+    let is_in_name = |c: char| c.is_alphanumeric() || c == '_';
+    let is_part_of_name = after.starts_with(is_in_name);
+    // A type before the colon, as in `T: Send`, begins with a capital. A field does not.
+    let is_bound = before.strip_suffix(':').is_some_and(|start| {
+        let name = start.rsplit(|c| !is_in_name(c)).next().unwrap_or_default();
+        let is_constant = after.starts_with(" =");
+        after.starts_with('>') || name.starts_with(char::is_uppercase) && !is_constant
+    });
     let has_path = before.ends_with("::");
     !is_part_of_name
         && !has_path
@@ -38,5 +44,7 @@ fn is_trait(before: &str, after: &str) -> bool {
             || before.ends_with('+')
             || before.ends_with("dyn")
             || after.starts_with(" +")
+            || before.ends_with("-> impl")
+            || before.ends_with(": impl")
             || before.ends_with("impl") && after.contains(" for "))
 }

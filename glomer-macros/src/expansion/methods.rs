@@ -20,6 +20,50 @@ struct Items {
     private: TokenStream,
     /// The rows of the table.
     rows: Vec<TokenStream>,
+    /// The types of the messages.
+    messages: Vec<TokenStream>,
+}
+
+/// The `#[handler]` or `#[every]` of a method.
+struct MethodAttribute {
+    kind: Attribute,
+    meta: Meta,
+    /// The condition of its `#[cfg_attr]`, which the compiler evaluates only after `#[handlers]`.
+    gate: Option<syn::Attribute>,
+}
+
+impl MethodAttribute {
+    /// Removes the first such attribute from those of a method, and returns it.
+    fn take(attributes: &mut Vec<syn::Attribute>, runtime: &TokenStream) -> Option<Self> {
+        for (at, attribute) in attributes.iter_mut().enumerate() {
+            if let Some(kind) = parse::ours(attribute.path(), Some(runtime)) {
+                let (meta, gate) = (attributes.remove(at).meta, None);
+                return Some(Self { kind, meta, gate });
+            }
+            if let Meta::List(list) = &mut attribute.meta
+                && list.path.is_ident("cfg_attr")
+                && let Some(found) = Self::take_conditional(&mut list.tokens, runtime)
+            {
+                return Some(found);
+            }
+        }
+        None
+    }
+
+    /// Like `take`, for the arguments of a `#[cfg_attr]`.
+    fn take_conditional(arguments: &mut TokenStream, runtime: &TokenStream) -> Option<Self> {
+        let mut parts = parse::split_at_commas(arguments.clone());
+        let (at, kind, meta) = parts.iter().enumerate().skip(1).find_map(|(at, part)| {
+            let meta: Meta = syn::parse2(part.clone()).ok()?;
+            Some((at, parse::ours(meta.path(), Some(runtime))?, meta))
+        })?;
+        let condition = &parts[0];
+        let gate = Some(syn::parse_quote!(#[cfg(#condition)]));
+        // The compiler warns of a `cfg_attr` without attributes.
+        parts[at] = quote!(allow(dead_code));
+        *arguments = quote!(#(#parts),*);
+        Some(Self { kind, meta, gate })
+    }
 }
 
 /// Expands `#[handlers(arguments)] item`.
@@ -61,10 +105,11 @@ pub(crate) fn handlers(arguments: TokenStream, item: TokenStream) -> TokenStream
         public,
         private,
         rows,
+        messages,
     } = items;
     // After a mistake, the type is still a part, so that its owners cause no further errors.
     let rows = if errors.is_empty() { &rows[..] } else { &[] };
-    let table = can_be_part.then(|| table(&owner, rows));
+    let table = can_be_part.then(|| table(&owner, rows, &messages));
     let (runtime, errors) = (&owner.runtime, errors.into_tokens());
     quote! {
         #block
@@ -99,30 +144,28 @@ impl Items {
     /// Adds an item of the `impl` if it has `#[handler]` or `#[every]`, and removes that attribute.
     fn add(&mut self, item: &mut ImplItem, owner: &Owner, errors: &mut Errors) {
         let ImplItem::Fn(method) = item else { return };
-        let mut attributes = method.attrs.iter().enumerate();
-        let Some((at, kind)) = attributes.find_map(|(at, it)| Some((at, parse::ours(it)?))) else {
+        let Some(attribute) = MethodAttribute::take(&mut method.attrs, &owner.runtime) else {
             return;
         };
-        let attribute = method.attrs.remove(at);
-        let arguments = match &attribute.meta {
+        let MethodAttribute { kind, meta, gate } = attribute;
+        let arguments = match &meta {
             Meta::List(list) => list.tokens.clone(),
             _ => TokenStream::new(),
         };
         let Some(mut function) = parse::function(kind, method.to_token_stream(), errors) else {
             return;
         };
-        function.position = attribute.path().span();
+        function.position = meta.path().span();
         match kind {
             Attribute::Handler => {
-                self.add_handler(&read::handler(
-                    arguments,
-                    &mut function,
-                    Some(owner),
-                    errors,
-                ));
+                let mut handler = read::handler(arguments, &mut function, Some(owner), errors);
+                handler.callee.gates.extend(gate);
+                self.add_handler(&handler);
             }
             Attribute::Every => {
-                if let Some(every) = read::every(arguments, &mut function, Some(owner), errors) {
+                if let Some(mut every) = read::every(arguments, &mut function, Some(owner), errors)
+                {
+                    every.callee.gates.extend(gate);
                     self.add_every(&every);
                 }
             }
@@ -147,6 +190,8 @@ impl Items {
             #(#gates)*
             const _: () = { #message_impl #other_impls };
         });
+        let wire_type = &handler.wire_type;
+        self.messages.push(quote!(#(#gates)* #wire_type));
         let fields = expand::handler_fields(handler, message);
         let check = expand::alias_check(&handler.reply);
         self.rows.push(quote! {
@@ -168,7 +213,7 @@ impl Items {
 }
 
 /// Generates the table of a type, and registers it unless the `impl` is generic.
-fn table(owner: &Owner, rows: &[TokenStream]) -> TokenStream {
+fn table(owner: &Owner, rows: &[TokenStream], messages: &[TokenStream]) -> TokenStream {
     let ty = &owner.ty;
     let mut generics = owner.generics.clone();
     for name in owner.generics.type_params().map(|it| &it.ident) {
@@ -181,7 +226,7 @@ fn table(owner: &Owner, rows: &[TokenStream]) -> TokenStream {
     } else {
         let name = types::named(ty).map(|(name, _)| name.to_string());
         let name = name.unwrap_or_default();
-        quote!(__private::GenericType(#name))
+        quote!(__private::GenericType { name: #name, messages: &[#(#messages),*] })
     };
     let submit = expand::submit(registration);
     quote! {

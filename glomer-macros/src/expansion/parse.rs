@@ -3,7 +3,7 @@
 use proc_macro2::{Group, Ident, Span, TokenStream, TokenTree};
 use quote::{ToTokens, TokenStreamExt};
 use syn::parse::{Parse, ParseStream};
-use syn::{GenericParam, Safety, Signature, Token, Visibility};
+use syn::{GenericParam, Path, Safety, Signature, Token, Visibility};
 
 use super::errors::Errors;
 
@@ -31,9 +31,9 @@ impl Arguments {
             positional: Vec::new(),
             named: Vec::new(),
         };
-        let tokens: Vec<TokenTree> = tokens.into_iter().collect();
-        for part in tokens.split(|token| is_punct(token, ',')) {
-            match part {
+        for part in split_at_commas(tokens) {
+            let part: Vec<TokenTree> = part.into_iter().collect();
+            match &part[..] {
                 [] => {}
                 [TokenTree::Ident(name), equals, value @ ..] if is_punct(equals, '=') => {
                     let value = value.iter().cloned().collect();
@@ -44,6 +44,13 @@ impl Arguments {
         }
         arguments
     }
+}
+
+/// Returns the tokens between the commas that are outside of brackets.
+pub(crate) fn split_at_commas(tokens: TokenStream) -> Vec<TokenStream> {
+    let tokens: Vec<TokenTree> = tokens.into_iter().collect();
+    let parts = tokens.split(|token| is_punct(token, ','));
+    parts.map(|part| part.iter().cloned().collect()).collect()
 }
 
 fn is_punct(token: &TokenTree, wanted: char) -> bool {
@@ -125,7 +132,7 @@ pub(crate) fn function(
     let mut function: Function = syn::parse2(item).map_err(|error| errors.push(error)).ok()?;
     for again in function
         .attrs
-        .extract_if(.., |attribute| ours(attribute).is_some())
+        .extract_if(.., |attribute| ours(attribute.path(), None).is_some())
     {
         errors.at(
             again,
@@ -166,11 +173,19 @@ pub(crate) fn function(
     Some(function)
 }
 
-/// Returns which attribute of this crate this is, judging by its name.
-pub(crate) fn ours(attribute: &syn::Attribute) -> Option<Attribute> {
-    let names = attribute.path().segments.iter();
-    let names: Vec<String> = names.map(|segment| segment.ident.to_string()).collect();
-    match names.join("::").trim_start_matches("glomer_runtime::") {
+/// Returns which attribute of this crate has this path. `runtime` is another path of the runtime.
+pub(crate) fn ours(path: &Path, runtime: Option<&TokenStream>) -> Option<Attribute> {
+    let text = |path: &dyn ToTokens| {
+        let text = path.to_token_stream().to_string().replace(' ', "");
+        text.trim_start_matches("::").to_owned()
+    };
+    let path = text(path);
+    let (module, name) = path.rsplit_once("::").unwrap_or(("", &path));
+    let module = module.trim_end_matches("::prelude");
+    if !matches!(module, "" | "glomer_runtime") && runtime.is_none_or(|it| text(it) != module) {
+        return None;
+    }
+    match name {
         "handler" => Some(Attribute::Handler),
         "every" => Some(Attribute::Every),
         _ => None,

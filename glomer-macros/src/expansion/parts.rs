@@ -39,7 +39,8 @@ pub(crate) fn parts(item: TokenStream) -> TokenStream {
     } else {
         let text = name.to_string();
         let bounds = quote!(where Self: 'static, #(#types: __private::Part),*);
-        (Some(bounds), quote!(__private::GenericType(#text)))
+        let generic = quote!(__private::GenericType { name: #text, messages: &[] });
+        (Some(bounds), generic)
     };
     let submit = expand::submit(registration);
     quote! {

@@ -18,6 +18,7 @@ const _: () = {
     use ::glomer_runtime::__private;
     impl __private::Message for Broadcast {
         const TYPE: &'static str = "broadcast";
+        const REPLY_TYPES: &'static [&'static str] = &["broadcast_ok"];
         type Reply = ();
     }
     const HANDLER: &__private::Handler<State> = &__private::Handler {

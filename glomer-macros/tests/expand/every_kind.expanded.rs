@@ -28,6 +28,7 @@ const _: () = {
     use ::glomer_runtime::__private;
     impl __private::Message for Read {
         const TYPE: &'static str = "read";
+        const REPLY_TYPES: &'static [&'static str] = &["read_ok"];
         const REPLY_FIELD: __private::Option<&'static str> = __private::Some("values");
         type Reply = Vec<u64>;
     }
@@ -73,6 +74,7 @@ const _: () = {
     use ::glomer_runtime::__private;
     impl<Body> __private::Message for Lookup<Body> {
         const TYPE: &'static str = "search";
+        const REPLY_TYPES: &'static [&'static str] = &["search_ok"];
         type Reply = <io::Result<Found> as __private::AnyResult>::Reply;
     }
     const HANDLER: &__private::Handler<State> = &__private::Handler {
@@ -133,6 +135,7 @@ const _: () = {
     use ::glomer_runtime::__private;
     impl __private::Message for Topology {
         const TYPE: &'static str = "topology";
+        const REPLY_TYPES: &'static [&'static str] = &["topology_ok"];
         type Reply = ();
     }
     const HANDLER: &__private::Handler<State> = &__private::Handler {
@@ -235,6 +238,7 @@ const _: () = {
     use ::glomer_runtime::__private;
     impl __private::Message for Go {
         const TYPE: &'static str = "move";
+        const REPLY_TYPES: &'static [&'static str] = &["move_ok"];
         type Reply = ();
     }
     const HANDLER: &__private::Handler<State> = &__private::Handler {

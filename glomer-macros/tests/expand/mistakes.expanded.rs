@@ -19,6 +19,7 @@ const _: () = {
     use ::glomer_runtime::__private;
     impl __private::Message for Broadcast {
         const TYPE: &'static str = "broadcast_ok";
+        const REPLY_TYPES: &'static [&'static str] = &["broadcast_ok_ok"];
         type Reply = u64;
     }
 };

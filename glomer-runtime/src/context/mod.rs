@@ -286,6 +286,7 @@ impl Context {
     /// receiver sent. Without a reply, it returns error 0 after a timeout. Default: 1 s; see
     /// [`Rpc::timeout`]. Dropping the future cancels the rpc, and the runtime ignores its reply.
     /// A malformed reply is error 13, and so is one with another type than `<type>_ok` or `error`.
+    /// For a peer that replies with other types, see [`Message::REPLY_TYPES`].
     ///
     /// ```
     /// use glomer_runtime::prelude::*;
@@ -312,7 +313,7 @@ impl Context {
     #[track_caller]
     pub fn rpc<M: Message + Serialize>(&self, dest: impl AsRef<str>, message: M) -> Rpc<M> {
         match self.core.call(dest.as_ref(), &message, DEFAULT_TIMEOUT) {
-            Ok(msg_id) => Rpc::new(self.core.clone(), msg_id, M::TYPE),
+            Ok(msg_id) => Rpc::new(self.core.clone(), msg_id),
             Err(error) => panic!("the message `{}` cannot be sent: {error}", M::TYPE),
         }
     }

@@ -9,7 +9,9 @@ use std::task::{self, Poll};
 use std::time::Duration;
 
 use crate::core::Core;
+use crate::log::Level;
 use crate::message::decode::decode_reply;
+use crate::message::read::KeptReply;
 use crate::message::{Error, Message, ReadReply};
 
 /// The future of a reply; see [`Context::rpc`](crate::Context::rpc).
@@ -20,6 +22,7 @@ pub struct Rpc<M> {
     msg_id: Option<u64>,
     /// The type of the request.
     kind: &'static str,
+    reply_types: &'static [&'static str],
     started: Duration,
     message: PhantomData<fn() -> M>,
 }
@@ -34,9 +37,13 @@ impl<M> fmt::Debug for Rpc<M> {
 
 impl<M> Rpc<M> {
     /// Waits for the reply to the request that was sent now with this `msg_id`.
-    pub(super) fn new(core: Rc<Core>, msg_id: u64, kind: &'static str) -> Self {
+    pub(super) fn new(core: Rc<Core>, msg_id: u64) -> Self
+    where
+        M: Message,
+    {
         Self {
-            kind,
+            kind: M::TYPE,
+            reply_types: M::REPLY_TYPES,
             started: core.now.get(),
             core,
             msg_id: Some(msg_id),
@@ -64,9 +71,39 @@ impl<M> Rpc<M> {
             core: self.core.clone(),
             msg_id: self.msg_id.take(),
             kind: self.kind,
+            reply_types: self.reply_types,
             started: self.started,
             message: PhantomData,
         }
+    }
+}
+
+impl<M: Message<Reply: ReadReply>> Rpc<M> {
+    /// Reads a reply that is not an `error`, by the rules of [`Message::REPLY_TYPES`].
+    fn decode(&self, reply: &KeptReply) -> Result<M::Reply, Error> {
+        let (kind, found) = (self.kind, &*reply.kind);
+        if found.strip_suffix("_ok") == Some(kind) || self.reply_types.contains(&found) {
+            return decode_reply::<M>(&reply.body());
+        }
+        let expected = match self.reply_types {
+            [] => format!("{kind}_ok"),
+            listed => listed.join("`, `"),
+        };
+        let mut text =
+            format!("reply to `{kind}`: its type is `{found}`, expected `{expected}` or `error`");
+        if self.reply_types.is_empty() {
+            text.push_str("; if this type means success, list it in `Message::REPLY_TYPES`");
+            // Without contents, only the type can distinguish a success from a refusal.
+            if size_of::<M::Reply>() > 0
+                && let Ok(contents) = decode_reply::<M>(&reply.body())
+            {
+                if self.core.rpcs.note_unlisted_reply(kind) {
+                    self.core.log(Level::Warn, || format!("accepted a {text}"));
+                }
+                return Ok(contents);
+            }
+        }
+        Err(Error::crash(text))
     }
 }
 
@@ -79,16 +116,7 @@ impl<M: Message<Reply: ReadReply>> Future for Rpc<M> {
             .expect("an rpc is not polled after it completed");
         let reply = task::ready!(self.core.rpcs.poll(msg_id, cx.waker()));
         self.msg_id = None;
-        Poll::Ready(reply.and_then(|reply| {
-            let kind = self.kind;
-            if reply.kind.strip_suffix("_ok") != Some(kind) {
-                return Err(Error::crash(format!(
-                    "reply to `{kind}`: its type is `{}`, expected `{kind}_ok` or `error`",
-                    reply.kind
-                )));
-            }
-            decode_reply::<M>(&reply.body())
-        }))
+        Poll::Ready(reply.and_then(|reply| self.decode(&reply)))
     }
 }
 

@@ -1,7 +1,7 @@
 //! The requests that a node sent and that have no reply yet.
 
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::task::{Poll, Waker};
 use std::time::Duration;
 
@@ -14,6 +14,8 @@ use crate::message::read::KeptReply;
 pub(crate) struct Rpcs {
     pending: RefCell<BTreeMap<u64, PendingRpc>>,
     next_msg_id: Cell<u64>,
+    /// The types of requests for which the node has accepted a reply of an unlisted type.
+    unlisted_replies: RefCell<BTreeSet<&'static str>>,
 }
 
 struct PendingRpc {
@@ -75,6 +77,11 @@ impl Rpcs {
             },
             None => panic!("an rpc was polled after it had completed"),
         }
+    }
+
+    /// Notes a reply of an unlisted type. Returns true for the first one to this type of request.
+    pub(crate) fn note_unlisted_reply(&self, request: &'static str) -> bool {
+        self.unlisted_replies.borrow_mut().insert(request)
     }
 
     /// Forgets an rpc whose future was dropped.

@@ -144,9 +144,14 @@ impl fmt::Debug for Table {
     }
 }
 
-/// The name of a type with generic methods or parts, whose table only an owner can supply.
+/// A type with generic methods or parts, whose table only an owner can supply.
 #[derive(Debug)]
-pub struct GenericType(pub &'static str);
+pub struct GenericType {
+    /// The name without a path and arguments.
+    pub name: &'static str,
+    /// The types of messages that its methods handle.
+    pub messages: &'static [&'static str],
+}
 
 inventory::collect!(GenericType);
 

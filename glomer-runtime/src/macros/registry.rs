@@ -1,7 +1,7 @@
 //! The annotated functions of a program, and which node they belong to.
 
 use std::any::Any;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use super::erased::{AnyEvery, AnyHandler, AnyShared, StateType};
@@ -100,8 +100,8 @@ impl Registry {
     /// Returns a warning if the state type has generic methods or parts, which the node lacks.
     pub(crate) fn explain_generic(&self) -> Option<String> {
         let state = self.state.name;
-        let name = state.split_once('<')?.0.rsplit("::").next()?;
-        let is_generic = inventory::iter::<GenericType>().any(|generic| generic.0 == name);
+        let is_generic = state.contains('<')
+            && inventory::iter::<GenericType>().any(|generic| generic.name == short_name(state));
         (is_generic && self.table.is_none()).then(|| {
             format!(
                 "the state type `{state}` is generic, so the node lacks its methods and parts: \
@@ -194,10 +194,14 @@ impl Registry {
         states
     }
 
+    pub(crate) fn has_reactions(&self) -> bool {
+        !self.reactions.is_empty()
+    }
+
     /// Runs the `on_change` functions if the node is ready and its state may have changed.
     pub(crate) fn react(&self, context: &Context, states: &[Box<dyn AnyShared>]) {
         let is_ready = context.core.life.is_ready.get();
-        if !self.reactions.is_empty() && is_ready && states[0].take_change() {
+        if self.has_reactions() && is_ready && states[0].take_change() {
             // The step may be that of a task, so there is no current message.
             let mut own = Context::new(context.core.clone());
             own.set_request(context.node_id(), None, 0);
@@ -270,8 +274,33 @@ impl Registry {
         for other in others.take(SHOWN) {
             text.push_str(&format!("; {other}"));
         }
+        for part in parts_for(message).iter().take(SHOWN) {
+            text.push_str(&format!(
+                "; if the state has a field of the type `{part}`, {MARK_PART}"
+            ));
+        }
         text
     }
+}
+
+/// The remedy for a field whose handlers the node lacks.
+const MARK_PART: &str = "write `#[part]` on it and `#[derive(Parts)]` on its struct";
+
+/// Returns the names of the types whose methods handle a message.
+fn parts_for(message: &str) -> BTreeSet<&'static str> {
+    let concrete = inventory::iter::<Table>()
+        .filter(|table| table.methods.iter().any(|it| it.message == Some(message)))
+        .map(|table| short_name((table.state)().name));
+    let generic = inventory::iter::<GenericType>()
+        .filter(|generic| generic.messages.contains(&message))
+        .map(|generic| generic.name);
+    concrete.chain(generic).collect()
+}
+
+/// Returns the name of a type without its path and its arguments.
+fn short_name(type_name: &str) -> &str {
+    let path = type_name.split('<').next().unwrap_or_default();
+    path.rsplit("::").next().unwrap_or_default()
 }
 
 /// Explains that no function uses a state type.
@@ -283,6 +312,9 @@ fn nothing_for(state: &str, registered: &[&Registration]) -> String {
     if registered.len() > SHOWN {
         text.push_str(&format!("\n  and {} more", registered.len() - SHOWN));
     }
+    if inventory::iter::<Table>().count() + inventory::iter::<GenericType>().count() > 0 {
+        text.push_str(&format!("\nif a field has the handlers, {MARK_PART}"));
+    }
     // Functions without a parameter for the state have the state type `()`.
     let with_state = registered.iter().find(|it| (it.state)().name != "()");
     text.push_str(&match with_state.or(registered.first()) {
@@ -290,8 +322,7 @@ fn nothing_for(state: &str, registered: &[&Registration]) -> String {
                  link it with `use the_library as _;`"
             .to_owned(),
         Some(first) => {
-            let path = (first.state)().name.split('<').next().unwrap_or_default();
-            let name = path.rsplit("::").next().unwrap_or_default();
+            let name = short_name((first.state)().name);
             format!(
                 "\nwrite `run::<{name}>()` in `main`, or use the state type `{state}` in these \
                  functions"

@@ -43,7 +43,31 @@ pub trait Message {
     /// the fields of that type.
     const REPLY_FIELD: Option<&'static str> = None;
 
-    /// The contents of a `<type>_ok` reply; `()` for none. The header is not part of it, so an rpc
+    /// The types of a successful reply, for a peer that does not reply with `<type>_ok`.
+    ///
+    /// | type of the reply | result of the [rpc](crate::Context::rpc) |
+    /// | --- | --- |
+    /// | `<type>_ok`, or one of this list | `Ok` |
+    /// | `error` | the error |
+    /// | any other | error 13, because the reply may be a refusal |
+    ///
+    /// Without a list, an rpc also accepts another type if it can read a [`Reply`](Self::Reply) with
+    /// contents, unlike `()`. The node then logs a warning. The messages of handlers have a list.
+    ///
+    /// ```
+    /// # use glomer_runtime::prelude::*;
+    /// #[derive(serde::Serialize)]
+    /// struct Ping {}
+    ///
+    /// impl Message for Ping {
+    ///     const TYPE: &'static str = "ping";
+    ///     const REPLY_TYPES: &'static [&'static str] = &["pong"];
+    ///     type Reply = ();
+    /// }
+    /// ```
+    const REPLY_TYPES: &'static [&'static str] = &[];
+
+    /// The contents of a successful reply; `()` for none. The header is not part of it, so an rpc
     /// can read whatever type a handler can return.
     type Reply: 'static;
 }
@@ -53,6 +77,7 @@ pub trait Message {
 impl<M: Message> Message for &M {
     const TYPE: &'static str = M::TYPE;
     const REPLY_FIELD: Option<&'static str> = M::REPLY_FIELD;
+    const REPLY_TYPES: &'static [&'static str] = M::REPLY_TYPES;
     type Reply = M::Reply;
 }
 

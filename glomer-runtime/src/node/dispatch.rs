@@ -6,7 +6,6 @@ use crate::macros::{AnyHandler, Bound};
 use crate::message::decode::decode_error;
 use crate::message::read::{Envelope, KeptReply, RawBody};
 use crate::message::{Error, Init, Message};
-use crate::panic;
 
 impl<S: 'static> Node<S> {
     pub(super) fn dispatch(&mut self, envelope: &Envelope<'_>) {
@@ -75,17 +74,12 @@ impl<S: 'static> Node<S> {
         }
     }
 
-    pub(super) fn run_handler(&self, handler: &Bound<dyn AnyHandler>, body: &RawBody<'_>) {
+    fn run_handler(&self, handler: &Bound<dyn AnyHandler>, body: &RawBody<'_>) {
         let (context, function) = (&self.context, handler.function);
-        self.core.begin_turn();
-        let run = || {
+        self.run_step(function, Some(&context.request), || {
             function.call(context, &*self.states[handler.place], body);
             self.registry.react(context, &self.states);
-        };
-        if let Err(report) = panic::catch(run) {
-            self.core
-                .panicked(function, &report, Some(&context.request));
-        }
+        });
     }
 }
 

@@ -105,7 +105,9 @@ impl<S: 'static> Node<S> {
             let is_init = self.core.life.init_task.get() == Some(running.number());
             let step = || {
                 let progress = running.poll();
-                self.registry.react(&self.context, &self.states);
+                if !is_init {
+                    self.registry.react(&self.context, &self.states);
+                }
                 progress
             };
             match panic::catch(step) {

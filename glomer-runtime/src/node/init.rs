@@ -61,13 +61,17 @@ impl<S: 'static> Node<S> {
         let (inits, life) = (&self.registry.inits, &self.core.life);
         let Some(last) = inits.len().checked_sub(1) else {
             self.core.reply::<Init>(&self.context.request, Ok(()));
-            return self.start_computed_periods();
+            return self.after_init();
         };
         envelope.line.clone_into(&mut self.init_line);
         loop {
-            self.run_handler(&inits[last - life.later_inits.get()], &envelope.body);
+            let (init, context) = (&inits[last - life.later_inits.get()], &self.context);
+            self.run_step(init.function, Some(&context.request), || {
+                let state = &*self.states[init.place];
+                init.function.call(context, state, &envelope.body);
+            });
             if !life.is_next_init_due.take() {
-                return self.start_computed_periods();
+                return self.after_init();
             }
         }
     }
@@ -79,6 +83,19 @@ impl<S: 'static> Node<S> {
             && let Ok(envelope) = read::read(line.as_bytes())
         {
             self.dispatch(&envelope);
+        }
+        self.after_init();
+    }
+
+    /// Runs the `on_change` functions and starts the computed periods, if the node is ready.
+    ///
+    /// The functions get a step of their own. Otherwise, their panic would undo the writes of an
+    /// `init` handler that never runs again.
+    fn after_init(&mut self) {
+        if self.registry.has_reactions() && !self.is_over() {
+            self.run_step(&"an `on_change` function after `init`", None, || {
+                self.registry.react(&self.context, &self.states);
+            });
         }
         self.start_computed_periods();
     }

@@ -63,15 +63,11 @@ impl<S: 'static> Node<S> {
             return;
         }
         self.context.set_request(self.core.node_id(), None, 0);
-        self.core.begin_turn();
-        let run = || {
+        self.run_step(function, None, || {
             let last_run = &self.schedules[index].last_run;
             function.call(&self.context, &*self.states[place], last_run);
             self.registry.react(&self.context, &self.states);
-        };
-        if let Err(report) = panic::catch(run) {
-            self.core.panicked(function, &report, None);
-        }
+        });
         // The run may have changed its period.
         if function.fixed_period().is_none() {
             self.schedule_computed(index, due);

@@ -1,7 +1,11 @@
 //! The steps of a turn: a message or a timer each. Explanations and diagrams name them.
 
+use std::fmt::Display;
+
 use super::Node;
+use crate::core::RequestHeader;
 use crate::message::read;
+use crate::panic;
 
 /// The maximum length of a body in the description of a step, in characters.
 const BODY: usize = 120;
@@ -24,6 +28,19 @@ pub(crate) enum Step {
 }
 
 impl<S: 'static> Node<S> {
+    /// Runs code of the user. If the code panics, undoes its effects and fails `request`.
+    pub(super) fn run_step(
+        &self,
+        what: &dyn Display,
+        request: Option<&RequestHeader>,
+        code: impl FnOnce(),
+    ) {
+        self.core.begin_turn();
+        if let Err(report) = panic::catch(code) {
+            self.core.panicked(what, &report, request);
+        }
+    }
+
     /// Makes the node keep a description of each timer that runs, for [`take_timers`](Self::take_timers).
     pub(crate) fn record_timers(&mut self) {
         self.recorded_timers.get_or_insert_default();

@@ -95,6 +95,7 @@ struct KvRead<K> {
 
 impl<K> Message for KvRead<K> {
     const TYPE: &'static str = "read";
+    const REPLY_TYPES: &'static [&'static str] = &["read_ok"];
     const REPLY_FIELD: Option<&'static str> = Some("value");
     type Reply = Box<RawValue>;
 }
@@ -107,6 +108,7 @@ struct KvWrite<K, V> {
 
 impl<K, V> Message for KvWrite<K, V> {
     const TYPE: &'static str = "write";
+    const REPLY_TYPES: &'static [&'static str] = &["write_ok"];
     type Reply = ();
 }
 
@@ -121,6 +123,7 @@ struct KvCas<K, V> {
 
 impl<K, V> Message for KvCas<K, V> {
     const TYPE: &'static str = "cas";
+    const REPLY_TYPES: &'static [&'static str] = &["cas_ok"];
     type Reply = ();
 }
 
@@ -318,6 +321,7 @@ struct Ts {}
 
 impl Message for Ts {
     const TYPE: &'static str = "ts";
+    const REPLY_TYPES: &'static [&'static str] = &["ts_ok"];
     const REPLY_FIELD: Option<&'static str> = Some("ts");
     type Reply = u64;
 }

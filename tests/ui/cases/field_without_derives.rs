@@ -12,6 +12,6 @@ fn go(to: Point, number: u64) {}
 
 // Serde's own derives complain, too, but after that.
 #[handler("draw")]
-fn draw(#[serde(default)] points: Vec<Point>) {}
+fn draw(#[serde(rename = "at")] point: Point) {}
 
 fn main() {}

@@ -15,4 +15,20 @@ fn sync(_: &State, cx: &Context) {
     cx.send("n1", Sync {});
 }
 
+const EMPTY: Sync = Sync {};
+
+struct Queued {
+    message: Sync,
+}
+
+#[handler("copy")]
+fn copy(_: &State) {}
+
+fn twice<T>(value: T) -> [T; 2]
+where
+    T: Copy,
+{
+    [value, value]
+}
+
 fn main() {}
