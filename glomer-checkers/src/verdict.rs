@@ -457,6 +457,12 @@ impl Verdict {
         self
     }
 
+    /// Sets the validity to `False`, with this reason before all others.
+    pub(crate) fn refuted(mut self, reason: Reason) -> Verdict {
+        self.reasons.insert(0, reason);
+        self.invalid()
+    }
+
     /// Sets the validity to `Unknown`.
     pub(crate) fn undecided(mut self) -> Verdict {
         self.validity = Validity::Unknown;

@@ -44,7 +44,8 @@ pub enum SetOp<'h, Element> {
 /// The explanation names the cases that Jepsen accepts:
 ///
 /// - Each read of the final phase stands for itself. The history is invalid if one of them lacks an
-///   element that was known before the phase, and unknown if all of them failed.
+///   element that was known before the phase. If all of them failed, the verdict is unknown, also
+///   if earlier reads lack elements.
 /// - The history is invalid if a read returns an element that nobody had added by then.
 /// - The history is invalid if a read returns an element whose additions all failed.
 ///
@@ -228,27 +229,25 @@ fn verdict<Op, Output, E: Clone + Into<Edn> + Ord>(
     let mut verdict = results(&elements, &duplicated);
     let is_accepted = verdict.validity() == Validity::True && !history.is_foreign();
     let refused = refused_but_read(history, &elements);
-    if refused.is_some() || elements.iter().any(Element::is_lost) {
+    let made_up = made_up.map(|made_up| describe_made_up(&made_up));
+    let is_impossible = refused.is_some() || made_up.is_some();
+    let unread = final_reads::all_failed(history);
+    // Earlier reads may lag behind, as during a partition, so without a final read nothing is lost.
+    let missing = match unread {
+        Some(_) => None,
+        None => lost_or_never_read(history, &elements),
+    };
+    let mut reasons: Vec<Reason> = [refused, missing, made_up].into_iter().flatten().collect();
+    if is_impossible || unread.is_none() && elements.iter().any(Element::is_lost) {
         verdict = verdict.invalid();
-    }
-    let mut reasons: Vec<Reason> = refused
-        .into_iter()
-        .chain(reasons(history, &elements))
-        .collect();
-    if let Some(made_up) = made_up {
-        verdict = verdict.invalid();
-        reasons.push(describe_made_up(&made_up));
-    }
-    if is_accepted && verdict.validity() == Validity::False {
-        reasons = (reasons.into_iter())
-            .map(Reason::accepted_by_maelstrom)
-            .collect();
-    }
-    if verdict.validity() != Validity::False
-        && let Some(reason) = final_reads::all_failed(history)
-    {
+        if is_accepted {
+            reasons = (reasons.into_iter())
+                .map(Reason::accepted_by_maelstrom)
+                .collect();
+        }
+    } else if let Some(reason) = unread {
         verdict = verdict.undecided();
-        reasons = vec![reason];
+        reasons.push(reason);
     }
     let verdict = reasons.into_iter().fold(verdict, Verdict::because);
     let first = duplicated.first();
@@ -380,7 +379,7 @@ fn results<E: Clone + Into<Edn>>(
 }
 
 /// Returns the reason why the history is not valid: a lost element, or no stable element.
-fn reasons<Op, Output, E: Clone + Into<Edn>>(
+fn lost_or_never_read<Op, Output, E: Clone + Into<Edn>>(
     history: &TypedHistory<Op, Output>,
     elements: &[Element<'_, E>],
 ) -> Option<Reason> {

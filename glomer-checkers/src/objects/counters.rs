@@ -26,7 +26,7 @@ pub fn counter(history: &TypedHistory<AddOrRead, Edn>) -> Verdict {
         let any_read = |operation: &_| self::what(operation, false).ok()?;
         let impossible = checker::counter::impossible_sum(history, any_read);
         return match impossible.filter(|_| verdict.validity() != Validity::False) {
-            Some(reason) => verdict.invalid().because(reason),
+            Some(reason) => verdict.refuted(reason),
             None => verdict,
         };
     }

@@ -1,8 +1,10 @@
 //! g-counter and pn-counter
 
 use glomer_checkers::edn::Edn;
+use glomer_checkers::verdict::Validity;
+use glomer_engine::workloads::{Setting, Workloads};
 
-use super::support::{STRICTER, assert_has, assert_table, check};
+use super::support::{STRICTER, assert_has, assert_table, check, history};
 
 #[test]
 fn a_final_read_of_the_sum_is_valid() {
@@ -275,4 +277,29 @@ fn the_verdict_matches_maelstroms() {
     for workload in ["g-counter", "pn-counter"] {
         assert_table(workload, &rows);
     }
+}
+
+#[test]
+fn without_a_final_read_only_an_impossible_sum_is_invalid() {
+    let why = |earlier: i64| {
+        let lines = format!(
+            "
+            0 invoke add 5
+            0 ok add 5
+            1 invoke read
+            1 ok read {earlier}
+            1 invoke read nil final
+            1 info read nil final
+            "
+        );
+        let workloads = Workloads::default();
+        let workload = workloads.get("g-counter").unwrap();
+        let verdict = workload.check(&Setting::new(1), &history(&lines));
+        let headline = verdict.reasons()[0].headline().to_owned();
+        (verdict.validity(), headline)
+    };
+    let unread = "no final read succeeded".to_owned();
+    assert_eq!(why(0), (Validity::Unknown, unread));
+    let impossible = "a read returned an impossible sum".to_owned();
+    assert_eq!(why(6), (Validity::False, impossible));
 }

@@ -284,6 +284,28 @@ fn failed_final_reads_leave_the_verdict_unknown() {
     assert_has(&results, "{:valid? :unknown, :stable-count 1}");
 }
 
+#[test]
+fn an_earlier_read_shows_no_loss_if_the_final_reads_fail() {
+    let check = |earlier: &str, last: &str| {
+        let lines = format!(
+            "
+            0 invoke add 1
+            0 ok add 1
+            1 invoke read
+            1 ok read {earlier}
+            1 invoke read nil final
+            1 {last} final
+            "
+        );
+        check("g-set", &lines)
+    };
+    assert_has(&check("[]", "info read nil"), "{:valid? :unknown}");
+    assert_has(&check("[]", "fail read nil"), "{:valid? :unknown}");
+    assert_has(&check("[]", "ok read []"), "{:valid? false}");
+    // No recovery can explain a value that nobody added.
+    assert_has(&check("[7]", "info read nil"), "{:valid? false}");
+}
+
 /// As under Maelstrom, whose checker intends to reject duplicates but does not. See the module.
 #[test]
 fn duplicates_are_listed_but_valid() {

@@ -415,6 +415,17 @@ fn kafka_shows_each_mistake() {
     assert_found(&challenge(), Logs::new, MISTAKES);
 }
 
+#[test]
+fn failed_last_polls_show_no_loss_after_partitions() {
+    let mistake = Mistake {
+        name: "cannot poll in the end",
+        at: At::Every,
+        shown: Shown::Unknown("nobody knows"),
+    };
+    let test = challenge().rate(20.0).nemesis(Partition);
+    assert_found(&test.nemesis_interval(secs(3)), Logs::new, &[mistake]);
+}
+
 /// 200 runs with other latencies, faults and numbers of nodes.
 #[test]
 fn correct_logs_are_never_blamed() {

@@ -236,16 +236,11 @@ fn a_search_fails_if_no_run_has_a_final_read() {
         at: At::Every,
         shown: Shown::Unknown("no final read"),
     };
-    // With partitions, the last read that succeeds may lack values, which counts as their loss.
+    // During a partition, the last read that succeeds may lack values.
     for test in [
-        Test::new(workloads::Broadcast::default()),
-        Test::new(GSet::default()),
+        challenge(workloads::Broadcast::default()),
+        challenge(GSet::default()),
     ] {
-        let test = test
-            .nodes(5)
-            .rate(10.0)
-            .latency(Latency::default())
-            .time_limit(secs(20));
         assert_found(&test, Set::new, &[mistake]);
     }
 }
