@@ -119,7 +119,7 @@ pub fn counter<Op, Output>(
     let reason = wrong
         .first()
         .and_then(|read| why(history, *read, &acceptable, &added, &refused))
-        .map(|reason| reason.and_others(wrong.len() - 1, "read"));
+        .map(|reason| with_other_reads(reason, &wrong));
     let errors: Vec<Edn> = wrong.iter().map(|(read, _)| entry(read.index)).collect();
     let acceptable = acceptable
         .iter()
@@ -383,6 +383,16 @@ fn why<Op, Output>(
         }
         None => reason,
     })
+}
+
+/// Adds the number of further wrong reads to the reason for the first one.
+fn with_other_reads(reason: Reason, wrong: &[(Moment, i128)]) -> Reason {
+    let others = wrong.len() - 1;
+    match (wrong.iter().all(|(_, sum)| *sum == wrong[0].1), others) {
+        (true, _) => reason.and_others(others, "read"),
+        (false, 1) => reason.because("Another read is wrong, too.", []),
+        (false, _) => reason.because(format!("{others} other reads are wrong, too."), []),
+    }
 }
 
 type Addition<'h, Op, Output> = (&'h Operation<Op, Output>, i128);

@@ -90,8 +90,10 @@ pub fn stats(history: &History) -> Verdict {
         let count = counts.fail + counts.info;
         Reason::new(format!("no `{f}` succeeded")).because(
             format!(
-                "Of {count}, {} failed and {} are indeterminate.",
-                counts.fail, counts.info
+                "Of {count}, {} failed and {} {} indeterminate.",
+                counts.fail,
+                counts.info,
+                if counts.info == 1 { "is" } else { "are" }
             ),
             [],
         )

@@ -332,7 +332,7 @@ fn a_read_of_null_says_that_the_key_has_no_value() {
         "no order of operations explains read nil from key 1.
   It ended at 0.030 s on n0 (operation 2). It was possible until write 3 to key 1 ended at 0.010 s on n0 (operation 0).
   In every possible order, the state before it is 3.
-  Maelstrom accepts this."
+  Maelstrom would accept this."
     );
     // In histories of a single register, nil stands for an unknown value.
     assert_valid(
@@ -717,4 +717,13 @@ fn a_wrong_error_is_not_explained_by_another_failed_operation() {
         text.contains("cas") && !text.contains("would explain it"),
         "{text}"
     );
+}
+
+#[test]
+fn maelstrom_accepts_no_history_in_which_knossos_refuses_another_key() {
+    let missing =
+        "0 invoke write [1 3]\n0 ok write [1 3]\n9 invoke read [1 nil]\n9 ok read [1 nil]\n";
+    let unwritten = "0 invoke read [2 nil]\n0 ok read [2 7]";
+    let why = why(&format!("{missing}{unwritten}"));
+    assert!(why.contains("key 1") && !why.contains("Maelstrom"), "{why}");
 }

@@ -5,6 +5,7 @@ use super::results::Results;
 use crate::drivers::run::Run;
 use crate::engine::journal::{EventKind, NetEvent, involves_client};
 use crate::faults::{ChangedFate, MessageChange};
+use crate::history::OpType;
 
 /// Maximum number of messages whose other fate is tried.
 const MOST_TRIED: usize = 50;
@@ -47,6 +48,19 @@ pub(crate) fn saving_change<E>(
         }
     }
     Ok(None)
+}
+
+/// Returns whether fewer operations have a result after a change. Then the change hides the failure
+/// from clients and says nothing of its cause, as when it drops a forwarded request.
+pub(crate) fn silences_operations(before: &Run, after: &Run) -> bool {
+    let count = |run: &Run, kind| {
+        run.history
+            .client_ops()
+            .filter(|op| op.kind == kind)
+            .count()
+    };
+    count(after, OpType::Ok) < count(before, OpType::Ok)
+        || count(after, OpType::Info) > count(before, OpType::Info)
 }
 
 /// Returns changes to single messages between nodes.

@@ -32,7 +32,8 @@ fn explains_missing_additions_of_other_nodes() {
 Why: the sum of n0 is 3 too high.
   n0 returned -12 at 15.000 s (operation 44).
   17 additions were acknowledged. Their sum is -15.
-  The difference is the sum of all additions by n1 and n2. The same holds for 2 other reads."
+  The difference is the sum of all additions by n1 and n2.
+  2 other reads are wrong, too."
     );
 }
 
@@ -76,7 +77,8 @@ fn explains_a_lost_addition() {
 Why: the sum of n0 is 1 too low.
   n0 returned 13 at 15.001 s (operation 48).
   12 additions were acknowledged. Their sum is 14.
-  The difference is the only addition of 1, by n1 at 4.958 s (operation 44). The same holds for another read."
+  The difference is the only addition of 1, by n1 at 4.958 s (operation 44).
+  Another read is wrong, too."
     );
 }
 
@@ -86,7 +88,8 @@ fn explains_an_addition_that_counted_twice() {
 Why: the sum of n0 is 1 too high.
   n0 returned 449 at 15.001 s (operation 56).
   12 additions were acknowledged. Their sum is 448.
-  The difference is each addition of 1, by n1 at 2.606 s (operation 28), n0 at 3.289 s (operation 34) and n1 at 4.900 s (operation 52). It may have been counted twice. The same holds for another read.");
+  The difference is each addition of 1, by n1 at 2.606 s (operation 28), n0 at 3.289 s (operation 34) and n1 at 4.900 s (operation 52). It may have been counted twice.
+  Another read is wrong, too.");
 }
 
 /// Applies each addition, and replies to some with a definite error.

@@ -817,10 +817,13 @@ impl Findings {
         let found = self.cases.iter();
         let found = found.filter(|case| self.anomalies.contains_key(&case.kind));
         let shown = future_read.iter().chain(found.filter(is_reliable));
+        // Maelstrom accepts the history only if Elle finds none of its anomalies.
+        let mut kinds = self.anomalies.keys();
+        let is_accepted = kinds.all(|kind| self.accepted_by_elle.contains(&kind.as_str()));
         let reasons = shown.map(|case| {
             let reason = why::reason(case, txns, who);
-            match self.accepted_by_elle.contains(&case.kind.as_str()) {
-                true => reason.conclude("Maelstrom accepts this."),
+            match is_accepted {
+                true => reason.accepted_by_maelstrom(),
                 false => reason,
             }
         });

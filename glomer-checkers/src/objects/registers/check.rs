@@ -148,17 +148,21 @@ fn registers_from(history: &TypedHistory<Op, KeyedOutput>, initial: &Edn, hint: 
     let verdict = Verdict::new(merge_validity(found.iter().map(Searched::validity)))
         .figure("results", Edn::Map(results))
         .figure("failures", Edn::Vector(failures));
+    // Maelstrom accepts the history only if Knossos accepts every key.
+    let is_accepted = !history.is_foreign()
+        && (found.iter()).all(|register| is_valid(register) || register.model().is_exact());
     let reasons = found.iter().filter_map(|register| {
         let reason = register.reason(history)?;
         let reason = match never_written(history, register) {
             Some(text) => reason.because(text + hint, []),
             None => reason,
         };
-        let is_accepted = register.model().is_exact() && register.validity() == Validity::False;
-        Some(match is_accepted {
-            true => reason.because("Maelstrom accepts this.", []),
-            false => reason,
-        })
+        Some(
+            match is_accepted && register.validity() == Validity::False {
+                true => reason.accepted_by_maelstrom(),
+                false => reason,
+            },
+        )
     });
     reasons.fold(verdict, Verdict::because)
 }

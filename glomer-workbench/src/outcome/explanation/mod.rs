@@ -6,6 +6,7 @@
 pub(crate) mod fields;
 mod messages;
 mod neighbours;
+mod replies;
 mod stale_reads;
 
 use std::cell::RefCell;
@@ -18,7 +19,7 @@ use self::stale_reads::StaleRead;
 use crate::drivers::run::Run;
 use crate::edn::Edn;
 use crate::faults::{Faults, MessageChange, period};
-use crate::history::{OpType, Process};
+use crate::history::Process;
 use crate::verdict::{Reason, Validity, Verdict};
 use crate::workloads::{AnyWorkload, Setting};
 
@@ -74,8 +75,11 @@ impl Explanation {
         if why.reasons.is_empty() {
             return why;
         }
-        let missing = missing_replies(run, is_unavailable);
-        why.reasons.splice(0..0, missing);
+        let cast = setting.cast();
+        let missing = replies::missing(run, is_unavailable);
+        let malformed = replies::malformed(&run.history, &cast, is_unavailable);
+        why.reasons
+            .splice(0..0, missing.into_iter().chain(malformed));
         let periods = period::periods(&run.history, faults);
         let fields = ValueFields::new(workload.value_fields(), &run.journal);
         let wanted = RefCell::new(Vec::new());
@@ -87,7 +91,6 @@ impl Explanation {
         }
         // One search for all values reads a long journal once.
         let messages = Messages::new(&run.journal, &fields, &periods, wanted.into_inner());
-        let cast = setting.cast();
         for reason in &mut why.reasons {
             *reason = reason.clone().with_messages(|what| messages.describe(what));
             let of_operations = reason.operations().iter();
@@ -230,23 +233,6 @@ impl Explanation {
         }
         [leading, lines].concat().join("\n")
     }
-}
-
-/// Explains why operations of a function never succeeded, or too few of all operations: nodes wrote
-/// something other than replies.
-fn missing_replies(run: &Run, is_unavailable: bool) -> Vec<Reason> {
-    let replies = run.journal.missing_replies().iter();
-    let of_failures = replies.filter(|reply| {
-        let f = run.history.0.get(reply.operation).map(|op| &op.f);
-        let mut completions = run.history.client_ops();
-        is_unavailable || !completions.any(|op| op.kind == OpType::Ok && Some(&op.f) == f)
-    });
-    let reasons = of_failures.map(|reply| {
-        let headline = format!("clients got no reply to `{}`", reply.request);
-        let text = format!("{} (operation {}).", reply.text, reply.operation);
-        Reason::new(headline).because(text, [reply.operation])
-    });
-    reasons.collect()
 }
 
 fn paragraph(number: usize, reason: &Reason) -> String {

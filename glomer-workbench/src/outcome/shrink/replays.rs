@@ -10,7 +10,7 @@ use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
 use crate::outcome::results::Ending;
 use crate::outcome::tested::Tested;
-use crate::outcome::what_if::{SavingChange, saving_change};
+use crate::outcome::what_if::{SavingChange, saving_change, silences_operations};
 
 /// The purpose of a replay.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -117,7 +117,11 @@ impl Replays<'_> {
         saving_change(&found.outcome.run, |change| {
             let changed = found.schedule.clone().with_message(change);
             let tried = self.replay(changed, Purpose::Verdict)?;
-            Ok(tried.is_some_and(|it| it.ending() == Ending::Valid && it.inconclusive.is_none()))
+            Ok(tried.is_some_and(|it| {
+                it.ending() == Ending::Valid
+                    && it.inconclusive.is_none()
+                    && !silences_operations(&found.outcome.run, &it.run)
+            }))
         })
     }
 

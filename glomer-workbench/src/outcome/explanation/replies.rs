@@ -1,0 +1,62 @@
+//! Explains why operations of a function never succeeded, or too few of all operations: nodes wrote
+//! replies that clients could not use.
+
+use std::collections::BTreeSet;
+
+use crate::drivers::run::Run;
+use crate::history::typed::Cast;
+use crate::history::{History, Op, OpType, Process};
+use crate::verdict::{Reason, capital};
+
+/// The start of the error of an operation whose reply lacks a field or has a wrong one.
+const MALFORMED: &str = "indeterminate: Malformed RPC response: ";
+
+/// Returns the reasons for requests to which nodes wrote something other than a reply.
+pub(super) fn missing(run: &Run, is_unavailable: bool) -> Vec<Reason> {
+    let replies = run.journal.missing_replies().iter();
+    let of_failures = replies.filter(|reply| {
+        let invoked = run.history.0.get(reply.operation);
+        is_unavailable || invoked.is_none_or(|op| !any_succeeded(&run.history, &op.f))
+    });
+    let reasons = of_failures.map(|reply| {
+        let headline = format!("clients got no reply to `{}`", reply.request);
+        let text = format!("{} (operation {}).", reply.text, reply.operation);
+        Reason::new(headline).because(text, [reply.operation])
+    });
+    reasons.collect()
+}
+
+/// Returns a reason for the first malformed reply of each function.
+pub(super) fn malformed(history: &History, cast: &Cast, is_unavailable: bool) -> Vec<Reason> {
+    let mut functions = BTreeSet::new();
+    let mut reasons = Vec::new();
+    for (invoked, completed) in history.pairs() {
+        if let Some(problem) = completed.and_then(problem_of_reply)
+            && functions.insert(&invoked.f)
+            && (is_unavailable || !any_succeeded(history, &invoked.f))
+        {
+            let node = match invoked.process {
+                Process::Client(process) => cast.node(process),
+                Process::Nemesis => None,
+            };
+            let (node, index) = (node.unwrap_or("a node"), invoked.index);
+            let headline = format!(
+                "a client of {node} got a malformed reply to `{}`",
+                invoked.f
+            );
+            let text = format!("{} (operation {index}).", capital(problem));
+            let reason = Reason::new(headline).of_kind("a client got a malformed reply");
+            reasons.push(reason.because(text, [index]));
+        }
+    }
+    reasons
+}
+
+fn problem_of_reply(completed: &Op) -> Option<&str> {
+    completed.error.as_ref()?.name()?.strip_prefix(MALFORMED)
+}
+
+fn any_succeeded(history: &History, f: &str) -> bool {
+    let mut ops = history.client_ops();
+    ops.any(|op| op.kind == OpType::Ok && op.f == f)
+}
