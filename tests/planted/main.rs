@@ -2,6 +2,7 @@
 //! the smallest runs.
 
 mod nodes;
+mod printed;
 mod search;
 
 use std::fs;
@@ -13,7 +14,8 @@ use std::time::{Duration, Instant};
 use glomer_runtime::sim::{Latency, Program, ms, secs};
 use glomer_workbench::Test;
 use glomer_workbench::faults::schedule::Schedule;
-use glomer_workbench::faults::{Kill, Partition, Skew};
+use glomer_workbench::faults::{Kill, Partition, Pause, Skew};
+use glomer_workbench::history::OpType;
 use glomer_workbench::verdict::Validity;
 use glomer_workbench::workloads::{Broadcast, GCounter, GSet, Kafka};
 
@@ -169,7 +171,9 @@ fn a_counter_that_loses_concurrent_adds() {
         .latency(Latency::exponential(ms(5)))
         .rate(50.0)
         .time_limit(secs(10));
-    search_finds("counter-loses-adds", test, 1_000, 10, 3);
+    let smallest = search_finds("counter-loses-adds", test.clone(), 1_000, 10, 3);
+    let options = "--latency 5 --latency-dist exponential --delivery on-time";
+    printed::assert_replays_of_command_pass("counter-loses-adds", &test, &smallest, options);
 }
 
 #[test]
@@ -183,7 +187,9 @@ fn a_lock_with_two_holders() {
         .nemesis_interval(secs(1))
         .time_limit(secs(6))
         .tolerate_unknown();
-    search_finds("lock-has-two-holders", test, 1_000, 10, 3);
+    let smallest = search_finds("lock-has-two-holders", test.clone(), 1_000, 10, 3);
+    let options = "--latency 5 --latency-dist exponential --delivery on-time";
+    printed::assert_replays_of_command_pass("lock-has-two-holders", &test, &smallest, options);
 }
 
 #[test]
@@ -243,6 +249,27 @@ fn a_correct_raft_is_not_blamed_when_too_few_nodes_run() {
     );
 }
 
+/// In one of these runs, only an `assign` succeeds, and Maelstrom's checker calls that invalid.
+#[test]
+fn a_correct_kafka_node_is_not_blamed_when_faults_stop_all_sends_and_polls() {
+    let empty = Arc::new(AtomicUsize::new(0));
+    let count = Arc::clone(&empty);
+    Test::new(Kafka::default())
+        .nodes(1)
+        .nemesis((Kill, Pause))
+        .time_limit(secs(10))
+        .seeds(0..40)
+        .judge(move |tested| {
+            let is_empty = tested.figure("empty-transaction-graph").is_some();
+            let mut ops = tested.run.history.client_ops();
+            let has_result = ops.any(|op| op.kind == OpType::Ok);
+            count.fetch_add(usize::from(is_empty && has_result), Ordering::Relaxed);
+        })
+        .run_programs(node("kafka-gives-an-offset-twice", true))
+        .assert_valid();
+    assert!(empty.load(Ordering::Relaxed) > 0, "no seed has such a run");
+}
+
 /// Two mistakes that only a long search finds. The files `raft-*.json` store their smallest runs.
 mod rare {
     use super::*;
@@ -276,8 +303,12 @@ mod rare {
         ("raft-counts-older-terms", test, stored)
     }
 
-    fn search_finds_stored_run((name, test, stored): Rare) {
-        let found = search_finds(name, test, 50_000, 10, 8).to_json().unwrap();
+    /// `options` are the latency and the recovery time of the test, for the command.
+    fn search_finds_stored_run((name, test, stored): Rare, options: &str) {
+        let schedule = search_finds(name, test.clone(), 50_000, 10, 8);
+        let options = format!("{options} --latency-dist exponential --delivery on-time");
+        printed::assert_replays_of_command_pass(name, &test, &schedule, &options);
+        let found = schedule.to_json().unwrap();
         assert_eq!(
             found, stored,
             "replace the content of tests/planted/{name}.json with:\n{found}"
@@ -310,12 +341,12 @@ mod rare {
     #[test]
     #[ignore = "searches hundreds of seeds; run it with --release"]
     fn search_for_a_raft_that_votes_twice_after_a_restart() {
-        search_finds_stored_run(votes_twice());
+        search_finds_stored_run(votes_twice(), "--latency 300 --recovery-time 3");
     }
 
     #[test]
     #[ignore = "searches hundreds of seeds; run it with --release"]
     fn search_for_a_raft_that_commits_older_terms_by_counting() {
-        search_finds_stored_run(counts_older_terms());
+        search_finds_stored_run(counts_older_terms(), "--latency 150 --recovery-time 2");
     }
 }

@@ -16,7 +16,7 @@ use glomer_workbench::{Test, Tested, Tests};
 
 use locks::Locks;
 
-use super::{node, nodes};
+use super::{node, nodes, printed};
 
 /// A planted mistake, and how to search for it.
 struct Planted {
@@ -191,6 +191,46 @@ fn assert_shrinking_keeps_the_failure(planted: &Planted, tests: &Tests) {
     }
 }
 
+/// Searches for a failure that clients see, since the command has no invariants, and checks the replays
+/// that the command prints for it. Returns `false` if clients see no failure.
+fn replays_of_command_pass(planted: &Planted, seeds: u64) -> bool {
+    // The command does not know the fault `Drift`.
+    let test = match planted.name.starts_with("lease-") {
+        true => Test::new(Locks).nemesis((Partition, Kill)),
+        false => (planted.test)(),
+    };
+    let test = test.time_limit(secs(20)).tolerate_unknown();
+    let search = test.clone().seeds(0..seeds);
+    let tests = search.run_programs(node(planted.name, false));
+    let Some(smallest) = tests.smallest() else {
+        return false;
+    };
+    let options = smallest.schedule.arguments.join(" ");
+    printed::assert_replays_of_command_pass(planted.name, &test, &smallest.schedule, &options);
+    true
+}
+
+#[test]
+fn correct_nodes_of_broadcast_and_of_logs_pass_the_replays_of_the_command() {
+    let is_small = |planted: &&Planted| {
+        planted.name.starts_with("broadcast-") || planted.name.starts_with("kafka-")
+    };
+    for planted in PLANTED.iter().filter(is_small) {
+        assert!(replays_of_command_pass(planted, 200), "{}", planted.name);
+    }
+}
+
+#[test]
+#[ignore = "shrinks a run of processes for each mistake; run it with --release"]
+fn correct_nodes_pass_the_replays_of_the_command() {
+    for planted in chosen() {
+        match replays_of_command_pass(planted, limit()) {
+            true => println!("{}: the replays pass", planted.name),
+            false => println!("{}: no client saw it in {} runs", planted.name, limit()),
+        }
+    }
+}
+
 /// Checks that a short search with invariants finds each mistake of a protocol, and that the correct
 /// node passes the runs in which the search ended, and the smallest one.
 fn invariants_find(protocol: &str) {
@@ -198,12 +238,20 @@ fn invariants_find(protocol: &str) {
     for planted in PLANTED.iter().filter(of_protocol) {
         let test = (planted.add_invariants)((planted.test)());
         let test = test.time_limit(secs(20)).tolerate_unknown();
-        let tests = test.clone().shrink(secs(5)).seeds(0..200);
-        let tests = tests.run_programs(node(planted.name, false));
+        let search = test.clone().shrink(secs(5)).seeds(0..200);
+        // The printed command of a failure runs this test again, with one correct node.
+        if let Some(fixed) = nodes::fixed() {
+            if fixed == planted.name {
+                search.run_programs(node(planted.name, true)).assert_valid();
+            }
+            continue;
+        }
+        let tests = search.run_programs(node(planted.name, false));
         let found = tests.refused().map(|tested| tested.seed);
         let found = found.unwrap_or_else(|| panic!("{}: {tests}", planted.name));
         println!("{}: seed {found}", planted.name);
         assert_shrinking_keeps_the_failure(planted, &tests);
+        printed::assert_command_of_test_passes(planted.name, tests);
         let tests = test.seeds(found.saturating_sub(3)..=found);
         let tests = tests.run_programs(node(planted.name, true));
         if let Some(refused) = tests.refused() {

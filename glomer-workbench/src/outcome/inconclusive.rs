@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::outages::Outages;
 use super::results::{Expectations, Results};
 use super::verdicts::Verdicts;
-use crate::checker::txn::lacks_dependencies;
+use crate::checker::txn;
 use crate::drivers::run::Run;
 use crate::edn::Edn;
 use crate::history::{Op, OpType, Process};
@@ -102,6 +102,13 @@ type Operation<'a> = (&'a Op, Option<&'a Op>);
 /// Returns whether the verdict of a workload's checker blames the nodes.
 pub(super) fn breaks_a_promise(run: &Run, workload: &Verdict) -> bool {
     is_invalid(workload) && !lacks_dependencies(workload) && any_succeeded(run)
+}
+
+/// Returns whether the only problem of a run is that no operation depends on another, of transactions or
+/// of logs.
+fn lacks_dependencies(workload: &Verdict) -> bool {
+    let alone = Edn::list([Edn::kw("empty-transaction-graph")]);
+    txn::lacks_dependencies(workload) || workload.get("bad-error-types") == Some(&alone)
 }
 
 /// Returns whether a correct node may have all missing results of a run: each of these operations found

@@ -341,6 +341,8 @@ impl Test {
     fn rules(&self) -> Rules {
         // The few operations of an exhaustive search need not include all functions, either.
         let is_replay = self.schedule.is_some() || self.deviations.is_some();
+        // The printed command of a failure must pass after the fix, also if its run then shows nothing.
+        let is_replay = is_replay || env::var_os("GLOMER_SEED").is_some();
         Rules {
             role: if is_replay {
                 Role::Replay

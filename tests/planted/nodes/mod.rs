@@ -9,6 +9,15 @@ pub(crate) mod raft;
 pub(crate) mod tally;
 pub(crate) mod two_phase;
 
+/// The environment variable that stands for the fix of a mistake, so that a printed command can run the
+/// correct node as it is.
+pub(crate) const FIXED: &str = "PLANTED_FIXED";
+
+/// Returns the name of the mistake that [`FIXED`] fixes.
+pub(crate) fn fixed() -> Option<String> {
+    std::env::var(FIXED).ok()
+}
+
 /// Evaluates `$done` for the node with the mistake of this name. `$make` creates its state and
 /// takes the argument `fixed`. Returns `None` for an unknown name.
 macro_rules! by_name {
