@@ -1,7 +1,7 @@
 //! Tests with many seeds.
 
 use glomer_runtime::prelude::*;
-use glomer_runtime::sim::{Cluster, check};
+use glomer_runtime::sim::{Cluster, Health, Latency, check, ms};
 use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::process::{Command, Output};
@@ -114,7 +114,7 @@ fn a_check_without_seeds_fails() {
 #[test]
 #[ignore = "another test runs it in a process of its own, and reads its warnings"]
 fn idle_faults() {
-    let mut cluster = Cluster::<()>::new(2).start();
+    let mut cluster = Cluster::<()>::new(2).disk_latency(SLOW).start();
     cluster.drop_next("n0", "n1", "Double");
     cluster.delay_next("n0", "n1", "double", std::time::Duration::ZERO);
     let _ = cluster.hold_next("n1", "n0", "double");
@@ -123,6 +123,11 @@ fn idle_faults() {
     cluster.set_loss(0.5);
     cluster.set_duplicate(0.5);
     cluster.slow(2.0);
+    cluster.set_latency(SLOW);
+    cluster.set_link_latency("n0", "n1", SLOW);
+    cluster.set_disk_latency("n0", SLOW);
+    cluster.set_disk_health("n0", Health::Failing);
+    cluster.set_disk_health("n1", Health::Lying);
     cluster.call("n0", Double { n: 1 }).unwrap();
     cluster.drop_next("n0", "c1", "double_ok");
     cluster.call("n0", Double { n: 1 }).unwrap_err();
@@ -130,15 +135,74 @@ fn idle_faults() {
     cluster.pause("n1");
 }
 
+const SLOW: Latency = Latency::constant(ms(5));
+
+/// A node that stores each request and passes it on to `n1`.
+#[derive(Default)]
+struct Relay;
+
+#[handler("relay", message = RelayOn)]
+fn relay(_: &Relay, cx: &Context) {
+    cx.disk().put("relayed", &true);
+    if cx.node_id() == "n0" {
+        cx.send("n1", RelayOn {});
+    }
+}
+
 #[test]
-fn faults_that_did_nothing_are_named_although_the_test_passes() {
-    let mut test = Command::new(std::env::current_exe().unwrap());
-    let output = test
-        .args(["--ignored", "--exact", "sim_check::idle_faults"])
-        .output()
-        .unwrap();
+#[ignore = "another test runs it in a process of its own, and reads its warnings"]
+fn faults_in_many_seeds() {
+    check(0..4, |seed| {
+        let mut cluster = Cluster::<Relay>::new(2)
+            .seed(seed)
+            .disk_latency(SLOW)
+            .start();
+        // These end before they meet anything.
+        cluster.set_duplicate(0.5);
+        cluster.set_duplicate(0.0);
+        cluster.run_for(ms(1));
+        // The network has no latency to multiply.
+        cluster.slow(2.0);
+        cluster.call("n0", RelayOn {}).unwrap();
+        cluster.slow(1.0);
+        cluster.run_for(ms(100));
+
+        cluster.set_latency(SLOW);
+        cluster.set_link_latency("n0", "n1", SLOW);
+        cluster.set_disk_latency("n0", SLOW);
+        cluster.set_disk_health("n1", Health::Lying);
+        cluster.call("n0", RelayOn {}).unwrap();
+        cluster.run_for(ms(100));
+        cluster.crash("n1");
+        // This one has an effect with a single seed.
+        cluster.set_loss(1.0);
+        if seed == 2 {
+            cluster.call("n0", RelayOn {}).unwrap();
+            cluster.run_for(ms(100));
+        }
+    });
+}
+
+/// Runs an ignored test, which must pass, and returns its warnings.
+fn warnings_of(test: &str) -> String {
+    let mut command = Command::new(std::env::current_exe().unwrap());
+    let command = command.args(["--ignored", "--exact", &format!("sim_check::{test}")]);
+    let output = command.output().unwrap();
     let warnings = String::from_utf8(output.stderr).unwrap();
     assert!(output.status.success(), "{warnings}");
+    warnings
+}
+
+#[test]
+fn a_check_names_only_the_faults_that_did_nothing_in_all_seeds() {
+    let warnings = warnings_of("faults_in_many_seeds");
+    let methods: Vec<&str> = warnings.split('`').skip(1).step_by(2).collect();
+    assert_eq!(methods, ["set_duplicate", "slow"], "{warnings}");
+}
+
+#[test]
+fn faults_that_did_nothing_are_named_although_the_test_passes() {
+    let warnings = warnings_of("idle_faults");
     for warning in [
         r#"`drop_next` matched no message: after the call, n0 sent no message of the type "Double" to n1"#,
         "`delay_next` matched no message",
@@ -148,6 +212,12 @@ fn faults_that_did_nothing_are_named_although_the_test_passes() {
         "`set_loss` affected no message",
         "`set_duplicate` affected no message",
         "`slow` affected no message",
+        "`set_latency` affected no message",
+        "`set_link_latency` affected no message",
+        "`disk_latency` affected no write",
+        "`set_disk_latency` affected no write: n0 did not write",
+        "`set_disk_health` affected no write: n0 did not write",
+        "`set_disk_health` affected no write: n1 did not crash with a write",
         "`pause` has no effect: n1 is down",
     ] {
         assert!(warnings.contains(warning), "{warning} is not in {warnings}");

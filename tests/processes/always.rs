@@ -50,6 +50,7 @@ fn a_program_checks_the_states_of_nodes() {
     checker(&place, 1_000);
     let output = place.test(&node, options);
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
+    assert!(stdout(&output).contains(" checked by an invariant\n"));
     let states = place.kept("node-logs/n1.states.js");
     assert!(states.starts_with("states(\"n1\",[["), "{states}");
 
@@ -193,6 +194,7 @@ fn a_run_without_states_is_not_valid() {
             Some(r#"{"type": "gossip""#),
         ),
         ("'hello'", None),
+        (r#"'{"state": null}'"#, None),
     ] {
         let (code, text) = refuse_states(logged);
         assert!(matches!(code, Some(1 | 2)), "{logged}: {text}");

@@ -1,11 +1,16 @@
 //! All ways to run a test give the verdicts of the table in the reference.
 
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
 use std::panic::catch_unwind;
 use std::process::Command;
+use std::sync::{Arc, Mutex};
 
-use glomer_runtime::sim::{Cluster, Program, secs};
+use glomer_runtime::sim::{Cluster, Program, Turn, secs};
 use glomer_tests::place::{Place, stdout};
 use glomer_tests::scenarios::{Broadcast, Scenario};
+use glomer_workbench::faults::schedule::Schedule;
+use glomer_workbench::faults::{Partition, Pause};
 use glomer_workbench::{Test, Tests, workloads};
 
 const REFERENCE: &str = include_str!("../../docs/reference/verdicts.md");
@@ -15,6 +20,15 @@ const FORGETFUL: &str = env!("CARGO_BIN_EXE_forgetful");
 /// The options of challenge 3a.
 const OPTIONS: &str = "--node-count 1 --time-limit 20 --rate 10 --clock virtual --no-shrink";
 const STOPS: &str = "stops after 5 s";
+const BREAKS: &str = "breaks an invariant";
+const IDLE: &str = "sends nothing that a fault could strike";
+
+/// The invariant of the row [`BREAKS`], for tests and for the command.
+fn lacks_three(_: &mut (), turn: &Turn<'_, Scenario>) {
+    assert!(!format!("{:?}", turn.state).contains(" 3"), "it has 3");
+}
+const LACKS_THREE: &str = "#!/bin/sh
+while read -r line; do case $line in *' 3'*) echo 'it has 3' ;; *) echo ;; esac; done";
 
 /// Runs `glomer` with a node of the table, and returns its exit code and its output.
 fn glomer(place: &Place, options: &str, name: &str) -> (Option<i32>, String) {
@@ -43,6 +57,11 @@ fn test(name: &'static str, seeds: impl IntoIterator<Item = u64>) -> Tests {
         _ => Test::new(workloads::Broadcast::default()),
     };
     let test = test.nodes(1).time_limit(secs(20)).rate(10.0).seeds(seeds);
+    let test = match name {
+        BREAKS => test.always(lacks_three),
+        IDLE => test.nemesis(Partition),
+        _ => test,
+    };
     test.shrink(secs(0))
         .run_programs(|_| Program::with(move |_| Scenario::new(name)))
 }
@@ -59,13 +78,18 @@ fn all_ways_to_run_a_test_agree_with_the_reference() {
         .lines()
         .skip_while(|line| !line.starts_with("| the node |"));
     let rows: Vec<&str> = rows.skip(2).collect();
-    assert_eq!(rows.len(), 8);
+    assert_eq!(rows.len(), 10);
     for row in rows {
         let cells: Vec<&str> = row.trim_matches('|').split('|').map(str::trim).collect();
         let (name, place) = (cells[0], Place::new());
         let cluster = || {
             let run = catch_unwind(|| {
-                let mut cluster = Cluster::with(1, move |_| Scenario::new(name)).start();
+                let cluster = Cluster::with(1, move |_| Scenario::new(name));
+                let mut cluster = match name {
+                    BREAKS => cluster.always(lacks_three).start(),
+                    _ => cluster.start(),
+                };
+                cluster.call("n0", Broadcast { message: 1 }).unwrap();
                 cluster.call("n0", Broadcast { message: 3 }).unwrap();
             });
             run.map_or("invalid", |()| "valid").to_owned()
@@ -83,13 +107,25 @@ fn all_ways_to_run_a_test_agree_with_the_reference() {
         } else {
             "broadcast"
         };
+        let checker = place.0.path().join("check.sh");
+        fs::write(&checker, LACKS_THREE).unwrap();
+        fs::set_permissions(&checker, fs::Permissions::from_mode(0o755)).unwrap();
+        let more = match name {
+            BREAKS => "--always check.sh",
+            IDLE => "--nemesis partition",
+            _ => "",
+        };
         let run = |options: String| verdict(glomer(&place, &options, name));
         let alone = || {
             run(format!(
-                "test -w {workload} {OPTIONS} --seed {seed} --store alone"
+                "test -w {workload} {OPTIONS} {more} --seed {seed} --store alone"
             ))
         };
-        let search = || run(format!("test -w {workload} {OPTIONS} --seed 0 --runs 6"));
+        let search = || {
+            run(format!(
+                "test -w {workload} {OPTIONS} {more} --seed 0 --runs 6"
+            ))
+        };
         let challenge = || run(format!("challenge 3a --clock virtual --seed {seed}"));
         let explain = || verdict(place.glomer(&["explain", "alone/latest"]));
         let check = || verdict(place.glomer(&["check", "alone/latest"]));
@@ -198,4 +234,129 @@ fn functions_without_a_state_are_named_with_the_remedy() {
         &stdout(&Command::new(FORGETFUL).env("TEST", "").output().unwrap()),
         &parts,
     );
+}
+
+/// A short run of a single node.
+const SHORT: &str = "test -w broadcast --node-count 1 --time-limit 2 --clock virtual --seed 1";
+
+#[test]
+fn no_option_that_adds_a_fault_or_a_check_is_green_without_an_effect() {
+    let idle = |fault: &str| format!("\nValid, but the fault `{fault}` had no effect.");
+    let faults = [
+        "partition",
+        "one-way-partition",
+        "loss",
+        "duplicate",
+        "slow",
+        "wipe",
+    ];
+    let faults = faults.map(|fault| (format!("--nemesis {fault}"), idle(fault)));
+    let always = ["p-loss", "p-duplicate"].map(|fault| (format!("--{fault} 0.5"), idle(fault)));
+    let others = [
+        (
+            "--nemesis-interval 1",
+            "--nemesis-interval has no effect without --nemesis",
+        ),
+        (
+            "--nemesis-targets minority",
+            "--nemesis-targets has no effect without --nemesis",
+        ),
+        (
+            "--nemesis slow --nemesis-targets minority",
+            "--nemesis-targets has no effect without three nodes",
+        ),
+        (
+            "--latency-dist uniform",
+            "--latency-dist has no effect without --latency",
+        ),
+        (
+            "--consistency-models serializable",
+            "--consistency-models has no effect on the workload",
+        ),
+        (
+            "--availability total --rate 0",
+            "so the history shows nothing",
+        ),
+    ];
+    let others = others.map(|(options, part)| (options.to_owned(), part.to_owned()));
+    let place = Place::new();
+    for (options, part) in faults.into_iter().chain(always).chain(others) {
+        let (_, text) = glomer(&place, &format!("{SHORT} {options}"), "is correct");
+        assert_has(&text, &[&part]);
+    }
+}
+
+#[test]
+fn a_replay_takes_the_drawn_latency_and_warns_of_other_options() {
+    let place = Place::new();
+    let run = |options: &str| glomer(&place, options, "is correct").1;
+    run(&format!("{SHORT} --runs 1 --availability 0.5"));
+    let kept = || Schedule::from_json(&place.kept("schedule.json")).unwrap();
+    let latency = kept().recorded("--latency").unwrap().to_owned();
+    assert_ne!(latency, "0");
+    let replay = "test -w broadcast --clock virtual --schedule store/latest/schedule.json";
+    let text = run(&format!("{replay} --availability 0.5 --node-count 1"));
+    assert_has(
+        &text,
+        &[&format!("the latency of the recorded run, {latency} ms")],
+    );
+    assert!(
+        !text.contains("no effect") && !text.contains("may pass"),
+        "{text}"
+    );
+    assert_eq!(kept().recorded("--latency"), Some(&*latency));
+
+    let options = [
+        "--node-count 2",
+        "--concurrency 7",
+        "--time-limit 9",
+        "--rate 99",
+        "--nemesis kill",
+        "--nemesis-interval 9",
+        "--nemesis-targets minority",
+    ];
+    let text = run(&format!("{replay} {}", options.join(" ")));
+    for option in options {
+        let (name, _) = option.split_once(' ').unwrap();
+        assert_has(&text, &[&format!("{name} has no effect with --schedule")]);
+    }
+    assert_has(
+        &text,
+        &["recorded with --availability 0.5; without --availability"],
+    );
+}
+
+#[test]
+fn a_seed_draws_the_same_run_in_a_test_and_in_a_search() {
+    let place = Place::new();
+    let in_test = Arc::new(Mutex::new(Vec::new()));
+    let seen = Arc::clone(&in_test);
+    let test = Test::new(workloads::Echo).nodes(3).time_limit(secs(3));
+    let test = test.nemesis((Partition, Pause)).seeds(0..4);
+    let test = test.judge(move |tested| seen.lock().unwrap().push(tested.run.schedule.clone()));
+    let _ = test
+        .shrink(secs(0))
+        .run_with(|_| Scenario::new("is correct"));
+    let in_test = in_test.lock().unwrap();
+    assert_eq!(in_test.len(), 4);
+    for expected in in_test.iter() {
+        let options = format!(
+            "test -w echo --node-count 3 --time-limit 3 --nemesis partition,pause --clock virtual \
+             --no-shrink --runs 1 --seed {}",
+            expected.seed
+        );
+        glomer(&place, &options, "is correct");
+        let found = Schedule::from_json(&place.kept("schedule.json")).unwrap();
+        assert_eq!(found.recorded("--latency"), expected.recorded("--latency"));
+        let arguments = expected.arguments.clone();
+        let json = |schedule: &Schedule| schedule.to_json().unwrap();
+        assert_eq!(json(&Schedule { arguments, ..found }), json(expected));
+    }
+}
+
+#[test]
+fn late_replies_do_not_count_as_faults() {
+    let options = "test -w echo --node-count 1 --time-limit 20 --clock virtual --seed 1 --runs 2";
+    let (_, text) = glomer(&Place::new(), options, "replies late");
+    assert_has(&text, &["Faults struck: nothing"]);
 }

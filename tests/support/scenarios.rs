@@ -1,4 +1,4 @@
-//! A single node for `broadcast` and `unique-ids` with the mistakes of `docs/reference/verdicts.md`.
+//! A single node for `broadcast`, `echo` and `unique-ids` with the mistakes of `docs/reference/verdicts.md`.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -50,6 +50,14 @@ fn read(state: &Scenario, cx: &Context) -> Result<BTreeSet<u64>, Error> {
         "fails the final reads" if cx.now() > Duration::from_secs(25) => busy,
         _ => Ok(state.messages.clone()),
     }
+}
+
+#[handler("echo", reply = "echo")]
+async fn echo(state: &Shared<Scenario>, cx: &Context, echo: String) -> String {
+    if state.with(|state| state.name == "replies late") {
+        cx.sleep(Duration::from_secs(6)).await;
+    }
+    echo
 }
 
 #[handler("generate", reply = "id")]

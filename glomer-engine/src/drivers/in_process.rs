@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use glomer_runtime::log::Level;
 use glomer_runtime::sim::{
-    Health, Host, Invariant, Latency, MessageChange, Program, StateBudget, Violation,
+    DiskUse, Health, Host, Invariant, Latency, MessageChange, Program, StateBudget, Violation,
 };
 use glomer_runtime::{Action as NodeAction, Output};
 
@@ -37,6 +37,18 @@ pub fn run_with(
     invariants: Vec<Invariant>,
     records: Option<(&mut NodeRecords, StateBudget)>,
 ) -> Run {
+    run_with_disks(plan, turn_latency, program, changes, invariants, records).0
+}
+
+/// Runs a plan like [`run_with`], and also returns the writes that the disk of each node met.
+pub fn run_with_disks(
+    plan: Plan,
+    turn_latency: Duration,
+    program: &dyn Fn(usize) -> Program,
+    changes: Vec<MessageChange>,
+    invariants: Vec<Invariant>,
+    records: Option<(&mut NodeRecords, StateBudget)>,
+) -> (Run, Vec<DiskUse>) {
     let names = plan.setting.nodes.iter().cloned().enumerate();
     // The engine uses the seed itself.
     let (known, seed) = (plan.seed, !plan.seed);
@@ -87,7 +99,8 @@ pub fn run_with(
         ..incident
     };
     (run.violation, run.first_error) = (nodes.violation.map(timed), nodes.first_error.map(timed));
-    run
+    let disks = (0..nodes.host.names().len()).map(|node| nodes.host.disk_use(node));
+    (run, disks.collect())
 }
 
 struct InProcess<'a> {

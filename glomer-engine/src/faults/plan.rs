@@ -272,6 +272,22 @@ impl Faults {
     pub fn named(&self, name: &str) -> Option<&Arc<dyn Fault>> {
         self.iter().find(|fault| fault.name() == name)
     }
+
+    /// Keeps the first fault of each name, and warns of the others unless they are the same.
+    fn of_tuple(all: &[Arc<dyn Fault>]) -> Faults {
+        let chosen: Faults = all.iter().cloned().collect();
+        for fault in all {
+            let shown = format!("{fault:?}");
+            if chosen.iter().all(|it| format!("{it:?}") != shown) {
+                glomer_runtime::sim::warn(&format!(
+                    "{shown} has no effect, because a run has only one fault with the name `{}`; test it \
+                     on its own",
+                    fault.name()
+                ));
+            }
+        }
+        chosen
+    }
 }
 
 impl FromIterator<Arc<dyn Fault>> for Faults {
@@ -297,7 +313,7 @@ macro_rules! from_tuples {
         impl<$($fault: Fault + 'static),*> From<($($fault,)*)> for Faults {
             #[allow(non_snake_case)]
             fn from(($($fault,)*): ($($fault,)*)) -> Faults {
-                [$(Arc::new($fault) as Arc<dyn Fault>),*].into_iter().collect()
+                Faults::of_tuple(&[$(Arc::new($fault) as Arc<dyn Fault>),*])
             }
         }
     };

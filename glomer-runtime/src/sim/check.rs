@@ -1,10 +1,12 @@
 //! Runs one test with many seeds.
 
 use super::changes::WHAT_IF_VARIABLE;
+use super::idle_faults::Effects;
 use super::search::find_first;
 use crate::node::StateBudget;
 use crate::panic;
 use std::env;
+use std::sync::{Mutex, PoisonError};
 use std::thread;
 
 /// The environment variable that makes [`check`] run one seed only.
@@ -24,7 +26,7 @@ pub fn state_budget() -> StateBudget {
 /// If the environment variable `GLOMER_SEED` is a number, the function runs only that seed.
 ///
 /// The function tries the seeds in the given order, and may skip those after a failing one. So give
-/// them in ascending order.
+/// them in ascending order. It prints a warning for each fault that had an effect with none of the seeds.
 ///
 /// ```
 /// use glomer_runtime::sim::{Cluster, check};
@@ -54,8 +56,16 @@ where
         seeds.peek().is_some(),
         "`check` got no seeds, so the test would not run; give it a range such as 0..100"
     );
-    let Some((seed, report)) = find_seed(seeds, |seed| panic::catch(|| test(seed)).err()) else {
-        return;
+    let effects = Mutex::new(Effects::default());
+    let failed = find_seed(seeds, |seed| {
+        let report = panic::catch(|| test(seed)).err();
+        let mut effects = effects.lock().unwrap_or_else(PoisonError::into_inner);
+        effects.add(Effects::take());
+        report
+    });
+    let Some((seed, report)) = failed else {
+        let effects = effects.into_inner().unwrap_or_else(PoisonError::into_inner);
+        return effects.warn();
     };
     eprintln!(
         "seed {seed} fails, and none before it; to run it alone:\n    {}",
@@ -67,6 +77,14 @@ where
         "seed {seed} failed the first time ({report}) and passed the second, so the test is not \
          deterministic; look for clocks, threads, and iteration over a HashMap or HashSet"
     );
+}
+
+/// Runs an assertion without printing its panic, for searches in which many runs may fail.
+///
+/// # Errors
+/// If the assertion panics: its message, and its place in the source.
+pub fn catch_failure(assertion: impl FnOnce()) -> Result<(), (String, String)> {
+    panic::catch_parts(assertion)
 }
 
 /// Returns the seed in the environment variable.

@@ -23,6 +23,20 @@ pub enum Health {
     Lying,
 }
 
+/// The writes that a simulated disk has met. They show whether a fault of the disk had an effect.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct DiskUse {
+    /// Number of syncs that began.
+    pub syncs: u64,
+    /// The highest mean latency that the disk had when a sync began.
+    pub highest_latency: Duration,
+    /// Number of syncs that failed.
+    pub failures: u64,
+    /// Number of crashes at which the disk had reported writes as durable that were not.
+    pub crashes_after_lies: u64,
+}
+
 /// A simulated disk. Each sync takes time, and makes the writes durable that came before it began.
 /// One sync runs at a time.
 pub(super) struct SimulatedDisk {
@@ -35,6 +49,7 @@ pub(super) struct SimulatedDisk {
     sync: Option<PendingSync>,
     pub(super) latency: Latency,
     pub(super) health: Health,
+    pub(super) used: DiskUse,
     rng: Rng,
 }
 
@@ -60,6 +75,7 @@ impl SimulatedDisk {
             sync: None,
             latency,
             health: Health::default(),
+            used: DiskUse::default(),
             rng: Rng::seeded(seed),
         }
     }
@@ -87,6 +103,8 @@ impl SimulatedDisk {
             }
         }
         while self.sync.is_none() && !self.held.is_empty() {
+            self.used.syncs += 1;
+            self.used.highest_latency = self.used.highest_latency.max(self.latency.mean());
             let lasts = match self.health {
                 Health::Lying => Duration::ZERO,
                 Health::Well | Health::Failing => self.latency.sample(&mut self.rng),
@@ -108,6 +126,7 @@ impl SimulatedDisk {
             return Ok(());
         };
         if self.health == Health::Failing {
+            self.used.failures += 1;
             return Err(Failed);
         }
         for turn in self.held.drain(..sync.turns) {
@@ -148,6 +167,7 @@ impl SimulatedDisk {
     /// first ones.
     pub(super) fn crash(&mut self) {
         self.sync = None;
+        self.used.crashes_after_lies += u64::from(!self.cached.is_empty());
         let mut written = std::mem::take(&mut self.cached);
         written.append(&mut self.held);
         if !written.is_empty() {

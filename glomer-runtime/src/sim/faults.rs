@@ -4,10 +4,11 @@ use std::time::Duration;
 
 use super::cluster::Cluster;
 use super::disk::Health;
+use super::idle_faults::Awaited;
 use super::latency::Latency;
 use super::network::{Handling, Held};
 use super::outages::OutageKind;
-use super::passage::{Dropped, Fate};
+use super::passage::Dropped;
 use super::warning::warn;
 
 impl<S> Cluster<S> {
@@ -26,7 +27,8 @@ impl<S> Cluster<S> {
             self.simulation.addresses(other),
         ];
         self.simulation.network.partition(&groups);
-        self.expect(Fate::Dropped(Dropped::Partition), "partition");
+        self.simulation
+            .watch("partition", Awaited::Drop(Dropped::Partition), true);
         self.simulation
             .note_cut(OutageKind::Partition, [&groups[0], &groups[1]]);
         let [one, other] = groups.map(|group| self.simulation.names(&group));
@@ -50,18 +52,12 @@ impl<S> Cluster<S> {
                 self.simulation.network.block(*src, *dest);
             }
         }
-        self.expect(Fate::Dropped(Dropped::Partition), "partition_one_way");
+        self.simulation
+            .watch("partition_one_way", Awaited::Drop(Dropped::Partition), true);
         self.simulation.note_cut(OutageKind::OneWay, [&from, &to]);
         let (from, to) = (self.simulation.names(&from), self.simulation.names(&to));
         self.simulation
             .fault(format!("partition, one way: {from} → {to}"));
-    }
-
-    /// Notes a fault, so that the cluster warns if no message has this fate afterwards.
-    fn expect(&mut self, fate: Fate, method: &'static str) {
-        if !self.simulation.idle_faults.contains(&(fate, method)) {
-            self.simulation.idle_faults.push((fate, method));
-        }
     }
 
     /// Ends all partitions.
@@ -76,9 +72,8 @@ impl<S> Cluster<S> {
     #[track_caller]
     pub fn set_loss(&mut self, p: f64) {
         self.simulation.network.set_loss(p);
-        if p > 0.0 {
-            self.expect(Fate::Dropped(Dropped::Loss), "set_loss");
-        }
+        self.simulation
+            .watch("set_loss", Awaited::Drop(Dropped::Loss), p > 0.0);
         self.simulation.fault(format!("loss: {p}"));
     }
 
@@ -87,9 +82,8 @@ impl<S> Cluster<S> {
     #[track_caller]
     pub fn set_duplicate(&mut self, p: f64) {
         self.simulation.network.set_duplicate(p);
-        if p > 0.0 {
-            self.expect(Fate::Delivered, "set_duplicate");
-        }
+        self.simulation
+            .watch("set_duplicate", Awaited::Message, p > 0.0);
         self.simulation.fault(format!("duplicates: {p}"));
     }
 
@@ -97,15 +91,20 @@ impl<S> Cluster<S> {
     #[track_caller]
     pub fn slow(&mut self, factor: f64) {
         self.simulation.network.slow(factor);
-        if factor != 1.0 {
-            self.expect(Fate::Delivered, "slow");
-        }
+        let awaited = if factor > 0.0 {
+            Awaited::LateMessage
+        } else {
+            Awaited::Message
+        };
+        self.simulation.watch("slow", awaited, factor != 1.0);
         self.simulation.fault(format!("slow: {factor}"));
     }
 
     /// Sets the latency of all links without a latency of their own, from now on.
     pub fn set_latency(&mut self, latency: Latency) {
         self.simulation.network.set_latency(latency);
+        self.simulation
+            .watch("set_latency", Awaited::Message, !latency.mean().is_zero());
         self.simulation.fault(format!("latency: {latency}"));
     }
 
@@ -116,6 +115,11 @@ impl<S> Cluster<S> {
         let (src, dest) = (self.simulation.address(from), self.simulation.address(to));
         let latency = latency.into();
         self.simulation.network.set_link_latency(src, dest, latency);
+        self.simulation.watch(
+            "set_link_latency",
+            Awaited::MessageOn(src, dest),
+            latency.is_some(),
+        );
         let latency = latency.map_or("that of all".to_owned(), |own| own.to_string());
         self.simulation
             .fault(format!("latency {from} → {to}: {latency}"));
@@ -271,6 +275,9 @@ impl<S> Cluster<S> {
         self.simulation
             .fault(format!("disk: {node} takes {latency}"));
         self.simulation.host.set_disk_latency(index, latency);
+        let begins = !latency.mean().is_zero();
+        self.simulation
+            .watch("set_disk_latency", Awaited::Sync(Some(index)), begins);
     }
 
     /// Breaks or repairs a node's disk, from now on. When a failing disk cannot make a write
@@ -281,6 +288,12 @@ impl<S> Cluster<S> {
         let index = self.simulation.member(node);
         self.simulation.fault(format!("disk: {node} is {health:?}"));
         self.simulation.host.set_disk_health(index, health);
+        let awaited = match health {
+            Health::Failing => Awaited::FailedWrite(index),
+            Health::Lying => Awaited::CrashAfterLie(index),
+            Health::Well => return,
+        };
+        self.simulation.watch("set_disk_health", awaited, true);
     }
 
     /// Crashes a node if it runs, and erases its disk.

@@ -1,7 +1,7 @@
 //! Runs nodes in virtual time, for any simulation of the rest of the world.
 
 use super::clock::Clock;
-use super::disk::{Failed, Health, SimulatedDisk};
+use super::disk::{DiskUse, Failed, Health, SimulatedDisk};
 use super::latency::Latency;
 use super::program::Program;
 use crate::core::{Contents, Output};
@@ -402,6 +402,11 @@ impl Host {
     /// Returns the durable contents of a node's disk.
     pub fn disk(&self, node: usize) -> &Contents {
         self.members[node].disk.contents()
+    }
+
+    /// Returns the writes that a node's disk has met.
+    pub fn disk_use(&self, node: usize) -> DiskUse {
+        self.members[node].disk.used
     }
 
     // Clocks.

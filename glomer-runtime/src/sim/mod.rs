@@ -270,6 +270,7 @@ mod failure;
 mod faults;
 mod history;
 mod host;
+mod idle_faults;
 mod invariant;
 mod journal;
 mod lanes;
@@ -295,11 +296,11 @@ pub use changes::{ChangedFate, MessageChange};
 pub use changes::{LONGEST, up_to_a_year};
 #[doc(hidden)]
 pub use check::state_budget;
-pub use check::{check, command_for, find_seed};
+pub use check::{catch_failure, check, command_for, find_seed};
 pub use client::Client;
 pub use clock::Clock;
 pub use cluster::Cluster;
-pub use disk::Health;
+pub use disk::{DiskUse, Health};
 #[doc(hidden)]
 pub use failure::{FailedCluster, FailureReport};
 pub use history::{Operation, Pending};

@@ -13,6 +13,7 @@ use super::changes::MessageChange;
 use super::failure::{self, FailedCluster};
 use super::history::{Operation, Pending};
 use super::host::Host;
+use super::idle_faults::{Awaited, IdleFaults};
 use super::invariant::{Invariant, Violation};
 use super::journal::Journal;
 use super::latency::Latency;
@@ -108,9 +109,7 @@ pub(super) struct Simulation {
     changed_states: VecDeque<(Duration, usize, String)>,
     /// A buffer that each node reuses.
     pub(super) output: Output,
-    /// The faults that have affected no message yet, by their names. Each has the fate of a message
-    /// between nodes or services that it affects.
-    pub(super) idle_faults: Vec<(Fate, &'static str)>,
+    pub(super) idle_faults: IdleFaults,
 }
 
 /// A service on the network.
@@ -186,8 +185,10 @@ impl Simulation {
             log: VecDeque::new(),
             changed_states: VecDeque::new(),
             output: Output::default(),
-            idle_faults: Vec::new(),
+            idle_faults: IdleFaults::default(),
         };
+        let has_slow_disks = !options.disk_latency.mean().is_zero();
+        simulation.watch("disk_latency", Awaited::Sync(None), has_slow_disks);
         for index in 0..simulation.members.len() {
             simulation.boot(index);
         }
@@ -385,6 +386,16 @@ impl Simulation {
         self.outages.begin(self.now, kind(groups));
     }
 
+    /// Notes the start or the end of a fault, so that the cluster warns if it has no effect.
+    pub(super) fn watch(&mut self, method: &'static str, awaited: Awaited, begins: bool) {
+        match begins {
+            true => self
+                .idle_faults
+                .begin(method, awaited, &self.host, self.now),
+            false => self.idle_faults.end(method, awaited, &self.host, self.now),
+        }
+    }
+
     pub(super) fn fault(&mut self, text: String) {
         self.record(RecordedEvent::Fault(text));
     }
@@ -405,6 +416,9 @@ impl Simulation {
     }
 
     fn arrive(&mut self, event: super::passage::Passage<Packet>) {
+        let is_client = |address| self.network.role(address) == Role::Client;
+        let involves_client = is_client(event.src) || is_client(event.dest);
+        self.idle_faults.note_message(&event, involves_client);
         let super::passage::Passage {
             id,
             src,
@@ -421,10 +435,6 @@ impl Simulation {
             packet: packet.clone(),
             fate,
         });
-        let is_client = |address| self.network.role(address) == Role::Client;
-        if !self.idle_faults.is_empty() && !is_client(src) && !is_client(dest) {
-            self.idle_faults.retain(|(other, _)| *other != fate);
-        }
         if fate == Fate::Delivered {
             match self.network.role(dest) {
                 Role::Server => self.receive(dest.index(), packet),
@@ -681,10 +691,7 @@ impl Drop for Simulation {
         }
         if !std::thread::panicking() {
             self.network.unused_handlings().for_each(|it| warn(&it));
-            // Among many seeds, a fault may miss in some.
-            for (_, fault) in self.idle_faults.iter().filter(|_| !search::searching()) {
-                warn(&format!("`{fault}` affected no message"));
-            }
+            self.idle_faults.finish(&self.host);
         }
         if std::thread::panicking() && !search::searching() && self.recorder.count() > 0 {
             eprint!("{}{}", self.trace(TRACE), self.states());

@@ -99,7 +99,10 @@ impl RunSetup<'_> {
                 options.replay(self.workloads, &Arc::new(schedule))
             }
         };
-        let plan = plan.map_err(io::Error::other)?;
+        let mut plan = plan.map_err(io::Error::other)?;
+        if options.is_search && !options.swarm {
+            plan = options.draw(&plan);
+        }
         let (plan, original) = self.with_messages(&options, plan, logs)?;
         let mut attempt = self.run_and_check(options, plan, logs, progress.as_deref_mut())?;
         attempt.original = original;
@@ -270,12 +273,9 @@ impl CheckedRun {
 
     /// Describes the options that the seed drew.
     pub(super) fn drawn(&self) -> String {
-        if self.options.swarm {
-            self.options.drawn()
-        } else if self.options.is_search {
-            self.options.describe_search(self.plan.setting.concurrency)
-        } else {
-            String::new()
+        match self.options.swarm {
+            true => self.options.drawn(),
+            false => self.options.drawn.described().join(", "),
         }
     }
 }

@@ -108,6 +108,13 @@ pub(super) fn brief(attempt: &CheckedRun) -> String {
             "messages"
         );
     }
+    if let Some(states) = attempt.run.checked_states.iter().flatten().max() {
+        let _ = writeln!(
+            text,
+            "  {:width$}  {states:>6} checked by an invariant",
+            "states"
+        );
+    }
     let stable = |quantile| set_full::latency(&attempt.results.checked.workload, quantile);
     if let (Some(median), Some(most)) = (stable(0.5), stable(1.0)) {
         let _ = writeln!(

@@ -245,8 +245,8 @@ impl CheckedRun {
             drawn = self.options.drawn_by_search(self.plan.setting.concurrency);
         }
         for (name, value) in drawn {
-            arguments.remove(&[name]);
-            arguments.add(name, value);
+            arguments.remove(&[&name]);
+            arguments.add(&name, value);
         }
         arguments.add("--seed", self.plan.seed);
         arguments

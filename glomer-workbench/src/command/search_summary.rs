@@ -7,6 +7,7 @@ use std::time::Instant;
 
 use super::attempt::CheckedRun;
 use crate::engine::Hits;
+use crate::engine::journal::{EventKind, NetEvent, involves_client};
 use crate::outcome::results::Ending;
 use crate::outcome::summary::Summary;
 
@@ -45,6 +46,12 @@ impl SearchSummary {
         let (seed, run) = (attempt.seed, &attempt.run);
         self.runs.add(attempt);
         self.hits += run.hits;
+        // No fault drops a reply to a client that has timed out.
+        let is_late = |it: &&NetEvent| {
+            matches!(it.kind, EventKind::Drop(_)) && involves_client(&it.dest, &it.dest)
+        };
+        let late = run.journal.events().iter().filter(is_late).count() as u64;
+        self.hits.dropped -= late.min(run.hits.dropped);
         if attempt.has_failed() {
             let seeds = self.kinds.entry(attempt.main_failure()).or_default();
             seeds.insert(seeds.partition_point(|other| *other < seed), seed);

@@ -101,16 +101,28 @@ fn schedule(options: &TestOptions, workloads: &Workloads) -> io::Result<Option<A
     {
         print_error(&warning);
     }
-    let plan = match &schedule {
-        Some(schedule) => options.replay(workloads, schedule),
-        None => options.plan(workloads, 0),
+    Ok(schedule)
+}
+
+/// Prints a warning for each option without an effect.
+fn warn_of_ignored_options(
+    options: &TestOptions,
+    workloads: &Workloads,
+    schedule: Option<&Schedule>,
+) -> Result<(), String> {
+    let plan = match schedule {
+        Some(schedule) => options.asked_for(workloads, schedule)?,
+        None => options.plan(workloads, 0)?,
     };
     let option = |name: &str| format!("--{name}");
     let is_given = |name: &str| options.is_given(&option(name));
-    for warning in ignored_options(&plan.map_err(io::Error::other)?, is_given, option) {
+    for warning in ignored_options(&plan, schedule, is_given, option) {
         print_error(&warning);
     }
-    Ok(schedule)
+    if is_given("latency-dist") && !is_given("latency") && !options.is_search {
+        print_error(&"--latency-dist has no effect without --latency");
+    }
+    Ok(())
 }
 
 /// Parses the arguments of a `glomer test` command. They need not name a program.
@@ -161,7 +173,7 @@ fn runs(
         (None, true) => Role::Search,
         (None, false) => Role::Alone,
     };
-    let options = &TestOptions {
+    let mut options = TestOptions {
         states,
         rules: Rules {
             role,
@@ -172,6 +184,16 @@ fn runs(
         is_search: role == Role::Search,
         ..options.clone()
     };
+    if let Some(schedule) = &schedule
+        && let Some(mean) = options.use_recorded_latency(schedule)
+        && mean > 0.0
+    {
+        print_error(&format!(
+            "Replaying with the latency of the recorded run, {mean} ms."
+        ));
+    }
+    let options = &options;
+    warn_of_ignored_options(options, workloads, schedule.as_deref()).map_err(io::Error::other)?;
     let job = RunSetup {
         options,
         workloads,

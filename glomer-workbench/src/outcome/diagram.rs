@@ -38,14 +38,35 @@ pub fn diagram(run: &Run, explaining: &BTreeSet<u64>) -> Option<String> {
 
 /// Returns the [`diagram`] for a terminal of this width.
 pub fn diagram_within(width: usize, run: &Run, explaining: &BTreeSet<u64>) -> Option<String> {
+    diagram_of_events(width, MOST_EVENTS, run, explaining)
+}
+
+/// Returns the [`diagram`] with the most events that fits into this number of lines.
+pub(crate) fn diagram_in_lines(
+    width: usize,
+    lines: usize,
+    run: &Run,
+    explaining: &BTreeSet<u64>,
+) -> Option<String> {
+    let sizes = (0..=MOST_EVENTS.min(lines)).rev().step_by(2);
+    let mut diagrams = sizes.map_while(|most| diagram_of_events(width, most, run, explaining));
+    diagrams.find(|diagram| diagram.lines().count() <= lines)
+}
+
+fn diagram_of_events(
+    width: usize,
+    most: usize,
+    run: &Run,
+    explaining: &BTreeSet<u64>,
+) -> Option<String> {
     let all = || run.journal.since(0);
     let mut left_out = 0;
-    let events: Vec<Cow<'_, NetEvent>> = if all().nth(MOST_EVENTS).is_none() {
+    let events: Vec<Cow<'_, NetEvent>> = if all().nth(most).is_none() {
         all().collect()
     } else {
         let related = related(all(), explaining);
         let related_events = || all().filter(|event| related.contains(&event.id));
-        let chosen = chosen(related_events(), explaining, &related);
+        let chosen = chosen(related_events(), explaining, &related, most);
         left_out = related_events()
             .filter(|event| !chosen.contains(&event.id))
             .count();
@@ -147,6 +168,7 @@ fn chosen<'a>(
     events: impl Iterator<Item = Cow<'a, NetEvent>>,
     explaining: &BTreeSet<u64>,
     related: &BTreeSet<u64>,
+    most: usize,
 ) -> BTreeSet<u64> {
     let mut sizes: HashMap<u64, usize> = HashMap::new();
     let mut dropped = Vec::new();
@@ -157,7 +179,7 @@ fn chosen<'a>(
             dropped.push(event.id);
         }
     }
-    let (mut chosen, mut room) = (BTreeSet::new(), MOST_EVENTS);
+    let (mut chosen, mut room) = (BTreeSet::new(), most);
     let mut take = |ids: &mut dyn Iterator<Item = u64>, least: usize| {
         for id in ids.filter(|id| related.contains(id)) {
             let size = sizes.get(&id).copied().unwrap_or(0);
@@ -166,7 +188,7 @@ fn chosen<'a>(
             }
         }
     };
-    take(&mut dropped.into_iter(), MOST_EVENTS / 2);
+    take(&mut dropped.into_iter(), most / 2);
     take(&mut explaining.iter().copied(), 0);
     take(&mut related.iter().copied(), 0);
     chosen

@@ -16,6 +16,7 @@
 pub(crate) mod case;
 pub mod diagram;
 pub mod difference;
+pub(crate) mod draw;
 mod evidence;
 pub mod explanation;
 pub(crate) mod failure_kind;

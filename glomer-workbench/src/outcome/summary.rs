@@ -236,17 +236,20 @@ impl Summary {
 
     /// Returns the warnings about the search as a whole: many runs showed nothing, or a fault did nothing.
     pub(crate) fn warnings(&self) -> Vec<String> {
-        let idle = self
-            .faults
-            .values()
-            .filter(|it| !it.struck && !self.is_replay);
-        let idle = idle.map(|FaultUse { name, began, .. }| match began {
-            Some(0) => format!(
-                "the fault `{name}` never began; raise the time limit, or lower the nemesis interval"
-            ),
-            _ => format!("the fault `{name}` had no effect, because it met no message or write of a node"),
+        let idle = self.idle_faults().map(|fault| match fault.began {
+            Some(0) => idle(fault) + "; raise the time limit, or lower the nemesis interval",
+            _ => format!("{}, because {}", idle(fault), fault.why_idle()),
         });
         self.many_inconclusive().into_iter().chain(idle).collect()
+    }
+
+    /// Returns the faults that the user asked for and that struck in no run. A schedule has its own.
+    fn idle_faults(&self) -> impl Iterator<Item = &FaultUse> {
+        let is_asked_for = |fault: &&FaultUse| !self.is_replay || fault.began.is_none();
+        self.faults
+            .values()
+            .filter(is_asked_for)
+            .filter(|fault| !fault.struck)
     }
 
     fn many_inconclusive(&self) -> Option<String> {
@@ -307,9 +310,7 @@ impl Summary {
         }
         let Some(Repeated { runs, seed, text }) = by_frequency(&self.caveats).first().copied()
         else {
-            let mut faults = self.faults.values().filter(|_| !self.is_replay);
-            let idle = faults.find(|fault| fault.began == Some(0))?;
-            return Some(format!("the fault `{}` never began", idle.name));
+            return self.idle_faults().next().map(idle);
         };
         // The warning has the details.
         let text = text.split("; ").next().unwrap_or_default();
@@ -330,6 +331,14 @@ impl fmt::Display for Summary {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let runs = if self.total() == 1 { "run" } else { "runs" };
         write!(f, "{} {runs}: {}", self.total(), self.counts())
+    }
+}
+
+/// Says that a fault did nothing.
+fn idle(fault: &FaultUse) -> String {
+    match fault.began {
+        Some(0) => format!("the fault `{}` never began", fault.name),
+        _ => format!("the fault `{}` had no effect", fault.name),
     }
 }
 

@@ -3,6 +3,8 @@
 use std::fmt;
 use std::panic::AssertUnwindSafe;
 
+use glomer_runtime::sim::DiskUse;
+
 use super::evidence::Evidence;
 use super::failure_kind::FailureKind;
 use super::inconclusive::Inconclusive;
@@ -13,7 +15,7 @@ use crate::drivers::run::Run;
 use crate::edn::Edn;
 use crate::engine::problem::Problem;
 use crate::faults::plan::Plan;
-use crate::verdict::{Reason, Validity, merge_validity};
+use crate::verdict::{Reason, Validity, merge_validity, without_numbers};
 
 /// Width of the results in an explanation.
 pub(crate) const WIDTH: usize = 100;
@@ -64,6 +66,31 @@ impl Tested {
             self.results.why.forget_maelstrom();
             self.results.update_map();
         }
+    }
+
+    /// Notes the writes that the disks met. `has_latency` says whether the user set their latency.
+    pub(crate) fn note_disks(&mut self, disks: &[DiskUse], has_latency: bool) {
+        let usual = self.plan.disk_latency.mean();
+        self.evidence.note_disks(disks, usual, has_latency);
+    }
+
+    /// Adds a failed check of a test. It is the reason of the run, unless the run is invalid without it.
+    pub(crate) fn fail_check(&mut self, text: String, place: &str) {
+        if self.validity() != Validity::False {
+            let mut lines = text.lines();
+            let first = lines.next().unwrap_or_default().trim_end_matches('.');
+            let reason = Reason::new(format!("{first} (a check of the test at {place})"));
+            let reason = lines.fold(reason, |reason, line| reason.because(line, []));
+            // Any node shows nothing in a run that is small enough.
+            if self.inconclusive.is_some() {
+                self.results.why.retain(|_| false);
+            }
+            self.results.why.lead(reason);
+            self.results.update_map();
+        }
+        self.failure_kinds
+            .push(FailureKind::new(without_numbers(&text)));
+        self.object(Validity::False, text);
     }
 
     /// Returns why an invariant checked no state in a run that came to its end, if one did not.

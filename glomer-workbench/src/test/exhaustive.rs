@@ -77,7 +77,7 @@ impl Test {
     pub fn exhaustive(mut self, deviations: usize) -> Test {
         let defaults = Plan::of(self.plan.workload.clone(), 1);
         let earlier = [
-            ("rate", self.given.rate),
+            ("rate", self.gives("rate")),
             ("time_limit", self.plan.time_limit != defaults.time_limit),
             ("latency", self.plan.latency != defaults.latency),
             ("delivery", self.plan.delivery != Delivery::OnTime),
@@ -93,30 +93,31 @@ impl Test {
         ];
         if self.deviations.is_none() {
             let replaced = earlier.into_iter().filter(|(_, is_set)| *is_set);
-            self.replaced = replaced.map(|(method, _)| method).collect();
+            self.replaced.extend(replaced.map(|(method, _)| {
+                format!("`exhaustive` replaced the earlier `{method}`; call it after `exhaustive`")
+            }));
         }
         self.deviations = Some(deviations);
-        let test = if self.given.nodes {
+        let given = self.given.clone();
+        let test = if self.gives("nodes") {
             self
         } else {
             self.nodes(3)
         };
-        test.rate(2.0)
+        let test = test
+            .rate(2.0)
             .time_limit(Duration::from_secs(3))
             .latency(Latency::constant(Duration::from_millis(10)))
             .delivery(Delivery::OnTime)
             .disk_latency(Latency::constant(Duration::from_millis(1)))
             .turn_latency(Duration::ZERO)
-            .recovery_time(Duration::from_secs(2))
+            .recovery_time(Duration::from_secs(2));
+        Test { given, ..test }
     }
 
     /// Returns a warning for each setting that a search through all runs does not use.
     fn unused_settings(&self) -> Vec<String> {
-        let replaced = self.replaced.iter();
-        let replaced = replaced.map(|method| {
-            format!("`exhaustive` replaced the earlier `{method}`; call it after `exhaustive`")
-        });
-        let mut warnings: Vec<String> = replaced.collect();
+        let mut warnings = Vec::new();
         if self.plan.faults.iter().next().is_some() {
             let text = "`exhaustive` injects its deviations instead of the faults of `nemesis`; test \
                         these without `exhaustive`";
@@ -133,7 +134,6 @@ impl Test {
     /// Tries all runs, and returns the first that fails.
     pub(super) fn explore(mut self, deviations: usize, program: &Programs<'_>) -> Tests {
         let warnings = self.unused_settings();
-        self.concurrency = Some(self.plan.setting.concurrency);
         self.plan.faults = Faults::none();
         let seed = self.seeds.iter().flatten().next().copied().unwrap_or(0);
         let plan = self.plan_of(seed);

@@ -7,6 +7,7 @@ mod exhaustive;
 mod page;
 mod results;
 mod run;
+mod screen;
 mod search_cache;
 
 use std::fmt;
@@ -77,15 +78,16 @@ const SHRINK_LIMIT: Duration = Duration::from_secs(30);
 ///
 /// If a run fails, the test reports the smallest failing seed and shrinks its run to the smallest
 /// one that fails in the same way. The message ends with the reason of the failure and the command
-/// that repeats the run. With the feature `command`, on by default, the test also writes the page of
-/// the run, with its film. The target folder keeps the smallest run for the next time. The
+/// that repeats the run. It fits 40 lines; that command prints what was cut. With the feature `command`, on
+/// by default, the test also writes the page of the run.
+/// The target folder keeps the smallest run for the next time. The
 /// environment variable `GLOMER_SHRINK=0` turns shrinking off.
 #[derive(Clone)]
 #[must_use = "a test does nothing before `run`"]
 pub struct Test {
     plan: Plan,
-    given: Given,
-    concurrency: Option<usize>,
+    /// The settings that the test sets itself, by the names of their options. Seeds do not draw them.
+    given: Vec<&'static str>,
     availability: Option<Availability>,
     /// `None` for a delay that follows from the seed.
     turn_latency: Option<Duration>,
@@ -101,8 +103,8 @@ pub struct Test {
     invariants: Vec<NewInvariant>,
     /// Maximum number of deviations in a run, if the test tries all runs.
     deviations: Option<usize>,
-    /// The methods whose settings [`Test::exhaustive`] replaced.
-    replaced: Vec<&'static str>,
+    /// Warnings about settings that a later call replaced.
+    replaced: Vec<String>,
 }
 
 impl fmt::Debug for Test {
@@ -112,17 +114,6 @@ impl fmt::Debug for Test {
             .field("seeds", &self.seeds)
             .finish_non_exhaustive()
     }
-}
-
-/// The settings that the test sets itself, so that the seeds do not draw them.
-#[derive(Clone, Debug, Default)]
-struct Given {
-    nodes: bool,
-    rate: bool,
-    latency: bool,
-    nemesis_interval: bool,
-    /// The settings that only some runs use, by the names of their options.
-    options: Vec<&'static str>,
 }
 
 /// Creates an invariant, with a new memory for each run.
@@ -139,8 +130,7 @@ impl Test {
                 delivery: Delivery::OnTime,
                 ..Plan::new(workload, 5)
             },
-            given: Given::default(),
-            concurrency: None,
+            given: Vec::new(),
             availability: None,
             turn_latency: None,
             tolerate_panics: false,
@@ -156,16 +146,22 @@ impl Test {
         }
     }
 
+    /// Returns whether the test sets this option itself.
+    fn gives(&self, option: &str) -> bool {
+        self.given.contains(&option)
+    }
+
     /// Sets the number of nodes. Their names are `n0`, `n1` and so on. Default: 5.
     pub fn nodes(mut self, count: usize) -> Test {
-        self.given.nodes = true;
+        self.given.push("nodes");
         self.plan.setting.nodes = (0..count).map(|number| format!("n{number}")).collect();
         self
     }
 
     /// Sets the number of clients. Default: one to four for each node, which follows from the seed.
     pub fn concurrency(mut self, clients: usize) -> Test {
-        self.concurrency = Some(clients);
+        self.given.push("concurrency");
+        self.plan.setting.concurrency = clients;
         self
     }
 
@@ -180,13 +176,14 @@ impl Test {
             rate.is_finite() && rate >= 0.0,
             "invalid rate of {rate} operations per second; use a number from 0 upwards"
         );
-        self.given.rate = true;
+        self.given.push("rate");
         self.plan.interval = (rate > 0.0).then(|| Duration::from_secs_f64(1.0 / rate));
         self
     }
 
     /// Sets the duration of the main phase. Operations in flight may end after it. Default: 60 s.
     pub fn time_limit(mut self, time_limit: Duration) -> Test {
+        self.given.push("time-limit");
         self.plan.time_limit = time_limit;
         self
     }
@@ -194,7 +191,7 @@ impl Test {
     /// Sets the latency of messages between nodes, and between nodes and services. Default: a mean of
     /// up to 400 ms, which follows from the seed.
     pub fn latency(mut self, latency: Latency) -> Test {
-        self.given.latency = true;
+        self.given.push("latency");
         self.plan.latency = latency;
         self.plan.setting.latency = latency.mean();
         self
@@ -205,7 +202,9 @@ impl Test {
     /// to the same node, which can hide stale reads. Then seeds draw no latency.
     pub fn delivery(mut self, delivery: Delivery) -> Test {
         // In turn, long latencies would make messages wait without end.
-        self.given.latency |= delivery == Delivery::InTurn;
+        if delivery == Delivery::InTurn {
+            self.given.push("latency");
+        }
         self.plan.delivery = delivery;
         self
     }
@@ -221,6 +220,7 @@ impl Test {
     /// Sets how long the disks of nodes take to make writes durable. Default: 1 ms on average,
     /// exponentially distributed.
     pub fn disk_latency(mut self, latency: Latency) -> Test {
+        self.given.push("disk-latency");
         self.plan.disk_latency = latency;
         self
     }
@@ -228,15 +228,22 @@ impl Test {
     /// Sets the faults to inject: one, or a tuple of them. Default: none. If
     /// [`Partition`](crate::faults::Partition) is among them, a quarter of the seeds has only that.
     pub fn nemesis(mut self, faults: impl Into<Faults>) -> Test {
-        self.plan.faults = faults.into();
+        let faults: Faults = faults.into();
+        let earlier = self.plan.faults.iter().map(|fault| fault.name());
+        for name in earlier.filter(|name| faults.named(name).is_none()) {
+            self.replaced.push(format!(
+                "a later `nemesis` replaced the fault `{name}`; to have both, pass a tuple"
+            ));
+        }
+        self.given.push("nemesis");
+        self.plan.faults = faults;
         self
     }
 
     /// Sets the mean time between two operations of the nemesis. Default: 0.5 to 5 s, which follows from
     /// the seed.
     pub fn nemesis_interval(mut self, interval: Duration) -> Test {
-        self.given.options.push("nemesis-interval");
-        self.given.nemesis_interval = true;
+        self.given.push("nemesis-interval");
         self.plan.nemesis_interval = interval;
         self
     }
@@ -244,6 +251,7 @@ impl Test {
     /// Sets the probability that a message between nodes gets lost: during the whole run, or during
     /// [`Loss`](crate::faults::Loss) if the test has that fault.
     pub fn p_loss(mut self, p: f64) -> Test {
+        self.given.push("p-loss");
         self.plan.p_loss = Some(p);
         self
     }
@@ -251,6 +259,7 @@ impl Test {
     /// Sets the probability that a message between nodes arrives twice: during the whole run, or
     /// during [`Duplicate`](crate::faults::Duplicate) if the test has that fault.
     pub fn p_duplicate(mut self, p: f64) -> Test {
+        self.given.push("p-duplicate");
         self.plan.p_duplicate = Some(p);
         self
     }
@@ -258,34 +267,35 @@ impl Test {
     /// Sets the time that nodes have to recover from faults before the final operations. Default:
     /// 10 s.
     pub fn recovery_time(mut self, time: Duration) -> Test {
+        self.given.push("recovery-time");
         self.plan.recovery_time = time;
         self
     }
 
     /// Sets the arrangement of the nodes, for workloads that send one to them. Default: a grid.
     pub fn topology(mut self, topology: Topology) -> Test {
-        self.given.options.push("topology");
+        self.given.push("topology");
         self.plan.setting.topology = topology;
         self
     }
 
     /// Sets the number of keys that operations choose from, for workloads with keys.
     pub fn key_count(mut self, count: usize) -> Test {
-        self.given.options.push("key-count");
+        self.given.push("key-count");
         self.plan.setting.key_count = Some(count);
         self
     }
 
     /// Sets the maximum number of operations in a transaction. Default: 4.
     pub fn max_txn_length(mut self, length: usize) -> Test {
-        self.given.options.push("max-txn-length");
+        self.given.push("max-txn-length");
         self.plan.setting.max_txn_length = length;
         self
     }
 
     /// Sets the maximum number of writes to a key, before another key replaces it. Default: 16.
     pub fn max_writes_per_key(mut self, writes: u64) -> Test {
-        self.given.options.push("max-writes-per-key");
+        self.given.push("max-writes-per-key");
         self.plan.setting.max_writes_per_key = writes;
         self
     }
@@ -296,13 +306,14 @@ impl Test {
         mut self,
         models: impl IntoIterator<Item = ConsistencyModel>,
     ) -> Test {
-        self.given.options.push("consistency-models");
+        self.given.push("consistency-models");
         self.plan.setting.consistency_models = models.into_iter().collect();
         self
     }
 
     /// Sets the fraction of operations that must succeed.
     pub fn availability(mut self, availability: Availability) -> Test {
+        self.given.push("availability");
         self.availability = Some(availability);
         self
     }
@@ -399,6 +410,7 @@ impl Test {
         mut self,
         check: impl Fn(&mut M, &Turn<'_, S>) + Send + Sync + 'static,
     ) -> Test {
+        self.given.push("always");
         let check = Arc::new(check);
         self.invariants.push(Arc::new(move || {
             let check = Arc::clone(&check);

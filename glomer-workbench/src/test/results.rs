@@ -1,25 +1,32 @@
 //! The results of a test.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Write};
 use std::panic::{self, Location};
 use std::thread;
 
 use glomer_runtime::sim::{command_for, warn};
 
-use crate::outcome::diagram::diagram_within;
+use super::screen::Screen;
+use crate::outcome::diagram::diagram_in_lines;
 use crate::outcome::incident::without_backtraces;
 use crate::outcome::rules::ErrorRule;
 use crate::outcome::shrink::Shrunk;
 use crate::outcome::summary::Summary;
 use crate::outcome::tested::{Tested, WIDTH};
-use crate::verdict::Validity;
+use crate::verdict::{Validity, without_numbers};
 
 /// Maximum number of lines with the figures of a checker that gives no reason.
 const FIGURE_LINES: usize = 12;
 
 /// Maximum number of warnings of single runs.
 const WARNINGS_OF_RUNS: usize = 5;
+
+/// Maximum number of lines for the warnings in a failure.
+const WARNING_LINES: usize = 6;
+
+/// Number of lines that the reasons of a failure leave for its diagram.
+const LEAST_DIAGRAM: usize = 8;
 
 /// The results of a [`Test`](super::Test).
 #[must_use = "call `assert_valid` to check the verdicts"]
@@ -118,10 +125,15 @@ impl Tests {
             }
             return;
         };
+        // Backtraces come before the failure, so that the last screen has all of it.
+        let errors = tested.run.node_errors.to_string();
+        if without_backtraces(&errors) != errors {
+            eprintln!("{errors}");
+        }
         fail(self.failure(tested))
     }
 
-    /// Describes the failure of the test.
+    /// Describes the failure of the test, on one screen.
     fn failure(&self, tested: &Tested) -> String {
         let verdict = match tested.validity() {
             Validity::Unknown => "unknown",
@@ -134,13 +146,12 @@ impl Tests {
         if !self.drawn.is_empty() {
             let _ = writeln!(text, "The seed drew: {}", self.drawn.join(", "));
         }
-        for warning in self.warnings.iter().chain(&tested.results.warnings) {
-            let _ = writeln!(text, "Warning: {warning}");
-        }
-        let errors = tested.run.node_errors.to_string();
-        if without_backtraces(&errors) != errors {
-            let _ = writeln!(text, "\n{errors}");
-        }
+        let screen = Screen::new();
+        let mut kinds = BTreeSet::new();
+        let warnings = self.warnings.iter().chain(&tested.results.warnings);
+        let warnings = warnings.filter(|warning| kinds.insert(without_numbers(warning)));
+        let warnings: String = warnings.map(|it| format!("Warning: {it}\n")).collect();
+        text += &screen.cut(&warnings, WARNING_LINES);
         #[cfg(feature = "command")]
         if let Some(page) = super::page::write(tested, self.smallest()) {
             let _ = writeln!(text, "Report: {}", page.display());
@@ -152,24 +163,36 @@ impl Tests {
                 "\nSmallest run that fails in the same way: {smallest}"
             );
         }
-        if (self.smallest.is_some() || shown.run.violation.is_some())
-            && let Some(diagram) = diagram_within(WIDTH, &shown.run, &shown.results.why.messages())
+        let mut end = String::new();
+        if shown.rules.errors == ErrorRule::Fail && shown.run.node_errors.total() > 0 {
+            end.push_str("To accept errors of nodes, call `.tolerate_panics()`.\n");
+        }
+        let _ = write!(end, "To repeat this run: {}", command_for(tested.seed));
+        let has_diagram = self.smallest.is_some() || shown.run.violation.is_some();
+        let room = screen.room(&[&text, &end]);
+        let for_diagram = if has_diagram { LEAST_DIAGRAM } else { 0 };
+        let why = screen.cut(&reasons(shown), room.saturating_sub(for_diagram));
+        // An empty line comes before the diagram.
+        let lines = screen.room(&[&text, &why, &end]).saturating_sub(1);
+        let messages = shown.results.why.messages();
+        if has_diagram && let Some(diagram) = diagram_in_lines(WIDTH, lines, &shown.run, &messages)
         {
             let _ = writeln!(text, "\n{diagram}");
         }
-        let workload = &shown.results.checked.workload;
-        if workload.validity() == Validity::False && workload.reasons().is_empty() {
-            let figures = workload.to_edn(&shown.run.history).shown(WIDTH);
-            let lines: Vec<&str> = figures.lines().take(FIGURE_LINES).collect();
-            let _ = writeln!(text, "\n:workload\n{}", lines.join("\n"));
-        }
-        let _ = writeln!(text, "\n{}", shown.why());
-        if shown.rules.errors == ErrorRule::Fail && shown.run.node_errors.total() > 0 {
-            text.push_str("To accept errors of nodes, call `.tolerate_panics()`.\n");
-        }
-        let _ = write!(text, "To repeat this run: {}", command_for(tested.seed));
-        text
+        text + &why + &end
     }
+}
+
+/// Returns the reasons of a run, and the figures of its checker if that gives no reason.
+fn reasons(tested: &Tested) -> String {
+    let mut text = format!("\n{}\n", tested.why());
+    let workload = &tested.results.checked.workload;
+    if workload.validity() == Validity::False && workload.reasons().is_empty() {
+        let figures = workload.to_edn(&tested.run.history).shown(WIDTH);
+        let lines: Vec<&str> = figures.lines().take(FIGURE_LINES).collect();
+        let _ = writeln!(text, ":workload\n{}", lines.join("\n"));
+    }
+    text
 }
 
 /// Panics with this text as its last output. The panic hook would print a backtrace below it.

@@ -2,13 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::num::NonZero;
-use std::panic::{self, AssertUnwindSafe};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 use std::{env, thread};
 
 use glomer_runtime::Init;
-use glomer_runtime::sim::{Program, StateBudget, find_seed, state_budget};
+use glomer_runtime::sim::{Program, StateBudget, catch_failure, find_seed, state_budget};
 
 use super::search_cache::SearchCache;
 use super::{Test, Tested, Tests};
@@ -18,7 +17,7 @@ use crate::faults::MessageChange;
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
 use crate::outcome::difference;
-use crate::outcome::failure_kind::FailureKind;
+use crate::outcome::draw::{draw, fit_clients};
 use crate::outcome::ignored_options::ignored_options;
 use crate::outcome::incident::without_backtraces;
 use crate::outcome::judge::judge;
@@ -26,7 +25,7 @@ use crate::outcome::rules::{ErrorRule, Role, Rules};
 use crate::outcome::shrink::replays::{Purpose, Replays};
 use crate::outcome::shrink::{Limits, Shrunk};
 use crate::outcome::summary::Summary;
-use crate::verdict::{Validity, counted, without_numbers};
+use crate::verdict::Validity;
 
 /// Returns the program of the node with a given number.
 pub(super) type Programs<'a> = dyn Fn(usize) -> Program + Sync + 'a;
@@ -60,20 +59,27 @@ impl Test {
     /// # Panics
     /// If the workload cannot run with these options.
     #[track_caller]
-    pub fn run_programs(self, program: impl Fn(usize) -> Program + Sync) -> Tests {
+    pub fn run_programs(mut self, program: impl Fn(usize) -> Program + Sync) -> Tests {
         let nodes = self
             .schedule
             .as_ref()
             .map_or(&self.plan.setting.nodes, |it| &it.nodes);
         let programs = (0..nodes.len()).map(&program);
         let mut warnings = Program::stateless_functions(programs);
-        let mut plan = self.plan.clone();
-        plan.schedule.clone_from(&self.schedule);
+        let recorded = self
+            .schedule
+            .as_deref()
+            .and_then(SearchSettings::recorded_latency);
+        if let Some(latency) = recorded.filter(|_| !self.sets_latency()) {
+            self = self.latency(latency);
+        }
         warnings.extend(ignored_options(
-            &plan,
-            |option| self.given.options.contains(&option),
+            &self.plan,
+            self.schedule.as_deref(),
+            |option| self.gives(option),
             |option| format!("`{}`", option.replace('-', "_")),
         ));
+        warnings.append(&mut self.replaced);
         let mut tests = self.prepare_and_run(&program);
         tests.warnings.splice(0..0, warnings);
         tests
@@ -81,12 +87,11 @@ impl Test {
 
     #[track_caller]
     fn prepare_and_run(mut self, program: &Programs<'_>) -> Tests {
-        let setting = &mut self.plan.setting;
-        let workload = self.plan.workload.clone();
-        let nodes = setting.nodes.len();
-        setting.concurrency = self.concurrency.unwrap_or(nodes);
-        if self.concurrency.is_none() && workload.can_run(setting).is_err() {
-            setting.concurrency = 2 * nodes;
+        let gives_clients = self.gives("concurrency");
+        let (workload, setting) = (&self.plan.workload, &mut self.plan.setting);
+        if !gives_clients {
+            setting.concurrency = setting.nodes.len();
+            fit_clients(workload, setting, 1);
         }
         if let Err(error) = workload.can_run(setting) {
             panic!("{workload} cannot run with this setting: {error}");
@@ -98,10 +103,6 @@ impl Test {
                 .iter()
                 .fold(Schedule::clone(&schedule), Schedule::with_message);
             let schedule = Arc::new(schedule);
-            let recorded = SearchSettings::recorded_latency(&schedule);
-            if let Some(latency) = recorded.filter(|_| !self.given.latency) {
-                self = self.latency(latency);
-            }
             self.plan = match schedule.plan(&self.plan) {
                 Ok(plan) => plan,
                 Err(error) => panic!("invalid schedule: {error}"),
@@ -172,25 +173,13 @@ impl Test {
 
     /// Describes the settings that the seed of a run drew.
     fn drawn(&self, tested: &Tested) -> Vec<String> {
-        let (plan, given) = (&tested.plan, &self.given);
-        let mut drawn = Vec::new();
-        if self.schedule.is_none() {
-            let settings = SearchSettings::of(plan.seed, plan.time_limit);
-            if !given.latency {
-                drawn.push(format!("latency {} ms", settings.latency));
-            }
-            if !given.rate {
-                drawn.push(format!("rate {}", settings.rate));
-            }
-            if self.concurrency.is_none() {
-                drawn.push(counted(plan.setting.concurrency, "client"));
-            }
-            let faults: Vec<&str> = plan.faults.iter().map(|fault| fault.name()).collect();
-            if !faults.is_empty() {
-                let interval = plan.nemesis_interval.as_secs_f64();
-                drawn.push(format!("{} every {interval} s", faults.join(" or ")));
-            }
-        }
+        let plan = &tested.plan;
+        let mut drawn = match self.schedule {
+            Some(_) => Vec::new(),
+            None => draw(&self.plan, |it| self.gives(it), plan.seed)
+                .1
+                .described(),
+        };
         if self.turn_latency.is_none() {
             let most = drivers::turn_latency(plan.workload.name(), plan.seed);
             drawn.push(format!("turn latency up to {} ms", most.as_millis()));
@@ -244,34 +233,18 @@ impl Test {
 
     /// Returns the plan of a run. Its seed draws what the test does not set.
     pub(super) fn plan_of(&self, seed: u64) -> Plan {
-        let mut plan = Plan {
-            seed,
-            ..self.plan.clone()
-        };
-        if self.schedule.is_some() {
-            return plan;
+        if self.schedule.is_some() || self.deviations.is_some() {
+            return Plan {
+                seed,
+                ..self.plan.clone()
+            };
         }
-        let drawn = SearchSettings::of(seed, plan.time_limit);
-        if self.concurrency.is_none() {
-            let mut setting = plan.setting.clone();
-            setting.concurrency = drawn.clients_per_node(&plan.workload) * setting.nodes.len();
-            if plan.workload.can_run(&setting).is_ok() {
-                plan.setting = setting;
-            }
-        }
-        if !self.given.rate {
-            plan.interval = Some(Duration::from_secs_f64(1.0 / drawn.rate));
-        }
-        if !self.given.latency {
-            plan.latency = drawn.latency();
-            plan.setting.latency = plan.latency.mean();
-        }
-        if !self.given.nemesis_interval {
-            plan.nemesis_interval = Duration::from_secs_f64(drawn.nemesis_interval);
-        }
-        plan.keeps_majority = drawn.keeps_majority;
-        plan.faults = drawn.faults(&plan.faults);
-        plan
+        draw(&self.plan, |option| self.gives(option), seed).0
+    }
+
+    /// Returns whether the latency comes from the test, and neither from a seed nor from a schedule.
+    fn sets_latency(&self) -> bool {
+        self.gives("latency") || self.deviations.is_some()
     }
 
     /// Shrinks a run, unless an earlier run of this test has.
@@ -313,7 +286,7 @@ impl Test {
         let invariants = self.invariants.iter().map(|new| new()).collect();
         let arguments = match &plan.schedule {
             Some(schedule) => schedule.arguments.clone(),
-            None if self.given.latency => Vec::new(),
+            None if self.sets_latency() => Vec::new(),
             None => SearchSettings::of(seed, plan.time_limit).words(),
         };
         let changes = match &plan.schedule {
@@ -323,7 +296,7 @@ impl Test {
         let states = states.filter(|_| cfg!(feature = "command"));
         let mut records = states.and_then(|_| NodeRecords::new(&plan.setting.nodes));
         let recorded = records.as_mut().zip(states);
-        let mut run = in_process::run_with(
+        let (mut run, disks) = in_process::run_with_disks(
             plan.clone(),
             turn_latency,
             program,
@@ -334,6 +307,7 @@ impl Test {
         run.schedule.arguments = arguments;
         let mut tested = judge(plan, run, self.availability, self.rules());
         tested.records = records;
+        tested.note_disks(&disks, self.gives("disk-latency"));
         self.add_objections(&mut tested);
         tested
     }
@@ -365,14 +339,8 @@ impl Test {
             tested.object(Validity::False, errors);
         }
         for check in &self.checks {
-            if let Err(payload) = panic::catch_unwind(AssertUnwindSafe(|| check(tested))) {
-                let text = payload.downcast_ref::<String>().map(String::as_str);
-                let text = text.or(payload.downcast_ref::<&str>().copied());
-                let text = text.unwrap_or("a check of the test panicked").to_owned();
-                tested
-                    .failure_kinds
-                    .push(FailureKind::new(without_numbers(&text)));
-                tested.object(Validity::False, text);
+            if let Err((text, place)) = catch_failure(|| check(tested)) {
+                tested.fail_check(text, &place);
             }
         }
     }

@@ -68,6 +68,26 @@ fn hits(test: Test) -> Hits {
 }
 
 #[test]
+fn a_fault_of_disks_has_an_effect_only_if_it_meets_a_write() {
+    let is_idle = |test: Test| {
+        let test = test.seeds([0]).shrink(secs(0));
+        let tests = test.run::<DiskSet>();
+        let evidence = tests.evidence();
+        assert_ne!(
+            evidence.contains("-disk"),
+            tests.warnings().concat().contains("disk` had no effect"),
+            "{evidence}"
+        );
+        !evidence.contains("-disk")
+    };
+    assert!(!is_idle(g_set(SlowDisk)));
+    assert!(!is_idle(g_set(FailingDisk)));
+    assert!(!is_idle(g_set((LyingDisk, Kill))));
+    // Without a kill, the disk keeps what it lied about.
+    assert!(is_idle(g_set(LyingDisk)));
+}
+
+#[test]
 fn acknowledged_elements_survive_all_faults_of_disks_but_lying() {
     let logged = Arc::new(AtomicU64::new(0));
     let seen = logged.clone();

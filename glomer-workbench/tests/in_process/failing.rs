@@ -11,7 +11,7 @@ use std::thread;
 
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{ms, secs};
-use glomer_workbench::faults::Loss;
+use glomer_workbench::faults::{Loss, OneMessage};
 use glomer_workbench::prelude::*;
 use glomer_workbench::verdict::Carried;
 use glomer_workbench::{Test, workloads};
@@ -235,6 +235,36 @@ fn a_failure_ends_with_its_explanation_and_a_command_that_repeats_it() {
     let text = again("0");
     assert!(text.contains("\nWhy: job "), "{text}");
     assert!(!text.contains("The smallest run"), "{text}");
+}
+
+#[test]
+#[ignore = "fails on purpose; another test runs it and checks the output"]
+fn objects_at_length() {
+    let faults = (OneMessage::dropped("done"), OneMessage::dropped("beat"));
+    let test = Test::new(Queue::default())
+        .nodes(1)
+        .time_limit(secs(1))
+        .nemesis(faults);
+    let test = test.judge(|_| panic!("{}the end", "a line\n".repeat(99)));
+    test.run::<Jobs>().assert_valid();
+}
+
+#[test]
+fn a_failed_check_prints_one_panic_and_its_seed_prints_all_of_it() {
+    let output = command("objects_at_length").output().unwrap();
+    let text = printed(&output);
+    assert_eq!(text.matches(" panicked at ").count(), 1, "{text}");
+    assert!(!text.contains("he end"), "{text}");
+    let warnings = String::from_utf8(output.stderr).unwrap();
+    let second = "has no effect, because a run has only one fault with the name `drop-message`";
+    assert!(warnings.contains(second), "{warnings}");
+    let text = printed(
+        &command("objects_at_length")
+            .env("GLOMER_SEED", "0")
+            .output()
+            .unwrap(),
+    );
+    assert!(text.contains("he end\n"), "{text}");
 }
 
 // Handlers that wait in real time.

@@ -2,7 +2,7 @@
 
 use glomer_runtime::sim::{Cluster, Turn};
 use glomer_workbench::Tests;
-use glomer_workbench::faults::{FailingDisk, Faults, OneWayPartition};
+use glomer_workbench::faults::{FailingDisk, Faults, LyingDisk, OneWayPartition, SlowDisk, Wipe};
 use glomer_workbench::workloads::Topology;
 use serde_json::{Value, json};
 
@@ -142,6 +142,38 @@ fn each_fault_and_setting_without_an_effect_gets_a_warning() {
         (with(Duplicate.into()), "`duplicate` had no effect"),
         (with(Slow.into()), "`slow` had no effect"),
         (with(FailingDisk.into()), "disk` had no effect"),
+        (with(SlowDisk.into()), "`slow-disk` had no effect"),
+        (with((LyingDisk, Kill).into()), "`lying-disk` had no effect"),
+        (with(Wipe.into()).nodes(1), "`wipe` had no effect"),
+        (
+            echo_test().disk_latency(Latency::constant(ms(5))),
+            "`disk-latency` had no effect",
+        ),
+        (
+            with(OneMessage::dropped("never").into()),
+            "`drop-message` had no effect",
+        ),
+        (
+            with(OneMessage::delayed("never", ms(1)).into()),
+            "`delay-message` had no effect",
+        ),
+        (
+            with(Pause.into()).time_limit(secs(0)),
+            "`pause` never began",
+        ),
+        (with(Skew.into()).time_limit(secs(0)), "`skew` never began"),
+        (
+            with(Kill.into()).nemesis(Pause),
+            "a later `nemesis` replaced the fault `kill`",
+        ),
+        (
+            echo_test().recovery_time(secs(1)),
+            "`recovery_time` has no effect on the workload echo",
+        ),
+        (
+            echo_test().exhaustive(0).p_loss(0.5),
+            "`p-loss` had no effect",
+        ),
         (with(never.clone().into()), "`hold-message` had no effect"),
         (with(Kill.into()).time_limit(secs(0)), "`kill` never began"),
         (echo_test().p_loss(0.5), "`p-loss` had no effect"),
@@ -183,6 +215,125 @@ fn each_fault_and_setting_without_an_effect_gets_a_warning() {
     assert_has(&warnings(never), &["`hold-message` had no effect"]);
     let warnings = warnings(OneMessage::held("write").between("n1", "n0"));
     assert!(!warnings.contains("had no effect"), "{warnings}");
+}
+
+#[test]
+fn a_fault_does_not_count_the_effects_of_another_one() {
+    let warnings = |test: Test| {
+        test.seeds([0])
+            .tolerate_unknown()
+            .run::<Store>()
+            .warnings()
+            .concat()
+    };
+    let idle = warnings(
+        lin_kv()
+            .nemesis((Kill, Duplicate))
+            .p_duplicate(0.0)
+            .p_loss(1e-12),
+    );
+    assert_has(
+        &idle,
+        &["`p-loss` had no effect", "`duplicate` had no effect"],
+    );
+    let struck = warnings(
+        lin_kv()
+            .nemesis((Loss, Slow))
+            .nemesis_interval(ms(300))
+            .p_duplicate(0.1),
+    );
+    assert!(!struck.contains("had no effect"), "{struck}");
+}
+
+#[test]
+fn settings_that_a_schedule_overrides_get_a_warning() {
+    let schedule = json!({
+        "workload": "echo", "seed": 1, "nodes": ["n0"], "concurrency": 1, "time-limit": 1.0,
+        "arguments": ["--rate", "3", "--availability", "total"], "faults": [],
+        "operations": [{"thread": 0, "at": 0.1, "f": "echo", "value": "\"a\""}],
+    });
+    let schedule = Schedule::from_json(&schedule.to_string()).unwrap();
+    let replay = || Test::new(workloads::Echo).schedule(schedule.clone());
+    let warnings = |test: Test| test.run::<EchoNode>().warnings().join("\n");
+    let other = replay()
+        .nodes(2)
+        .concurrency(2)
+        .time_limit(secs(2))
+        .rate(4.0);
+    let parts = [
+        "`nodes` has no effect with `schedule`, which has the nodes n0",
+        "`concurrency` has no effect with `schedule`, which has 1 client",
+        "`time_limit` has no effect with `schedule`, which has a time limit of 1 s",
+        "`rate` has no effect with `schedule`",
+        "`nemesis` has no effect with `schedule`",
+        "`nemesis_interval` has no effect with `schedule`",
+        "recorded with --availability total; without `availability`, the replay may pass",
+    ];
+    assert_has(
+        &warnings(other.nemesis(Kill).nemesis_interval(secs(1))),
+        &parts,
+    );
+    let same = replay()
+        .nodes(1)
+        .concurrency(1)
+        .time_limit(secs(1))
+        .rate(3.0);
+    assert_eq!(warnings(same.availability(Availability::Total)), "");
+}
+
+/// Returns the number of rows of a text on a screen with 100 columns.
+fn rows(text: &str) -> usize {
+    text.lines()
+        .map(|line| line.chars().count().div_ceil(100).max(1))
+        .sum()
+}
+
+#[test]
+fn a_failure_fits_one_screen() {
+    let long = || format!("too long\n{}\n", "word ".repeat(500)).repeat(50);
+    let invariant =
+        move |_: &mut (), turn: &Turn<'_, Door>| assert!(!turn.state.is_open, "{}", long());
+    let check = move |_: &Tested| panic!("{}", long());
+    let few = || echo_test().rate(2.0).seeds([0]);
+    for (tests, part) in [
+        (flood().run::<Flood>(), "dropped by a partition"),
+        (few().always(invariant).run::<Door>(), "\nWhy: too long"),
+        (
+            few().judge(check).run::<EchoNode>(),
+            "prints the rest.\nTo repeat",
+        ),
+        // Each malformed reply causes a warning.
+        (
+            lin_kv().seeds([0]).shrink(secs(0)).run::<Flood>(),
+            "\nWarning: n",
+        ),
+    ] {
+        let text = failure(tests);
+        assert_has(
+            &text,
+            &[
+                part,
+                "\nWhy: ",
+                "\nThe seed drew: ",
+                "\nTo repeat this run: ",
+            ],
+        );
+        assert!(rows(&text) <= 38 && !text.contains(":valid?"), "{text}");
+    }
+}
+
+#[test]
+fn a_failed_check_is_the_reason_also_in_a_run_that_shows_nothing() {
+    let test = lin_kv().seeds([0]).judge(|_| panic!("never content"));
+    let text = failure(test.run::<Store>());
+    assert_has(
+        &text,
+        &[
+            " → 0 operations",
+            "\nWhy: never content (a check of the test at ",
+        ],
+    );
+    assert!(!text.contains("shows nothing"), "{text}");
 }
 
 #[test]

@@ -415,7 +415,10 @@ fn the_turn_latency_makes_operations_overlap() {
         text.starts_with("echo is invalid with seed 3, the smallest"),
         "{text}"
     );
-    assert!(text.contains("\ntoo big a seed\n"), "{text}");
+    assert!(
+        text.contains("\nWhy: too big a seed (a check of the test at "),
+        "{text}"
+    );
 }
 
 #[test]

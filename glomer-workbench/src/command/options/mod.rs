@@ -19,6 +19,7 @@ use super::program::ProgramOptions;
 use crate::checker::{Availability, ConsistencyModel};
 use crate::faults::limits::{MOST_JOBS, MOST_KEYS, MOST_NODES, MOST_TXN_LENGTH};
 use crate::faults::{self, Fault, Faults, MessageChange};
+use crate::outcome::draw::Drawn;
 use crate::outcome::results::Ending;
 use crate::outcome::rules::Rules;
 use crate::workloads::{Topology, Workloads};
@@ -311,6 +312,10 @@ pub struct TestOptions {
     /// Whether each seed draws the settings that the user did not give.
     #[arg(skip)]
     pub(super) is_search: bool,
+
+    /// The settings that the seed drew in a search.
+    #[arg(skip)]
+    pub(super) drawn: Drawn,
 
     /// Whether the options come from a stored run, so that the user may not know their programs.
     #[arg(skip)]

@@ -14,6 +14,7 @@ use crate::faults::Needs;
 use crate::faults::limits::{LONGEST, MOST_CLIENTS, MOST_FILE_BYTES, MOST_NODES};
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
+use crate::outcome::draw::fit_clients;
 use crate::report::store::SCHEDULE;
 use crate::workloads::{AnyWorkload, Setting, Workloads};
 
@@ -22,9 +23,6 @@ pub(in crate::command) const TURN_LATENCY: &str = "--turn-latency";
 
 /// The delay in ms of schedules that do not name it: the default when they were recorded.
 const FORMER_DELAY: f64 = 2.0;
-
-/// Maximum number of clients for each node, if the user does not give a number.
-const MOST_PER_NODE: usize = 10;
 
 /// Bytes that a value takes in the two files of a history.
 const VALUE_BYTES: f64 = 14.0;
@@ -194,17 +192,8 @@ impl TestOptions {
         let workload = workloads.get(&self.workload)?.clone();
         let is_default = matches!(self.concurrency, Concurrency::PerNode(1));
         if is_default && !self.is_given("--concurrency") {
-            let least = match self.is_search && !self.swarm {
-                true => self.settings_of(seed).clients_per_node(&workload),
-                false => drivers::clients_per_node(&workload, seed),
-            };
-            let fitting = (least..=MOST_PER_NODE).map(|count| {
-                let mut fitting = setting.clone();
-                fitting.concurrency = count * setting.nodes.len();
-                fitting
-            });
-            let mut fitting = fitting.filter(|setting| workload.can_run(setting).is_ok());
-            setting = fitting.next().unwrap_or(setting);
+            let least = drivers::clients_per_node(&workload, seed);
+            fit_clients(&workload, &mut setting, least);
         }
         workload.can_run(&setting)?;
         Ok(self.plan_of(workload, setting, seed))
@@ -225,6 +214,22 @@ impl TestOptions {
         let plan = schedule.plan(&self.plan_of(workload, setting, schedule.seed));
         let file = self.schedule.as_deref().unwrap_or(Path::new(SCHEDULE));
         plan.map_err(|error| format!("{}: {error}", file.display()))
+    }
+
+    /// Returns the plan as the options describe it, whether or not the workload can run it. A replay needs
+    /// no file of names, so this has the nodes of its schedule if that file is missing.
+    ///
+    /// # Errors
+    /// If the workload is unknown.
+    pub(in crate::command) fn asked_for(
+        &self,
+        workloads: &Workloads,
+        schedule: &Schedule,
+    ) -> Result<Plan, String> {
+        let workload = workloads.get(&self.workload)?.clone();
+        let of_schedule = |_| self.setting_of(schedule.nodes.clone(), schedule.concurrency);
+        let setting = self.setting().unwrap_or_else(of_schedule);
+        Ok(self.plan_of(workload, setting, schedule.seed))
     }
 
     fn plan_of(&self, workload: AnyWorkload, setting: Setting, seed: u64) -> Plan {

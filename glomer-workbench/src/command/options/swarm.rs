@@ -10,15 +10,11 @@ const SWARM: u64 = 0x5357_4152_4d00_0000;
 
 impl TestOptions {
     /// Returns the options of a run with this seed. With `--swarm`, each seed draws its own options
-    /// within the limits of these (Groce et al., Swarm Testing, 2012). In other searches, it draws those
-    /// that the user did not give.
+    /// within the limits of these (Groce et al., Swarm Testing, 2012).
     ///
     /// # Errors
     /// If the names of the nodes cannot be read.
     pub fn of_seed(&self, seed: u64) -> Result<TestOptions, String> {
-        if !self.swarm && self.is_search {
-            return Ok(self.of_search(seed));
-        }
         let mut options = self.clone();
         if !self.swarm {
             return Ok(options);
@@ -56,7 +52,7 @@ impl TestOptions {
     }
 
     /// Returns the options that [`of_seed`](TestOptions::of_seed) draws, as names and values.
-    pub(in crate::command) fn drawn_words(&self) -> Vec<(&'static str, String)> {
+    pub(in crate::command) fn drawn_words(&self) -> Vec<(String, String)> {
         let dist = format!("{:?}", self.latency_dist).to_lowercase();
         let mut words = vec![
             ("--nodes", self.nodes.join(",")),
@@ -69,6 +65,7 @@ impl TestOptions {
             let faults: Vec<&str> = self.nemesis.iter().map(|fault| fault.name()).collect();
             words.push(("--nemesis", faults.join(",")));
         }
-        words
+        let named = |(name, value): (&str, String)| (name.to_owned(), value);
+        words.into_iter().map(named).collect()
     }
 }

@@ -47,7 +47,7 @@ pub(super) struct StateChecker {
     output: ChildStdout,
     /// What the program wrote after its last reply.
     unread: Vec<u8>,
-    /// Number of states that the program has checked, without the `null` of nodes that start.
+    /// Number of states that the program has checked, without `null`, which nodes have when they start.
     checked: u64,
 }
 
@@ -115,7 +115,7 @@ impl StateChecker {
         state: &str,
         interrupt: &AtomicBool,
     ) -> io::Result<Option<String>> {
-        self.checked += u64::from(!state.is_empty());
+        self.checked += u64::from(!matches!(state, "" | "null"));
         let json = match state {
             "" => "null".to_owned(),
             _ if serde_json::from_str::<&RawValue>(state).is_ok() => state.to_owned(),

@@ -1,0 +1,189 @@
+//! Finds the faults of a cluster that had no effect.
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use super::host::Host;
+use super::passage::{Address, Dropped, Fate, Passage};
+use super::search::searching;
+use super::warning::warn;
+
+/// The event that shows the effect of a fault.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Awaited {
+    /// The network drops a message between nodes or services for this reason.
+    Drop(Dropped),
+    /// A message between nodes or services arrives.
+    Message,
+    /// Such a message arrives after a latency.
+    LateMessage,
+    /// A message on this link arrives.
+    MessageOn(Address, Address),
+    /// The disk of this node, or of any node, begins a sync.
+    Sync(Option<usize>),
+    /// The disk of this node fails a write.
+    FailedWrite(usize),
+    /// This node crashes after its disk lied.
+    CrashAfterLie(usize),
+}
+
+impl Awaited {
+    /// Returns how often the event has happened on disks.
+    fn count(self, host: &Host) -> u64 {
+        let of = |node: usize| host.disk_use(node);
+        match self {
+            Awaited::Sync(Some(node)) => of(node).syncs,
+            Awaited::Sync(None) => (0..host.names().len()).map(|node| of(node).syncs).sum(),
+            Awaited::FailedWrite(node) => of(node).failures,
+            Awaited::CrashAfterLie(node) => of(node).crashes_after_lies,
+            _ => 0,
+        }
+    }
+
+    /// Returns the warning for a method that waited in vain.
+    fn warning(self, method: &str) -> String {
+        let why = match self {
+            Awaited::Drop(_) | Awaited::Message | Awaited::MessageOn(..) => "message".to_owned(),
+            Awaited::LateMessage => "message; it multiplies the latency, so set one".to_owned(),
+            Awaited::Sync(None) => "write: no node wrote to its disk".to_owned(),
+            Awaited::Sync(Some(node)) | Awaited::FailedWrite(node) => {
+                format!("write: n{node} did not write to its disk during the fault")
+            }
+            Awaited::CrashAfterLie(node) => {
+                format!("write: n{node} did not crash with a write that its disk had lied about")
+            }
+        };
+        format!("`{method}` affected no {why}")
+    }
+}
+
+/// A fault that has had no effect so far.
+struct Pending {
+    method: &'static str,
+    awaited: Awaited,
+    since: Duration,
+    /// The end of the fault. Messages that were sent until then may still show its effect.
+    until: Option<Duration>,
+    /// The count of the awaited event when the fault began.
+    before: u64,
+}
+
+/// The faults of a cluster, by the names of their methods.
+#[derive(Default)]
+pub(super) struct IdleFaults {
+    pending: Vec<Pending>,
+    struck: BTreeSet<&'static str>,
+}
+
+impl IdleFaults {
+    /// Notes the start of a fault.
+    pub(super) fn begin(
+        &mut self,
+        method: &'static str,
+        awaited: Awaited,
+        host: &Host,
+        now: Duration,
+    ) {
+        self.note_writes(host);
+        self.pending
+            .retain(|it| (it.method, it.awaited) != (method, awaited));
+        self.pending.push(Pending {
+            method,
+            awaited,
+            since: now,
+            until: None,
+            before: awaited.count(host),
+        });
+    }
+
+    /// Notes the end of a fault.
+    pub(super) fn end(&mut self, method: &str, awaited: Awaited, host: &Host, now: Duration) {
+        self.note_writes(host);
+        let mut pending = self.pending.iter_mut();
+        if let Some(fault) = pending.find(|it| (it.method, it.awaited) == (method, awaited)) {
+            fault.until.get_or_insert(now);
+        }
+    }
+
+    /// Notes a message that arrived or was dropped.
+    pub(super) fn note_message<T>(&mut self, passage: &Passage<T>, involves_client: bool) {
+        if self.pending.is_empty() {
+            return;
+        }
+        self.remove_struck(|fault| {
+            let is_during =
+                fault.since <= passage.sent && fault.until.is_none_or(|end| passage.sent <= end);
+            let is_met = is_during && passage.fate == Fate::Delivered;
+            match fault.awaited {
+                Awaited::MessageOn(src, dest) => {
+                    is_met && (src, dest) == (passage.src, passage.dest)
+                }
+                _ if involves_client => false,
+                Awaited::Drop(why) => passage.fate == Fate::Dropped(why),
+                Awaited::Message => is_met,
+                Awaited::LateMessage => is_met && passage.sent < passage.due,
+                _ => false,
+            }
+        });
+    }
+
+    fn note_writes(&mut self, host: &Host) {
+        self.remove_struck(|it| it.until.is_none() && it.awaited.count(host) > it.before);
+    }
+
+    fn remove_struck(&mut self, has_struck: impl Fn(&Pending) -> bool) {
+        for fault in self.pending.extract_if(.., |fault| has_struck(fault)) {
+            self.struck.insert(fault.method);
+        }
+    }
+
+    /// Warns of the faults without an effect. In a search, keeps them for [`Effects::take`] instead,
+    /// because a fault may miss with some seeds.
+    pub(super) fn finish(&mut self, host: &Host) {
+        self.note_writes(host);
+        let pending = self.pending.iter();
+        let idle = pending.map(|it| (it.method, it.awaited.warning(it.method)));
+        if !searching() {
+            return idle.for_each(|(_, warning)| warn(&warning));
+        }
+        let effects = Effects {
+            idle: idle.collect(),
+            struck: std::mem::take(&mut self.struck),
+        };
+        OF_THIS_THREAD.with_borrow_mut(|all| all.add(effects));
+    }
+}
+
+thread_local! {
+    static OF_THIS_THREAD: RefCell<Effects> = RefCell::default();
+}
+
+/// The effects of the faults of several clusters, by the names of their methods.
+#[derive(Default)]
+pub(super) struct Effects {
+    /// A warning for each method that had no effect in some cluster.
+    idle: BTreeMap<&'static str, String>,
+    struck: BTreeSet<&'static str>,
+}
+
+impl Effects {
+    /// Takes the effects in the clusters that have ended on this thread of a search.
+    pub(super) fn take() -> Effects {
+        OF_THIS_THREAD.take()
+    }
+
+    pub(super) fn add(&mut self, other: Effects) {
+        self.idle.extend(other.idle);
+        self.struck.extend(other.struck);
+    }
+
+    /// Warns of the methods that had an effect in no cluster.
+    pub(super) fn warn(&self) {
+        for (method, warning) in &self.idle {
+            if !self.struck.contains(method) {
+                warn(&format!("in all seeds, {warning}"));
+            }
+        }
+    }
+}

@@ -1,0 +1,101 @@
+//! Draws the settings of a run in a search. `Test` and the command share this, so a seed has the same run
+//! in both.
+
+use std::time::Duration;
+
+use glomer_runtime::sim::{Delivery, Latency};
+
+use super::ignored_options::strikes_nodes;
+use crate::drivers::SearchSettings;
+use crate::faults::plan::Plan;
+use crate::verdict::counted;
+use crate::workloads::{AnyWorkload, Setting};
+
+/// Maximum number of clients for each node, if the user does not give a number.
+const MOST_PER_NODE: usize = 10;
+
+/// The settings that a seed drew, as options of the command without their dashes, and their values.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Drawn(pub(crate) Vec<(&'static str, String)>);
+
+impl Drawn {
+    /// Describes the settings that people look for: `latency 17 ms`, `5 clients`.
+    pub(crate) fn described(&self) -> Vec<String> {
+        let value = |option: &str| Some(&self.0.iter().find(|(name, _)| *name == option)?.1);
+        let interval = value("nemesis-interval").map(|interval| format!(" every {interval} s"));
+        let parts = [
+            value("latency").map(|latency| format!("latency {latency} ms")),
+            value("rate").map(|rate| format!("rate {rate}")),
+            value("concurrency").and_then(|count| Some(counted(count.parse().ok()?, "client"))),
+            value("nemesis").map(|it| it.replace(',', " or ") + &interval.unwrap_or_default()),
+        ];
+        parts.into_iter().flatten().collect()
+    }
+}
+
+/// Returns the plan of a seed: it draws each setting that the user did not give. `is_given` takes the name
+/// of an option of the command without its dashes.
+pub(crate) fn draw(case: &Plan, is_given: impl Fn(&str) -> bool, seed: u64) -> (Plan, Drawn) {
+    let settings = SearchSettings::of(seed, case.time_limit);
+    let mut plan = Plan {
+        seed,
+        faults: settings.faults(&case.faults),
+        ..case.clone()
+    };
+    let mut drawn = Vec::new();
+    // In turn, long latencies would make messages wait without end.
+    let is_in_turn = is_given("delivery") && case.delivery == Delivery::InTurn;
+    if !is_in_turn && !is_given("latency") {
+        let mean = settings.latency().mean();
+        plan.setting.latency = mean;
+        plan.latency = match case.latency.shape() {
+            "constant" if is_given("latency-dist") => Latency::constant(mean),
+            "uniform" if is_given("latency-dist") => Latency::uniform(mean),
+            _ => settings.latency(),
+        };
+        plan.delivery = Delivery::OnTime;
+        drawn.push(("latency", settings.latency.to_string()));
+        drawn.push(("latency-dist", "exponential".to_owned()));
+        drawn.push(("delivery", "on-time".to_owned()));
+        drawn.retain(|(name, _)| !is_given(name));
+    }
+    if !is_given("rate") {
+        plan.interval = Some(Duration::from_secs_f64(1.0 / settings.rate));
+        drawn.push(("rate", settings.rate.to_string()));
+    }
+    if !is_given("concurrency") {
+        let least = settings.clients_per_node(&plan.workload);
+        fit_clients(&plan.workload, &mut plan.setting, least);
+        drawn.push(("concurrency", plan.setting.concurrency.to_string()));
+    }
+    let faults: Vec<&str> = plan.faults.iter().map(|fault| fault.name()).collect();
+    if !is_given("nemesis-interval") {
+        plan.nemesis_interval = Duration::from_secs_f64(settings.nemesis_interval);
+        if !faults.is_empty() {
+            drawn.push(("nemesis-interval", settings.nemesis_interval.to_string()));
+        }
+    }
+    if !is_given("nemesis-targets") {
+        plan.keeps_majority = settings.keeps_majority;
+        if plan.keeps_majority && strikes_nodes(&plan) {
+            drawn.push(("nemesis-targets", "minority".to_owned()));
+        }
+    }
+    if !faults.is_empty() {
+        drawn.push(("nemesis", faults.join(",")));
+    }
+    (plan, Drawn(drawn))
+}
+
+/// Sets the smallest number of clients with which the workload can run, at least `least` for each node.
+/// Leaves the setting unchanged if no number fits.
+pub(crate) fn fit_clients(workload: &AnyWorkload, setting: &mut Setting, least: usize) {
+    let before = setting.concurrency;
+    for count in least..=MOST_PER_NODE {
+        setting.concurrency = count * setting.nodes.len();
+        if workload.can_run(setting).is_ok() {
+            return;
+        }
+    }
+    setting.concurrency = before;
+}

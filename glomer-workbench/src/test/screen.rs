@@ -1,0 +1,66 @@
+//! Fits the failure of a test on one screen.
+
+use std::env;
+
+use crate::outcome::tested::WIDTH;
+
+/// Number of rows of a screen, without the two with which a panic starts.
+const ROWS: usize = 38;
+
+/// Maximum number of rows for one line of a text that is too long.
+const ROWS_OF_A_LINE: usize = 3;
+
+/// The last line of a text that was cut.
+const CUT: &str = "… The command in the last line prints the rest.\n";
+
+/// The room for a failure.
+#[derive(Clone, Copy)]
+pub(super) struct Screen {
+    /// Whether the user repeats a single seed, and so gets all of its failure.
+    is_endless: bool,
+}
+
+impl Screen {
+    pub(super) fn new() -> Screen {
+        Screen {
+            is_endless: env::var_os("GLOMER_SEED").is_some(),
+        }
+    }
+
+    /// Returns the number of rows that these texts leave.
+    pub(super) fn room(self, texts: &[&str]) -> usize {
+        match self.is_endless {
+            true => usize::MAX,
+            false => ROWS.saturating_sub(texts.iter().copied().map(rows).sum()),
+        }
+    }
+
+    /// Cuts a text to this number of rows: first its long lines, and then its end.
+    pub(super) fn cut(self, text: &str, most: usize) -> String {
+        if self.is_endless || rows(text) <= most {
+            return text.to_owned();
+        }
+        let (mut kept, mut room) = (String::new(), most.saturating_sub(rows(CUT)));
+        for line in text.lines() {
+            if room == 0 {
+                break;
+            }
+            let length = ROWS_OF_A_LINE.min(room) * WIDTH;
+            let line = match line.chars().count() > length {
+                true => line.chars().take(length - 1).chain(['…', '\n']).collect(),
+                false => format!("{line}\n"),
+            };
+            room -= rows(&line);
+            kept += &line;
+        }
+        kept + CUT
+    }
+}
+
+/// Returns the number of rows that a text takes in a terminal, which wraps long lines.
+fn rows(text: &str) -> usize {
+    let lines = text.lines();
+    lines
+        .map(|line| line.chars().count().div_ceil(WIDTH).max(1))
+        .sum()
+}
