@@ -42,6 +42,7 @@ pub(crate) fn judge(
         rules,
         inconclusive,
         caveats: Vec::new(),
+        failed_check: None,
         records: None,
         plan: AssertUnwindSafe(plan),
         expected: AssertUnwindSafe(expected),

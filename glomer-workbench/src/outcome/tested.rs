@@ -41,6 +41,8 @@ pub struct Tested {
     pub(super) evidence: Evidence,
     /// What a valid verdict would hide.
     pub(super) caveats: Vec<String>,
+    /// The place of a check of the test, if the run fails only because of it. It is the first objection.
+    pub(super) failed_check: Option<String>,
     /// The logs and states of nodes in this process, if the run gets a page.
     pub(crate) records: Option<NodeRecords>,
     // Tests may catch the panic of `assert_valid`.
@@ -74,19 +76,10 @@ impl Tested {
         self.evidence.note_disks(disks, usual, has_latency);
     }
 
-    /// Adds a failed check of a test. It is the reason of the run, unless the run is invalid without it.
+    /// Adds a failed check of a test. It is the reason of the run, unless the run fails without it.
     pub(crate) fn fail_check(&mut self, text: String, place: &str) {
-        if self.validity() != Validity::False {
-            let mut lines = text.lines();
-            let first = lines.next().unwrap_or_default().trim_end_matches('.');
-            let reason = Reason::new(format!("{first} (a check of the test at {place})"));
-            let reason = lines.fold(reason, |reason, line| reason.because(line, []));
-            // Any node shows nothing in a run that is small enough.
-            if self.inconclusive.is_some() {
-                self.results.why.retain(|_| false);
-            }
-            self.results.why.lead(reason);
-            self.results.update_map();
+        if self.validity() == Validity::True || self.inconclusive.is_some() {
+            self.failed_check = Some(place.to_owned());
         }
         self.failure_kinds
             .push(FailureKind::new(without_numbers(&text)));
@@ -160,6 +153,12 @@ impl Tested {
 
     /// Explains why the run is not valid, in the lines of a terminal. Empty for a valid run.
     pub(crate) fn why(&self) -> String {
+        // The reasons of such a run can only say that it shows nothing, as any small run does.
+        if let Some(place) = &self.failed_check {
+            let all = self.objections.join("\n");
+            let (first, rest) = all.split_at(all.find('\n').unwrap_or(all.len()));
+            return format!("Why: {first} (a check of the test at {place}){rest}");
+        }
         let why = match self.detailed_problem() {
             Some(problem) => format!("Why: {}", problem.to_string().trim_end()),
             None => self.results.why.brief(),

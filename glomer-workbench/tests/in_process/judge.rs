@@ -219,30 +219,28 @@ fn each_fault_and_setting_without_an_effect_gets_a_warning() {
 
 #[test]
 fn a_fault_does_not_count_the_effects_of_another_one() {
-    let warnings = |test: Test| {
-        test.seeds([0])
-            .tolerate_unknown()
-            .run::<Store>()
-            .warnings()
-            .concat()
+    let warnings = |tests: Tests| {
+        assert!(tests.refused().is_none(), "{tests}");
+        tests.warnings().concat()
     };
-    let idle = warnings(
+    let store = || {
         lin_kv()
-            .nemesis((Kill, Duplicate))
-            .p_duplicate(0.0)
-            .p_loss(1e-12),
-    );
+            .seeds([0])
+            .nemesis_interval(ms(300))
+            .tolerate_unknown()
+    };
+    let test = store().nemesis((Partition, Duplicate));
+    let idle = warnings(test.p_duplicate(0.0).p_loss(1e-12).run::<Store>());
     assert_has(
         &idle,
         &["`p-loss` had no effect", "`duplicate` had no effect"],
     );
-    let struck = warnings(
-        lin_kv()
-            .nemesis((Loss, Slow))
-            .nemesis_interval(ms(300))
-            .p_duplicate(0.1),
-    );
-    assert!(!struck.contains("had no effect"), "{struck}");
+    let flood = flood().seeds([0]).nemesis(Slow).p_duplicate(0.1);
+    let struck = [
+        warnings(store().nemesis((Partition, Loss)).run::<Store>()),
+        warnings(flood.run::<Flood>()),
+    ];
+    assert!(!struck.concat().contains("had no effect"), "{struck:?}");
 }
 
 #[test]
