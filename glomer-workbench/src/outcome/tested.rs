@@ -3,6 +3,8 @@
 use std::fmt;
 use std::panic::AssertUnwindSafe;
 
+use glomer_runtime::sim::DiskUse;
+
 use super::evidence::Evidence;
 use super::failure_kind::FailureKind;
 use super::inconclusive::Inconclusive;
@@ -13,7 +15,7 @@ use crate::drivers::run::Run;
 use crate::edn::Edn;
 use crate::engine::problem::Problem;
 use crate::faults::plan::Plan;
-use crate::verdict::{Reason, Validity, merge_validity};
+use crate::verdict::{Reason, Validity, merge_validity, without_numbers};
 
 /// Width of the results in an explanation.
 pub(crate) const WIDTH: usize = 100;
@@ -39,6 +41,8 @@ pub struct Tested {
     pub(super) evidence: Evidence,
     /// What a valid verdict would hide.
     pub(super) caveats: Vec<String>,
+    /// The place of a check of the test, if the run fails only because of it. It is the first objection.
+    pub(super) failed_check: Option<String>,
     /// The logs and states of nodes in this process, if the run gets a page.
     pub(crate) records: Option<NodeRecords>,
     // Tests may catch the panic of `assert_valid`.
@@ -64,6 +68,22 @@ impl Tested {
             self.results.why.forget_maelstrom();
             self.results.update_map();
         }
+    }
+
+    /// Notes the writes that the disks met. `has_latency` says whether the user set their latency.
+    pub(crate) fn note_disks(&mut self, disks: &[DiskUse], has_latency: bool) {
+        let usual = self.plan.disk_latency.mean();
+        self.evidence.note_disks(disks, usual, has_latency);
+    }
+
+    /// Adds a failed check of a test. It is the reason of the run, unless the run fails without it.
+    pub(crate) fn fail_check(&mut self, text: String, place: &str) {
+        if self.validity() == Validity::True || self.inconclusive.is_some() {
+            self.failed_check = Some(place.to_owned());
+        }
+        self.failure_kinds
+            .push(FailureKind::new(without_numbers(&text)));
+        self.object(Validity::False, text);
     }
 
     /// Returns why an invariant checked no state in a run that came to its end, if one did not.
@@ -133,6 +153,12 @@ impl Tested {
 
     /// Explains why the run is not valid, in the lines of a terminal. Empty for a valid run.
     pub(crate) fn why(&self) -> String {
+        // The reasons of such a run can only say that it shows nothing, as any small run does.
+        if let Some(place) = &self.failed_check {
+            let all = self.objections.join("\n");
+            let (first, rest) = all.split_at(all.find('\n').unwrap_or(all.len()));
+            return format!("Why: {first} (a check of the test at {place}){rest}");
+        }
         let why = match self.detailed_problem() {
             Some(problem) => format!("Why: {}", problem.to_string().trim_end()),
             None => self.results.why.brief(),
