@@ -210,6 +210,11 @@ fn an_environment_variable_changes_messages_of_a_test() {
     assert!(!passed);
     assert!(text.contains("the network lost the message"), "{text}");
     assert!(text.contains("GLOMER_WHAT_IF=drop:n0:n1:1 GLOMER_SEED=1 cargo test"));
+    let (_, text) = run("drop:n0:n1:1\t");
+    assert!(
+        text.contains("GLOMER_WHAT_IF='drop:n0:n1:1\t' GLOMER_SEED=1 "),
+        "{text}"
+    );
     let (passed, text) = run("drop:n0:n7:1");
     assert!(!passed);
     assert!(

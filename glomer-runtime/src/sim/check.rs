@@ -90,7 +90,7 @@ pub fn command_for(seed: u64) -> String {
     let thread = thread::current();
     let name = thread.name().filter(|name| *name != "main").unwrap_or("");
     let changes = match env::var(WHAT_IF_VARIABLE) {
-        Ok(changes) => format!("{WHAT_IF_VARIABLE}={} ", changes.replace(' ', "")),
+        Ok(changes) => format!("{WHAT_IF_VARIABLE}={} ", quoted(&changes.replace(' ', ""))),
         Err(_) => String::new(),
     };
     // Without the package, the command may run no test at the top of a workspace.
@@ -98,7 +98,17 @@ pub fn command_for(seed: u64) -> String {
         Ok(package) => format!("-p {package} "),
         Err(_) => String::new(),
     };
+    let name = quoted(name);
     format!("{changes}{SEED_VARIABLE}={seed} cargo test {package}{name}")
+}
+
+/// Returns a text as one word of a shell, unless the text is empty.
+fn quoted(text: &str) -> String {
+    let is_plain = |c: char| c.is_alphanumeric() || "_-.,:/@+".contains(c);
+    match text.chars().all(is_plain) {
+        true => text.to_owned(),
+        false => format!("'{}'", text.replace('\'', r"'\''")),
+    }
 }
 
 /// Calls `look` with each seed, on all cores, and returns the first `Some` by order of seeds.
