@@ -79,3 +79,17 @@ fn serve_lists_and_shows_a_run_of_maelstrom() {
     );
     assert!(server.get(&page).contains("txn-rw-register: invalid"));
 }
+
+#[test]
+fn explain_names_a_mistake_of_its_arguments_and_the_way_out() {
+    let place = of_maelstrom("", false);
+    let other = "explain store/broadcast/lost -w lin-kv";
+    place.expect(other, 1, "-w lin-kv has no effect");
+    let advice = format!("use `glomer explain {RUN}`");
+    place.expect(&format!("explain {RUN}/results.edn"), 255, &advice);
+    std::os::unix::fs::symlink(place.path(RUN), place.path("latest")).unwrap();
+    place.expect("explain .", 255, "Its newest run is ./latest");
+    fs::write(place.path(RUN).join("history.edn"), "").unwrap();
+    let empty = "history.edn: the history has no entries";
+    place.expect(&format!("explain {RUN}"), 255, empty);
+}

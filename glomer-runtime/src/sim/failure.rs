@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use super::history::Operation;
+use super::invariant::Violation;
 use super::journal::Journal;
 use super::outages::Outage;
 
@@ -26,6 +27,10 @@ pub struct FailedCluster<'a> {
     pub outages: Vec<Outage>,
     /// The last changes of states: their time, the index of the node, and its state as text.
     pub states: Vec<(Duration, usize, String)>,
+    /// The last timers that nodes ran: their time, the index of the node, and the timer in words.
+    pub timers: Vec<(Duration, usize, String)>,
+    /// The invariant that broke, if one did.
+    pub violation: Option<&'a Violation>,
     /// The message of the panic with its place, unless the test has replaced the panic hook.
     pub panic: Option<String>,
 }

@@ -50,7 +50,7 @@ const TRACE: usize = 60;
 
 /// The number of log records that a cluster keeps.
 const KEPT_LOG: usize = 10_000;
-/// The number of changes of states that a cluster keeps.
+/// The number of changes of states, and of timers, that a cluster keeps.
 const KEPT_STATES: usize = 1_000;
 
 /// The settings of a cluster.
@@ -106,6 +106,9 @@ pub(super) struct Simulation {
     pub(super) log: VecDeque<(Duration, Address, Record)>,
     /// The last changes of states, with the indices of their nodes.
     changed_states: VecDeque<(Duration, usize, String)>,
+    /// The last timers that nodes ran, with the indices of their nodes.
+    timers: VecDeque<(Duration, usize, String)>,
+    violation: Option<Violation>,
     /// A buffer that each node reuses.
     pub(super) output: Output,
     /// The faults that have affected no message yet, by their names. Each has the fate of a message
@@ -185,6 +188,8 @@ impl Simulation {
             recorder: Recorder::new(options.record_all),
             log: VecDeque::new(),
             changed_states: VecDeque::new(),
+            timers: VecDeque::new(),
+            violation: None,
             output: Output::default(),
             idle_faults: Vec::new(),
         };
@@ -477,6 +482,12 @@ impl Simulation {
     /// Sends the messages of a node, and records its log.
     pub(super) fn collect_output(&mut self, index: usize) {
         let src = self.members[index];
+        for timer in self.host.take_timers(index) {
+            if self.timers.len() == KEPT_STATES {
+                self.timers.pop_front();
+            }
+            self.timers.push_back((self.now, index, timer));
+        }
         self.record_log(index);
         let mut output = std::mem::take(&mut self.output);
         self.host.swap_output(self.now, index, &mut output);
@@ -509,6 +520,7 @@ impl Simulation {
         let Err(violation) = self.host.check_invariants(self.now, index) else {
             return;
         };
+        self.violation = Some(violation.clone());
         let Violation {
             message,
             place,
@@ -700,6 +712,8 @@ impl Drop for Simulation {
                 operations: &self.operations,
                 outages: self.outages.to_vec(),
                 states: states.collect(),
+                timers: self.timers.iter().cloned().collect(),
+                violation: self.violation.as_ref(),
                 panic: crate::panic::take_uncaught(),
             });
         }

@@ -9,7 +9,7 @@ use std::process::ExitCode;
 use super::brief::{Paint, brief};
 use super::layout::{self, print, print_error};
 use super::stored_page::PageOf;
-use super::stored_run::StoredRun;
+use super::stored_run::{StoredRun, is_run};
 use crate::drivers::terminal;
 use crate::outcome::diagram::diagram_within;
 use crate::outcome::results::Ending;
@@ -79,10 +79,14 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
 /// the only place of its messages.
 fn write_pages(dir: &Path, workload: Option<&str>, workloads: &Workloads) -> io::Result<StoredRun> {
     if !fs::metadata(dir).map_err(store::named(dir))?.is_dir() {
-        return Err(io::Error::other(format!(
-            "{0}: not a folder. For a single file, use `glomer check {0}`",
-            dir.display()
-        )));
+        let file = dir.display();
+        let advice = match dir.parent().filter(|parent| is_run(parent)) {
+            Some(run) if run != Path::new("") => {
+                format!("For its run, use `glomer explain {}`", run.display())
+            }
+            _ => format!("For a single file, use `glomer check {file}`"),
+        };
+        return Err(io::Error::other(format!("{file}: not a folder. {advice}")));
     }
     // A new folder has no links of another person, and a damaged run keeps its last pages.
     let mut new = tempfile::Builder::new();

@@ -103,6 +103,12 @@ pub(super) fn read(
         }
         None => folder.read_history(workload)?,
     };
+    let own = run.attempt.plan.workload.name().to_owned();
+    if let Some(given) = workload.filter(|given| *given != own) {
+        let warning =
+            format!("-w {given} has no effect, because the run names its workload: {own}.");
+        warn(&mut run.attempt.results, warning);
+    }
     let stored = RunSummary::read(dir);
     let today = run.attempt.validity().to_string();
     let warning = match (stored.verdict, stored.reason) {
@@ -217,10 +223,11 @@ impl Folder<'_> {
         let recorded = self.results()?;
         let history = self.whole_history(&summary, &recorded)?;
         let (journal, faults) = events::read(self.dir, self.logs)?;
-        let run = Run {
-            node_errors: self.add_logs(&summary.node_names)?,
-            ..Run::recorded(history, journal)
-        };
+        let mut run = Run::recorded(history, journal);
+        if let Some(findings) = summary.findings.clone() {
+            findings.restore(&mut run);
+        }
+        run.node_errors = self.add_logs(&summary.node_names)?;
         let name = summary.workload.as_deref().unwrap_or_default();
         let mut workloads = self.workloads.clone();
         if workloads.get(name).is_err() {
@@ -261,13 +268,22 @@ impl Folder<'_> {
             .ok()
             .filter(|file| file.parent() == Some(dir));
         let file = file.ok_or_else(|| {
+            let latest = dir.join("latest");
+            let advice = match is_run(&latest) {
+                true => format!("Its newest run is {}", latest.display()),
+                false => "For a single file, use `glomer check FILE`".to_owned(),
+            };
             io::Error::other(format!(
                 "{}: not the folder of a run, since it has neither {SCHEDULE} nor a history such as \
-                 history.edn. For a single file, use `glomer check FILE`",
+                 history.edn. {advice}",
                 dir.display()
             ))
         })?;
         let history = self.history(&file)?;
+        if history.0.is_empty() {
+            let text = "the history has no entries, so the run cannot be checked";
+            return Err(store::named(&file)(io::Error::other(text)));
+        }
         let stored = CheckOptions::of_folder(dir)?;
         let has_messages = store::has_file(dir, recorded_messages::FILE)?;
         let parent = dir.canonicalize()?;

@@ -31,6 +31,14 @@ impl Findings {
         }
     }
 
+    /// Returns the findings of a run that has no judge, only a failed turn.
+    pub(crate) fn of_turn(violation: Option<Incident>) -> Findings {
+        Findings {
+            violation,
+            ..Findings::default()
+        }
+    }
+
     /// Puts the findings back into a run that was read, and returns its rules.
     pub(crate) fn restore(self, run: &mut Run) -> Rules {
         run.checked_states = self.checked_states;

@@ -14,7 +14,7 @@ const MESSAGES: usize = 3;
 const BODY: usize = 90;
 
 /// Returns the reason for the problem that ended a run.
-pub(super) fn of_problem(run: &Run, problem: &Problem) -> Reason {
+pub(crate) fn of_problem(run: &Run, problem: &Problem) -> Reason {
     let headline = problem.headline();
     let lines: Vec<&str> = headline.lines().map(str::trim).collect();
     let reason = Reason::new(lines.join("; "));
@@ -122,4 +122,11 @@ pub(crate) fn without_backtraces(errors: &str) -> String {
     };
     let lines = errors.lines().filter(|it| !it.is_empty() && !is_frame(it));
     lines.collect::<Vec<_>>().join("\n")
+}
+
+/// Returns the turn that the first reason of a run is about, if the reason is about a turn.
+#[cfg(feature = "command")]
+pub(crate) fn explained_by(run: &Run, first: &Reason) -> Option<Incident> {
+    let error = || first_error(run).filter(|_| of_errors(run).headline() == first.headline());
+    run.violation.clone().or_else(error)
 }

@@ -11,6 +11,7 @@ pub(super) enum Swatch {
     Dashes,
     Dot,
     Cross,
+    Diamond,
 }
 
 impl Swatch {
@@ -22,6 +23,7 @@ impl Swatch {
             Self::Dashes => "M0 5h4v2h-4zM7 5h4v2h-4z",
             Self::Dot => "M3 6a4 4 0 0 0 8 0a4 4 0 0 0-8 0",
             Self::Cross => "M4 1l8 8-1.4 1.4-8-8zM12 2.4l-8 8-1.4-1.4 8-8z",
+            Self::Diamond => "M7 0l6 6-6 6-6-6zM7 2l-4 4 4 4 4-4z",
         }
     }
 }

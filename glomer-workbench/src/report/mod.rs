@@ -33,6 +33,7 @@ use crate::history::History;
 use crate::outcome::results::{Ending, Results};
 use crate::workloads::AnyWorkload;
 
+pub(crate) use self::lamport::FailedTurn;
 pub(crate) use self::of_run::logs_of;
 pub(crate) use self::text::address;
 
@@ -101,16 +102,19 @@ pub fn write_within(most_messages: u64, dir: &Path, run: &ReportInput<'_>) -> io
         dir,
         run,
         &period::periods(run.history, run.nemesis),
+        None,
     )
 }
 
-/// Writes the report of a run whose faults do not follow from its history.
+/// Writes the report of a run whose faults do not follow from its history. The page opens at the
+/// turn `failed`, if the run has one.
 pub(crate) fn write_with_faults(
     dir: &Path,
     run: &ReportInput<'_>,
     faults: &[period::FaultPeriod<'_>],
+    failed: Option<&FailedTurn>,
 ) -> io::Result<()> {
-    write_files(lamport::MOST_BYTES, dir, run, faults)
+    write_files(lamport::MOST_BYTES, dir, run, faults, failed)
 }
 
 fn write_files(
@@ -118,6 +122,7 @@ fn write_files(
     dir: &Path,
     run: &ReportInput<'_>,
     faults: &[period::FaultPeriod<'_>],
+    failed: Option<&FailedTurn>,
 ) -> io::Result<()> {
     let operations = operations::operations(run.history);
     // The plots end a little after the last operation.
@@ -125,12 +130,20 @@ fn write_files(
     let until = (plot::seconds(end) * 1.01).max(1.0);
     let messages = dir.join("messages");
     let reasons = run.results.why.reasons();
-    let diagram = lamport::diagram(run.journal, faults, reasons, most_messages, |name, part| {
+    let write_part = |name: &str, part: &str| {
         if !messages.exists() {
             store::make_dir(&messages)?;
         }
         store::write(&messages.join(name), part)
-    })?;
+    };
+    let diagram = lamport::diagram(
+        run.journal,
+        faults,
+        reasons,
+        failed,
+        most_messages,
+        write_part,
+    )?;
     // Without an error, the explanation has read all messages, too.
     run.journal.readable()?;
     let latency = latency::svg(&operations, faults, until);

@@ -5,10 +5,11 @@ use std::path::Path;
 
 use glomer_runtime::driver::NodeName;
 
-use super::exports;
 use super::store::NODE_LOGS;
+use super::{FailedTurn, exports};
 use crate::drivers::logs::LOG;
 use crate::faults::period::{FaultPeriod, periods};
+use crate::outcome::incident;
 use crate::outcome::tested::Tested;
 
 /// Returns the names of nodes, each with the path of its log.
@@ -49,6 +50,14 @@ impl Tested {
             ..
         } = self;
         let problem = self.problems();
+        let incident = self
+            .reasons()
+            .next()
+            .and_then(|it| incident::explained_by(run, it));
+        let failed = incident.map(|incident| FailedTurn {
+            incident,
+            breaks_invariant: run.violation.is_some(),
+        });
         super::write_with_faults(
             dir,
             &super::ReportInput {
@@ -68,6 +77,7 @@ impl Tested {
                 files: &exports::files_in(dir),
             },
             faults,
+            failed.as_ref(),
         )
     }
 }

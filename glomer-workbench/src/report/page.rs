@@ -10,7 +10,7 @@ use maud::{Markup, PreEscaped, html};
 use super::lamport::{self, Diagram};
 use super::operations::{Ended, Pair, functions, quantile};
 use super::playback::Opening;
-use super::text::{address, count, duration, moment, printable, shorten};
+use super::text::{address, count, duration, excerpt, moment, printable};
 use super::{ReportInput, edn_view};
 use crate::checker::set_full;
 use crate::edn::Edn;
@@ -355,7 +355,7 @@ fn history_row(row: &Row<'_>) -> Markup {
 
 fn cell(value: Option<&Edn>) -> Markup {
     html! {
-        @if let Some(value) = value { (printable(&shorten(&value.to_string(), LONGEST_CELL))) }
+        @if let Some(value) = value { (printable(&excerpt(value, LONGEST_CELL))) }
     }
 }
 

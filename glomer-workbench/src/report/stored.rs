@@ -1,13 +1,14 @@
 //! Reads the data in pages, in every version of their format. Runs without a file of
 //! events have their messages nowhere else.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
 use glomer_runtime::sim::Dropped;
 use serde::Deserialize;
+use serde::de::IgnoredAny;
 
 use super::{lamport, store};
 use crate::engine::journal::{EventKind, Journal, NetEvent};
@@ -22,6 +23,17 @@ struct Head {
     /// The parts that a large run leaves out.
     #[serde(default)]
     missing: Vec<usize>,
+    /// The steps of timers, with the rest of their data.
+    #[serde(default)]
+    timers: Vec<(usize, IgnoredAny, IgnoredAny, IgnoredAny)>,
+    #[serde(default)]
+    failure: Option<Failure>,
+}
+
+/// The failure of a node.
+#[derive(Deserialize)]
+struct Failure {
+    step: usize,
 }
 
 /// A message from its sending to one of its ends, as [`lamport`] writes it.
@@ -90,9 +102,11 @@ pub fn journal(dir: &Path) -> io::Result<Journal> {
 
 /// The network events of a stored run.
 pub(super) struct StoredEvents {
-    /// Number of events in the run.
+    /// Number of steps in the diagram of the run.
     pub(super) steps: usize,
-    /// The events that the page has, by their places in the run.
+    /// The steps that are not network events, such as timers.
+    pub(super) of_nodes: HashSet<usize>,
+    /// The events that the page has, by their steps.
     pub(super) events: BTreeMap<usize, NetEvent>,
 }
 
@@ -128,8 +142,10 @@ pub(super) fn events(dir: &Path) -> io::Result<StoredEvents> {
             .and_then(|texts| add_events(&mut events, &names, texts))
             .map_err(|why| damaged(file, &why))?;
     }
+    let timers = head.timers.iter().map(|(step, ..)| *step);
     Ok(StoredEvents {
         steps: head.steps,
+        of_nodes: timers.chain(head.failure.map(|it| it.step)).collect(),
         events,
     })
 }

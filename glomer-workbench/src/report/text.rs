@@ -1,6 +1,7 @@
 //! Prepares text from elsewhere for plots and pages.
 
 use std::borrow::Cow;
+use std::fmt::{self, Display, Write};
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
@@ -37,6 +38,24 @@ pub(super) fn shorten(text: &str, most: usize) -> Cow<'_, str> {
             format!("{}…", &text[..kept]).into()
         }
     }
+}
+
+/// Returns the start of a value like [`shorten`], and does not format the rest of a large value.
+pub(super) fn excerpt(value: &impl Display, most: usize) -> String {
+    /// A text, and the length in bytes after which it ends the formatting.
+    struct Start(String, usize);
+
+    impl Write for Start {
+        fn write_str(&mut self, text: &str) -> fmt::Result {
+            self.0.push_str(text);
+            (self.0.len() <= self.1).then_some(()).ok_or(fmt::Error)
+        }
+    }
+
+    // A character has at most four bytes.
+    let mut start = Start(String::new(), 4 * most);
+    let _ = write!(start, "{value}");
+    shorten(&start.0, most).into_owned()
 }
 
 /// Formats a count with separators: `1,234,567`.

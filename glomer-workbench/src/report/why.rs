@@ -82,8 +82,8 @@ fn limited(parts: Vec<Markup>) -> Markup {
 }
 
 /// Returns a reason, with links to its operations and messages, and to the moments of its sentences.
-/// `decisive` is the event of the sentence on messages, and `remedy` the change to a
-/// message that the last sentence names.
+/// `decisive` is the event of the sentence on messages or on the failed turn, and `remedy` the change to
+/// a message that the last sentence names.
 fn reason_view(
     reason: &Reason,
     shown: &PageParts<'_>,
@@ -91,9 +91,15 @@ fn reason_view(
     remedy: Option<&MessageChange>,
 ) -> Markup {
     let first = (reason.messages().iter()).find_map(|message| shown.diagram.marked.get(message));
-    let on_messages = reason.missing().and_then(|(_, line)| line);
+    let on_decisive = match shown.diagram.failure {
+        Some((_, time)) => {
+            let time = format!(" {:.3} s", time as f64 / 1e9);
+            reason.lines().iter().position(|line| line.contains(&time))
+        }
+        None => reason.missing().and_then(|(_, line)| line),
+    };
     let moment = |place: usize, line: &str| match decisive {
-        Some(step) if on_messages == Some(place) => Some(format!("#moment-{step}")),
+        Some(step) if on_decisive == Some(place) => Some(format!("#moment-{step}")),
         _ => moment_of(line),
     };
     html! {

@@ -16,17 +16,21 @@ use crate::checker::Availability;
 use crate::drivers::logs::write_records;
 use crate::drivers::node_errors::NodeErrors;
 use crate::drivers::node_records::NodeRecords;
+use crate::drivers::run::{Incident, Run};
 use crate::edn::Edn;
-use crate::engine::journal::{EventKind, Journal};
+use crate::engine::journal::{EventKind, Journal, TimerEvent};
+use crate::engine::problem::{Problem, ProblemKind};
 use crate::faults::Faults;
 use crate::faults::period::FaultPeriod;
 use crate::history::{History, Op, OpType, Process};
 use crate::outcome::explanation::Explanation;
+use crate::outcome::findings::Findings;
+use crate::outcome::incident;
 use crate::outcome::results::{Ending, Results};
 use crate::outcome::verdicts::{WARNINGS, WHY, with_verdict};
 use crate::report::store::{NODE_LOGS, RunDir};
 use crate::report::summary::RunSummary;
-use crate::report::{self, ReportInput, events, exports, stand_in};
+use crate::report::{self, FailedTurn, ReportInput, events, exports, stand_in};
 use crate::verdict::{Reason, Validity, Verdict};
 
 glomer_runtime::__private::submit! { FailureReport(write) }
@@ -47,14 +51,20 @@ fn write(failed: &FailedCluster<'_>) -> Option<PathBuf> {
     let folder = page::folder()?;
     write_records(&records(failed)?, &folder.join(NODE_LOGS), Duration::ZERO).ok()?;
     let logs = report::logs_of(failed.nodes).ok()?;
-    let history = history(failed);
-    let test = thread::current().name().unwrap_or("test").to_owned();
-    let headline = format!("{test} failed at {:?}", failed.now);
-    let lines = failed.panic.iter().flat_map(|panic| panic.lines());
-    let reason = lines.fold(Reason::new(headline), |reason, line| {
-        reason.because(line, [])
+    let mut run = Run::recorded(history(failed), journal(failed));
+    run.violation = failed.violation.map(|violation| Incident {
+        time: nanos(failed.now),
+        node: violation.node.clone(),
+        step: violation.step.clone(),
+        states: violation.states.clone(),
     });
-    let verdict = Verdict::new(false).because(reason);
+    let verdict = Verdict::new(false).because(reason(failed, &run));
+    let Run {
+        history,
+        journal,
+        violation,
+        ..
+    } = run;
     // Without the first messages, a command for another fate would have the wrong number.
     let (replay, warnings) = match failed.journal.forgotten() {
         0 => (command_for(failed.seed), Vec::new()),
@@ -97,7 +107,7 @@ fn write(failed: &FailedCluster<'_>) -> Option<PathBuf> {
             detail: Some(detail),
         });
     let faults: Vec<FaultPeriod<'_>> = faults.collect();
-    let (dir, journal) = (RunDir::at(&folder), journal(failed));
+    let dir = RunDir::at(&folder);
     exports::write_results(&dir, &results.map, Ending::Invalid).ok()?;
     exports::write_history(&dir, &history).ok()?;
     events::write(&folder, &journal, &faults, failed.nodes, &dir.logs()).ok()?;
@@ -105,9 +115,14 @@ fn write(failed: &FailedCluster<'_>) -> Option<PathBuf> {
         clock: Some("virtual".to_owned()),
         seed: Some(failed.seed),
         test_command: Some(replay.clone()),
+        findings: Some(Findings::of_turn(violation.clone())),
         ..RunSummary::of_results(WORKLOAD, failed.nodes, &history, &results)
     };
     summary.write(&dir).ok()?;
+    let failed_turn = violation.map(|incident| FailedTurn {
+        incident,
+        breaks_invariant: true,
+    });
     report::write_with_faults(
         &folder,
         &ReportInput {
@@ -130,9 +145,25 @@ fn write(failed: &FailedCluster<'_>) -> Option<PathBuf> {
             files: &exports::files_in(&folder),
         },
         &faults,
+        failed_turn.as_ref(),
     )
     .ok()?;
     Some(folder.join("index.html"))
+}
+
+/// Returns why the test failed: its broken invariant, or its panic.
+fn reason(failed: &FailedCluster<'_>, run: &Run) -> Reason {
+    if let Some(violation) = failed.violation {
+        let (message, place) = (violation.message.clone(), violation.place.clone());
+        let problem = Problem::of(&violation.node, ProblemKind::Invariant { message, place });
+        return incident::of_problem(run, &problem);
+    }
+    let test = thread::current().name().unwrap_or("test").to_owned();
+    let headline = format!("{test} failed at {:?}", failed.now);
+    let lines = failed.panic.iter().flat_map(|panic| panic.lines());
+    lines.fold(Reason::new(headline), |reason, line| {
+        reason.because(line, [])
+    })
 }
 
 /// Returns the name and the value that the same fault has in a run of the command.
@@ -191,6 +222,16 @@ fn journal(failed: &FailedCluster<'_>) -> Journal {
         };
         let [src, dest, body]: [Arc<str>; 3] = [src.into(), dest.into(), body.get().into()];
         journal.record(nanos(entry.at), kind, id, &src, &dest, &body);
+    }
+    // Timers without the messages around them would mislead.
+    let first = failed.journal.entries().next().map(|entry| entry.at);
+    let first = first.filter(|_| failed.journal.forgotten() > 0);
+    for (at, node, what) in failed.timers.iter().filter(|it| Some(it.0) >= first) {
+        journal.add_timer(TimerEvent {
+            time: nanos(*at),
+            node: failed.nodes[*node].clone(),
+            what: what.clone(),
+        });
     }
     journal
 }

@@ -3,6 +3,7 @@
 use std::fs;
 use std::path::Path;
 
+use glomer_workbench::engine::journal::TimerEvent;
 use glomer_workbench::report::compare::{ComparedRun, page};
 use serde_json::json;
 use tempfile::TempDir;
@@ -13,6 +14,11 @@ use super::sample::{Net, Report};
 /// Creates the page that compares two runs. The network loses the second gossip message in the left
 /// run only.
 fn comparison() -> Report {
+    comparison_with_timers(&[])
+}
+
+/// Creates the same page. Only the right run has timers, at these times in ms.
+fn comparison_with_timers(timers: &[i64]) -> Report {
     let run = |is_lost: bool| {
         Report::with(|parts| {
             let mut net = Net::default();
@@ -26,6 +32,13 @@ fn comparison() -> Report {
                     true => net.lose((ms + 3, id + 1), ("n0", "n1"), &gossip),
                     false => net.recv((ms + 3, id + 1), ("n0", "n1"), &gossip),
                 }
+            }
+            for ms in timers.iter().filter(|_| !is_lost) {
+                net.0.add_timer(TimerEvent {
+                    time: ms * 1_000_000,
+                    node: "n0".to_owned(),
+                    what: "the end of a sleep".to_owned(),
+                });
             }
             parts.journal = net.0;
             parts.states = format!(r#"states("n0",[[0,0,0,"{is_lost}"]],null,1)"#);
@@ -48,6 +61,20 @@ fn comparison() -> Report {
     let page = page("Two runs", sides).unwrap();
     fs::write(dir.path().join("index.html"), page).unwrap();
     Report(dir)
+}
+
+#[test]
+fn timers_of_one_run_are_not_a_difference() {
+    let script = "await until(() => all('.event .tag').length === 2);
+        return [find('.now').value.split(' · ')[0], all('.event .tag').map((it) => it.textContent), find('.difference a').hash]";
+    let page = comparison_with_timers(&[2000, 3000]);
+    let Some(seen) = run_scripts(&[(&page, "", script)]) else {
+        return;
+    };
+    assert_eq!(
+        seen,
+        [json!(["4.003 s", ["dropped", "received"], "#moment-9"])]
+    );
 }
 
 #[test]

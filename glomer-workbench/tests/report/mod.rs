@@ -2,6 +2,7 @@
 
 mod browser;
 mod compare;
+mod failed_turn;
 mod large;
 mod messages;
 mod page;

@@ -34,7 +34,10 @@ const SEEN: &str = "const isSeen = (element) => {
     const texts = (selector) => all(selector).map((it) => it.textContent);";
 
 /// Runs scripts that may use [`SEEN`], each in a new page.
-fn look<const N: usize>(report: &Report, scripts: [(&str, &str); N]) -> Option<[Value; N]> {
+pub(super) fn look<const N: usize>(
+    report: &Report,
+    scripts: [(&str, &str); N],
+) -> Option<[Value; N]> {
     let scripts = scripts.map(|(at, script)| (at, format!("{SEEN}\n{script}")));
     let visits = scripts
         .each_ref()
@@ -43,7 +46,7 @@ fn look<const N: usize>(report: &Report, scripts: [(&str, &str); N]) -> Option<[
 }
 
 /// Runs a failing test of `glomer` in virtual time, and returns its folder.
-fn failing(options: &str) -> Report {
+pub(super) fn failing(options: &str) -> Report {
     let (store, run) = (TempDir::new().unwrap(), TempDir::new().unwrap());
     let output = Command::new(env!("CARGO_BIN_EXE_glomer"))
         .args("test --clock virtual --bin tests/nodes/one_try.py --no-shrink --store".split(' '))

@@ -33,7 +33,7 @@ use super::node_names;
 use super::open_files::{OpenFiles, PER_NODE, PER_TRACED_NODE};
 use super::process::{Launch, OneCore};
 use super::progress::Progress;
-use super::run::{Run, Timing};
+use super::run::{Incident, Run, Timing};
 use super::spool::Spool;
 use super::states::StateRecorder;
 use super::virtual_time::drive;
@@ -147,6 +147,7 @@ fn run_as(
         states: states.recorded.then(|| StateRecorder::new(names)),
         new_state: None,
         timers: Timers::default(),
+        violation: None,
         failure: None,
     };
     let mut engine = Engine::new(plan);
@@ -176,6 +177,10 @@ fn run_as(
     };
     let mut run = Run::of(engine, errors, timing);
     nodes.timers.finish(&mut run);
+    run.violation = nodes.violation.map(|(now, incident)| Incident {
+        time: now.as_nanos() as i64 - origin.as_nanos() as i64,
+        ..incident
+    });
     if let Some(checker) = &nodes.checker {
         let closest = nodes.lines.as_ref().and_then(StateLines::closest);
         run.checked_states = vec![checker.evidence(closest)];

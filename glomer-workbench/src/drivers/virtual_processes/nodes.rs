@@ -22,6 +22,7 @@ use crate::drivers::disks::Disks;
 use crate::drivers::logs::NodeLogs;
 use crate::drivers::process::{self, Launch, NodeProcess, ReadState, describe};
 use crate::drivers::progress::Progress;
+use crate::drivers::run::Incident;
 use crate::drivers::spool::Spool;
 use crate::drivers::states::StateRecorder;
 use crate::drivers::stderr::Follower;
@@ -76,8 +77,19 @@ pub(super) struct ProcessNodes<'a> {
     /// The state that a node showed in its last turn.
     pub(super) new_state: Option<String>,
     pub(super) timers: Timers,
+    /// The turn whose state the checker rejected, with its time since the start of the run.
+    pub(super) violation: Option<(Duration, Incident)>,
     /// Why the states cannot be checked.
     pub(super) failure: Option<io::Error>,
+}
+
+/// Returns the start of a state, for an explanation.
+fn start_of(state: &str) -> String {
+    const LENGTH: usize = 160;
+    match state.char_indices().nth(LENGTH) {
+        Some((end, _)) => format!("{}…", &state[..end]),
+        None => state.to_owned(),
+    }
 }
 
 impl VirtualNodes for ProcessNodes<'_> {
@@ -294,6 +306,15 @@ impl ProcessNodes<'_> {
         let checker = self.checker.as_mut().filter(|_| self.failure.is_none());
         let interrupt = self.control.interrupt;
         let checked = checker.map_or(Ok(None), |it| it.check(now, name, &state, interrupt));
+        if matches!(checked, Ok(Some(_))) && !state.is_empty() {
+            let incident = Incident {
+                time: 0,
+                node: name.clone(),
+                step: None,
+                states: vec![(name.clone(), start_of(&state))],
+            };
+            self.violation.get_or_insert((now, incident));
+        }
         if let Some(states) = &mut self.states {
             states.record(node, now, state);
         }

@@ -11,7 +11,9 @@ use crate::report::{stored, text};
 
 /// The first event in which two runs differ.
 pub(super) struct Difference {
-    /// Number of events before it.
+    /// Its step in each run. The steps differ if only one run has timers.
+    pub(super) steps: [usize; 2],
+    /// Its step in the longer run, whose steps name the moments of the page.
     pub(super) step: usize,
     /// What happened in each run.
     pub(super) text: String,
@@ -23,23 +25,28 @@ pub(super) struct Difference {
 /// If the messages of a run cannot be read.
 pub(super) fn first(runs: &[ComparedRun<'_>; 2]) -> io::Result<Option<Difference>> {
     let stored = [stored::events(runs[0].dir)?, stored::events(runs[1].dir)?];
-    let most = stored[0].steps.max(stored[1].steps);
-    for step in 0..most {
+    let mut network =
+        (stored.each_ref()).map(|run| (0..run.steps).filter(|step| !run.of_nodes.contains(step)));
+    loop {
+        let next = network.each_mut().map(Iterator::next);
+        if next == [None, None] {
+            return Ok(None);
+        }
+        let [one, other] = [0, 1].map(|place| stored[place].events.get(&next[place]?));
         // A page may leave out messages of a large run.
-        let is_known =
-            |run: &stored::StoredEvents| step >= run.steps || run.events.contains_key(&step);
-        let [one, other] = [0, 1].map(|place| stored[place].events.get(&step));
-        if !stored.iter().all(is_known) || one.map(what) == other.map(what) {
+        let is_known = [one, other].map(|it| it.is_some()) == next.map(|it| it.is_some());
+        if !is_known || one.map(what) == other.map(what) {
             continue;
         }
+        let steps = [0, 1].map(|place| next[place].unwrap_or(stored[place].steps));
+        let step = steps[usize::from(stored[1].steps > stored[0].steps)];
         let time = text::moment(one.or(other).map_or(0, |event| event.time));
         let described = [one, other].map(|event| event.map_or("ended".to_owned(), describe));
         let [one, other] =
             [0, 1].map(|place| format!("{}: {}", runs[place].name, described[place]));
         let text = format!("The runs differ from {time} on. {one}. {other}.");
-        return Ok(Some(Difference { step, text }));
+        return Ok(Some(Difference { steps, step, text }));
     }
-    Ok(None)
 }
 
 /// Returns what is the same in equal events of two runs.

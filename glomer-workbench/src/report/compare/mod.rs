@@ -141,6 +141,7 @@ fn page_of(
     let data = [data_of(&runs[0])?, data_of(&runs[1])?];
     let difference = difference::first(runs)?;
     let step = difference.as_ref().map(|difference| difference.step);
+    let steps = (difference.as_ref()).map(|it| format!("{} {}", it.steps[0], it.steps[1]));
     let said = difference.map_or_else(
         || "Both runs have the same messages.".to_owned(),
         |difference| difference.text,
@@ -171,7 +172,7 @@ fn page_of(
                 main {
                     noscript { p.note { "This page needs JavaScript." } }
                     @if let Some(warning) = warning { p.problem { (warning) } }
-                    section.compare hidden data-difference=[step] {
+                    section.compare hidden data-difference=[steps] {
                         p.difference {
                             (said)
                             @if let Some(step) = step { " " a href={ "#moment-" (step) } { "Show it" } }

@@ -10,8 +10,8 @@ use glomer_runtime::sim::Dropped;
 use serde::Serialize;
 
 use super::bodies::{Bodies, Resembling};
-use super::steps;
 use super::survey::Survey;
+use super::{Step, steps};
 use crate::engine::journal::{EventKind, Journal, NetEvent, involves_client};
 
 /// Kind of a message that had not ended when the journal did.
@@ -94,26 +94,27 @@ struct Open {
     left: usize,
 }
 
-/// Writes the parts in `wanted`, in any order.
+/// Writes the parts in `wanted`, in any order. `ends_early` says whether messages without an end are still
+/// in flight.
 ///
 /// # Errors
 /// If `write` fails.
 pub(super) fn write(
     journal: &Journal,
-    survey: &Survey,
+    survey: &Survey<'_>,
     wanted: &BTreeSet<usize>,
+    ends_early: bool,
     mut write: impl FnMut(usize, [String; 2]) -> io::Result<()>,
 ) -> io::Result<()> {
     let places = survey.names.iter().enumerate();
     let places: HashMap<&str, usize> = places.map(|(place, name)| (&**name, place)).collect();
-    // In a journal without its last events, messages do not end.
-    let ends_early = (journal.count() as u64) < journal.total();
     let last = survey.parts.len() - 1;
     let mut numbers: HashMap<(usize, usize), u64> = HashMap::new();
     let mut parts: BTreeMap<usize, Part> = wanted.iter().map(|it| (*it, Part::default())).collect();
     let mut open: HashMap<u64, Open> = HashMap::new();
     let mut part = 0;
-    for (step, event) in steps(journal, survey.with_init) {
+    let of_nodes = survey.of_nodes.iter().map(|(_, event)| *event);
+    for (step, event) in steps(journal, of_nodes, survey.with_init) {
         if survey
             .parts
             .get(part + 1)
@@ -122,6 +123,9 @@ pub(super) fn write(
             write_complete(&mut parts, part, &mut write)?;
             part += 1;
         }
+        let Step::Network(event) = event else {
+            continue;
+        };
         if event.kind != EventKind::Send {
             let Some(sent) = open.get_mut(&event.id) else {
                 continue;

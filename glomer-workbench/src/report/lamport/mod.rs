@@ -4,24 +4,28 @@
 //! that the reader selects. This module provides every message as an arrow between two steps, where
 //! each event is a step. The arrows are divided into parts. The first part is in the page. The
 //! others are scripts of their own, since a page that was opened from a disk can load nothing else.
-//! An arrow that crosses parts is in each of them.
+//! An arrow that crosses parts is in each of them. Timers and the failure of a node are steps, too, but
+//! the page itself has all of them.
 
 mod arrows;
 mod bodies;
+mod node_events;
 mod survey;
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
-use std::io;
+use std::collections::{BTreeMap, HashMap};
+use std::{io, iter};
 
 use glomer_runtime::driver::{is_client, is_service};
 use maud::{Markup, PreEscaped, html};
 use serde::Serialize;
 
 pub(super) use self::bodies::BETWEEN;
+pub(crate) use self::node_events::FailedTurn;
+use self::node_events::NodeEvent;
 use self::survey::Survey;
 use super::legend::{self, Swatch};
-use super::text::count;
+use super::text::{count, moment};
 use crate::engine::journal::{Journal, NetEvent};
 use crate::faults::period::FaultPeriod;
 use crate::outcome::journal_body::JournalBody;
@@ -51,6 +55,14 @@ pub(super) struct Diagram {
     kept: usize,
     /// Number of these events that the page has.
     shown: usize,
+    /// Number of steps, and the time of the last one.
+    steps: usize,
+    pub(super) end: i64,
+    has_timers: bool,
+    /// The time after which the journal lacks timers, if it does.
+    timers_end: Option<i64>,
+    /// The step at which a node failed, with its time.
+    pub(super) failure: Option<(usize, i64)>,
     /// The steps at which the marked messages were sent, by their numbers.
     pub(super) marked: BTreeMap<u64, usize>,
     /// These steps with their times, in order.
@@ -99,11 +111,71 @@ struct Head<'a> {
     marked: Vec<(u64, usize)>,
     /// Number of messages whose bodies are cut off.
     cut: usize,
+    /// The step, the index among the names, the time and the index of the description of each timer.
+    timers: Vec<(usize, usize, i64, usize)>,
+    descriptions: Vec<&'a str>,
+    failure: Option<Failure<'a>>,
+}
+
+/// The step at which a node failed.
+#[derive(Serialize)]
+struct Failure<'a> {
+    step: usize,
+    /// The index of the node among the names.
+    node: usize,
+    time: i64,
+    what: &'static str,
+    /// The message or the timer that the node had just handled, in words.
+    handled: Option<&'a str>,
+    /// The step of that timer.
+    timer: Option<usize>,
+    /// The start of the node's state.
+    state: Option<&'a str>,
+}
+
+impl<'a> Head<'a> {
+    fn add_node_events(&mut self, events: &[(usize, NodeEvent<'a>)], failed: Option<&FailedTurn>) {
+        let places: HashMap<&str, usize> = self.names.iter().copied().zip(0..).collect();
+        let mut described: HashMap<&str, usize> = HashMap::new();
+        for &(step, event) in events {
+            let (node, time) = (places[event.node()], event.time());
+            match event {
+                NodeEvent::Timer(timer) => {
+                    let description = described.entry(&timer.what).or_insert_with(|| {
+                        self.descriptions.push(&timer.what);
+                        self.descriptions.len() - 1
+                    });
+                    self.timers.push((step, node, time, *description));
+                }
+                NodeEvent::Failure(incident) => {
+                    let handled = incident.step.as_deref();
+                    let timer = self.timers.iter().rfind(|&&(_, own, at, description)| {
+                        (own, at) == (node, time)
+                            && handled
+                                .is_none_or(|it| it.starts_with(self.descriptions[description]))
+                    });
+                    let state = incident.states.iter().find(|it| it.0 == incident.node);
+                    self.failure = Some(Failure {
+                        step,
+                        node,
+                        time,
+                        what: match failed.is_some_and(|it| it.breaks_invariant) {
+                            true => "breaks an invariant",
+                            false => "reports an error",
+                        },
+                        handled,
+                        timer: timer.map(|(step, ..)| *step),
+                        state: state.map(|(_, state)| state.as_str()),
+                    });
+                }
+            }
+        }
+    }
 }
 
 /// Returns the diagram of a journal, and marks the messages of these reasons. `write` writes the
 /// files beside the page, which have a name and a content. If they would exceed `most` bytes, the
-/// files with the messages of the reasons come first.
+/// files with the failed turn and with the messages of the reasons come first.
 ///
 /// # Errors
 /// If `write` fails.
@@ -111,15 +183,20 @@ pub(super) fn diagram(
     journal: &Journal,
     faults: &[FaultPeriod<'_>],
     reasons: &[Reason],
+    failed: Option<&FailedTurn>,
     most: u64,
     mut write: impl FnMut(&str, &str) -> io::Result<()>,
 ) -> io::Result<Diagram> {
     let reasons = reasons.iter().flat_map(Reason::messages);
     let marked: Vec<u64> = reasons.copied().collect();
-    let survey = Survey::of(journal, faults, &marked);
+    let of_nodes = node_events::of(journal, failed.map(|it| &it.incident));
+    let survey = Survey::of(journal, &of_nodes, faults, &marked);
     let wanted = survey.fitting(&marked, most);
     let mut first = Default::default();
-    arrows::write(journal, &survey, &wanted, |number, texts| {
+    // If the run or its journal ends early, the last messages are still in flight.
+    let ends_early =
+        (journal.count() as u64) < journal.total() || failed.is_some_and(|it| it.breaks_invariant);
+    arrows::write(journal, &survey, &wanted, ends_early, |number, texts| {
         if number == 0 {
             first = texts;
             return Ok(());
@@ -141,8 +218,11 @@ pub(super) fn diagram(
     let left_out = missing
         .iter()
         .map(|part| past(*part) - survey.parts[*part].first);
-    let shown = survey.steps - left_out.sum::<usize>();
-    let head = Head {
+    let kept = survey.steps - survey.of_nodes.len();
+    let of_nodes = survey.of_nodes.iter();
+    let not_network = of_nodes.filter(|(step, _)| !wanted.contains(&survey.part(*step)));
+    let shown = kept + not_network.count() - left_out.sum::<usize>();
+    let mut head = Head {
         names: survey.names.iter().map(|name| &**name).collect(),
         kinds: survey.names.iter().map(|name| Kind::of(name)).collect(),
         steps: survey.steps,
@@ -155,13 +235,23 @@ pub(super) fn diagram(
             .map(|(id, step)| (*id, *step))
             .collect(),
         cut: survey.cut,
+        timers: Vec::new(),
+        descriptions: Vec::new(),
+        failure: None,
     };
+    head.add_node_events(&survey.of_nodes, failed);
+    let last_timer = journal.timers().get(Journal::MOST_TIMERS - 1);
     Ok(Diagram {
         head: json(&head),
         first,
-        events: total - (journal.count() - survey.steps),
-        kept: survey.steps,
+        events: total - (journal.count() - kept),
+        kept,
         shown,
+        steps: survey.steps,
+        end: survey.last,
+        has_timers: !head.timers.is_empty(),
+        timers_end: last_timer.map(|timer| timer.time),
+        failure: head.failure.map(|it| (it.step, it.time)),
         faults: survey.faults,
         marks: survey.marks,
         marked: survey.marked,
@@ -169,18 +259,29 @@ pub(super) fn diagram(
 }
 
 impl Diagram {
-    /// Returns whether the diagram has no messages.
+    /// Returns whether the diagram has no events.
     pub(super) fn is_empty(&self) -> bool {
-        self.kept == 0
+        self.steps == 0
     }
 
     /// Returns the last step, if the diagram has one.
     pub(super) fn last(&self) -> Option<usize> {
-        self.kept.checked_sub(1)
+        self.steps.checked_sub(1)
     }
 
     /// Returns the HTML, which the scripts fill.
     pub(super) fn view(&self) -> Markup {
+        let mut colours = vec![
+            (Swatch::Line, "server", "node"),
+            (Swatch::Line, "client", "client"),
+            (Swatch::Line, "fail", "error"),
+            (Swatch::Cross, "server", "dropped"),
+            (Swatch::Line, "cited", "in Why"),
+            (Swatch::Line, "found", "found"),
+        ];
+        if self.has_timers {
+            colours.push((Swatch::Diamond, "server", "timer"));
+        }
         html! {
             div.toolbar {
                 form.search {
@@ -197,14 +298,7 @@ impl Diagram {
                 svg.lamport xmlns="http://www.w3.org/2000/svg" { style { (PreEscaped(STYLE)) } g {} }
             }
             div.status {
-                (legend::view(&[
-                    (Swatch::Line, "server", "node"),
-                    (Swatch::Line, "client", "client"),
-                    (Swatch::Line, "fail", "error"),
-                    (Swatch::Cross, "server", "dropped"),
-                    (Swatch::Line, "cited", "in Why"),
-                    (Swatch::Line, "found", "found"),
-                ]))
+                (legend::view(&colours))
                 div.window {
                     button type="button" value="-1" title="Earlier events" { "‹" }
                     output {}
@@ -212,6 +306,7 @@ impl Diagram {
                 }
             }
             @if self.kept < self.events || self.shown < self.kept { (self.limits()) }
+            @if let Some(end) = self.timers_end { p.note { "Timers after " (moment(end)) " are not kept." } }
         }
     }
 
@@ -276,13 +371,29 @@ fn is_cut(body: &str) -> bool {
     body.ends_with(" bytes)") && body.contains("… (")
 }
 
+/// A step of the diagram.
+enum Step<'a> {
+    Network(Cow<'a, NetEvent>),
+    Node(NodeEvent<'a>),
+}
+
 /// Returns the steps of the diagram: the events of the journal, with or without `init` and its
-/// reply.
-fn steps(journal: &Journal, with_init: bool) -> impl Iterator<Item = (usize, Cow<'_, NetEvent>)> {
-    let events = journal.all();
-    events
-        .filter(move |event| with_init || !is_init(event))
-        .enumerate()
+/// reply, and the events of nodes between them.
+fn steps<'a>(
+    journal: &'a Journal,
+    of_nodes: impl Iterator<Item = NodeEvent<'a>>,
+    with_init: bool,
+) -> impl Iterator<Item = (usize, Step<'a>)> {
+    let events = journal.all().filter(move |it| with_init || !is_init(it));
+    let (mut events, mut of_nodes) = (events.peekable(), of_nodes.peekable());
+    let steps = iter::from_fn(move || {
+        let next = events.peek().map(|event| event.time);
+        match of_nodes.next_if(|event| next.is_none_or(|time| event.is_before(time))) {
+            Some(event) => Some(Step::Node(event)),
+            None => events.next().map(Step::Network),
+        }
+    });
+    steps.enumerate()
 }
 
 fn is_init(event: &NetEvent) -> bool {

@@ -20,11 +20,15 @@ class Parts {
   #texts = new Map();
   #kept = new Map();
   #around;
+  #ofNodes;
 
   // `starts` are the first steps of the parts, `times` their times, and `missing` the numbers of the
   // parts that a large run leaves out; earlier versions have neither. `steps` is the number of all
   // steps, `first` is the first part, and `folder` leads to the run.
-  constructor({ starts, steps, times, missing = [] }, first, folder) {
+  constructor({ starts, steps, times, missing = [], timers = [], descriptions, failure }, first, folder) {
+    const atNode = (sent, node, sentAt, fate, body) => ({ id: null, src: node, dest: node, sent, sentAt, ended: null, endedAt: null, fate, body });
+    this.#ofNodes = timers.map(([step, node, time, text]) => atNode(step, node, time, "timer", descriptions[text]));
+    if (failure) this.#ofNodes.push(atNode(failure.step, failure.node, failure.time, "failure", failure.what));
     this.#starts = starts;
     this.#steps = steps;
     this.#times = times;
@@ -190,6 +194,7 @@ class Parts {
       steps[sent - first]?.push(arrow);
       if (ended !== null) steps[ended - first]?.push(arrow);
     }
+    for (const event of this.#ofNodes) steps[event.sent - first]?.push(event);
     return steps;
   }
 }
@@ -226,7 +231,7 @@ const FATES = {
   partition: "dropped by a partition",
   down: "lost, since the receiver was down",
   "not received": "never received",
-  "in flight": "in flight when the journal ends,",
+  "in flight": "in flight when the journal ends",
 };
 
 // Data of earlier versions have these words instead of the kind.
@@ -239,11 +244,16 @@ const FORMER_FATES = {
 };
 
 // Whether a message did not arrive.
-function isLost({ fate }) {
-  return fate !== "received" && fate !== "in flight" && fate !== "timer";
+function isLost(arrow) {
+  return arrow.fate !== "received" && arrow.fate !== "in flight" && isMessage(arrow);
 }
 
-// A timer that fired is an arrow without an end, from its node to itself. Its body is its name.
+// A timer that fired and the failure of a node are arrows without an end, from the node to itself. Their
+// bodies describe them.
+function isMessage({ fate }) {
+  return fate !== "timer" && fate !== "failure";
+}
+
 function isTimer({ fate }) {
   return fate === "timer";
 }

@@ -52,14 +52,17 @@ function shorten(text, most) {
 function way(arrow, names) {
   const [src, dest] = [names[arrow.src], names[arrow.dest]];
   if (isTimer(arrow)) return `Timer of ${src}, fired at ${moment(arrow.sentAt)}`;
-  const later = arrow.ended === null || arrow.endedAt === arrow.sentAt ? "" : ` ${moment(arrow.endedAt - arrow.sentAt)} later`;
+  if (!isMessage(arrow)) return `${src} ${arrow.body} at ${moment(arrow.sentAt)}`;
+  const later = arrow.ended === null || arrow.endedAt === arrow.sentAt ? "" : `${arrow.fate === "in flight" ? "," : ""} ${moment(arrow.endedAt - arrow.sentAt)} later`;
   return `${src} → ${dest}, sent at ${moment(arrow.sentAt)}, ${FATES[arrow.fate]}${later}`;
 }
 
 // Returns the type of a message, and a line with its fields beside those of the protocol. The line of
 // an error has its text.
 function saying(arrow) {
-  if (isTimer(arrow)) return [arrow.body, `timer ${arrow.body}`];
+  // The place in the source is too long for a label.
+  if (isTimer(arrow)) return ["timer", arrow.body.replace(/^the | \(handler `.*|(?<=`) at .*/g, "")];
+  if (!isMessage(arrow)) return [arrow.body, arrow.body];
   const all = fields(arrow.body);
   const value = (wanted) => all.find(({ name }) => name === wanted)?.value;
   const kind = value("type")?.slice(1, -1) || "…";
@@ -160,9 +163,9 @@ function draw(into, rows, { names, lanes, lane, faults, gaps, isClients, mark, r
     const to = [from[0] + across * reach, arrow.ended === null ? from[1] + ROW : ended ?? bottom];
     const isBelow = arrow.ended !== null && ended === undefined;
     const [kind, text] = saying(arrow);
-    const sort = isTimer(arrow) ? "timer" : kind === "error" ? "error" : isClients(arrow) ? "client" : "server";
+    const sort = !isMessage(arrow) ? arrow.fate : kind === "error" ? "error" : isClients(arrow) ? "client" : "server";
     const classes = ["message", sort, lost && "lost", (sent === undefined || isBelow) && "beyond", ...mark(arrow)];
-    const d = isTimer(arrow) ? `M${from[0]} ${from[1] - 6}l6 6l-6 6l-6 -6z` : path(from, to, isBelow, lost);
+    const d = isMessage(arrow) ? path(from, to, isBelow, lost) : `M${from[0]} ${from[1] - 6}l6 6l-6 6l-6 -6z`;
     // The copies of a message share a label.
     const hasLabel = sent !== undefined && !labelled.has(arrow.sent);
     labelled.add(arrow.sent);
@@ -172,7 +175,7 @@ function draw(into, rows, { names, lanes, lane, faults, gaps, isClients, mark, r
       svg("title", {}, `${way(arrow, names)}\n${shorten(arrow.body, TOOLTIP)}`),
       svg("path", { class: "reach", d }),
       svg("path", { d }),
-      ...(hasLabel ? [label(text, from, across, width, isTimer(arrow))] : []),
+      ...(hasLabel ? [label(text, from, across, width, !isMessage(arrow))] : []),
     );
   }
   if (!rows.length) add("text", { class: "time", x: width / 2, y: TOP }, "no messages");
@@ -202,11 +205,11 @@ function path([fromX, fromY], [toX, toY], isBelow, isLost) {
 
 // Returns the label of a message, in the row of its sending. No other label has that row. The label is
 // on the side to which the arrow points, unless only the other side has room.
-function label(text, [x, y], across, width, isTimer) {
-  const margin = isTimer ? 11 : 5;
+function label(text, [x, y], across, width, isAtNode) {
+  const margin = isAtNode ? 11 : 5;
   const [left, right] = [x - GUTTER, width - x].map((room) => Math.floor((room - margin) / LETTER));
   const wanted = Math.min(text.length, LONGEST);
   const isLeft = across < 0 ? left >= Math.min(wanted, right) : right < Math.min(wanted, left);
-  const place = { class: isLeft ? "left" : undefined, x: x + (isLeft ? -margin : margin), y: y + (isTimer ? 4 : -3) };
+  const place = { class: isLeft ? "left" : undefined, x: x + (isLeft ? -margin : margin), y: y + (isAtNode ? 4 : -3) };
   return svg("text", place, shorten(text, Math.min(isLeft ? left : right, LONGEST)));
 }

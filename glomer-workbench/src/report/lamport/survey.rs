@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use super::bodies::Bodies;
-use super::{Kind, is_cut, steps};
+use super::node_events::NodeEvent;
+use super::{Kind, Step, is_cut, steps};
 use crate::engine::journal::{EventKind, Journal};
 use crate::faults::period::FaultPeriod;
 
@@ -27,7 +28,7 @@ pub(super) struct PartSteps {
 
 /// What the diagram needs to know about all events.
 #[derive(Default)]
-pub(super) struct Survey {
+pub(super) struct Survey<'a> {
     /// Whether `init` and its reply are steps.
     pub(super) with_init: bool,
     /// The names of senders and receivers, in the order of the lanes.
@@ -47,26 +48,34 @@ pub(super) struct Survey {
     pub(super) faults: Vec<Option<usize>>,
     /// Number of messages whose bodies are cut off.
     pub(super) cut: usize,
+    /// The events of nodes, with their steps.
+    pub(super) of_nodes: Vec<(usize, NodeEvent<'a>)>,
 }
 
-impl Survey {
+impl<'a> Survey<'a> {
     /// Like Maelstrom's diagram, this one leaves out `init` and its reply, unless the run ended
     /// before that.
-    pub(super) fn of(journal: &Journal, faults: &[FaultPeriod<'_>], marked: &[u64]) -> Survey {
+    pub(super) fn of(
+        journal: &'a Journal,
+        of_nodes: &[NodeEvent<'a>],
+        faults: &[FaultPeriod<'_>],
+        marked: &[u64],
+    ) -> Survey<'a> {
         let marked: HashSet<u64> = marked.iter().copied().collect();
-        let survey = Survey::read(journal, false, faults, &marked);
-        match survey.steps {
-            0 => Survey::read(journal, true, faults, &marked),
+        let survey = Survey::read(journal, of_nodes, false, faults, &marked);
+        match survey.steps - of_nodes.len() {
+            0 => Survey::read(journal, of_nodes, true, faults, &marked),
             _ => survey,
         }
     }
 
     fn read(
-        journal: &Journal,
+        journal: &'a Journal,
+        of_nodes: &[NodeEvent<'a>],
         with_init: bool,
         faults: &[FaultPeriod<'_>],
         marked: &HashSet<u64>,
-    ) -> Survey {
+    ) -> Survey<'a> {
         let mut survey = Survey {
             with_init,
             ..Survey::default()
@@ -76,7 +85,11 @@ impl Survey {
         let mut open: HashMap<u64, usize> = HashMap::new();
         let mut bodies = Bodies::default();
         let mut bounds = Bounds::of(faults);
-        for (step, event) in steps(journal, with_init) {
+        for (step, event) in steps(journal, of_nodes.iter().copied(), with_init) {
+            let time = match &event {
+                Step::Network(event) => event.time,
+                Step::Node(event) => event.time(),
+            };
             let is_next = survey
                 .parts
                 .last()
@@ -85,16 +98,25 @@ impl Survey {
                 bodies = Bodies::default();
                 survey.parts.push(PartSteps {
                     first: step,
-                    time: event.time,
+                    time,
                     bytes: 0,
                 });
             }
+            bounds.pass(time, step);
+            (survey.steps, survey.last) = (step + 1, time);
+            let event = match event {
+                Step::Network(event) => event,
+                Step::Node(event) => {
+                    names.insert(event.node().into());
+                    survey.of_nodes.push((step, event));
+                    continue;
+                }
+            };
             for name in [&event.src, &event.dest] {
                 if !names.contains(name) {
                     names.insert(name.clone());
                 }
             }
-            bounds.pass(event.time, step);
             let number = survey.parts.len() - 1;
             let part = &mut survey.parts[number];
             if event.kind == EventKind::Send {
@@ -117,7 +139,6 @@ impl Survey {
                     part.bytes += ARROW_BYTES + event.body.len();
                 }
             }
-            (survey.steps, survey.last) = (step + 1, event.time);
         }
         if survey.parts.is_empty() {
             survey.parts.push(PartSteps {
@@ -138,10 +159,12 @@ impl Survey {
     }
 
     /// Returns the parts that fit into this size in bytes. The first part always does. The parts
-    /// with these messages come next, then their neighbours, then the others from the start of the
-    /// run on.
+    /// with the failure of a node and with these messages come next, then their neighbours, then the
+    /// others from the start of the run on.
     pub(super) fn fitting(&self, cited: &[u64], most: u64) -> BTreeSet<usize> {
-        let steps = cited.iter().filter_map(|id| self.marked.get(id));
+        let failure = (self.of_nodes.iter()).find(|(_, it)| matches!(it, NodeEvent::Failure(_)));
+        let messages = cited.iter().filter_map(|id| self.marked.get(id));
+        let steps = failure.map(|(step, _)| step).into_iter().chain(messages);
         let with_cited: Vec<usize> = steps.map(|step| self.part(*step)).collect();
         let beside = with_cited
             .iter()

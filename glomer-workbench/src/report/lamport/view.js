@@ -9,7 +9,7 @@ function showDiagram(root, run, player) {
   const [CROWDED, PHONE] = [90, 640];
   const CLIENTS = "clients";
 
-  const { names, kinds, steps, cited, parts, cut, scene } = run;
+  const { names, kinds, steps, cited, parts, cut, scene, failure } = run;
   const find = (selector) => root.querySelector(selector);
   const [search, view, picture, status] = [".search", ".lamport-view", ".lamport", ".window output"].map(find);
 
@@ -66,7 +66,7 @@ function showDiagram(root, run, player) {
 
   function render() {
     const lanes = allLanes().filter((lane) => !hidden.has(lane));
-    const isCited = (arrow) => cited.has(arrow.id) || [arrow.sent, arrow.ended].includes(scene.incident);
+    const isCited = (arrow) => cited.has(arrow.id) || [failure?.step, failure?.timer].includes(arrow.sent);
     const isAside = (arrow) => player.carries(arrow) === false && !isCited(arrow) && !isFound(arrow);
     layout = draw(picture, rows, {
       names,
@@ -125,7 +125,7 @@ function showDiagram(root, run, player) {
     // The focus stays on the button that the user has pressed.
     const box = find(".lanes");
     const focus = [...box.children].indexOf(document.activeElement);
-    box.replaceChildren(...(clients.length > 1 ? [fold] : []), ...chips, ...(run.timers ? [timers] : []), ...links);
+    box.replaceChildren(...(clients.length > 1 ? [fold] : []), ...chips, ...(run.timers?.length ? [timers] : []), ...links);
     setTabStop(box.children[Math.max(focus, 0)]);
     box.children[focus]?.focus();
   }
@@ -211,7 +211,7 @@ function showDiagram(root, run, player) {
   // Selects the next or the previous message of the search or, without a search, of the explanation.
   function nextFound(direction) {
     const isSearch = find(".search input").value.trim();
-    const all = isSearch ? found.map(({ step }) => step) : [...cited.values()].sort((a, b) => a - b);
+    const all = isSearch ? found.map(({ step }) => step) : [...cited.values(), failure?.timer, failure?.step].filter(Number.isInteger).sort((a, b) => a - b);
     const next = direction > 0 ? all.find((step) => step > player.step) : all.findLast((step) => step < player.step);
     const around = next ?? all.at(direction > 0 ? 0 : -1);
     if (around !== undefined) select(around);
@@ -224,7 +224,8 @@ function showDiagram(root, run, player) {
     const own = ++searching;
     const wanted = find(".search input").value.trim();
     const output = find(".search output");
-    isFound = wanted ? matcher(wanted) : () => false;
+    const matches = wanted ? matcher(wanted) : () => false;
+    isFound = (arrow) => isMessage(arrow) && matches(arrow);
     found = [];
     render();
     player.timeline.mark("found", found);

@@ -55,22 +55,31 @@ class Inspector {
     });
   }
 
-  // Shows the message or timer of an event. A message that the network duplicated has several arrows.
+  // Shows the message, the timer or the failure of an event. A message that the network duplicated has several arrows.
   showEvent(arrows, step) {
     const [arrow] = arrows;
     const isNew = this.#fill(".event", `${step} ${arrow?.sent}`, () => {
       if (!arrow) return [];
-      const what = isTimer(arrow) ? "timer" : arrow.sent === step ? "sent" : isLost(arrow) ? "dropped" : arrow.fate;
+      if (!isMessage(arrow)) return this.#ofNode(arrow);
+      const what = arrow.sent === step ? "sent" : isLost(arrow) ? "dropped" : arrow.fate;
       const heading = element("h3", saying(arrow)[0]);
       heading.append(element("span", what, `tag ${what === "dropped" ? "fail" : ""}`));
-      const lines = arrows.map((it) => element("p", `${way(it, this.#run.names)}. ${isTimer(it) ? "Event" : `Message ${it.id}, event`} ${count(step)}.`));
-      if (isTimer(arrow)) return [heading, ...lines];
+      const lines = arrows.map((it) => element("p", `${way(it, this.#run.names)}. Message ${it.id}, event ${count(step)}.`));
       const body = document.createElement("pre");
       const isCut = !arrow.body.endsWith("}");
       body.append(...(isCut || arrow.body.length > Inspector.LONG_BODY ? [arrow.body] : compared(arrow.body, "", 100)));
       return [heading, ...lines, body];
     });
     if (isNew) this.#showChanges(arrow);
+  }
+
+  // Returns the details of a timer, or of a failure with the message or timer that led to it.
+  #ofNode(arrow) {
+    const { names, failure } = this.#run;
+    const handled = isTimer(arrow) ? arrow.body : failure.handled;
+    const heading = element("h3", isTimer(arrow) ? "timer" : `${names[arrow.src]} ${arrow.body}`);
+    const line = element("p", `${way(arrow, names)}. Event ${count(arrow.sent)}.${handled ? " The node handled" : ""}`);
+    return [heading, line, ...(handled ? [element("pre", handled)] : [])];
   }
 
   // Shows the commands that repeat the run with another fate of a message.
@@ -87,11 +96,11 @@ class Inspector {
   // Shows the state, the log and the last messages of a node, up to an event and its time. `arrows` are
   // those near the event. `isChosen` says whether the user has picked the node.
   showNode(name, isChosen, arrows, step, time) {
-    const { scene } = this.#run;
+    const { scene, names, failure } = this.#run;
     this.#find(".node").hidden = name === null;
     this.#fill(".node h2", name, () => [name ?? ""]);
     this.#find(".node select").value = isChosen ? name : "";
-    this.#states.show(name, time);
+    this.#states.show(name, time, failure?.step === step && names[failure.node] === name ? failure.state : null);
     this.#fill(".stateless", name, () => (scene.states?.[name] ? [] : [`The run has no states of ${name}.`]));
     this.#showLog(name, time);
     this.#fill(".node-now", `${name} ${step}`, () => this.#lastMessages(name, arrows, step));
@@ -126,7 +135,7 @@ class Inspector {
     const { names } = this.#run;
     const place = names.indexOf(name);
     const own = arrows
-      .filter((arrow) => (arrow.src === place || arrow.dest === place) && !isTimer(arrow))
+      .filter((arrow) => (arrow.src === place || arrow.dest === place) && isMessage(arrow))
       .flatMap((arrow) => [
         ...(arrow.src === place ? [{ step: arrow.sent, at: arrow.sentAt, text: `to ${names[arrow.dest]}`, arrow }] : []),
         ...(arrow.dest === place && arrow.ended !== null && !isLost(arrow) ? [{ step: arrow.ended, at: arrow.endedAt, text: `from ${names[arrow.src]}`, arrow }] : []),

@@ -38,7 +38,7 @@ class Journey {
   // Whether a message has the value.
   carries(arrow) {
     if (!this.#carrying.has(arrow)) {
-      this.#carrying.set(arrow, !isTimer(arrow) && this.#hasText(arrow) && holds(arrow.body, this.#wanted, this.#fields));
+      this.#carrying.set(arrow, isMessage(arrow) && this.#hasText(arrow) && holds(arrow.body, this.#wanted, this.#fields));
     }
     return this.#carrying.get(arrow);
   }

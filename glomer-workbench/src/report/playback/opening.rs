@@ -24,6 +24,9 @@ impl<'a> Opening<'a> {
             step,
             conflict: &[],
         };
+        if let Some((step, _)) = diagram.failure {
+            return at(Some(step));
+        }
         let Some(reason) = run.results.why.reasons().first() else {
             // A problem ends the run.
             return at(run.problem.and(diagram.last()));
@@ -39,13 +42,13 @@ impl<'a> Opening<'a> {
         }
     }
 
-    /// Returns the time of this place, if an operation or a cited message has it.
+    /// Returns the time of this place, if an operation, a failure or a cited message has it.
     pub(super) fn time(&self, diagram: &Diagram, operations: &[Pair<'_>]) -> Option<i64> {
         if let Some(index) = self.conflict.first() {
             let pair = operations.iter().find(|it| it.invocation.index == *index)?;
             return Some(pair.completion.unwrap_or(pair.invocation).time);
         }
-        let mut marks = diagram.marks.iter();
+        let mut marks = diagram.marks.iter().chain(&diagram.failure);
         let (_, time) = marks.find(|(step, _)| Some(*step) == self.step)?;
         Some(*time)
     }

@@ -18,8 +18,8 @@ class Player extends EventTarget {
   // The film with the most events, whose steps name the moments.
   #lead;
   #last;
-  // The first event in which the runs differ. Before it, all have the same events.
-  #difference;
+  // For each film, the first event in which the runs differ. Before it, all have the same messages.
+  #differences;
   #chosen = null;
   #isPlaying = false;
   // Counters by which a later request replaces an earlier one.
@@ -36,7 +36,8 @@ class Player extends EventTarget {
     this.#lead = this.#films.reduce((one, other) => (other.run.steps > one.run.steps ? other : one));
     const { run } = this.#lead;
     this.#last = Math.max(run.steps ? run.parts.nearest(run.steps - 1, -1) : 0, 0);
-    this.#difference = Number(root.dataset.difference ?? Infinity);
+    const differences = root.dataset.difference?.split(" ");
+    this.#differences = new Map(this.#films.map((film, i) => [film, Number(differences?.[i] ?? Infinity)]));
     this.operations = new Operations(run.scene.operations);
     this.timeline = new Timeline(this.#find(".timeline"), run, this.operations, this);
 
@@ -78,7 +79,11 @@ class Player extends EventTarget {
     const time = await film.timeOf(step);
     const at = this.#films.map(async (other) => {
       if (other === film) return step;
-      return step <= this.#difference ? Math.min(step, other.run.steps - 1) : (await other.run.parts.from(time + 1)) - 1;
+      const [own, others] = [film, other].map((it) => this.#differences.get(it));
+      // Equal messages have other steps if only one run has timers.
+      const isAligned = own === others && (own < Infinity || film.run.steps === other.run.steps);
+      if (step === own) return Math.min(others, other.run.steps - 1);
+      return step < own && isAligned ? step : (await other.run.parts.from(time + 1)) - 1;
     });
     return { time, at: await Promise.all(at) };
   }
@@ -305,15 +310,16 @@ class Player extends EventTarget {
   // Shows the moment of the page's address or, without one, the decisive moment.
   async open() {
     try {
-      const { scene, steps } = this.#lead.run;
-      const isCompared = this.#difference < Infinity;
+      const { scene, steps, failure } = this.#lead.run;
+      const difference = this.#differences.get(this.#lead);
+      const isCompared = difference < Infinity;
       const ends = this.#films.map((film) => film.run.scene.end ?? film.timeOf(film.run.steps - 1));
       this.timeline.draw(Math.max(...(await Promise.all(ends))));
       if (isCompared) await this.#markDifference();
-      else this.timeline.mark("cited", (scene.marks ?? []).map(([step, time]) => ({ step, time })));
+      else this.timeline.mark("cited", [...(failure ? [failure] : []), ...(scene.marks ?? []).map(([step, time]) => ({ step, time }))]);
 
       const operation = this.#films.length === 1 && this.operations.find(scene.conflict?.[0]);
-      const decisive = () => (operation ? this.#momentOfOperation(operation) : this.#momentNear(isCompared ? this.#difference : scene.opening ?? 0));
+      const decisive = () => (operation ? this.#momentOfOperation(operation) : this.#momentNear(isCompared ? difference : scene.opening ?? 0));
       await (this.recall(location.hash) ?? this.#go(decisive(), false));
       const value = this.#films.map(({ run }) => run.scene.follow).find((it) => it !== undefined && it !== null);
       if (value && steps && !this.#following) await this.#follow(value, false);
@@ -324,11 +330,11 @@ class Player extends EventTarget {
 
   // Marks only the messages in which the runs first differ.
   async #markDifference() {
-    const step = this.#difference;
-    for (const film of this.#films) {
+    for (const [film, step] of this.#differences) {
       const [arrow] = step < film.run.steps ? await film.run.parts.at(step) : [];
       film.cited = new Map(arrow && [[arrow.id, step]]);
     }
+    const step = this.#differences.get(this.#lead);
     this.timeline.mark("cited", [{ step, time: await this.#lead.timeOf(step) }]);
   }
 }

@@ -15,7 +15,7 @@ use crate::faults::period::FaultPeriod;
 use crate::outcome::explanation::fields::ValueFields;
 use crate::report::lamport::{Diagram, json};
 use crate::report::operations::Pair;
-use crate::report::text::shorten;
+use crate::report::text::excerpt;
 use crate::report::{ReportInput, edn_view};
 use crate::verdict::Reason;
 
@@ -104,7 +104,7 @@ pub(in crate::report) fn scene(
     let is_virtual = clock.is_some_and(|(_, clock)| clock == "virtual");
     let first = run.results.why.reasons().first();
     let last = run.history.0.last().map_or(0, |op| op.time);
-    let end = last.max(run.journal.last());
+    let end = last.max(run.journal.last()).max(diagram.end);
     let scene = Scene {
         workload: run.workload.name(),
         verdict: run.results.validity.to_string(),
@@ -204,9 +204,7 @@ fn operation<'a>(pair: &Pair<'a>, is_cited: bool) -> Operation<'a> {
     };
     let text = |value: Option<&Edn>| {
         let value = value.filter(|value| !value.is_nil());
-        value.map_or_else(String::new, |it| {
-            shorten(&it.to_string(), most).into_owned()
-        })
+        value.map_or_else(String::new, |it| excerpt(it, most))
     };
     let Pair {
         invocation,

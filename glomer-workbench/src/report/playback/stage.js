@@ -74,7 +74,7 @@ class Stage {
   // with a fraction, and the time `time`; the faults at work; and the chosen node.
   show(arrows, at, time, faults, { cited, chosen, informed }) {
     const flying = arrows.filter((arrow) => {
-      if (isTimer(arrow)) return false;
+      if (!isMessage(arrow)) return false;
       const ended = arrow.ended ?? arrow.sent + CROSS_EVENTS;
       // A marked message is seen to arrive.
       return arrow.sent <= at && at < ended + (isLost(arrow) ? CROSS_EVENTS : cited.has(arrow.id) ? 1 : 0);

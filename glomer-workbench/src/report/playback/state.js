@@ -21,23 +21,25 @@ class States {
     this.#folder = folder;
   }
 
-  // Shows the state of a node, or nothing for `null`.
-  show(name, time) {
-    this.#wanted = [name, time];
+  // Shows the state of a node, or nothing for `null`. `failed` is the start of the state with which the
+  // node failed. The file may lack that state, since it has at most one for each turn.
+  show(name, time, failed) {
+    this.#wanted = [name, time, failed];
     const states = this.#known.get(name);
     if (states === undefined && this.#files[name]) return this.#load(name);
     const place = typeof states === "object" ? States.#last(states.changes, time) : -1;
     const isLeftOut = (states?.leftOut ?? Infinity) <= time;
-    const key = [name, place, isLeftOut].join();
+    const key = [name, place, isLeftOut, failed].join();
     if (key === this.#shown) return;
     this.#shown = key;
     if (typeof states === "string") return this.#box.replaceChildren(states);
     const text = States.#text(states, place);
     if (!text) return this.#box.replaceChildren();
+    const isOther = failed && !text.startsWith(failed.replace(/….*$/s, ""));
     const heading = document.createElement("h3");
-    heading.textContent = `State, changed at ${moment(states.changes[place][0])}`;
+    heading.textContent = isOther ? "State at the failure" : `State, changed at ${moment(states.changes[place][0])}`;
     const shown = document.createElement("pre");
-    shown.append(...compared(text, States.#text(states, place - 1)));
+    shown.append(...(isOther ? compared(failed, text) : compared(text, States.#text(states, place - 1))));
     const note = isLeftOut ? [`Too large to be kept: what changed after ${moment(states.leftOut)} is left out.`] : [];
     this.#box.replaceChildren(heading, shown, ...note);
     const mark = shown.querySelector("mark, del");

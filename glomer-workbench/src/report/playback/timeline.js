@@ -48,7 +48,7 @@ class Timeline {
   // Draws the time line up to this time.
   draw(end = this.#end) {
     const { LEFT, RIGHT, AXIS, MARKS, FAULT, OPERATIONS } = Timeline;
-    this.#end = Math.max(end, 1);
+    this.#end = end > 0 ? end : 1e6;
     this.#width = Math.max(this.#root.clientWidth - LEFT - RIGHT, 1);
     const { scene, parts, times } = this.#run;
     const faults = [...Map.groupBy(scene.faults, ({ kind }) => kind)];
