@@ -5,6 +5,7 @@ mod damaged;
 mod examples;
 mod foreign;
 mod histories;
+mod home;
 mod nodes;
 mod place;
 mod runs;

@@ -39,11 +39,13 @@ impl Place {
         fs::write(self.path(path), text.replace(from, to)).unwrap();
     }
 
-    fn command(&self, command: &str) -> Command {
+    pub(super) fn command(&self, command: &str) -> Command {
         let mut glomer = Command::new(env!("CARGO_BIN_EXE_workbench"));
         glomer
             .args(command.split_whitespace())
             .current_dir(self.0.path());
+        glomer.env_remove("GLOMER_HOME");
+        glomer.env("XDG_CACHE_HOME", self.path("cache"));
         glomer.env("XDG_STATE_HOME", self.path("state"));
         glomer
     }

@@ -3,15 +3,15 @@
 //! A folder may come from another person, so nothing in it can prove who made it. Instead, a file of
 //! the user lists the programs that the user has named in commands on this machine.
 
-use std::env;
 use std::fs::{self, DirBuilder, File};
-use std::io::{self, BufRead, BufReader, IsTerminal, Write};
+use std::io::{self, IsTerminal, Read, Seek, Write};
 use std::os::unix::fs::{DirBuilderExt, MetadataExt};
-use std::path::{self, Path, PathBuf};
+use std::path::{self, Path};
 use std::time::{Duration, SystemTime};
 
 use jiff::Zoned;
 
+use super::home;
 use super::options::TestOptions;
 use super::this_program::shell_command;
 use crate::report::store::{NAME, SCHEDULE};
@@ -20,6 +20,11 @@ use crate::report::summary::RunSummary;
 /// Maximum time between the choice of a folder's name and the creation of the folder. The clock of
 /// files may also be a little behind.
 const CREATION: Duration = Duration::from_millis(250);
+
+/// Name of the list, and the number of its entries. Those that the user has not named for the longest time
+/// are dropped.
+const LIST: &str = "programs";
+const MOST_ENTRIES: usize = 1_000;
 
 /// Returns the options that say what a run starts, as a shell takes them.
 pub(super) fn programs(options: &TestOptions) -> String {
@@ -57,43 +62,48 @@ fn entry(options: &TestOptions) -> String {
     serde_json::Value::from(words).to_string()
 }
 
-/// Returns the path of the list, in the folder of the XDG Base Directory Specification.
-fn list() -> Option<PathBuf> {
-    let chosen = env::var_os("XDG_STATE_HOME").map(PathBuf::from);
-    let folder = chosen.or_else(|| Some(env::home_dir()?.join(".local/state")));
-    Some(
-        folder
-            .filter(|it| it.is_absolute())?
-            .join("glomer/programs"),
-    )
+fn is_listed(entry: &str) -> bool {
+    let list = home::state().and_then(|folder| File::open(folder.join(LIST)).ok());
+    let text = list.and_then(|list| {
+        let _ = list.lock_shared();
+        read(&list).ok()
+    });
+    text.is_some_and(|text| text.lines().any(|line| line == entry))
 }
 
-fn is_listed(entry: &str) -> bool {
-    let file = list().and_then(|list| File::open(list).ok());
-    file.is_some_and(|file| {
-        let mut lines = BufReader::new(file).lines().map_while(Result::ok);
-        lines.any(|line| line == entry)
-    })
+fn read(mut list: &File) -> io::Result<String> {
+    let mut bytes = Vec::new();
+    list.read_to_end(&mut bytes)?;
+    Ok(String::from_utf8_lossy(&bytes).into_owned())
 }
 
 /// Notes that the user named the programs of these options. If the list cannot be written, a later
 /// command asks before it starts them.
 pub(super) fn remember(options: &TestOptions) {
-    let entry = entry(options);
-    let Some(list) = list().filter(|_| !options.program.is_empty() && !is_listed(&entry)) else {
-        return;
-    };
-    let append = || {
-        let folder = list.parent().unwrap_or(&list);
-        DirBuilder::new()
-            .recursive(true)
-            .mode(0o700)
-            .create(folder)?;
-        // A single write, since other commands may append at the same time.
-        let mut file = File::options().create(true).append(true).open(&list)?;
-        file.write_all(format!("{entry}\n").as_bytes())
-    };
-    let _ = append();
+    if let Some(folder) = home::state().filter(|_| !options.program.is_empty()) {
+        let _ = move_to_end(&folder, &entry(options));
+    }
+}
+
+/// Makes an entry the last one of the list in this folder.
+fn move_to_end(folder: &Path, entry: &str) -> io::Result<()> {
+    let mut private = DirBuilder::new();
+    private.recursive(true).mode(0o700).create(folder)?;
+    let mut access = File::options();
+    let access = access.read(true).write(true).create(true).truncate(false);
+    let mut list = access.open(folder.join(LIST))?;
+    // Other commands may write at the same time. Some file systems have no locks.
+    let _ = list.lock();
+    let text = read(&list)?;
+    if text.lines().next_back() == Some(entry) {
+        return Ok(());
+    }
+    let others = text.lines().filter(|line| *line != entry);
+    let lines: Vec<&str> = others.chain([entry]).collect();
+    let text = lines[lines.len().saturating_sub(MOST_ENTRIES)..].join("\n") + "\n";
+    list.rewind()?;
+    list.write_all(text.as_bytes())?;
+    list.set_len(text.len() as u64)
 }
 
 /// Returns whether the user has named the programs of the run in `dir`, which has these options.

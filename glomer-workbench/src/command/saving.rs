@@ -11,7 +11,7 @@ use super::attempt::{CheckedRun, Original, RunSetup};
 use super::options::{ClockKind, GivenArguments, TURN_LATENCY, TestOptions};
 use super::smallest::Smallest;
 use super::this_program::{shell_command, this_program};
-use super::{consent, layout};
+use super::{consent, layout, page_cache};
 use crate::drivers::disks::Disks;
 use crate::drivers::logs::{LOG, TIMES};
 use crate::drivers::{NodeKind, node_names, spool, states};
@@ -320,6 +320,7 @@ impl CheckedRun {
         self.export(dir, &self.stored_arguments(arguments))?;
         self.summary(given).write(dir)?;
         self.write_report(dir.path(), &self.fault_periods(), &options, replay)?;
+        page_cache::keep(dir.path());
         let original = self.original.as_ref();
         original
             .map(|original| original.save(dir.path(), &self.options.what_if))

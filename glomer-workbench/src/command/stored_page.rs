@@ -9,6 +9,7 @@ use maud::html;
 
 use super::stored_options;
 use super::stored_run::{self, StoredRun};
+use crate::faults::MessageChange;
 use crate::report::compare::{self, ORIGINAL};
 use crate::report::store::{self, NODE_LOGS, SMALLEST};
 use crate::report::summary::RunSummary;
@@ -88,16 +89,17 @@ impl PageOf<'_> {
     }
 
     /// Adds links to the pages of related runs, for a server that builds each page on request.
+    /// `changes` are those of `--what-if`.
     ///
     /// # Errors
     /// If the page cannot be written.
-    pub(super) fn link_related(&self, run: &StoredRun) -> io::Result<()> {
+    pub(super) fn link_related(&self, changes: &[MessageChange]) -> io::Result<()> {
         let link = |before: &str, address: &str, text: &str| {
             let link = html! { p { (before) a href=(address) { (text) } } };
             report::add_link(self.into, &link.into_string())
         };
         if has_related(self.dir, ORIGINAL) {
-            let question = compare::question(&run.attempt.options.what_if) + " ";
+            let question = compare::question(changes) + " ";
             link(&question, compare::FILE, "Compare both runs")?;
         }
         if self.dir.parent().is_some_and(stored_run::is_run) {

@@ -10,8 +10,10 @@ use std::time::SystemTime;
 
 use tempfile::TempDir;
 
+use crate::command::page_cache;
 use crate::command::stored_page::PageOf;
-use crate::report::compare;
+use crate::report::summary::RunSummary;
+use crate::report::{compare, store};
 use crate::workloads::Workloads;
 
 /// Size of the files in memory, in bytes, above which the oldest page is dropped.
@@ -54,6 +56,10 @@ impl<'a> Pages<'a> {
     /// # Errors
     /// If the run cannot be read, or its pages have no such file.
     pub(super) fn file(&self, dir: &Path, file: &str) -> io::Result<Arc<[u8]>> {
+        // The cache may drop a page at any time.
+        if let Some(Ok(content)) = page_cache::find(dir).map(|it| self.cached(dir, &it, file)) {
+            return Ok(content.into());
+        }
         let source = Source::of(dir, file == compare::FILE)?;
         let built = || self.built.lock().unwrap_or_else(PoisonError::into_inner);
         let of_page = |page: &BuiltPage| {
@@ -70,7 +76,10 @@ impl<'a> Pages<'a> {
         }
         let folder = self.build(dir, source.is_comparison)?;
         let mut files = HashMap::new();
-        add_files(&mut files, folder.path(), Path::new(""))?;
+        for name in page_cache::page_files(folder.path())? {
+            let content = fs::read(folder.path().join(&name))?;
+            files.insert(name, content.into());
+        }
         if source.is_comparison {
             files.retain(|name, _| name == Path::new(file));
         }
@@ -92,6 +101,32 @@ impl<'a> Pages<'a> {
         found
     }
 
+    /// Returns a file from `cached`, the folder with a copy of the page of the run in `dir`.
+    fn cached(&self, dir: &Path, cached: &Path, file: &str) -> io::Result<Vec<u8>> {
+        let content = store::read(cached, file)?.ok_or(io::ErrorKind::NotFound)?;
+        if file != "index.html" {
+            return Ok(content.into_bytes());
+        }
+        // Related runs may be newer than the copy.
+        let folder = TempDir::with_prefix("glomer-")?;
+        let page = folder.path().join(file);
+        store::write(&page, &content)?;
+        let changes = RunSummary::read(dir).case.unwrap_or_default().what_if;
+        let changes: Result<Vec<_>, String> = changes.iter().map(|it| it.parse()).collect();
+        self.page_of(dir, &folder)
+            .link_related(&changes.map_err(io::Error::other)?)?;
+        fs::read(page)
+    }
+
+    fn page_of<'p>(&'p self, dir: &'p Path, folder: &'p TempDir) -> PageOf<'p> {
+        PageOf {
+            dir,
+            into: folder.path(),
+            to_run: dir,
+            workloads: self.workloads,
+        }
+    }
+
     /// Writes the page of the run in `dir` to a temporary folder, perhaps with the page that compares the
     /// run with its original.
     ///
@@ -100,16 +135,11 @@ impl<'a> Pages<'a> {
     pub(super) fn build(&self, dir: &Path, with_comparison: bool) -> io::Result<TempDir> {
         let _building = self.building.lock().unwrap_or_else(PoisonError::into_inner);
         let folder = TempDir::with_prefix("glomer-")?;
-        let page = PageOf {
-            dir,
-            into: folder.path(),
-            to_run: dir,
-            workloads: self.workloads,
-        };
+        let page = self.page_of(dir, &folder);
         let run = page.write(None)?;
         match with_comparison {
             true => page.write_comparison(&run)?,
-            false => page.link_related(&run)?,
+            false => page.link_related(&run.attempt.options.what_if)?,
         }
         Ok(folder)
     }
@@ -130,23 +160,4 @@ impl Source {
             files,
         })
     }
-}
-
-/// Adds the files in the folder `within` of `root`, except logs and links to stored files.
-fn add_files(
-    files: &mut HashMap<PathBuf, Arc<[u8]>>,
-    root: &Path,
-    within: &Path,
-) -> io::Result<()> {
-    for entry in fs::read_dir(root.join(within))? {
-        let entry = entry?;
-        let (kind, name) = (entry.file_type()?, within.join(entry.file_name()));
-        let extension = name.extension().and_then(|it| it.to_str());
-        if kind.is_dir() {
-            add_files(files, root, &name)?;
-        } else if kind.is_file() && matches!(extension, Some("html" | "js" | "svg")) {
-            files.insert(name, fs::read(entry.path())?.into());
-        }
-    }
-    Ok(())
 }
