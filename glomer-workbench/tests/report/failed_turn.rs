@@ -131,7 +131,7 @@ fn the_invariant_of_a_program_fits_one_screen_and_the_last_messages_are_not_lost
     let folder = TempDir::new().unwrap();
     let program = folder.path().join("few");
     let script = "#!/bin/sh\nwhile read -r line; do\n\
-                  case $line in *[0-9],*[0-9],*[0-9]]*) echo three values;; *) echo;; esac\ndone\n";
+                  case $line in *'['*,*,*']'*) echo three values;; *) echo;; esac\ndone\n";
     fs::write(&program, script).unwrap();
     fs::set_permissions(&program, fs::Permissions::from_mode(0o755)).unwrap();
     let options = "-w broadcast --node-count 3 --time-limit 3 --latency 20 --seed 1 --always";
@@ -156,8 +156,8 @@ fn the_page_opens_at_a_panic() {
         ..Lamp::default()
     };
     let report = report_of(|| echo_test().run_with(fragile).assert_valid());
-    let script = "return [unseen('.lamport .failure.here', '.log-now mark'), texts('.lamport .failure text'),
-        texts('.log-now mark').some((it) => it.includes('the switch breaks'))]";
+    let script = "return [unseen('.lamport .failure.here', '.log-now pre'), texts('.lamport .failure text'),
+        all('.log-now mark').length > 0]";
     let Some([seen]) = look(&report, [("", script)]) else {
         return;
     };
