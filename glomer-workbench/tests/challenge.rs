@@ -201,6 +201,15 @@ fn programs_are_found_by_name() {
     let source = place.path().join("src/bin/maelstrom-unique-ids.rs");
     fs::write(source, "fn main() {}").unwrap();
     let ran = glomer(place.path(), &["1"]);
+    let text = stdout(&ran) + &stderr(&ran);
+    assert!(
+        text.contains("Testing maelstrom-unique-ids, the only"),
+        "{text}"
+    );
+    assert!(text.contains("1 is broken.\n"), "{text}");
+
+    fs::write(place.path().join("src/bin/other.rs"), "fn main() {}").unwrap();
+    let ran = glomer(place.path(), &["1"]);
     assert_eq!(ran.status.code(), Some(255));
     let text = stderr(&ran);
     assert!(

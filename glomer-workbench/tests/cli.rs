@@ -364,7 +364,7 @@ fn wrong_usage_is_explained_and_ends_with_255() {
             "--seeds seeds.txt: the file has no seeds",
         ),
         ("--bin node.sh --seeds seeds.bin", "is not a seed"),
-        ("", "--bin <PATH>|--package <NAME>|--example <NAME>"),
+        ("", "no workspace found; select the program with --bin PATH"),
         ("", "Example: glomer test -w broadcast --bin"),
         ("--bni node.sh", "'--bni'"),
         (
@@ -885,6 +885,21 @@ fn main() {
         );
         assert!(stdout(&output).contains(" ok\n"), "{}", stdout(&output));
     }
+    // An example is not a second program.
+    let output = test("--seed 1");
+    assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
+    assert!(stderr(&output).contains("Testing tiny, the only binary"));
+    let stored = read(&place.path("store/latest/run.json"));
+    let stored: serde_json::Value = serde_json::from_str(&stored).unwrap();
+    assert_eq!(stored["case"]["program"]["package"], "tiny");
+
+    fs::create_dir(place.path("src/bin")).unwrap();
+    fs::write(place.path("src/bin/second.rs"), start).unwrap();
+    let output = test("--seed 1");
+    assert_eq!(output.status.code(), Some(255));
+    let text = stderr(&output);
+    assert!(text.contains("finds 2 binaries in this folder"), "{text}");
+
     let output = test("--package huge");
     assert_eq!(output.status.code(), Some(255));
     assert!(stderr(&output).contains("huge"), "{}", stderr(&output));

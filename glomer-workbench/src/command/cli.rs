@@ -9,13 +9,16 @@ use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use clap_complete::Shell;
 
 use super::layout::print_error;
-use super::options::{GivenArguments, with_names};
+use super::options::{GivenArguments, TestOptions, with_names};
+use super::program;
 use super::this_program::shell_command;
 use super::usage;
 use crate::command;
 use crate::drivers::terminal::print_all;
 use crate::outcome::results::FAILURE;
 use crate::workloads::{AnyWorkload, Workload, Workloads};
+
+const EXAMPLE: &str = "Example: glomer test -w broadcast --bin path/to/node";
 
 /// Run and check nodes that speak Maelstrom's protocol, in any language.
 #[derive(Debug, Parser)]
@@ -27,12 +30,12 @@ struct Arguments {
 
 #[derive(Debug, Subcommand)]
 enum Command {
+    /// Run nodes on a simulated network, and check the history
+    Test(Box<command::test::Args>),
     /// Create a crate with a node, its test, and the command that runs it
     New(command::new::Args),
     /// Run a Gossip Glomers challenge with its official options and targets
     Challenge(command::challenge::Args),
-    /// Run nodes on a simulated network, and check the history
-    Test(Box<command::test::Args>),
     /// Shrink a failed run: search for the smallest one that fails in the same way
     Shrink(command::shrink::Args),
     /// Explain a stored run again, also one from another version or machine
@@ -94,16 +97,30 @@ impl Cli {
 
 /// Returns the definition of the command line, with these workloads.
 pub fn grammar(workloads: &Workloads) -> clap::Command {
-    let with_names = |command| with_names(command, workloads);
+    // `test` and `challenge` find their program on their own, unless the user selects one.
+    let find_program =
+        |command: clap::Command| command.mut_group(program::GROUP, |group| group.required(false));
     Arguments::command()
-        .mut_subcommand("test", with_names)
+        .mut_subcommand("test", |command| {
+            find_program(with_names(command, workloads))
+        })
         .mut_subcommand("check", |command| {
             command::check::with_names(command, workloads)
         })
-        // A challenge finds its program on its own, unless the user selects one.
-        .mut_subcommand("challenge", |command| {
-            command.mut_group("Program", |program| program.required(false))
-        })
+        .mut_subcommand("challenge", find_program)
+}
+
+/// Selects the only binary of the current crate, unless the options name a program.
+fn select_program(options: &mut TestOptions) -> io::Result<()> {
+    if options.program.is_empty() {
+        options.program =
+            program::of_crate().map_err(|error| io::Error::other(format!("{error}\n{EXAMPLE}")))?;
+        // Printed commands name the package, so that they work in the whole workspace.
+        for option in options.program.to_args().chunks_exact(2) {
+            options.arguments.add(&option[0], &option[1]);
+        }
+    }
+    Ok(())
 }
 
 /// Prints the completion script for a shell.
@@ -198,7 +215,7 @@ fn run(workloads: &Workloads) -> ExitCode {
                 .iter()
                 .map(|word| word.to_string_lossy().into_owned());
             args.options.arguments = GivenArguments::read(words);
-            command::test::run(&args, workloads)
+            select_program(&mut args.options).and_then(|()| command::test::run(&args, workloads))
         }
         Command::Shrink(args) => command::shrink::run(&args, workloads),
         Command::Explain(args) => command::explain::run(&args, workloads),

@@ -8,6 +8,8 @@ use std::process::{Command, Stdio};
 
 use serde::Deserialize;
 
+use crate::drivers::terminal::print_error;
+
 /// Makes Cargo show the progress of a build, although `--quiet` hides everything else.
 const SHOW_PROGRESS: [&str; 4] = [
     "--config",
@@ -182,38 +184,78 @@ impl ProgramOptions {
     }
 }
 
+/// The output of `cargo metadata`.
+#[derive(Deserialize)]
+struct Metadata {
+    packages: Vec<Package>,
+    /// The packages that `cargo run` chooses from in the current directory.
+    workspace_default_members: Vec<String>,
+}
+
+#[derive(Deserialize)]
+struct Package {
+    id: String,
+    name: String,
+    targets: Vec<Target>,
+}
+
+#[derive(Deserialize)]
+struct Target {
+    name: String,
+    kind: Vec<String>,
+}
+
+/// Describes the workspace of the current directory.
+fn metadata() -> io::Result<Metadata> {
+    let no_workspace = |reason: &str| {
+        io::Error::other(format!(
+            "no workspace found; select the program with --bin PATH ({})",
+            reason.trim()
+        ))
+    };
+    let output = cargo()
+        .args(["metadata", "--no-deps", "--format-version", "1", "--quiet"])
+        .output()
+        .map_err(|error| no_workspace(&no_cargo(error).to_string()))?;
+    if !output.status.success() {
+        return Err(no_workspace(&String::from_utf8_lossy(&output.stderr)));
+    }
+    serde_json::from_slice(&output.stdout).map_err(io::Error::other)
+}
+
+/// Returns the only binary of the crate in the current directory, and prints its name.
+///
+/// # Errors
+/// If the current directory is not in a crate, or the crate has no binary or several.
+pub(super) fn of_crate() -> io::Result<ProgramOptions> {
+    let Metadata {
+        packages,
+        workspace_default_members: members,
+    } = metadata()?;
+    let mut binaries = Vec::new();
+    for package in packages.iter().filter(|it| members.contains(&it.id)) {
+        let targets = package.targets.iter();
+        let targets = targets.filter(|target| target.kind.iter().any(|kind| kind == "bin"));
+        binaries.extend(targets.map(|target| (&package.name, &target.name)));
+    }
+    let [(package, binary)] = binaries[..] else {
+        return Err(io::Error::other(format!(
+            "Cargo finds {} binaries in this folder; select the program with --bin PATH, \
+             --package NAME or --example NAME",
+            binaries.len()
+        )));
+    };
+    print_error(&format!("Testing {binary}, the only binary of this crate."));
+    Ok(ProgramOptions::or_package(None, package))
+}
+
 /// Returns the binaries and examples of the workspace by name. Names have `_` instead of `-`, and
 /// no `maelstrom-` at the start, which the Go tutorial adds.
 ///
 /// # Errors
 /// If the current directory is not in a workspace.
 pub(super) fn of_workspace() -> io::Result<BTreeMap<String, ProgramOptions>> {
-    #[derive(Deserialize)]
-    struct Metadata {
-        packages: Vec<Package>,
-    }
-    #[derive(Deserialize)]
-    struct Package {
-        name: String,
-        targets: Vec<Target>,
-    }
-    #[derive(Deserialize)]
-    struct Target {
-        name: String,
-        kind: Vec<String>,
-    }
-
-    let output = cargo()
-        .args(["metadata", "--no-deps", "--format-version", "1", "--quiet"])
-        .output()
-        .map_err(no_cargo)?;
-    if !output.status.success() {
-        return Err(io::Error::other(format!(
-            "no workspace found; select the program with --bin PATH ({})",
-            String::from_utf8_lossy(&output.stderr).trim()
-        )));
-    }
-    let metadata: Metadata = serde_json::from_slice(&output.stdout).map_err(io::Error::other)?;
+    let metadata = metadata()?;
     let mut found = BTreeMap::new();
     for package in metadata.packages {
         for target in package.targets {

@@ -27,10 +27,10 @@ pub(super) fn shell_command(words: &[String]) -> String {
 }
 
 /// Returns whether the alias `cargo glomer` runs this program. In Glomer's repository, the alias
-/// runs the release build; in other crates, it runs an example.
+/// runs the build of the profile `quick`; in other crates, it runs an example.
 fn is_of_alias(program: &str) -> bool {
     let program = Path::new(program);
-    program.ends_with("release/glomer") || program.ends_with("examples/glomer")
+    program.ends_with("quick/glomer") || program.ends_with("examples/glomer")
 }
 
 /// Returns whether a folder defines the alias, like Glomer's repository and the crates of `glomer

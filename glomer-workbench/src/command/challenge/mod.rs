@@ -83,7 +83,8 @@ pub struct Args {
 
 const AFTER_HELP: &str = "\
     Without --bin, --package and --example, the command uses the binary or example of the \
-    workspace with the name of the challenge, such as echo, unique-ids or maelstrom-broadcast.\n\n\
+    workspace with the name of the challenge, such as echo, unique-ids or maelstrom-broadcast. \
+    If none has that name, it uses the only binary of the current crate.\n\n\
     Exit codes: 0 done, 1 not done (invalid, or a target was missed), 2 unknown, 255 wrong usage \
     or a run that was cut short";
 
@@ -532,6 +533,11 @@ fn programs(args: &Args, wanted: &[&Challenge]) -> io::Result<Vec<PathBuf>> {
                 challenge.programs.join(" or ")
             )),
         }
+    }
+    if chosen.is_empty()
+        && let Ok(program) = program::of_crate()
+    {
+        return Ok(vec![program.find()?; wanted.len()]);
     }
     if !missing.is_empty() {
         return Err(io::Error::other(format!(
