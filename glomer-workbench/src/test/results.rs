@@ -145,6 +145,8 @@ impl Tests {
         if let Some(page) = super::page::write(tested, self.smallest()) {
             let _ = writeln!(text, "Report: {}", page.display());
         }
+        #[cfg(not(feature = "command"))]
+        text.push_str("For a report, run: cargo test --features glomer-workbench/command\n");
         let shown = self.smallest().map_or(tested, |it| &it.outcome);
         if let Some(smallest) = &self.smallest {
             let _ = writeln!(

@@ -24,6 +24,11 @@ pub struct Args {
     #[arg(value_parser = clap::builder::PossibleValuesParser::new(NODES.map(|node| node.workload)))]
     workload: String,
 
+    /// Leave out the solution: the handlers have only their signatures, and the test fails until
+    /// you have written them
+    #[arg(long)]
+    skeleton: bool,
+
     /// Depend on Glomer's crates in this clone of its repository. Default: the clone that this
     /// command was installed from
     #[arg(long, value_name = "DIR", conflicts_with = "git")]
@@ -37,12 +42,27 @@ pub struct Args {
 /// The template of a node.
 struct Node {
     workload: &'static str,
-    /// The files of the crate: paths and contents.
+    /// Path of the file with the handlers.
+    path: &'static str,
+    /// That file with a solution. It may end with the test.
+    solution: &'static str,
+    /// That file without the bodies of the handlers, and without the test.
+    skeleton: &'static str,
+    /// The other files of the crate: paths and contents.
     files: &'static [(&'static str, &'static str)],
     /// Dependencies besides the runtime.
     needs: &'static [&'static str],
     /// Arguments of the `glomer` command that runs the node.
     run: &'static str,
+}
+
+impl Node {
+    /// Returns the skeleton with the test of the solution.
+    fn unsolved(&self) -> String {
+        let test = self.solution.find("\n#[cfg(test)]\n");
+        let test = test.map_or("", |start| &self.solution[start..]);
+        format!("{}{test}", self.skeleton)
+    }
 }
 
 const SERDE_JSON: &str = r#"serde_json = "1""#;
@@ -53,13 +73,10 @@ macro_rules! node {
     ($workload:literal, $needs:expr, $run:literal) => {
         Node {
             workload: $workload,
-            files: &[
-                (
-                    "src/main.rs",
-                    include_str!(concat!("nodes/", $workload, ".rs")),
-                ),
-                (EXAMPLE, include_str!("glomer.rs")),
-            ],
+            path: "src/main.rs",
+            solution: include_str!(concat!("nodes/", $workload, ".rs")),
+            skeleton: include_str!(concat!("skeletons/", $workload, ".rs")),
+            files: &[(EXAMPLE, include_str!("glomer.rs"))],
             needs: $needs,
             run: $run,
         }
@@ -71,7 +88,7 @@ const OWN: &str = "own";
 const NODES: [Node; 11] = [
     node!("echo", &[SERDE_JSON], "challenge 1"),
     node!("unique-ids", &[], "challenge 2"),
-    node!("broadcast", &[], "challenge 3b"),
+    node!("broadcast", &[], "challenge 3c"),
     node!(
         "g-set",
         &[],
@@ -97,8 +114,10 @@ const NODES: [Node; 11] = [
     node!("txn-rw-register", &[], "challenge 6a"),
     Node {
         workload: OWN,
+        path: "src/lib.rs",
+        solution: include_str!("own/lib.rs"),
+        skeleton: include_str!("skeletons/own.rs"),
         files: &[
-            ("src/lib.rs", include_str!("own/lib.rs")),
             ("src/main.rs", include_str!("own/main.rs")),
             ("tests/tickets/main.rs", include_str!("own/test.rs")),
             ("tests/tickets/workload.rs", include_str!("own/workload.rs")),
@@ -142,9 +161,10 @@ pub fn run(args: &Args) -> io::Result<ExitCode> {
     let begun = fs::read_to_string(&manifest)?;
     let has_alias = node.workload == OWN || !is_installed();
     let mut text = filled(&begun, node, &source, has_alias);
-    match enclosing_workspace(&manifest)? {
+    let workspace = enclosing_workspace(&manifest)?;
+    match &workspace {
         None => text.push_str(PROFILE),
-        Some(root) if fs::read_to_string(&root)?.contains("[profile.dev") => {}
+        Some(root) if fs::read_to_string(root)?.contains("[profile.dev") => {}
         Some(root) => print_error(&format_args!(
             "Cargo reads profiles only from the root of a workspace. For fast tests, add this to \
              {}:\n{PROFILE}",
@@ -152,6 +172,10 @@ pub fn run(args: &Args) -> io::Result<ExitCode> {
         )),
     }
     store::write(&manifest, &text)?;
+    match args.skeleton {
+        true => write(folder, node.path, &node.unsolved())?,
+        false => write(folder, node.path, node.solution)?,
+    }
     let files = node.files.iter();
     for (path, text) in files.filter(|(path, _)| has_alias || *path != EXAMPLE) {
         // Code uses the name of the crate with underscores.
@@ -167,16 +191,25 @@ pub fn run(args: &Args) -> io::Result<ExitCode> {
     } else {
         "glomer"
     };
+    // Another member of a workspace may have the name of the challenge, and would run instead.
+    let package = workspace.map_or(String::new(), |_| format!(" --package {name}"));
     let commands = [
         "cargo test".to_owned(),
-        format!("{glomer} {} --package {name}", node.run),
+        format!("{glomer} {}{package}", node.run),
         format!("{glomer} serve"),
     ];
     write(folder, "README.md", &readme(&name, &commands))?;
     let ignored = fs::read_to_string(folder.join(".gitignore")).unwrap_or_default();
     write(folder, ".gitignore", &format!("{ignored}/store\n"))?;
+    let next = match args.skeleton {
+        true => format!(
+            "Its test fails until you write the handlers in {}",
+            node.path
+        ),
+        false => "Next".to_owned(),
+    };
     print(&format!(
-        "Created {}. Next:\n\n  cd {0}\n  {}\n  {}",
+        "Created {}. {next}:\n\n  cd {0}\n  {}\n  {}",
         folder.display(),
         commands[0],
         commands[1]

@@ -1,0 +1,31 @@
+//! A counter that increases and decreases: after a partition, every node returns the same sum.
+//!
+//! To send a message to other nodes, write a handler for it. `#[handler("merge")] fn merge(…)`
+//! defines the struct `Merge`, which `cx.send(peer, Merge { … })` sends. `cx.peers()` names the other
+//! nodes. `#[every("100ms")] fn tick(state: &mut State, cx: &Context)` runs periodically.
+
+// Remove this line once the handlers use their parameters.
+#![allow(unused_variables)]
+
+use glomer_runtime::prelude::*;
+
+#[derive(Debug, Default)]
+struct State {
+    // Add what the node remembers.
+}
+
+/// Adds to the counter. `delta` may be negative.
+#[handler("add")]
+fn add(state: &mut State, cx: &Context, delta: i64) {
+    todo!("handle `add`")
+}
+
+/// Returns the sum of the additions that this node knows.
+#[handler("read", reply = "value")]
+fn read(state: &State) -> i64 {
+    todo!("handle `read`")
+}
+
+fn main() -> std::process::ExitCode {
+    glomer_runtime::run::<State>()
+}
