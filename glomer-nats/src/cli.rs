@@ -168,7 +168,7 @@ mod tests {
     #[test]
     fn every_documented_command_is_valid() {
         let documented = [
-            include_str!("../../README.md"),
+            include_str!("../../docs/how-to/run-over-nats.md"),
             include_str!("lib.rs"),
             include_str!("deployment/README.md"),
         ];

@@ -1,5 +1,5 @@
-//! Checks the README and the pages: every block of Rust in the README is a compiled file of
-//! `snippets/`, every command exists, and the test runs of the README are valid.
+//! Checks the README and the pages: the README shows the code of the broadcast node, every command
+//! exists, and the runs of the README end as it says.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -9,18 +9,13 @@ use glomer_workbench::command::cli::grammar;
 use glomer_workbench::workloads::Workloads;
 use serde_json::Value;
 
+/// Compiled, but not run: the schedule is that of a reader.
 #[allow(dead_code)]
-mod broadcast {
-    include!("snippets/broadcast.rs");
+mod replay {
+    use glomer_tests::flood::Flood as State;
+    use glomer_workbench::{Test, workloads};
 
-    /// Compiled, but not run: the schedule is that of a reader.
-    mod replay {
-        use glomer_workbench::{Test, workloads};
-
-        use super::State;
-
-        include!("snippets/replay.rs");
-    }
+    include!("snippets/replay.rs");
 }
 
 pub(super) fn root() -> PathBuf {
@@ -44,10 +39,13 @@ fn blocks<'a>(text: &'a str, language: &str) -> Vec<&'a str> {
 #[test]
 fn every_rust_block_of_the_readme_is_compiled() {
     let readme = read("README.md");
-    assert_eq!(
-        blocks(&readme, "rust"),
-        [read("tests/manual/snippets/broadcast.rs")]
-    );
+    let [code] = blocks(&readme, "rust")[..] else {
+        panic!("the README has one block of Rust");
+    };
+    let node = read("broadcast/src/main.rs");
+    for item in code.split("\n\n") {
+        assert!(node.contains(item), "the broadcast node lacks:\n{item}");
+    }
 }
 
 /// Returns all documents with commands: their paths and texts.
@@ -59,6 +57,7 @@ fn documents() -> Vec<(String, String)> {
         "benches/README.md",
         "broadcast/README.md",
         "challenges/README.md",
+        "examples/locks/README.md",
         "glomer-workbench/src/guide.md",
         "tests/planted/README.md",
     ]
@@ -129,9 +128,8 @@ fn commands(text: &str) -> Vec<DocumentedCommand> {
 }
 
 /// Commands that this test does not check, and where or by whom they are run.
-const RUN_ELSEWHERE: [(&str, &str); 16] = [
-    ("cd ../echo", "tests/long/new creates such crates"),
-    ("cd ../tickets", "tests/long/new creates such crates"),
+const RUN_ELSEWHERE: [(&str, &str); 15] = [
+    ("cd ../", "tests/long/new creates such crates"),
     (
         "cargo install --locked --path ../glomer/glomer-workbench ",
         "the command of the README, from another folder",
@@ -210,10 +208,8 @@ fn mistake(documented: &DocumentedCommand, targets: &Targets) -> Option<String> 
             "--bench" => "bench",
             _ => return None,
         };
-        // The name of a crate that `glomer new` creates.
-        let is_new = pair[1] == "echo" || pair[1] == "NAME";
-        let is_pattern = pair[1].contains('*');
-        (!is_new && !is_pattern && !targets.has(kind, pair[1]))
+        let is_pattern = pair[1] == "NAME" || pair[1].contains('*');
+        (!is_pattern && !targets.has(kind, pair[1]))
             .then(|| format!("the workspace has no {kind} {}", pair[1]))
     });
     let built = words.iter().find_map(|word| {
@@ -314,44 +310,37 @@ fn every_link_has_a_target() {
     assert!(count > 20, "found only {count} links");
 }
 
-/// Runs them in virtual time, which takes seconds. One command runs a node that loses a value; all
+/// Runs them in virtual time, which takes seconds. One command runs a node that loses a value; the
 /// others run the node of the first command.
 #[test]
 fn the_runs_of_the_readme_end_as_it_says() {
     let store = tempfile::tempdir().unwrap();
     let readme = read("README.md");
-    let shown = blocks(&readme, "sh").join("");
-    let runs: Vec<&str> = shown
-        .lines()
-        .filter(|line| line.contains("glomer test"))
-        .collect();
-    assert_eq!(runs.len(), 4);
+    let commands = commands(&readme);
+    let runs = commands.iter().filter(|it| it.complete).filter_map(|it| {
+        let start = it.words.iter().position(|word| word == "glomer")? + 1;
+        let args = &it.words[start..];
+        matches!(args[0].as_str(), "test" | "challenge").then_some(args)
+    });
+    let runs: Vec<&[String]> = runs.collect();
+    assert_eq!(runs.len(), 3);
     for run in runs {
-        let words: Vec<&str> = run.split_whitespace().collect();
-        let test = words.iter().position(|word| *word == "test").unwrap();
-        let mut args = words[test..].to_vec();
-        let is_lossy = run.contains("--bin flooding");
-        while let Some(node) = args
+        let mut args: Vec<&str> = run.iter().map(String::as_str).collect();
+        let is_lossy = args.contains(&"flooding");
+        while let Some(option) = args
             .iter()
-            .position(|word| ["--package", "--bin"].contains(word))
+            .position(|word| ["--package", "--bin", "--clock"].contains(word))
         {
-            args.drain(node..node + 2);
+            args.drain(option..option + 2);
         }
-        if let Some(runs) = args.iter().position(|word| *word == "--runs") {
-            args[runs + 1] = "3";
-        }
+        // The README shows the output of the first seed.
+        args.extend(["--clock", "virtual", "--seed", "1"]);
+        args.extend(match is_lossy {
+            true => ["--runs", "20", "--bin", env!("CARGO_BIN_EXE_flood")],
+            false => ["--runs", "2", "--bin", env!("CARGO_BIN_EXE_broadcast-node")],
+        });
         let output = Command::new(env!("CARGO_BIN_EXE_workbench"))
             .args(&args)
-            .arg("--bin")
-            .arg(match is_lossy {
-                true => env!("CARGO_BIN_EXE_flood"),
-                false => env!("CARGO_BIN_EXE_broadcast-node"),
-            })
-            .args(
-                ["--clock", "virtual"]
-                    .iter()
-                    .filter(|_| !run.contains("--clock")),
-            )
             .current_dir(store.path())
             .output()
             .unwrap();
@@ -360,7 +349,7 @@ fn the_runs_of_the_readme_end_as_it_says() {
         assert_eq!(
             output.status.code(),
             Some(i32::from(is_lossy)),
-            "{run}: {text}"
+            "{run:?}: {text}"
         );
         for line in blocks(&readme, "text")[0].lines().filter(|_| is_lossy) {
             assert!(text.contains(line), "{line}\n{text}");
@@ -391,25 +380,20 @@ fn glomer_bench_measures_three_loads() {
     assert_eq!(rows.count(), 3, "{printed}");
 }
 
-/// The code is in the example `locks`, and in the crate of `glomer new --workload own`, which
-/// `tests/long/new` creates and tests.
 #[test]
-fn the_chapter_on_protocols_matches_its_programs() {
-    let chapter = read("docs/tutorial/8-own-protocol.md");
+fn the_page_of_the_lock_service_matches_its_programs() {
+    let page = read("examples/locks/README.md");
     let sources = [
         "examples/locks/src/server.rs",
         "examples/locks/src/workload.rs",
         "examples/locks/src/command.rs",
         "examples/locks/tests/locks.rs",
-        "glomer-workbench/src/command/new/own/workload.rs",
     ]
     .map(read);
-    let code = blocks(&chapter, "rust");
-    assert_eq!(code.len(), 8);
-    let failure = blocks(&chapter, "text")
-        .into_iter()
-        .find(|block| block.starts_with("Why: a write of lock"));
-    for block in code.into_iter().chain([failure.unwrap().trim_end()]) {
+    let code = blocks(&page, "rust");
+    assert_eq!(code.len(), 7);
+    let failure = blocks(&page, "text")[0];
+    for block in code.into_iter().chain([failure.trim_end()]) {
         assert!(
             sources.iter().any(|source| source.contains(block)),
             "no program contains these lines:\n{block}"

@@ -58,7 +58,10 @@ fn options() -> String {
     let mut page = "# Options of `glomer`\n\n\
         This page is generated from the command. `--help` shows the same.\n"
         .to_owned();
-    for command in grammar(&Workloads::default()).get_subcommands() {
+    let grammar = grammar(&Workloads::default());
+    let mut commands: Vec<_> = grammar.get_subcommands().collect();
+    commands.sort_by_key(|command| command.get_display_order());
+    for command in commands {
         if command.is_hide_set() || command.get_name() == "help" {
             continue;
         }
@@ -70,7 +73,20 @@ fn options() -> String {
             about.unwrap_or_default().trim_end_matches('.')
         )
         .unwrap();
-        for argument in command.get_arguments().filter(|it| !it.is_hide_set()) {
+        let arguments = command.get_arguments().filter(|it| !it.is_hide_set());
+        let mut arguments: Vec<_> = arguments.collect();
+        // Positional arguments come first, and those after `--` last.
+        arguments.sort_by_key(|it| {
+            (
+                it.is_last_set(),
+                !it.is_positional(),
+                it.get_display_order(),
+            )
+        });
+        // Options of one heading stay together, as in `--help`.
+        let headings: Vec<_> = arguments.iter().map(|it| it.get_help_heading()).collect();
+        arguments.sort_by_key(|it| headings.iter().position(|h| *h == it.get_help_heading()));
+        for argument in arguments {
             let values: Vec<_> = argument.get_value_names().unwrap_or_default().to_vec();
             let takes_values = argument.get_action().takes_values();
             let value = values.first().filter(|_| takes_values);

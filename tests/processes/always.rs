@@ -70,7 +70,7 @@ fn a_program_checks_the_states_of_nodes() {
 /// The program of the documentation.
 #[test]
 fn the_program_of_the_page_finds_two_leaders() {
-    let page = include_str!("../../docs/how-to/find-a-bug.md");
+    let page = include_str!("../../docs/how-to/invariants.md");
     let (_, program) = page.split_once("```python\n").unwrap();
     let (program, _) = program.split_once("```").unwrap();
     let place = Place::new();

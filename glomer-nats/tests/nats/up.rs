@@ -136,10 +136,10 @@ fn a_missing_or_failing_server_program_is_an_error_with_its_name() {
     }
 }
 
-/// Returns the arguments of the lines in the README that run this command.
-fn commands_of_the_readme() -> Vec<Vec<String>> {
-    let readme = include_str!("../../../README.md");
-    let runs = readme.lines().filter_map(|line| {
+/// Returns the arguments of the lines in the manual that run this command.
+fn commands_of_the_manual() -> Vec<Vec<String>> {
+    let page = include_str!("../../../docs/how-to/run-over-nats.md");
+    let runs = page.lines().filter_map(|line| {
         let (_, args) = line.split_once("cargo run --release -p glomer-nats -- ")?;
         Some(shlex::split(args).unwrap())
     });
@@ -147,12 +147,12 @@ fn commands_of_the_readme() -> Vec<Vec<String>> {
 }
 
 #[test]
-fn the_commands_of_the_readme_work() {
+fn the_commands_of_the_manual_work() {
     if Server::start().is_none() {
         return;
     }
     let node = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/nats/nodes/broadcast.py");
-    let commands = commands_of_the_readme();
+    let commands = commands_of_the_manual();
     let words: Vec<Vec<&str>> = commands
         .iter()
         .map(|words| words.iter().map(String::as_str).collect())

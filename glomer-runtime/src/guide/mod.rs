@@ -22,16 +22,16 @@ pub mod broadcast {}
 /// Chapter 4 of the tutorial: `docs/tutorial/4-requests.md`.
 pub mod waiting {}
 
-/// Chapter 5 of the tutorial: `docs/tutorial/5-disks.md`.
+/// Chapter 7 of the tutorial: `docs/tutorial/7-disks.md`.
 pub mod disk {}
 
 /// Chapter 6 of the tutorial: `docs/tutorial/6-transactions.md`.
 pub mod transactions {}
 
-/// Chapter 7 of the tutorial: `docs/tutorial/7-raft.md`.
+/// Chapter 8 of the tutorial: `docs/tutorial/8-raft.md`.
 pub mod consensus {}
 
-/// Chapter 8 of the tutorial: `docs/tutorial/8-own-protocol.md`.
+/// Chapter 9 of the tutorial: `docs/tutorial/9-own-protocol.md`.
 pub mod own {}
 
 #[doc = include_str!("clock.md")]

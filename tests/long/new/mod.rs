@@ -1,10 +1,14 @@
 //! `glomer new`: the new crates compile and pass their tests, and existing files stay unchanged.
 
 mod packages;
+mod tutorial;
 
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
+use std::sync::LazyLock;
+
+use tempfile::TempDir;
 
 const CARGO: &str = env!("CARGO");
 const GLOMER: &str = env!("CARGO_BIN_EXE_long-glomer");
@@ -90,55 +94,130 @@ fn read(path: PathBuf) -> String {
     fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
+/// A workspace of new crates that depend on the published packages. All such workspaces build the
+/// same dependencies, so only the first one takes long.
+struct Workspace {
+    place: TempDir,
+    /// The root of `cargo install` that has the command.
+    root: TempDir,
+}
+
+impl Workspace {
+    fn new() -> Workspace {
+        static PATCH: LazyLock<String> = LazyLock::new(|| {
+            let packages = Path::new(env!("CARGO_TARGET_TMPDIR")).join("packages");
+            fs::create_dir_all(&packages).unwrap();
+            packages::patch(&packages::unpacked_in(&packages))
+        });
+        let (place, root) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let manifest = format!(
+            "[workspace]\nresolver = \"3\"\nmembers = []\n\n{}\n\
+             [profile.release]\nopt-level = 0\n",
+            *PATCH
+        );
+        fs::write(place.path().join("Cargo.toml"), manifest).unwrap();
+        // With the versions that this workspace has downloaded, the test needs no network.
+        fs::copy(
+            Path::new(CLONE).join("Cargo.lock"),
+            place.path().join("Cargo.lock"),
+        )
+        .unwrap();
+        installed(root.path(), "registry+https://example.org/index");
+        Workspace { place, root }
+    }
+
+    fn path(&self) -> &Path {
+        self.place.path()
+    }
+
+    /// Runs `glomer new`.
+    fn add(&self, args: &[&str]) -> Output {
+        let command = self.root.path().join("bin/glomer");
+        let created = run(&command, self.path(), &[&["new"], args].concat());
+        assert!(created.status.success(), "{args:?}: {}", stderr(&created));
+        created
+    }
+
+    /// Runs the tests of a crate, with the feature that a failing test advises. Returns whether they
+    /// pass, and the output. Fails if the crate does not compile.
+    fn test(&self, name: &str) -> (bool, String) {
+        let output = Command::new(CARGO)
+            .args(["test", "--offline", "--tests", "--package", name])
+            .args(["--features", "glomer-workbench/command"])
+            .current_dir(self.path())
+            .env(TARGET.0, TARGET.1)
+            .env("GLOMER_SHRINK", "0")
+            .output()
+            .unwrap();
+        let printed = String::from_utf8_lossy(&output.stdout).into_owned() + &stderr(&output);
+        assert!(printed.contains("test result: "), "{printed}");
+        (output.status.success(), printed)
+    }
+}
+
 #[test]
 fn every_new_crate_passes_its_tests_with_the_published_packages() {
-    let place = tempfile::tempdir().unwrap();
-    let packages = Path::new(env!("CARGO_TARGET_TMPDIR")).join("packages");
-    fs::create_dir_all(&packages).unwrap();
-    let patch = packages::patch(&packages::unpacked_in(&packages));
-    let manifest = format!(
-        "[workspace]\nresolver = \"3\"\nmembers = []\n\n{patch}\n\
-         [profile.release]\nopt-level = 0\n"
-    );
-    fs::write(place.path().join("Cargo.toml"), manifest).unwrap();
-    // With the versions that this workspace has downloaded, the test needs no network.
-    fs::copy(
-        Path::new(CLONE).join("Cargo.lock"),
-        place.path().join("Cargo.lock"),
-    )
-    .unwrap();
-    let root = tempfile::tempdir().unwrap();
-    let published = installed(root.path(), "registry+https://example.org/index");
+    let workspace = Workspace::new();
+    let place = workspace.path();
     for workload in WORKLOADS {
-        let name = format!("maelstrom-{workload}");
-        let created = run(&published, place.path(), &["new", &name, "-w", workload]);
-        assert!(created.status.success(), "{workload}: {}", stderr(&created));
+        let name = format!("solved-{workload}");
+        let created = workspace.add(&[&name, "-w", workload]);
         // Cargo would ignore the profile of a member, and warn.
-        let manifest = read(place.path().join(name).join("Cargo.toml"));
+        let manifest = read(place.join(&name).join("Cargo.toml"));
         assert!(!manifest.contains("[profile"), "{manifest}");
         let advice = stderr(&created);
         assert!(advice.contains("[profile.dev]\nopt-level"), "{advice}");
+        let printed = String::from_utf8_lossy(&created.stdout);
+        assert!(printed.contains(&format!("--package {name}")), "{printed}");
     }
-    let members = read(place.path().join("Cargo.toml"));
-    assert!(members.contains("maelstrom-own"), "{members}");
-    cargo(place.path(), "fmt --check");
+    let members = read(place.join("Cargo.toml"));
+    assert!(members.contains("solved-own"), "{members}");
+    cargo(place, "fmt --check");
     // Include the feature that the alias `cargo glomer` needs.
-    let command = "--features maelstrom-own/command";
+    let command = "--features solved-own/command";
     cargo(
-        place.path(),
+        place,
         &format!("test --workspace --offline --quiet {command}"),
     );
 
-    // The next command of the README.
-    let challenge = "challenge 1 --package maelstrom-echo --clock virtual";
-    let challenge: Vec<&str> = challenge.split(' ').collect();
-    let done = glomer(place.path(), &challenge);
+    // The next command of the tutorial.
+    let challenge = ["challenge", "1", "--clock", "virtual"];
+    let done = glomer(&place.join("solved-echo"), &challenge);
     let printed = String::from_utf8_lossy(&done.stdout);
     assert!(
         printed.ends_with("Challenge 1 is done.\n"),
         "{printed}{}",
         stderr(&done)
     );
+}
+
+#[test]
+fn every_skeleton_has_the_test_of_its_solution_and_fails_it() {
+    let (skeletons, solutions) = (Workspace::new(), Workspace::new());
+    for workload in WORKLOADS {
+        let name = format!("unsolved-{workload}");
+        skeletons.add(&[&name, "-w", workload, "--skeleton"]);
+        let (passed, printed) = skeletons.test(&name);
+        assert!(!passed, "{printed}");
+        assert!(!printed.contains("warning: `unsolved"), "{printed}");
+        assert!(printed.contains("not yet implemented: handle"), "{printed}");
+        let report = printed.lines().find_map(|it| it.strip_prefix("Report: "));
+        assert!(Path::new(report.expect(&printed)).is_file(), "{printed}");
+
+        solutions.add(&[&name, "-w", workload]);
+        let file = if workload == "own" { "lib" } else { "main" };
+        let [skeleton, solution] = [&skeletons, &solutions]
+            .map(|workspace| read(workspace.path().join(format!("{name}/src/{file}.rs"))));
+        let [given, wanted] = [&skeleton, &solution].map(|code| {
+            // Only nodes send `merge`, so it is a part of the solution.
+            let is_for_clients = |it: &&str| it.starts_with("#[handler") && !it.contains("merge");
+            let handlers = code.lines().filter(is_for_clients);
+            let handlers: Vec<&str> = handlers.filter(|it| !it.contains("init")).collect();
+            (handlers, code.split_once("#[cfg(test)]").map(|it| it.1))
+        });
+        assert_eq!(given, wanted, "{workload}");
+    }
+    cargo(skeletons.path(), "fmt --check");
 }
 
 #[test]
@@ -150,8 +229,7 @@ fn a_new_crate_comes_with_the_command_to_run_it() {
     );
     assert!(created.status.success(), "{}", stderr(&created));
     let printed = String::from_utf8(created.stdout).unwrap();
-    let run = "cargo glomer test -w tickets --node-count 3 --time-limit 10 --rate 50 \
-               --package lock-server";
+    let run = "cargo glomer test -w tickets --node-count 3 --time-limit 10 --rate 50\n";
     assert!(
         printed.contains("cd lock-server\n  cargo test\n"),
         "{printed}"
@@ -189,7 +267,7 @@ fn without_the_alias_a_new_crate_has_no_files_for_it() {
 
 #[test]
 fn every_new_crate_has_the_profile_that_the_manual_shows() {
-    let manual = read(Path::new(CLONE).join("docs/tutorial/1-echo.md"));
+    let manual = read(Path::new(CLONE).join("docs/how-to/by-hand.md"));
     for workload in WORKLOADS {
         let place = tempfile::tempdir().unwrap();
         let created = glomer(place.path(), &["new", "node", "-w", workload]);

@@ -1,4 +1,4 @@
-//! Chapter 7 of the tutorial: how the nodes of Raft elect a leader.
+//! Chapter 8 of the tutorial: how the nodes of Raft elect a leader.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -94,7 +94,7 @@ fn heartbeat(node: &mut Node, cx: &Context, term: u64) {
     }
 }
 
-/// Returns the term, and whether this node leads it. Only the test uses it.
+/// Returns the term, and whether this node leads it.
 #[handler("status", reply = "status")]
 fn status(node: &Node) -> (u64, bool) {
     (node.term, node.role == Role::Leader)
@@ -109,31 +109,33 @@ mod tests {
     use std::collections::BTreeMap;
 
     use super::*;
-    use glomer_runtime::sim::{Cluster, Latency, check, ms, secs};
+    use glomer_runtime::sim::{Cluster, Latency, Turn, check, ms, secs};
+
+    fn one_leader(leaders: &mut BTreeMap<u64, String>, turn: &Turn<'_, Node>) {
+        let term = turn.state.term;
+        if turn.state.role == Role::Leader {
+            let first = leaders.entry(term).or_insert(turn.node.to_owned());
+            assert_eq!(first, turn.node, "two leaders in term {term}");
+        }
+    }
 
     #[test]
     fn no_term_has_two_leaders() {
         check(0..50, |seed| {
-            let latency = Latency::exponential(ms(10));
-            let mut cluster = Cluster::<Node>::new(5).seed(seed).latency(latency).start();
+            let mut cluster = Cluster::<Node>::new(5)
+                .seed(seed)
+                .latency(Latency::exponential(ms(10)))
+                .always(one_leader)
+                .start();
             let names = ["n0", "n1", "n2", "n3", "n4"];
-            let mut leaders = BTreeMap::new();
-            for round in 0..100 {
-                match round % 10 {
-                    3 => cluster.partition(&names[..2], &names[2..]),
-                    6 => cluster.heal(),
-                    _ => cluster.set_loss(0.1),
-                }
-                cluster.run_for(ms(100));
-                for node in names {
-                    let (term, leads) = cluster.call(node, Status {}).unwrap();
-                    if leads {
-                        assert_eq!(*leaders.entry(term).or_insert(node), node, "term {term}");
-                    }
-                }
+            cluster.set_loss(0.1);
+            for _ in 0..10 {
+                cluster.partition(&names[..2], &names[2..]);
+                cluster.run_for(ms(700));
+                cluster.heal();
+                cluster.run_for(ms(300));
             }
-            // After the partition, one node leads all.
-            cluster.heal();
+            // Without faults, one node leads all.
             cluster.set_loss(0.0);
             cluster.run_for(secs(5));
             let status = names.map(|node| cluster.call(node, Status {}).unwrap());

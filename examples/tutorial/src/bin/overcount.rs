@@ -2,11 +2,8 @@
 
 use glomer_runtime::{Backoff, prelude::*};
 
-#[derive(Debug, Default)]
-struct State;
-
 #[handler("add")]
-async fn add(_: &Shared<State>, cx: &Context, delta: u64) -> Result<(), Error> {
+async fn add(cx: &Context, delta: u64) -> Result<(), Error> {
     let kv = cx.lin_kv();
     cx.retry(Backoff::default(), async || {
         let sum: u64 = kv.read_or("sum", 0).await?;
@@ -22,13 +19,13 @@ async fn add(_: &Shared<State>, cx: &Context, delta: u64) -> Result<(), Error> {
 }
 
 #[handler("read", reply = "value")]
-async fn read(_: &Shared<State>, cx: &Context) -> Result<u64, Error> {
+async fn read(cx: &Context) -> Result<u64, Error> {
     let kv = cx.lin_kv();
     cx.retry(Backoff::default(), || kv.read_or("sum", 0)).await
 }
 
 fn main() -> std::process::ExitCode {
-    glomer_runtime::run::<State>()
+    glomer_runtime::run::<()>()
 }
 
 #[cfg(test)]
@@ -38,7 +35,7 @@ mod tests {
 
     #[test]
     fn a_lost_reply_makes_an_addition_count_twice() {
-        let mut cluster = Cluster::<State>::new(3)
+        let mut cluster = Cluster::<()>::new(3)
             .seed(1)
             .latency(Latency::exponential(ms(10)))
             .timeout(secs(60))

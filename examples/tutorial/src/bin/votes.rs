@@ -1,4 +1,4 @@
-//! Chapter 5 of the tutorial: a node that keeps its votes after a crash.
+//! Chapter 7 of the tutorial: a node that keeps its votes after a crash.
 
 use std::collections::BTreeMap;
 
