@@ -1,5 +1,5 @@
 //! A lock service with leases: an example of your own protocol, from its messages to its tests.
-//! Chapter 8 of the tutorial explains it.
+//! `README.md` explains it.
 //!
 //! [`server`] contains the handlers of the nodes. [`workload`] contains the operations of clients
 //! and the check.
