@@ -33,6 +33,9 @@ const TARGET: (&str, &str) = (
     concat!(env!("CARGO_TARGET_TMPDIR"), "/.."),
 );
 
+/// With debug information, each of the many test programs takes nearly 200 MB.
+const NO_DEBUG: (&str, &str) = ("CARGO_PROFILE_DEV_DEBUG", "0");
+
 fn glomer(place: &Path, args: &[&str]) -> Output {
     run(GLOMER.as_ref(), place, args)
 }
@@ -76,6 +79,7 @@ fn cargo_into(target: &Path, place: &Path, args: &str) {
         .args(args.split(' '))
         .current_dir(place)
         .env(TARGET.0, target)
+        .env(NO_DEBUG.0, NO_DEBUG.1)
         .output()
         .unwrap();
     assert!(
@@ -146,6 +150,7 @@ impl Workspace {
             .args(["--features", "glomer-workbench/command"])
             .current_dir(self.path())
             .env(TARGET.0, TARGET.1)
+            .env(NO_DEBUG.0, NO_DEBUG.1)
             .env("GLOMER_SHRINK", "0")
             .output()
             .unwrap();
