@@ -30,11 +30,9 @@ fn read(state: &State) -> BTreeSet<u64> {
     todo!("handle `read`")
 }
 
-/// Takes suggested neighbours for each node. A node may ignore them.
+/// Takes suggested neighbours for each node. A node may ignore them, as this one does.
 #[handler("topology")]
-fn topology(state: &mut State, topology: BTreeMap<String, Vec<String>>) {
-    todo!("handle `topology`")
-}
+fn topology(state: &mut State, topology: BTreeMap<String, Vec<String>>) {}
 
 fn main() -> std::process::ExitCode {
     glomer_runtime::run::<State>()
