@@ -8,6 +8,7 @@ mod cli_terminal;
 mod in_process;
 mod report;
 mod run_engine;
+mod search;
 mod stats;
 #[allow(dead_code, reason = "the tables of the checkers use the rest")]
 #[path = "../../glomer-checkers/tests/tables/support.rs"]

@@ -10,6 +10,7 @@ mod life;
 mod machines;
 mod replay;
 mod same_run;
+mod searched;
 mod stdio;
 mod terminal;
 mod timeouts;

@@ -81,6 +81,7 @@ pub fn run_with(
     };
     let mut run = Run::of(engine, node_errors, timing);
     nodes.timers.finish(&mut run);
+    run.cases = nodes.host.take_cases();
     run.checked_states = nodes.host.checked_states();
     let timed = |(now, incident)| Incident {
         time: run.time_of(now),

@@ -1,5 +1,6 @@
 //! The record of a run.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
@@ -41,6 +42,8 @@ pub struct Run {
     pub violation: Option<Incident>,
     /// The first turn in which a node reported an error, if the driver knows it.
     pub first_error: Option<Incident>,
+    /// The cases that a search must reach, each with whether this run reached it.
+    pub cases: BTreeMap<String, bool>,
 }
 
 /// A turn of a node in which something went wrong.
@@ -92,6 +95,7 @@ impl Run {
             checked_states: Vec::new(),
             violation: None,
             first_error: None,
+            cases: BTreeMap::new(),
         }
     }
 
@@ -117,6 +121,7 @@ impl Run {
             checked_states: Vec::new(),
             violation: None,
             first_error: None,
+            cases: BTreeMap::new(),
         }
     }
 }

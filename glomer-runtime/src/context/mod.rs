@@ -3,6 +3,7 @@
 mod quorum;
 mod retry;
 mod rpc;
+mod search;
 mod shared;
 mod timer;
 

@@ -3,6 +3,7 @@
 //! [`Context`](crate::Context) gives handlers parts of it, and [`Node`](crate::Node) drives it.
 //! Nothing here does I/O or reads a clock.
 
+mod cases;
 mod contents;
 mod held;
 mod identity;
@@ -22,6 +23,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 
+pub(crate) use self::cases::Cases;
 use self::contents::Before;
 pub use self::contents::{Contents, Write};
 use self::held::{HeldMessages, MAX_HELD_BYTES};
@@ -74,6 +76,8 @@ pub(crate) struct Core {
     pub(crate) rpcs: Rpcs,
     pub(crate) timers: Timers,
     pub(crate) tasks: Tasks,
+    /// Empty outside of tests.
+    pub(crate) cases: OnceCell<Rc<Cases>>,
 }
 
 impl Core {
@@ -97,6 +101,7 @@ impl Core {
             rpcs: Rpcs::default(),
             timers: Timers::default(),
             tasks: Tasks::default(),
+            cases: OnceCell::new(),
         });
         core.reseed(seed);
         core

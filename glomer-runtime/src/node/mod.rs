@@ -4,6 +4,7 @@ mod dispatch;
 mod due;
 mod init;
 mod periodic;
+mod search;
 mod states;
 mod step;
 

@@ -4,14 +4,14 @@ use super::clock::Clock;
 use super::disk::{Failed, Health, SimulatedDisk};
 use super::latency::Latency;
 use super::program::Program;
-use crate::core::{Contents, Output};
+use crate::core::{Cases, Contents, Output};
 use crate::log::{Level, Record};
 use crate::macros::{StartError, StateType};
 use crate::node::{AnyNode, DueTimers, OVER, StateBudget, StateChanges, Step};
 use crate::rng::Rng;
 use crate::watch::{Watch, during};
 use std::any::{Any, type_name};
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
 use std::rc::Rc;
 use std::time::Duration;
@@ -88,6 +88,7 @@ pub struct Host {
     observer: Option<Box<dyn Observer>>,
     /// The last step of any node, until the observer has seen it.
     unseen: Option<(usize, Step)>,
+    pub(super) cases: Rc<Cases>,
 }
 
 /// Looks at the nodes of a host after each of their steps: a message or a timer.
@@ -164,6 +165,7 @@ impl Host {
             state_budget: None,
             observer: None,
             unseen: None,
+            cases: Rc::default(),
         }
     }
 
@@ -198,6 +200,7 @@ impl Host {
         let mut started = (member.program.make)(seed)?;
         started.set_log_level(self.log_level);
         started.share_names(Rc::clone(&self.names));
+        started.note_cases(&self.cases);
         if member.program.forgets {
             started.use_memory_for_disk();
         } else {
@@ -424,6 +427,15 @@ impl Host {
     }
 
     // Observation.
+
+    /// Takes the [cases](crate::Context::sometimes) that nodes and invariants have named, each with
+    /// whether it was reached.
+    pub fn take_cases(&mut self) -> BTreeMap<String, bool> {
+        let cases = self.cases.take().into_iter();
+        cases
+            .map(|(name, is_reached)| (name.to_owned(), is_reached))
+            .collect()
+    }
 
     /// Returns whether no running node has a waiting handler, a task, a pending
     /// [`after`](crate::Context::after) or a write that is not durable. Ignores paused nodes.

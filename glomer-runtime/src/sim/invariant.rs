@@ -34,6 +34,12 @@ impl<S: fmt::Debug> fmt::Debug for Turn<'_, S> {
 }
 
 impl<S: 'static> Turn<'_, S> {
+    /// Names a case that a search must reach at least once, like
+    /// [`Context::sometimes`](crate::Context::sometimes).
+    pub fn sometimes(&self, case: &'static str, is_reached: bool) {
+        self.host.cases.note(case, is_reached);
+    }
+
     /// Passes the state of each running node to `look`, with the name of the node, in the order of
     /// the nodes. This node is among them.
     pub fn each_state(&self, mut look: impl FnMut(&str, &S)) {

@@ -4,6 +4,8 @@
 //! [`guide::clock`](crate::guide::clock) describes the protocol.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
+use std::rc::Rc;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -11,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::input::{Input, Line};
 use super::stderr::Stderr;
 use super::stdout::{BoxError, OUTPUT_BATCH, Stdout, ends};
+use crate::core::Cases;
 use crate::log::excerpt;
 use crate::node::AnyNode;
 use crate::node::{StateBudget, StateChanges};
@@ -89,6 +92,9 @@ struct DoneBody<'a> {
     /// The timers that ran in the turn, if the clock asked for the state.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     timers: Vec<String>,
+    /// The cases that the turn named, each with whether it was reached.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    sometimes: BTreeMap<&'static str, bool>,
 }
 
 /// Runs the node turn by turn until the input ends.
@@ -100,6 +106,8 @@ pub(super) fn serve(
     greeting: &Greeting,
 ) -> Result<(), BoxError> {
     node.reseed(greeting.seed);
+    let cases: Rc<Cases> = Rc::default();
+    node.note_cases(&cases);
     input.watch(&greeting.name);
     // All nodes have started before the first turn.
     node.release();
@@ -158,6 +166,7 @@ pub(super) fn serve(
                     .and_then(|due| due.as_nanos().try_into().ok()),
                 state: states.as_mut().and_then(|states| states.change(node)),
                 timers: node.take_timers(),
+                sometimes: cases.take(),
             },
         };
         serde_json::to_writer(&mut lines, &done)?;

@@ -89,6 +89,10 @@ impl fmt::Display for SearchSummary {
         if self.runs.ending() == Ending::Valid {
             write!(f, "\n{}", self.runs.evidence())?;
         }
+        if let Some(unreached) = self.runs.unreached() {
+            let evidence = self.runs.evidence();
+            write!(f, "\n{evidence}\nThe search fails because {unreached}.")?;
+        }
         // The first failure may have ended the search before a fault could strike.
         for warning in self
             .runs

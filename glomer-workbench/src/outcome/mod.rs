@@ -14,6 +14,7 @@
 
 #[cfg(feature = "command")]
 pub(crate) mod case;
+mod coverage;
 pub mod diagram;
 pub mod difference;
 mod evidence;

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Write};
 
+use super::coverage::Coverage;
 use super::evidence::FaultUse;
 use super::incident::without_backtraces;
 use super::inconclusive::{Inconclusive, failed_functions};
@@ -32,6 +33,7 @@ pub(crate) struct Summary {
     operations: u64,
     invariants: usize,
     states: u64,
+    coverage: Coverage,
     faults: BTreeMap<String, FaultUse>,
     /// Whether the runs repeat a schedule, which has its own faults.
     is_replay: bool,
@@ -93,6 +95,7 @@ impl Summary {
         self.operations += evidence.operations;
         self.invariants = evidence.invariants;
         self.states += evidence.states;
+        self.coverage.add(&tested.run);
         self.is_replay = tested.rules.role == Role::Replay;
         self.succeeded.extend(evidence.succeeded.iter().cloned());
         for fault in &evidence.faults {
@@ -195,7 +198,19 @@ impl Summary {
     #[cfg_attr(not(feature = "command"), allow(dead_code))]
     pub(crate) fn ending(&self) -> Ending {
         let finding = self.finding().map(|finding| finding.ending);
+        let finding = finding.or(self.unreached().map(|_| Ending::Unknown));
         finding.or(self.worst).unwrap_or(Ending::Valid)
+    }
+
+    /// Returns whether the runs must reach each case. A single run or a replay may leave one out.
+    fn must_reach_cases(&self) -> bool {
+        self.total() > 1 && !self.is_replay
+    }
+
+    /// Names the cases that fail the search, because no run reached them and no run failed.
+    pub(crate) fn unreached(&self) -> Option<String> {
+        let fails = self.must_reach_cases() && self.worst <= Some(Ending::Valid);
+        self.coverage.unreached().filter(|_| fails)
     }
 
     /// Returns one line that says what the runs examined.
@@ -231,7 +246,7 @@ impl Summary {
                 amount(self.inconclusive_runs(), "run")
             );
         }
-        line
+        line + &self.coverage.evidence()
     }
 
     /// Returns the warnings about the search as a whole: many runs showed nothing, or a fault did nothing.
@@ -292,7 +307,12 @@ impl Summary {
                 amount(*runs, "run")
             )
         };
-        by_frequency(&self.warnings).into_iter().map(line).collect()
+        let unreached = self
+            .coverage
+            .unreached()
+            .filter(|_| !self.must_reach_cases());
+        let of_runs = by_frequency(&self.warnings).into_iter().map(line);
+        unreached.into_iter().chain(of_runs).collect()
     }
 
     /// Returns what the verdict would hide if it is valid.

@@ -102,7 +102,8 @@ impl Tests {
     /// [warnings](Tests::warnings). The warnings also appear if the test passes.
     ///
     /// # Panics
-    /// If a run failed, a function succeeded in no run, or no run was valid. The message has the smallest
+    /// If a run failed, a function succeeded in no run, no run was valid, or no run reached a case of
+    /// [`sometimes`](glomer_runtime::Context::sometimes). The message has the smallest
     /// such seed, the settings that it drew, the reason, and the command that repeats the run. The panic
     /// prints no backtrace, so that the explanation comes last.
     #[track_caller]
@@ -113,6 +114,12 @@ impl Tests {
                 self.count(Validity::True) > 0 || self.summary.lacked_dependencies(),
                 "no run was valid, so the test shows nothing: {self}"
             );
+            if let Some(unreached) = self.summary.unreached() {
+                fail(format!(
+                    "The test fails because {unreached}.\n{}",
+                    self.evidence()
+                ));
+            }
             if self.summary.total() > 0 {
                 eprintln!("{}", self.evidence());
             }

@@ -5,11 +5,8 @@ use std::borrow::Cow;
 use std::time::Duration;
 
 use glomer_runtime::Rng;
-use glomer_workbench::drivers::node_errors::NodeErrors;
 use glomer_workbench::drivers::{Run, Timing};
-use glomer_workbench::engine::Hits;
 use glomer_workbench::faults::plan::Plan;
-use glomer_workbench::faults::schedule::Schedule;
 use glomer_workbench::faults::{Fault, Kill, Strike};
 use glomer_workbench::history::History;
 use glomer_workbench::outcome::explanation::Explanation;
@@ -106,23 +103,15 @@ pub(crate) fn why_seven_is_lost(parts: &mut Parts) {
         {:index 11, :time 10000000000, :type :ok, :process 1, :f :read, :value [8]}";
     let setting = Setting::new(2);
     let run = Run {
-        history: History::from_edn(&parts.history).unwrap(),
-        journal: std::mem::take(&mut parts.journal),
-        warnings: Vec::new(),
-        node_errors: NodeErrors::default(),
-        problem: None,
-        lacks_final_phase: false,
         timing: Timing::Virtual {
             turn_latency: Duration::ZERO,
             turns: 0,
             unrepeatable: None,
         },
-        startup: Duration::ZERO,
-        hits: Hits::default(),
-        schedule: Schedule::default(),
-        checked_states: Vec::new(),
-        violation: None,
-        first_error: None,
+        ..Run::recorded(
+            History::from_edn(&parts.history).unwrap(),
+            std::mem::take(&mut parts.journal),
+        )
     };
     let checked = check_history(&parts.workload, &setting, &run.history, None);
     parts.why = Explanation::of_run(

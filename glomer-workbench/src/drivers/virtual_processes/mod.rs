@@ -7,6 +7,7 @@
 mod detect;
 mod node;
 mod nodes;
+mod search_notes;
 mod state_checks;
 mod state_lines;
 mod traced;
@@ -24,6 +25,7 @@ use memchr::memmem::Finder;
 use self::detect::ClockSupport;
 use self::node::{CLOCK, NodeSlot};
 use self::nodes::ProcessNodes;
+use self::search_notes::SearchNotes;
 use self::state_checks::StateChecker;
 use self::state_lines::StateLines;
 use super::deliveries::DelayedDeliveries;
@@ -125,6 +127,7 @@ fn run_as(
         support,
         launch,
         follower: control.log_stderr.then(|| logs.follow()),
+        notes: SearchNotes::default(),
         logs,
         disks,
         slots: names
@@ -175,6 +178,7 @@ fn run_as(
         unrepeatable: nodes.stray,
     };
     let mut run = Run::of(engine, errors, timing);
+    nodes.notes.finish(&mut run);
     nodes.timers.finish(&mut run);
     if let Some(checker) = &nodes.checker {
         let closest = nodes.lines.as_ref().and_then(StateLines::closest);

@@ -6,6 +6,7 @@ use glomer_runtime::sim::Clock;
 use memchr::memmem::Finder;
 use serde::Deserialize;
 
+use super::search_notes::SearchNotes;
 use super::traced::Traced;
 use crate::drivers::process::NodeProcess;
 use crate::engine::wire;
@@ -133,13 +134,16 @@ struct ClockReply {
     /// The timers that ran in the turn, in words, if the state was asked for.
     #[serde(default)]
     timers: Vec<String>,
+    #[serde(flatten)]
+    notes: SearchNotes,
 }
 
 /// The meaning of a line that a node writes during a turn.
 pub(super) enum TurnLine {
     Message,
-    /// The end of the turn: the time of the next one, the new state as text, and the timers that ran.
-    Done(Option<Duration>, Option<String>, Vec<String>),
+    /// The end of the turn: the time of the next one, the new state as text, the timers that ran, and
+    /// the notes for a search.
+    Done(Option<Duration>, Option<String>, Vec<String>, SearchNotes),
     /// A message for the clock that does not end the turn.
     NotDone,
 }
@@ -155,7 +159,8 @@ pub(super) fn read(line: &[u8], turn: u64, for_clock: &Finder<'_>) -> TurnLine {
         }
         match serde_json::from_str::<ClockReply>(message.body) {
             Ok(done) if done.kind == "clock_ok" && done.in_reply_to == turn => {
-                TurnLine::Done(done.next.map(Duration::from_nanos), done.state, done.timers)
+                let next = done.next.map(Duration::from_nanos);
+                TurnLine::Done(next, done.state, done.timers, done.notes)
             }
             _ => TurnLine::NotDone,
         }

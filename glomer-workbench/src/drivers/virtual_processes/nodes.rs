@@ -14,6 +14,7 @@ use nix::sys::signal::Signal;
 use super::RunControl;
 use super::detect::{ClockSupport, is_clock_reply};
 use super::node::{NodeSlot, TurnLine, VirtualProcess, read};
+use super::search_notes::SearchNotes;
 use super::state_checks::StateChecker;
 use super::state_lines::StateLines;
 use super::traced::Traced;
@@ -55,6 +56,7 @@ pub(super) struct ProcessNodes<'a> {
     pub(super) logs: NodeLogs,
     pub(super) disks: Disks,
     pub(super) follower: Option<Follower>,
+    pub(super) notes: SearchNotes,
     pub(super) slots: Vec<NodeSlot>,
     /// Nodes by the time at which they are due for a turn, so that a round does not look at all
     /// nodes of a large cluster.
@@ -353,7 +355,10 @@ impl ProcessNodes<'_> {
                     return;
                 }
                 match read(line, slot.turn, &self.for_clock) {
-                    TurnLine::Done(next, state, timers) => done = Some((next, state, timers)),
+                    TurnLine::Done(next, state, timers, notes) => {
+                        self.notes.add(notes);
+                        done = Some((next, state, timers));
+                    }
                     TurnLine::Message | TurnLine::NotDone
                         if is_first_turn && wire::read(line, |_| ()).is_some() =>
                     {

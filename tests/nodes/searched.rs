@@ -1,0 +1,18 @@
+//! A node that echoes, and uses what a search offers. Its arguments select the parts.
+
+use glomer_runtime::prelude::*;
+use serde_json::Value;
+
+fn has(argument: &str) -> bool {
+    std::env::args().any(|it| it == argument)
+}
+
+#[handler("echo", reply = "echo")]
+fn echo(cx: &Context, echo: Value) -> Value {
+    cx.sometimes("a client asked", !has("unreached"));
+    echo
+}
+
+fn main() -> std::process::ExitCode {
+    glomer_runtime::run::<()>()
+}

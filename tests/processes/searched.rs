@@ -1,0 +1,28 @@
+//! What nodes in processes of their own can ask of a search.
+
+use glomer_tests::place::Place;
+
+/// Tests the node `searched` in virtual time. Returns the exit code, and the output in one line.
+fn test(place: &Place, options: &str) -> (Option<i32>, String) {
+    let common = "test -w echo --clock virtual --node-count 2 --time-limit 2 --rate 5";
+    let words = common
+        .split(' ')
+        .chain(["--bin", env!("CARGO_BIN_EXE_searched")]);
+    let (code, text) = place.glomer(&words.chain(options.split(' ')).collect::<Vec<_>>());
+    (code, text.split_whitespace().collect::<Vec<_>>().join(" "))
+}
+
+#[test]
+fn a_search_counts_the_cases_of_nodes_and_fails_without_one() {
+    let place = Place::new();
+    let (code, text) = test(&place, "--seed 0 --runs 3");
+    assert_eq!(code, Some(0), "{text}");
+    assert!(text.contains(r#""a client asked" in 3 runs"#), "{text}");
+
+    let (code, text) = test(&place, "--seed 0 --runs 3 -- unreached");
+    assert_eq!(code, Some(2), "{text}");
+    assert!(
+        text.contains(r#"fails because no run reached "a client asked""#),
+        "{text}"
+    );
+}
