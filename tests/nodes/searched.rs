@@ -10,6 +10,9 @@ fn has(argument: &str) -> bool {
 #[handler("echo", reply = "echo")]
 fn echo(cx: &Context, echo: Value) -> Value {
     cx.sometimes("a client asked", !has("unreached"));
+    if has("options") && cx.choose("lies", [false, true]) {
+        return "a lie".into();
+    }
     echo
 }
 

@@ -26,3 +26,38 @@ fn a_search_counts_the_cases_of_nodes_and_fails_without_one() {
         "{text}"
     );
 }
+
+#[test]
+fn only_a_search_draws_options_and_its_commands_repeat_them() {
+    let place = Place::new();
+    let (code, text) = test(&place, "--seed 0 --runs 8 --until-failure -- options");
+    assert_eq!(code, Some(1), "{text}");
+    assert!(
+        text.contains("→ 1 operation, 0 faults, lies = true"),
+        "{text}"
+    );
+    assert!(
+        place
+            .kept("schedule.json")
+            .contains(r#""--choose","lies=true""#)
+    );
+
+    for (options, expected) in [
+        ("--seed 0 --runs 8 --choose lies=false -- options", 0),
+        ("--seed 0 -- options", 0),
+        ("--seed 0 --no-shrink --choose lies=true -- options", 1),
+    ] {
+        let (code, text) = test(&place, options);
+        assert_eq!(code, Some(expected), "{options}: {text}");
+    }
+}
+
+#[test]
+fn a_stored_schedule_keeps_its_option() {
+    let place = Place::new();
+    let stored = include_str!("../stored/version-3/choices.json");
+    std::fs::write(place.0.path().join("stored.json"), stored).unwrap();
+    let (code, text) = test(&place, "--schedule stored.json --no-shrink -- options");
+    assert_eq!(code, Some(1), "{text}");
+    assert!(text.contains("a lie"), "{text}");
+}

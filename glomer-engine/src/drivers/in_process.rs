@@ -44,6 +44,8 @@ pub fn run_with(
     host.set_known_seed(known);
     host.set_log_level(Level::Error);
     host.set_invariants(invariants);
+    let chooser = plan.chooser();
+    host.set_chooser(chooser.clone());
     for node in 0..plan.setting.nodes.len() {
         host.set_disk_latency(node, plan.disk_latency);
     }
@@ -82,6 +84,7 @@ pub fn run_with(
     let mut run = Run::of(engine, node_errors, timing);
     nodes.timers.finish(&mut run);
     run.cases = nodes.host.take_cases();
+    run.note_choices(&chooser, nodes.host.choices());
     run.checked_states = nodes.host.checked_states();
     let timed = |(now, incident)| Incident {
         time: run.time_of(now),

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
+use glomer_runtime::sim::{Chooser, Chosen};
 use hdrhistogram::Histogram;
 use serde::{Deserialize, Serialize};
 
@@ -44,6 +45,8 @@ pub struct Run {
     pub first_error: Option<Incident>,
     /// The cases that a search must reach, each with whether this run reached it.
     pub cases: BTreeMap<String, bool>,
+    /// The options that nodes asked for.
+    pub choices: BTreeMap<String, Chosen>,
 }
 
 /// A turn of a node in which something went wrong.
@@ -96,7 +99,27 @@ impl Run {
             violation: None,
             first_error: None,
             cases: BTreeMap::new(),
+            choices: BTreeMap::new(),
         }
+    }
+
+    /// Notes the options that nodes asked for, and warns of given values that no node offered.
+    pub fn note_choices(&mut self, chooser: &Chooser, choices: BTreeMap<String, Chosen>) {
+        let unused = chooser
+            .values
+            .iter()
+            .filter(|(name, _)| !choices.contains_key(*name));
+        self.warnings.extend(unused.map(|(name, value)| {
+            format!("`{name}` = {value} has no effect, because no node offered it to `choose`")
+        }));
+        self.schedule.add_choices(&choices);
+        self.choices = choices;
+    }
+
+    /// Describes each option that nodes asked for: `pre_vote = true`.
+    pub fn described_choices(&self) -> impl Iterator<Item = String> {
+        let choices = self.choices.iter();
+        choices.map(|(name, chosen)| format!("{name} = {}", chosen.value))
     }
 
     /// Converts a time since the start of the run to the scale of the history, in ns.
@@ -122,6 +145,7 @@ impl Run {
             violation: None,
             first_error: None,
             cases: BTreeMap::new(),
+            choices: BTreeMap::new(),
         }
     }
 }

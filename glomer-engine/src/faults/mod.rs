@@ -3,6 +3,7 @@
 //! Each [`Fault`] of `--nemesis` has a file here and a line in `groups`. A fault of your own needs
 //! only the trait. A fault draws its targets and returns [`Effect`]s, which the engine applies.
 
+mod choices;
 mod duplicate;
 pub(crate) mod effect;
 mod failing_disk;

@@ -1,6 +1,7 @@
 //! The plan of a run, and the trait of its faults.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
@@ -51,6 +52,10 @@ pub struct Plan {
     pub recovery_time: Duration,
     /// Operations and faults to replay instead of random ones; see [`Schedule::plan`].
     pub schedule: Option<Arc<Schedule>>,
+    /// Values of the nodes' [options](glomer_runtime::Context::choose), as `Debug` prints them.
+    pub choices: BTreeMap<String, String>,
+    /// Whether the seed draws the other options of the nodes. Otherwise they have their first values.
+    pub draws_choices: bool,
     /// Whether to log each message that is sent.
     pub log_net_send: bool,
     /// Whether to log each message that is received.
@@ -126,6 +131,8 @@ impl Plan {
             p_duplicate: None,
             recovery_time: Duration::from_secs(10),
             schedule: None,
+            choices: BTreeMap::new(),
+            draws_choices: false,
             log_net_send: false,
             log_net_recv: false,
             history_limits: HistoryLimits::default(),

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::plan::{Fault, Plan, Strike};
-use super::schedule::{MESSAGE, NamedEffect, PlannedFault, Schedule};
+use super::schedule::{CHOICE, MESSAGE, NamedEffect, PlannedFault, Schedule};
 use super::schedule_check::ScheduleError;
 
 impl Schedule {
@@ -87,7 +87,7 @@ impl Schedule {
         let nodes = self.node_indices();
         let mut strikes = Vec::new();
         for (index, planned) in self.faults.iter().enumerate() {
-            if planned.fault == MESSAGE {
+            if planned.fault == MESSAGE || planned.fault == CHOICE {
                 continue;
             }
             let invalid = |problem| ScheduleError::at("faults", index, problem);

@@ -35,6 +35,9 @@
 //! Version 2 of the format also has changes to single messages. They are faults without effects:
 //! `{"fault":"message","value":"\"drop:n1:n4:3\"","begin":0.0,"effects":[]}`. See
 //! [`MessageChange`](super::MessageChange).
+//!
+//! Version 3 also has the [options](glomer_runtime::Context::choose) of nodes, unless they have their
+//! first values: `{"fault":"choice","value":"[\"pre_vote\" \"true\"]","begin":0.0,"effects":[]}`.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::io::{self, Write};
@@ -53,8 +56,11 @@ use crate::verdict::counted;
 use crate::version;
 use crate::workloads::{AnyWorkload, Notation};
 
-/// Newest version of the format, which has changes to single messages.
-pub(super) const VERSION: u64 = 2;
+/// Newest version of the format.
+pub(super) const VERSION: u64 = 3;
+
+/// Name of the faults that set an option of the nodes.
+pub(super) const CHOICE: &str = "choice";
 
 /// Name of the faults that change a single message.
 pub(super) const MESSAGE: &str = "message";
@@ -488,6 +494,9 @@ impl Schedule {
         });
         let operations: Vec<Planned> = operations.collect();
         let faults = self.faults.iter().filter_map(|fault| {
+            if fault.fault == CHOICE {
+                return Some(fault.clone());
+            }
             if fault.fault == MESSAGE {
                 return fault.renamed_message(renamed);
             }
@@ -534,10 +543,16 @@ impl Schedule {
         let mut size = format!(
             "{}, {}",
             counted(self.operations.len(), "operation"),
-            counted(self.faults.len() - changes, "fault")
+            counted(
+                self.faults.len() - changes - self.choices().count(),
+                "fault"
+            )
         );
         if changes > 0 {
             size += &format!(", {}", counted(changes, "changed message"));
+        }
+        for (name, value) in self.choices() {
+            size += &format!(", {name} = {value}");
         }
         size
     }
@@ -569,9 +584,13 @@ impl Schedule {
             operations: Vec::new(),
             faults: Vec::new(),
         })?;
-        // Older versions of Glomer can read version 1.
-        let has_messages = self.faults.iter().any(|fault| fault.fault == MESSAGE);
-        let version = if has_messages { VERSION } else { 1 };
+        // Older versions of Glomer can read the lower versions.
+        let versions = self.faults.iter().map(|fault| match &*fault.fault {
+            CHOICE => 3,
+            MESSAGE => 2,
+            _ => 1,
+        });
+        let version = versions.max().unwrap_or(1);
         writeln!(output, "{{\n  \"version\": {version},")?;
         let names = [
             "workload",
@@ -628,6 +647,11 @@ impl PlannedFault {
         limits::time(self.end.unwrap_or_default())?;
         if self.fault == MESSAGE {
             self.message(nodes)?;
+        }
+        if self.fault == CHOICE && self.choice().is_none() {
+            return Err(
+                r#"a choice needs a name and a value, such as ["pre_vote" "true"]"#.to_owned(),
+            );
         }
         self.effects(nodes)
     }

@@ -4,6 +4,7 @@
 //! Nothing here does I/O or reads a clock.
 
 mod cases;
+mod choices;
 mod contents;
 mod held;
 mod identity;
@@ -24,6 +25,8 @@ use std::time::Duration;
 use serde::Serialize;
 
 pub(crate) use self::cases::Cases;
+pub(crate) use self::choices::Choices;
+pub use self::choices::{Chooser, Chosen};
 use self::contents::Before;
 pub use self::contents::{Contents, Write};
 use self::held::{HeldMessages, MAX_HELD_BYTES};
@@ -78,6 +81,8 @@ pub(crate) struct Core {
     pub(crate) tasks: Tasks,
     /// Empty outside of tests.
     pub(crate) cases: OnceCell<Rc<Cases>>,
+    /// Empty outside of tests.
+    pub(crate) choices: OnceCell<Rc<Choices>>,
 }
 
 impl Core {
@@ -102,6 +107,7 @@ impl Core {
             timers: Timers::default(),
             tasks: Tasks::default(),
             cases: OnceCell::new(),
+            choices: OnceCell::new(),
         });
         core.reseed(seed);
         core

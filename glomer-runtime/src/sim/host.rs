@@ -4,7 +4,7 @@ use super::clock::Clock;
 use super::disk::{Failed, Health, SimulatedDisk};
 use super::latency::Latency;
 use super::program::Program;
-use crate::core::{Cases, Contents, Output};
+use crate::core::{Cases, Choices, Chooser, Chosen, Contents, Output};
 use crate::log::{Level, Record};
 use crate::macros::{StartError, StateType};
 use crate::node::{AnyNode, DueTimers, OVER, StateBudget, StateChanges, Step};
@@ -89,6 +89,7 @@ pub struct Host {
     /// The last step of any node, until the observer has seen it.
     unseen: Option<(usize, Step)>,
     pub(super) cases: Rc<Cases>,
+    choices: Rc<Choices>,
 }
 
 /// Looks at the nodes of a host after each of their steps: a message or a timer.
@@ -166,6 +167,7 @@ impl Host {
             observer: None,
             unseen: None,
             cases: Rc::default(),
+            choices: Rc::default(),
         }
     }
 
@@ -185,6 +187,17 @@ impl Host {
         self.log_level = level;
     }
 
+    /// Sets the source of the [options](crate::Context::choose) of nodes, from their next start.
+    /// Default: the first values.
+    pub fn set_chooser(&mut self, chooser: Chooser) {
+        self.choices = Rc::new(Choices::new(chooser));
+    }
+
+    /// Returns the options that nodes have asked for.
+    pub fn choices(&self) -> BTreeMap<String, Chosen> {
+        self.choices.made()
+    }
+
     // Starts and ends.
 
     /// Starts a node with a new state and its disk, after ending it if it runs. It then needs
@@ -201,6 +214,7 @@ impl Host {
         started.set_log_level(self.log_level);
         started.share_names(Rc::clone(&self.names));
         started.note_cases(&self.cases);
+        started.use_choices(&self.choices);
         if member.program.forgets {
             started.use_memory_for_disk();
         } else {

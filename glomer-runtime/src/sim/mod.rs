@@ -286,6 +286,7 @@ mod traffic;
 mod warning;
 mod world;
 
+pub use crate::core::{Chooser, Chosen};
 #[doc(hidden)]
 pub use crate::node::StateBudget;
 pub use crate::services::simulated as service;

@@ -4,7 +4,7 @@
 //! [`guide::clock`](crate::guide::clock) describes the protocol.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::input::{Input, Line};
 use super::stderr::Stderr;
 use super::stdout::{BoxError, OUTPUT_BATCH, Stdout, ends};
-use crate::core::Cases;
+use crate::core::{Cases, Choices, Chooser, Chosen};
 use crate::log::excerpt;
 use crate::node::AnyNode;
 use crate::node::{StateBudget, StateChanges};
@@ -42,6 +42,8 @@ struct TurnBody<'a> {
     seed: Option<u64>,
     #[serde(default)]
     state: bool,
+    #[serde(default)]
+    choose: Chooser,
 }
 
 impl<'a> Turn<'a> {
@@ -58,6 +60,7 @@ pub(super) struct Greeting {
     seed: u64,
     /// Whether the clock asks for the states of the node.
     state: bool,
+    chooser: Chooser,
 }
 
 impl Greeting {
@@ -68,6 +71,7 @@ impl Greeting {
             name: turn.dest.into_owned(),
             seed: turn.body.seed?,
             state: turn.body.state,
+            chooser: turn.body.choose,
         })
     }
 }
@@ -95,6 +99,9 @@ struct DoneBody<'a> {
     /// The cases that the turn named, each with whether it was reached.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     sometimes: BTreeMap<&'static str, bool>,
+    /// The options that the node asked for first in this turn.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    chosen: BTreeMap<String, Chosen>,
 }
 
 /// Runs the node turn by turn until the input ends.
@@ -108,6 +115,9 @@ pub(super) fn serve(
     node.reseed(greeting.seed);
     let cases: Rc<Cases> = Rc::default();
     node.note_cases(&cases);
+    let choices = Rc::new(Choices::new(greeting.chooser.clone()));
+    node.use_choices(&choices);
+    let mut reported = BTreeSet::new();
     input.watch(&greeting.name);
     // All nodes have started before the first turn.
     node.release();
@@ -154,6 +164,8 @@ pub(super) fn serve(
             break;
         }
         stdout.gather(node, stderr, &mut lines)?;
+        let mut chosen = choices.made();
+        chosen.retain(|name, _| reported.insert(name.clone()));
         let done = Done {
             src: &greeting.name,
             dest: CLOCK,
@@ -167,6 +179,7 @@ pub(super) fn serve(
                 state: states.as_mut().and_then(|states| states.change(node)),
                 timers: node.take_timers(),
                 sometimes: cases.take(),
+                chosen,
             },
         };
         serde_json::to_writer(&mut lines, &done)?;

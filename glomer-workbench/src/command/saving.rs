@@ -248,6 +248,14 @@ impl CheckedRun {
             arguments.remove(&[name]);
             arguments.add(name, value);
         }
+        for (name, chosen) in &self.run.choices {
+            if self.plan.chooser().seed.is_some()
+                && !chosen.is_first
+                && !self.plan.choices.contains_key(name)
+            {
+                arguments.add("--choose", format!("{name}={}", chosen.value));
+            }
+        }
         arguments.add("--seed", self.plan.seed);
         arguments
     }

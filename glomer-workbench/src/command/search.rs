@@ -92,7 +92,9 @@ pub(super) fn run(job: &RunSetup<'_>, seeds: &Seeds) -> io::Result<ExitCode> {
 
 /// Returns the settings that the seed drew, for the line of a run.
 fn drawn(attempt: &CheckedRun) -> String {
-    match attempt.drawn() {
+    let settings = Some(attempt.drawn()).filter(|drawn| !drawn.is_empty());
+    let all = settings.into_iter().chain(attempt.run.described_choices());
+    match all.collect::<Vec<_>>().join(", ") {
         drawn if drawn.is_empty() => drawn,
         drawn => format!(" ({drawn})"),
     }

@@ -164,7 +164,9 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
 /// Checks that the command has all faults of a schedule.
 fn check_faults(dir: &Path, schedule: &Schedule) -> io::Result<()> {
     let mut names = schedule.faults.iter().map(|planned| &*planned.fault);
-    match names.find(|name| *name != "message" && faults::replayed(name).is_err()) {
+    match names
+        .find(|name| !["message", "choice"].contains(name) && faults::replayed(name).is_err())
+    {
         None => Ok(()),
         Some(name) => Err(io::Error::other(format!(
             "{}: the command cannot inject the fault {name:?}. Faults of disks and faults of your own \

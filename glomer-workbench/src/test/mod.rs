@@ -1,5 +1,6 @@
 //! Tests of nodes in this process, for `cargo test`.
 
+mod choices;
 #[cfg(feature = "command")]
 mod cluster_page;
 mod exhaustive;
@@ -136,6 +137,7 @@ impl Test {
     pub fn new(workload: impl Workload) -> Test {
         Test {
             plan: Plan {
+                draws_choices: true,
                 delivery: Delivery::OnTime,
                 ..Plan::new(workload, 5)
             },

@@ -195,6 +195,7 @@ impl Test {
             let most = drivers::turn_latency(plan.workload.name(), plan.seed);
             drawn.push(format!("turn latency up to {} ms", most.as_millis()));
         }
+        drawn.extend(tested.run.described_choices());
         drawn
     }
 

@@ -1,6 +1,7 @@
 //! What nodes and tests can ask of a search.
 
 mod cases;
+mod choices;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 

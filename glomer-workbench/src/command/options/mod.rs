@@ -13,7 +13,7 @@ use clap::ArgAction;
 use clap::builder::{PossibleValue, PossibleValuesParser};
 
 use self::values::{
-    above_zero, latency, node_name, not_negative, positive_up_to, probability, up_to,
+    above_zero, choice, latency, node_name, not_negative, positive_up_to, probability, up_to,
 };
 use super::program::ProgramOptions;
 use crate::checker::{Availability, ConsistencyModel};
@@ -226,6 +226,13 @@ pub struct TestOptions {
     #[arg(long, value_name = "FILE")]
     #[arg(help_heading = "Seeds and searches", hide_short_help = true)]
     pub seeds: Option<PathBuf>,
+
+    /// Value of an option that nodes ask for with cx.choose, in virtual time
+    ///
+    /// May be repeated. Default: a value that the seed draws in a search, otherwise the first one.
+    #[arg(long, value_name = "NAME=VALUE", value_parser = choice)]
+    #[arg(help_heading = "Seeds and searches", hide_short_help = true)]
+    pub choose: Vec<(String, String)>,
 
     /// Number of parallel runs in virtual time
     ///

@@ -100,6 +100,7 @@ impl TestOptions {
         let virtual_only = [
             (TURN_LATENCY, self.turn_latency.is_some()),
             ("--jobs", self.jobs.is_some()),
+            ("--choose", !self.choose.is_empty()),
             ("--always", self.always.is_some()),
             ("--what-if", !self.what_if.is_empty()),
         ];
@@ -251,6 +252,8 @@ impl TestOptions {
             p_duplicate: self.p_duplicate,
             recovery_time: seconds(self.recovery_time),
             schedule: None,
+            choices: self.choose.iter().cloned().collect(),
+            draws_choices: self.is_search || self.swarm,
             log_net_send: self.log_net_send,
             log_net_recv: self.log_net_recv,
             ..plan

@@ -100,6 +100,12 @@ pub(super) fn positive_up_to(
     }
 }
 
+pub(super) fn choice(text: &str) -> Result<(String, String), String> {
+    let parts = text.split_once('=');
+    let (name, value) = parts.ok_or("must be a name and a value, such as pre_vote=true")?;
+    Ok((name.to_owned(), value.to_owned()))
+}
+
 pub(super) fn node_name(text: &str) -> Result<String, NodeNameError> {
     text.parse::<NodeName>().map(|_| text.to_owned())
 }

@@ -128,6 +128,7 @@ fn run_as(
         launch,
         follower: control.log_stderr.then(|| logs.follow()),
         notes: SearchNotes::default(),
+        chooser: plan.chooser(),
         logs,
         disks,
         slots: names
@@ -178,7 +179,7 @@ fn run_as(
         unrepeatable: nodes.stray,
     };
     let mut run = Run::of(engine, errors, timing);
-    nodes.notes.finish(&mut run);
+    nodes.notes.finish(&nodes.chooser, &mut run);
     nodes.timers.finish(&mut run);
     if let Some(checker) = &nodes.checker {
         let closest = nodes.lines.as_ref().and_then(StateLines::closest);

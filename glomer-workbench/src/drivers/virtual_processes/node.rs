@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use glomer_runtime::sim::Clock;
+use glomer_runtime::sim::{Chooser, Clock};
 use memchr::memmem::Finder;
 use serde::Deserialize;
 
@@ -83,7 +83,13 @@ impl NodeSlot {
 
     /// Writes the message that starts a turn, and the messages of the turn, as far as the pipe
     /// accepts them. The first turn asks the node to show its state, if that is wanted.
-    pub(super) fn begin_turn(&mut self, now: Duration, seed: u64, shows_state: bool) {
+    pub(super) fn begin_turn(
+        &mut self,
+        now: Duration,
+        seed: u64,
+        shows_state: bool,
+        chooser: &Chooser,
+    ) {
         let is_first_turn = self.turn == 0;
         self.turn += 1;
         self.is_in_turn = true;
@@ -109,6 +115,9 @@ impl NodeSlot {
             body += &format!(r#","seed":{seed}"#);
             if shows_state {
                 body += r#","state":true"#;
+            }
+            if *chooser != Chooser::default() {
+                body += &format!(r#","choose":{}"#, serde_json::json!(chooser));
             }
         }
         body.push('}');

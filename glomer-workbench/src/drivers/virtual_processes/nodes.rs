@@ -6,7 +6,7 @@ use std::os::fd::AsFd;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
-use glomer_runtime::sim::{Health, Latency, node_seed};
+use glomer_runtime::sim::{Chooser, Health, Latency, node_seed};
 use memchr::memmem::Finder;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 use nix::sys::signal::Signal;
@@ -57,6 +57,7 @@ pub(super) struct ProcessNodes<'a> {
     pub(super) disks: Disks,
     pub(super) follower: Option<Follower>,
     pub(super) notes: SearchNotes,
+    pub(super) chooser: Chooser,
     pub(super) slots: Vec<NodeSlot>,
     /// Nodes by the time at which they are due for a turn, so that a round does not look at all
     /// nodes of a large cluster.
@@ -186,7 +187,7 @@ impl VirtualNodes for ProcessNodes<'_> {
             self.take_strays(*node, sent);
             let slot = &mut self.slots[*node];
             let seed = node_seed(self.seed, &slot.name, slot.incarnation - 1);
-            slot.begin_turn(now, seed, self.lines.is_some());
+            slot.begin_turn(now, seed, self.lines.is_some(), &self.chooser);
         }
         for node in &due {
             let ended = self.end_turn(now, *node, sent);

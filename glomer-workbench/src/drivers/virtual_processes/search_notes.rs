@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use glomer_runtime::sim::{Chooser, Chosen};
 use serde::Deserialize;
 
 use crate::drivers::run::Run;
@@ -12,6 +13,8 @@ use crate::drivers::run::Run;
 pub(super) struct SearchNotes {
     /// The cases that a search must reach, each with whether it was reached.
     sometimes: BTreeMap<String, bool>,
+    /// The options that nodes asked for.
+    chosen: BTreeMap<String, Chosen>,
 }
 
 impl SearchNotes {
@@ -20,10 +23,12 @@ impl SearchNotes {
         for (case, is_reached) in turn.sometimes {
             *self.sometimes.entry(case).or_default() |= is_reached;
         }
+        self.chosen.extend(turn.chosen);
     }
 
     /// Hands the notes to the record of the run.
-    pub(super) fn finish(self, run: &mut Run) {
+    pub(super) fn finish(self, chooser: &Chooser, run: &mut Run) {
         run.cases = self.sometimes;
+        run.note_choices(chooser, self.chosen);
     }
 }

@@ -1,0 +1,69 @@
+//! The options of nodes whose values a search draws.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use crate::rng::Rng;
+
+/// The source of the values of [`Context::choose`](crate::Context::choose) in a run.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Chooser {
+    /// The seed that draws the options without a given value; `None` for their first values.
+    pub seed: Option<u64>,
+    /// The given values by the names of their options, as `Debug` prints them.
+    pub values: BTreeMap<String, String>,
+}
+
+/// The value that an option had in a run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Chosen {
+    /// The value, as `Debug` prints it.
+    pub value: String,
+    /// Whether it is the first value of the option.
+    pub is_first: bool,
+}
+
+/// The options of a run, which all its nodes share.
+#[derive(Default)]
+pub(crate) struct Choices {
+    chooser: Chooser,
+    made: RefCell<BTreeMap<String, Chosen>>,
+}
+
+impl Choices {
+    pub(crate) fn new(chooser: Chooser) -> Choices {
+        Choices {
+            chooser,
+            made: RefCell::default(),
+        }
+    }
+
+    /// Returns the index of an option's value among these, or why the run's value is not among them.
+    pub(crate) fn choose(&self, name: &str, values: &[String]) -> Result<usize, String> {
+        let mut made = self.made.borrow_mut();
+        let earlier = made.get(name).map(|chosen| &chosen.value);
+        let index = match (earlier.or(self.chooser.values.get(name)), self.chooser.seed) {
+            (Some(value), _) => values.iter().position(|it| it == value).ok_or_else(|| {
+                format!(
+                    "the option `{name}` has the value {value} in this run, but `choose` offers only {}",
+                    values.join(", ")
+                )
+            })?,
+            (None, Some(seed)) => Rng::named(seed, &["option", name]).below(values.len() as u64) as usize,
+            (None, None) => 0,
+        };
+        made.entry(name.to_owned()).or_insert_with(|| Chosen {
+            value: values[index].clone(),
+            is_first: index == 0,
+        });
+        Ok(index)
+    }
+
+    /// Returns the options that nodes have asked for.
+    pub(crate) fn made(&self) -> BTreeMap<String, Chosen> {
+        self.made.borrow().clone()
+    }
+}

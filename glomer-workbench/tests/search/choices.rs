@@ -1,0 +1,85 @@
+//! `choose`: options that the seed draws.
+
+use std::collections::BTreeSet;
+
+use glomer_runtime::prelude::*;
+use glomer_runtime::sim::{Turn, ms};
+use glomer_workbench::faults::Kill;
+use glomer_workbench::faults::schedule::Schedule;
+use glomer_workbench::{Test, workloads};
+use serde_json::Value;
+
+use super::{echoes, failure};
+
+#[derive(Default)]
+struct Configured {
+    lies: bool,
+    batch: u64,
+}
+
+#[handler("init", message = Start)]
+fn start(node: &mut Configured, cx: &Context) {
+    node.lies = cx.choose("lies", [false, true]);
+    node.batch = cx.choose("batch", 0..1_000);
+}
+
+#[handler("echo", reply = "echo")]
+fn echo(node: &Configured, echo: Value) -> Value {
+    if node.lies { "a lie".into() } else { echo }
+}
+
+#[test]
+fn an_option_has_one_value_in_a_run_and_others_in_other_runs() {
+    let test = echoes().choose("lies", false).nemesis(Kill);
+    test.nemesis_interval(ms(400))
+        .always(|seen: &mut BTreeSet<u64>, turn: &Turn<'_, Configured>| {
+            seen.insert(turn.state.batch);
+            assert_eq!(seen.len(), 1, "the values differ");
+            turn.sometimes("a small batch", turn.state.batch < 500);
+            turn.sometimes("a large batch", turn.state.batch >= 500);
+        })
+        .run::<Configured>()
+        .assert_valid();
+}
+
+#[test]
+fn the_smallest_run_keeps_only_the_option_that_the_failure_needs() {
+    let tests = echoes().run::<Configured>();
+    let whole = &tests.refused().unwrap().run.schedule;
+    assert_eq!(whole.choices().count(), 2);
+    let json = tests.smallest().unwrap().schedule.to_json().unwrap();
+    assert!(json.contains(r#""version": 3"#), "{json}");
+    let smallest = Schedule::from_json(&json).unwrap();
+    assert_eq!(smallest.size(), "1 operation, 0 faults, lies = true");
+    let text = failure(tests);
+    let drew = text.lines().find(|line| line.starts_with("The seed drew"));
+    assert!(
+        drew.is_some_and(|it| it.contains(", batch = ") && it.ends_with(", lies = true")),
+        "{text}"
+    );
+
+    let replay = |schedule| {
+        Test::new(workloads::Echo)
+            .schedule(schedule)
+            .run::<Configured>()
+    };
+    replay(smallest.without_faults(0..1)).assert_valid();
+    assert!(replay(smallest).refused().is_some());
+}
+
+#[test]
+fn a_wrong_name_or_value_of_an_option_is_reported() {
+    let honest = echoes().choose("lies", false).seeds([0]);
+    let warnings = honest
+        .clone()
+        .choose("lise", true)
+        .run::<Configured>()
+        .warnings();
+    assert!(
+        warnings.join("\n").contains("`lise` = true has no effect"),
+        "{warnings:?}"
+    );
+
+    let text = failure(honest.choose("lies", 7).shrink(ms(0)).run::<Configured>());
+    assert!(text.contains("`lies` = 7 has no effect"), "{text}");
+}
