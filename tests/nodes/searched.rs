@@ -16,6 +16,11 @@ fn echo(cx: &Context, echo: Value) -> Value {
     echo
 }
 
+#[handler("write")]
+fn write() -> Result<(), Error> {
+    Err(Error::temporarily_unavailable("no leader"))
+}
+
 fn main() -> std::process::ExitCode {
     glomer_runtime::run::<()>()
 }

@@ -61,3 +61,19 @@ fn a_stored_schedule_keeps_its_option() {
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains("a lie"), "{text}");
 }
+
+#[test]
+fn the_command_requires_progress_and_explains_its_lack_again() {
+    let place = Place::new();
+    let (code, text) = test(&place, "-w lin-kv --rate 0 --seed 0 --require-progress");
+    let expected = "Why: n0 and n1 made no progress after the faults ended";
+    assert_eq!(code, Some(1), "{text}");
+    assert!(text.contains(expected), "{text}");
+    let (code, text) = place.glomer(&["explain", "store/latest"]);
+    assert_eq!(code, Some(1), "{text}");
+    assert!(text.contains(expected), "{text}");
+
+    let (code, text) = test(&place, "--require-progress");
+    assert_eq!(code, Some(255), "{text}");
+    assert!(text.contains("echo cannot require progress"), "{text}");
+}

@@ -11,7 +11,7 @@ use glomer_runtime::{Action as NodeAction, Output};
 use super::deliveries::{ArrivedMessage, DelayedDeliveries};
 use super::node_errors::NodeErrors;
 use super::node_records::NodeRecords;
-use super::run::{Incident, Run, Timing};
+use super::run::{Incident, Run, Timing, Unsettled};
 use super::timers::Timers;
 use super::virtual_time::{VirtualNodes, drive};
 use crate::engine::Engine;
@@ -63,9 +63,11 @@ pub fn run_with(
         timers: Timers::default(),
         violation: None,
         first_error: None,
+        unsettled: None,
     };
     let mut engine = Engine::new(plan);
     engine.change_messages(changes);
+    engine.wait_after_recovery();
     let turns = drive(
         &mut engine,
         &mut DelayedDeliveries::new(seed, turn_latency),
@@ -84,6 +86,7 @@ pub fn run_with(
     let mut run = Run::of(engine, node_errors, timing);
     nodes.timers.finish(&mut run);
     run.cases = nodes.host.take_cases();
+    run.unsettled = nodes.unsettled;
     run.note_choices(&chooser, nodes.host.choices());
     run.checked_states = nodes.host.checked_states();
     let timed = |(now, incident)| Incident {
@@ -108,6 +111,7 @@ struct InProcess<'a> {
     /// The incidents of the run, with times since its start.
     violation: Option<(Duration, Incident)>,
     first_error: Option<(Duration, Incident)>,
+    unsettled: Option<Unsettled>,
 }
 
 impl VirtualNodes for InProcess<'_> {
@@ -203,7 +207,17 @@ impl VirtualNodes for InProcess<'_> {
 
     fn warn(&mut self, _: &str) {}
 
-    fn between_rounds(&mut self, _: Duration, _: &mut Engine) {}
+    fn between_rounds(&mut self, now: Duration, engine: &mut Engine) {
+        if engine.continue_after_recovery(now)
+            && let Err(violation) = self.host.check_eventually(now)
+        {
+            self.unsettled = Some(Unsettled {
+                message: violation.message,
+                place: violation.place,
+                states: violation.states,
+            });
+        }
+    }
 }
 
 impl InProcess<'_> {

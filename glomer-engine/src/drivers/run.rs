@@ -47,6 +47,8 @@ pub struct Run {
     pub cases: BTreeMap<String, bool>,
     /// The options that nodes asked for.
     pub choices: BTreeMap<String, Chosen>,
+    /// The check of the states that did not hold after the recovery time.
+    pub unsettled: Option<Unsettled>,
 }
 
 /// A turn of a node in which something went wrong.
@@ -59,6 +61,17 @@ pub struct Incident {
     /// The message or the timer that the node handled, in words.
     pub step: Option<String>,
     /// Names of nodes, this one first, with the start of their states as text.
+    pub states: Vec<(String, String)>,
+}
+
+/// A check that did not hold after the faults had ended and the nodes had time to recover.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Unsettled {
+    /// The message of the assertion.
+    pub message: String,
+    /// The place of the assertion in the source.
+    pub place: String,
+    /// Names of nodes, with the start of their states as text.
     pub states: Vec<(String, String)>,
 }
 
@@ -100,6 +113,7 @@ impl Run {
             first_error: None,
             cases: BTreeMap::new(),
             choices: BTreeMap::new(),
+            unsettled: None,
         }
     }
 
@@ -146,6 +160,7 @@ impl Run {
             first_error: None,
             cases: BTreeMap::new(),
             choices: BTreeMap::new(),
+            unsettled: None,
         }
     }
 }

@@ -16,6 +16,7 @@ mod output;
 mod phases;
 #[doc(hidden)]
 pub mod problem;
+mod progress;
 mod unread;
 #[doc(hidden)]
 pub mod wire;
@@ -153,6 +154,8 @@ pub struct Engine {
     /// Seed of the next operation, if the engine has already tried to start it.
     op_seed: Option<u64>,
     final_rng: Rng,
+    /// Whether the final phase waits for the driver.
+    waits_after_recovery: bool,
 
     nemesis: Nemesis,
     /// The completion of the nemesis's operation, while it waits for nodes to start.
@@ -254,6 +257,7 @@ impl Engine {
             op_seeds,
             op_seed: None,
             final_rng,
+            waits_after_recovery: false,
             nemesis: Nemesis::new(&plan, nemesis_rng),
             nemesis_completion: None,
             faults: Vec::new(),
@@ -287,6 +291,9 @@ impl Engine {
 
     /// Starts the run.
     pub fn start(&mut self, now: Duration) {
+        if let Err(error) = self.plan.check_progress() {
+            return self.stop(Problem::of_workload(error));
+        }
         for node in 0..self.nodes.len() {
             self.start_node(now, node);
         }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use glomer_runtime::Rng;
 
 use super::problem::Problem;
-use super::{Engine, FinalPhase, Phase, nanos};
+use super::{Engine, FinalPhase, Phase, nanos, progress};
 use crate::workloads::run::{FinalChoice, NextChoice};
 use crate::workloads::{FinalContext, Notation};
 
@@ -39,7 +39,7 @@ impl Engine {
                 None => Phase::Draining,
             },
             Phase::Draining if self.threads.all_free() && self.nemesis_completion.is_none() => {
-                if self.workload.has_final_phase() {
+                if self.workload.has_final_phase() || self.calms_down() {
                     Phase::Healing(self.nemesis.heal(&self.plan).into())
                 } else {
                     Phase::Over
@@ -51,9 +51,13 @@ impl Engine {
                         self.strike(now, strike);
                         return true;
                     }
-                    None => Phase::Recovering(now + self.plan.recovery_time),
+                    None => {
+                        self.calm_down();
+                        Phase::Recovering(now + self.plan.recovery_time)
+                    }
                 }
             }
+            Phase::Recovering(_) if self.waits_after_recovery => return false,
             Phase::Recovering(until) if *until <= now => Phase::Final(FinalPhase {
                 start: now,
                 threads: vec![(0, Some(now)); self.threads.count()],
@@ -174,7 +178,11 @@ impl Engine {
                 elapsed: now - start,
                 rng: &self.final_rng,
             };
-            match self.workload.final_step(cx) {
+            let step = match self.plan.requires_progress {
+                true => progress::probe(&mut *self.workload, &self.plan, &self.history, &cx),
+                false => self.workload.final_step(cx),
+            };
+            match step {
                 Ok(FinalChoice::Op(op)) => {
                     *done += 1;
                     self.invoke(now, thread, op);

@@ -50,6 +50,12 @@ pub struct Plan {
     pub p_duplicate: Option<f64>,
     /// Time that nodes have to recover from faults before the final operations.
     pub recovery_time: Duration,
+    /// Whether the run ends all faults and lets the nodes recover on a calm network, also if the workload
+    /// has no final phase.
+    pub calms_down: bool,
+    /// Whether each node must complete the [probes](Workload::probe) of the workload after it has recovered
+    /// on a calm network.
+    pub requires_progress: bool,
     /// Operations and faults to replay instead of random ones; see [`Schedule::plan`].
     pub schedule: Option<Arc<Schedule>>,
     /// Values of the nodes' [options](glomer_runtime::Context::choose), as `Debug` prints them.
@@ -130,6 +136,8 @@ impl Plan {
             p_loss: None,
             p_duplicate: None,
             recovery_time: Duration::from_secs(10),
+            calms_down: false,
+            requires_progress: false,
             schedule: None,
             choices: BTreeMap::new(),
             draws_choices: false,
@@ -138,6 +146,26 @@ impl Plan {
             history_limits: HistoryLimits::default(),
             journal_limits: JournalLimits::default(),
         }
+    }
+
+    /// Checks that the run can show progress, if the plan requires it.
+    ///
+    /// # Errors
+    /// If the workload has no probes, or a node has no client.
+    pub fn check_progress(&self) -> Result<(), String> {
+        let (workload, nodes) = (&self.workload, self.setting.nodes.len());
+        if self.requires_progress && !workload.has_probes(&self.setting) {
+            return Err(format!(
+                "{workload} cannot require progress; that needs lin-kv, transactions, or a workload with \
+                 `probe` and without a final phase"
+            ));
+        }
+        if self.requires_progress && self.setting.concurrency < nodes {
+            return Err(format!(
+                "progress needs a client for each node; raise the concurrency to {nodes}"
+            ));
+        }
+        Ok(())
     }
 }
 

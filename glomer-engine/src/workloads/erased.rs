@@ -20,6 +20,7 @@ trait Erased: Send + Sync {
     fn stale_reads_matter(&self) -> bool;
     fn availability(&self) -> Option<Availability>;
     fn outputs_grow(&self) -> bool;
+    fn has_probes(&self, setting: &Setting) -> bool;
     fn can_run(&self, setting: &Setting) -> Result<(), String>;
     fn start(&self, setting: &Setting) -> Box<dyn WorkloadRun>;
     fn check(&self, setting: &Setting, record: &History) -> Verdict;
@@ -75,6 +76,11 @@ impl AnyWorkload {
     /// If the workload cannot: the reason, and what to change.
     pub fn can_run(&self, setting: &Setting) -> Result<(), String> {
         self.0.can_run(setting)
+    }
+
+    /// Returns whether a test of the workload can require progress.
+    pub(crate) fn has_probes(&self, setting: &Setting) -> bool {
+        self.0.has_probes(setting)
     }
 
     /// Creates the clients of a run.
@@ -148,6 +154,12 @@ impl<W: Workload> Erased for W {
 
     fn outputs_grow(&self) -> bool {
         self.onlooker().is_some()
+    }
+
+    fn has_probes(&self, setting: &Setting) -> bool {
+        let mut workload = self.clone();
+        workload.begin(setting);
+        !workload.has_final_phase() && workload.probe(0, 0).is_some()
     }
 
     fn can_run(&self, setting: &Setting) -> Result<(), String> {

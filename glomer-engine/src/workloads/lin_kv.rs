@@ -7,8 +7,8 @@ use glomer_runtime::{Error, Rng};
 use serde_json::json;
 
 use super::{
-    Client, Errors, OpContext, Operation, ReplyForm, Setting, Shape, Threads, TypedHistory,
-    Workload, take,
+    Client, Errors, OpContext, Operation, PROBE_KEYS, ReplyForm, Setting, Shape, Threads,
+    TypedHistory, Workload, take,
 };
 use crate::edn::Edn;
 use crate::objects::{self, Function, KeyedOp as Op, KeyedOutput};
@@ -187,6 +187,15 @@ impl Workload for LinKv {
         };
         let key = op.key.clone();
         Ok(KeyedOutput { key, value })
+    }
+
+    /// Each node writes a key of its own, and reads it.
+    fn probe(&mut self, node: usize, done: usize) -> Option<Op> {
+        let f = [Function::Write(0_u64.into()), Function::Read]
+            .into_iter()
+            .nth(done)?;
+        let key = (PROBE_KEYS + node as u64).into();
+        Some(Op { key, f })
     }
 
     fn keeps_clients(&self) -> bool {

@@ -147,6 +147,9 @@ pub use topology::{Neighbours, Topology};
 pub use txn::{TxnListAppend, TxnRwRegister};
 pub use unique_ids::UniqueIds;
 
+/// The first key of probes. Other operations count their keys from 0, and never reach it.
+const PROBE_KEYS: u64 = 1_000_000_000;
+
 /// The requests of clients and the check of their results. See the [module](self).
 ///
 /// Each run starts with a clone of the same value.
@@ -222,6 +225,16 @@ pub trait Workload: Clone + Send + Sync + Sized + 'static {
     /// Returns the next step of a free thread in the final phase.
     fn final_step(&mut self, _: FinalContext<'_>) -> FinalStep<Self::Op> {
         FinalStep::Done
+    }
+
+    /// Returns the next operation that a node must complete if the test requires progress, or `None` if
+    /// the node has completed all. `done` is the number of those that have succeeded. After a failure, the
+    /// run asks again.
+    ///
+    /// A probe must be able to succeed after any history, also in a replay, which does not call
+    /// [`next`](Workload::next). Only a workload without a final phase can have probes. Default: none.
+    fn probe(&mut self, _node: usize, _done: usize) -> Option<Self::Op> {
+        None
     }
 
     /// Returns whether a thread keeps its client and its session when its process ends. Default:

@@ -99,6 +99,9 @@ pub(crate) trait WorkloadRun {
 
     fn final_step(&mut self, cx: FinalContext<'_>) -> Result<FinalChoice, String>;
 
+    /// Chooses the next probe of a thread, after `done` of them have succeeded.
+    fn probe(&mut self, thread: usize, done: usize) -> Result<FinalChoice, String>;
+
     /// Starts the operation that was chosen for a thread.
     fn invoke(&mut self, thread: usize, process: u64, at: Moment) -> Result<ClientAction, String>;
 
@@ -364,6 +367,13 @@ impl<W: Workload> WorkloadRun for TypedRun<W> {
             FinalStep::Invoke(op) => FinalChoice::Op(self.choose(thread, op, W::MARKS_FINAL)?),
             FinalStep::Wait(until) => FinalChoice::Wait(until),
             FinalStep::Done => FinalChoice::Done,
+        })
+    }
+
+    fn probe(&mut self, thread: usize, done: usize) -> Result<FinalChoice, String> {
+        Ok(match self.workload.probe(self.node(thread), done) {
+            Some(op) => FinalChoice::Op(self.choose(thread, op, true)?),
+            None => FinalChoice::Done,
         })
     }
 

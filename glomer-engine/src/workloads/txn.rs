@@ -116,6 +116,8 @@ impl FromMicroOp for RegisterOp<Edn, Edn> {
 struct Transactions {
     generator: Generator,
     models: Vec<ConsistencyModel>,
+    /// Number of probes so far.
+    probes: u64,
 }
 
 impl Transactions {
@@ -123,12 +125,20 @@ impl Transactions {
         Transactions {
             generator: Generator::new(setting, setting.max_txn_length),
             models: setting.consistency_models.clone(),
+            probes: 0,
         }
     }
 
     fn next<Mop: FromMicroOp>(&mut self, rng: &Rng) -> Txn<Mop> {
         let transaction = self.generator.transaction(rng).into_iter();
         Txn(transaction.map(Mop::from_micro_op).collect())
+    }
+
+    /// Returns a transaction that writes a new key.
+    fn probe<Mop: FromMicroOp>(&mut self) -> Txn<Mop> {
+        let key = super::PROBE_KEYS + self.probes;
+        self.probes += 1;
+        Txn(vec![Mop::from_micro_op(MicroOp::Write { key, value: 1 })])
     }
 }
 
@@ -179,6 +189,10 @@ macro_rules! transactions {
                 txn: &Self::Op,
             ) -> Result<Self::Op, Error> {
                 perform(client, txn, &$form).await
+            }
+
+            fn probe(&mut self, _: usize, done: usize) -> Option<Self::Op> {
+                (done == 0).then(|| self.0.probe())
             }
 
             fn keeps_clients(&self) -> bool {

@@ -1,6 +1,7 @@
 //! Invariants: what must hold after every message and every timer of a node.
 
 use std::any::Any;
+use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
@@ -63,6 +64,8 @@ pub struct Invariant {
     state: Option<StateType>,
     /// The number of states that it has checked.
     checked: u64,
+    /// Whether it must hold only after the nodes have recovered from all faults.
+    is_eventual: bool,
 }
 
 impl fmt::Debug for Invariant {
@@ -116,6 +119,29 @@ impl Invariant {
             check: Box::new(check),
             state: Some(StateType::of::<S>()),
             checked: 0,
+            is_eventual: false,
+        }
+    }
+
+    /// Creates a check of the nodes with the state type `S`, which runs once: in
+    /// [`Host::check_eventually`]. `check` gets the states of the running nodes by their names, and
+    /// panics if something is wrong.
+    pub fn eventually<S: 'static>(check: impl Fn(&BTreeMap<&str, &S>) + 'static) -> Invariant {
+        let check = move |host: &Host, _: Duration, _: usize| {
+            let mut is_checked = false;
+            with_states(host, &[], 0, &mut |states| {
+                is_checked = !states.is_empty();
+                if is_checked {
+                    check(&states.iter().copied().collect());
+                }
+            });
+            is_checked
+        };
+        Invariant {
+            check: Box::new(check),
+            state: Some(StateType::of::<S>()),
+            checked: 0,
+            is_eventual: true,
         }
     }
 
@@ -130,6 +156,7 @@ impl Invariant {
             }),
             state: None,
             checked: 0,
+            is_eventual: false,
         }
     }
 
@@ -150,6 +177,37 @@ impl Invariant {
     }
 }
 
+/// States with the names of their nodes.
+type NamedStates<'a, S> = [(&'a str, &'a S)];
+
+/// Passes all states of the type `S` to `look`: the `earlier` ones, and those from node `next` on. A node
+/// lends its state only during a call, so the function calls itself inside that call.
+fn with_states<S: 'static>(
+    host: &Host,
+    earlier: &NamedStates<'_, S>,
+    next: usize,
+    look: &mut dyn FnMut(&NamedStates<'_, S>),
+) {
+    let Some(name) = host.names().get(next) else {
+        return look(earlier);
+    };
+    let mut has_state = false;
+    host.look_at(next, &mut |state| {
+        if let Some(state) = state.downcast_ref() {
+            has_state = true;
+            with_states(
+                host,
+                &[earlier, &[(name.as_str(), state)]].concat(),
+                next + 1,
+                look,
+            );
+        }
+    });
+    if !has_state {
+        with_states(host, earlier, next + 1, look);
+    }
+}
+
 /// The invariants of a host.
 struct Invariants {
     all: Vec<Invariant>,
@@ -165,7 +223,9 @@ impl Observer for Invariants {
             return;
         }
         for invariant in &mut self.all {
-            if let Err(violation) = invariant.check(host, now, node) {
+            if !invariant.is_eventual
+                && let Err(violation) = invariant.check(host, now, node)
+            {
                 let step = step.and_then(|step| host.describe(node, step));
                 self.violation = Some(Violation { step, ..violation });
                 return;
@@ -205,6 +265,23 @@ impl Host {
         violation.map_or(Ok(()), Err)
     }
 
+    /// Runs the checks that must hold [eventually](Invariant::eventually).
+    ///
+    /// # Errors
+    /// If one of them does not hold.
+    pub fn check_eventually(&mut self, now: Duration) -> Result<(), Violation> {
+        let taken = self
+            .observer::<Invariants>()
+            .map(|it| std::mem::take(&mut it.all));
+        let mut all = taken.unwrap_or_default();
+        let mut eventual = all.iter_mut().filter(|invariant| invariant.is_eventual);
+        let checked = eventual.try_for_each(|invariant| invariant.check(self, now, 0));
+        if let Some(invariants) = self.observer::<Invariants>() {
+            invariants.all = all;
+        }
+        checked
+    }
+
     /// Returns for each invariant of a state type the number of states that it has checked, or why it has
     /// checked none.
     #[doc(hidden)]
@@ -215,6 +292,9 @@ impl Host {
         let checked = |invariant: &Invariant| {
             let wanted = invariant.state?.name;
             Some(match invariant.checked {
+                0 if invariant.is_eventual => Err(format!(
+                    "`eventually` takes states of the type `{wanted}`, but no running node had that type"
+                )),
                 0 if seen.is_empty() => Err("no node had a turn".to_owned()),
                 0 => Err(format!(
                     "the invariant takes a `Turn<{wanted}>`, but the nodes have the state type `{}`; \

@@ -199,6 +199,9 @@ impl Case<'_> {
                 Some(duration(time)),
             );
         }
+        if plan.requires_progress {
+            add("require-progress", "true".to_owned(), Some(String::new()));
+        }
         for (name, p, fault) in [
             ("p-loss", plan.p_loss, Loss.name()),
             ("p-duplicate", plan.p_duplicate, Duplicate.name()),

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::rules::Rules;
 use super::tested::Tested;
 use crate::drivers::node_errors::Cause;
-use crate::drivers::run::{Incident, Run};
+use crate::drivers::run::{Incident, Run, Unsettled};
 
 /// The rules of a run, and what its driver saw.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -13,6 +13,8 @@ use crate::drivers::run::{Incident, Run};
 pub(crate) struct Findings {
     rules: Rules,
     checked_states: Vec<Result<u64, String>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unsettled: Option<Unsettled>,
     violation: Option<Incident>,
     first_error: Option<Incident>,
     /// The errors of nodes, which logs may have only in part.
@@ -25,6 +27,7 @@ impl Findings {
         Findings {
             rules: tested.rules,
             checked_states: run.checked_states.clone(),
+            unsettled: run.unsettled.clone(),
             violation: run.violation.clone(),
             first_error: run.first_error.clone(),
             errors: run.node_errors.causes.clone(),
@@ -34,6 +37,7 @@ impl Findings {
     /// Puts the findings back into a run that was read, and returns its rules.
     pub(crate) fn restore(self, run: &mut Run) -> Rules {
         run.checked_states = self.checked_states;
+        run.unsettled = self.unsettled;
         run.violation = self.violation;
         run.first_error = self.first_error;
         run.node_errors.causes = self.errors;

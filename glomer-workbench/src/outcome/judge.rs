@@ -5,7 +5,7 @@
 //! 1. a broken invariant
 //! 2. an error or a malformed message of a node
 //! 3. a broken promise to a client
-//! 4. too few operations succeeded
+//! 4. no progress, or too few operations succeeded
 //! 5. the run shows nothing
 
 use std::panic::AssertUnwindSafe;
@@ -49,6 +49,7 @@ pub(crate) fn judge(
     // Each step puts its reason before those of the earlier ones.
     tested.explain_checkers();
     tested.weigh_missing_results();
+    tested.weigh_progress();
     tested.weigh_idle_invariants();
     tested.weigh_errors();
     tested.explain_problem();

@@ -29,6 +29,7 @@ mod inconclusive;
 pub(crate) mod journal_body;
 pub(crate) mod judge;
 mod outages;
+mod progress;
 pub mod results;
 pub(crate) mod rules;
 pub mod shrink;

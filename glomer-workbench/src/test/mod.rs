@@ -6,6 +6,7 @@ mod cluster_page;
 mod exhaustive;
 #[cfg(feature = "command")]
 mod page;
+mod progress;
 mod results;
 mod run;
 mod search_cache;

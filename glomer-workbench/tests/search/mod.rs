@@ -2,6 +2,7 @@
 
 mod cases;
 mod choices;
+mod progress;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 

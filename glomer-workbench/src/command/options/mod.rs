@@ -133,6 +133,14 @@ pub struct TestOptions {
     #[arg(help_heading = "Checks", hide_short_help = true)]
     pub availability: Option<Availability>,
 
+    /// Require that every node completes operations again after the faults, for lin-kv and transactions
+    ///
+    /// Nodes first get the --recovery-time on a calm network.
+    #[arg(long, value_name = "BOOL", action = ArgAction::Set, num_args = 0..=1)]
+    #[arg(default_value_t = false, default_missing_value = "true")]
+    #[arg(help_heading = "Checks", hide_short_help = true)]
+    pub require_progress: bool,
+
     /// Consistency models that transactions must satisfy, separated by commas
     #[arg(
         long,

@@ -94,6 +94,7 @@ impl TestOptions {
             Some(schedule) => self.replay(workloads, schedule)?,
             None => self.plan(workloads, 0)?,
         };
+        plan.check_progress()?;
         if self.clock == ClockKind::Virtual {
             return drivers::fits(&plan, Needs::VirtualTime).map_err(|error| error.to_string());
         }
@@ -251,6 +252,7 @@ impl TestOptions {
             p_loss: self.p_loss,
             p_duplicate: self.p_duplicate,
             recovery_time: seconds(self.recovery_time),
+            requires_progress: self.require_progress,
             schedule: None,
             choices: self.choose.iter().cloned().collect(),
             draws_choices: self.is_search || self.swarm,

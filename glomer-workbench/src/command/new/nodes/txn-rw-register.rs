@@ -56,6 +56,7 @@ mod tests {
             .time_limit(Duration::from_secs(20))
             .nemesis(Pause)
             .nemesis_interval(Duration::from_secs(3))
+            .require_progress()
             .seeds(0..20)
             .run::<super::State>()
             .assert_valid();

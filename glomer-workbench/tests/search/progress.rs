@@ -1,0 +1,183 @@
+//! `eventually` and `require_progress`: what must hold after the faults.
+
+use std::collections::BTreeMap;
+
+use glomer_runtime::prelude::*;
+use glomer_runtime::sim::{Latency, ms, secs};
+use glomer_workbench::Test;
+use glomer_workbench::faults::Partition;
+use glomer_workbench::workloads::{LinKv, TxnListAppend};
+use serde_json::{Value, json};
+
+use super::{echoes, failure};
+
+/// Forwards requests to the service `lin-kv`, and counts the beats of n0.
+#[derive(Debug, Default)]
+struct Proxy {
+    /// Whether the node stops for good after it missed a beat.
+    gives_up: bool,
+    beat: u64,
+    has_given_up: bool,
+}
+
+#[every("200ms")]
+fn tick(proxy: &mut Proxy, cx: &Context) {
+    if cx.node_id() == "n0" {
+        proxy.beat += 1;
+        for peer in cx.peers() {
+            cx.send(peer, Beat { beat: proxy.beat });
+        }
+    }
+}
+
+#[handler("beat")]
+fn beat(proxy: &mut Proxy, beat: u64) {
+    proxy.has_given_up |= proxy.gives_up && beat > proxy.beat + 1;
+    if !proxy.has_given_up {
+        proxy.beat = beat;
+    }
+}
+
+fn available(proxy: &Shared<Proxy>) -> Result<(), Error> {
+    match proxy.with(|proxy| proxy.has_given_up) {
+        true => Err(Error::temporarily_unavailable("no leader")),
+        false => Ok(()),
+    }
+}
+
+#[handler("read", reply = "value")]
+async fn read(proxy: &Shared<Proxy>, cx: &Context, key: Value) -> Result<Value, Error> {
+    available(proxy)?;
+    cx.lin_kv().read(key).await
+}
+
+#[handler("write")]
+async fn write(_: &Shared<Proxy>, cx: &Context, key: Value, value: Value) -> Result<(), Error> {
+    cx.lin_kv().write(key, value).await
+}
+
+#[handler("cas")]
+async fn cas(
+    _: &Shared<Proxy>,
+    cx: &Context,
+    key: Value,
+    from: Value,
+    to: Value,
+) -> Result<(), Error> {
+    cx.lin_kv().cas(key, from, to).await
+}
+
+#[handler("echo", reply = "echo")]
+fn echo(_: &Proxy, echo: Value) -> Value {
+    echo
+}
+
+fn giving_up(_: &glomer_runtime::Init) -> Proxy {
+    Proxy {
+        gives_up: true,
+        ..Proxy::default()
+    }
+}
+
+fn partitioned(test: Test) -> Test {
+    let test = test.nodes(3).time_limit(secs(4)).recovery_time(secs(2));
+    let test = test.latency(Latency::constant(ms(5))).seeds(0..3);
+    test.nemesis(Partition).nemesis_interval(secs(1))
+}
+
+#[test]
+fn a_node_that_stays_unavailable_fails_only_if_progress_is_required() {
+    let test = partitioned(Test::new(LinKv::default())).rate(30.0);
+    assert!(
+        test.clone()
+            .tolerate_unknown()
+            .run_with(giving_up)
+            .refused()
+            .is_none()
+    );
+
+    let tests = test.clone().require_progress().run_with(giving_up);
+    assert_eq!(
+        tests.smallest().unwrap().schedule.size(),
+        "0 operations, 1 fault"
+    );
+    let text = failure(tests);
+    assert!(
+        text.contains(" made no progress after the faults ended"),
+        "{text}"
+    );
+    assert!(
+        text.contains("failed 10 operations. The last `read`"),
+        "{text}"
+    );
+
+    test.require_progress().run::<Proxy>().assert_valid();
+}
+
+fn all_follow(states: &BTreeMap<&str, &Proxy>) {
+    assert_eq!(states.len(), 3);
+    for (node, proxy) in states {
+        assert!(proxy.beat + 1 >= states["n0"].beat, "{node} lags behind");
+    }
+}
+
+#[test]
+fn states_are_checked_after_the_recovery_on_a_calm_network() {
+    let test = partitioned(echoes()).eventually(all_follow);
+    let stormy = test
+        .clone()
+        .p_loss(0.9)
+        .latency(Latency::exponential(ms(300)));
+    stormy.run::<Proxy>().assert_valid();
+
+    let text = failure(test.run_with(giving_up));
+    assert!(text.contains(" lags behind (`eventually` at "), "{text}");
+    assert!(text.contains("has_given_up: true"), "{text}");
+}
+
+#[test]
+fn a_demand_that_cannot_be_checked_fails() {
+    let text = failure(
+        echoes()
+            .eventually(|_: &BTreeMap<&str, &u8>| {})
+            .run::<Proxy>(),
+    );
+    assert!(
+        text.contains("`eventually` takes states of the type `u8`"),
+        "{text}"
+    );
+
+    let text = failure(echoes().require_progress().run::<Proxy>());
+    assert!(text.contains("echo cannot require progress"), "{text}");
+}
+
+#[derive(Default)]
+struct Lists(BTreeMap<u64, Vec<Value>>);
+
+#[handler("txn", reply = "txn")]
+fn txn(lists: &mut Lists, mut txn: Vec<(String, u64, Value)>) -> Vec<(String, u64, Value)> {
+    for (kind, key, value) in &mut txn {
+        match kind.as_str() {
+            "r" => *value = json!(lists.0.get(key)),
+            _ => lists.0.entry(*key).or_default().push(value.clone()),
+        }
+    }
+    txn
+}
+
+#[test]
+fn probes_of_transactions_cause_no_anomaly_in_a_replay() {
+    let test = Test::new(TxnListAppend::default()).nodes(1).rate(20.0);
+    let test = test.time_limit(secs(2)).seeds([0]).require_progress();
+    let replayed = test.clone();
+    test.judge(move |tested| {
+        assert_eq!(
+            tested.run.history.0.iter().filter(|op| op.is_final).count(),
+            2
+        );
+        let replay = replayed.clone().schedule(tested.run.schedule.clone());
+        replay.run::<Lists>().assert_valid();
+    })
+    .run::<Lists>()
+    .assert_valid();
+}
