@@ -1,5 +1,7 @@
 //! A node that echoes, and uses what a search offers. Its arguments select the parts.
 
+use std::hash::{BuildHasher, RandomState};
+
 use glomer_runtime::prelude::*;
 use serde_json::Value;
 
@@ -10,6 +12,9 @@ fn has(argument: &str) -> bool {
 #[handler("echo", reply = "echo")]
 fn echo(cx: &Context, echo: Value) -> Value {
     cx.sometimes("a client asked", !has("unreached"));
+    if has("random") {
+        cx.log(RandomState::new().hash_one(0));
+    }
     if has("options") && cx.choose("lies", [false, true]) {
         return "a lie".into();
     }

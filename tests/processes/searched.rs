@@ -77,3 +77,23 @@ fn the_command_requires_progress_and_explains_its_lack_again() {
     assert_eq!(code, Some(255), "{text}");
     assert!(text.contains("echo cannot require progress"), "{text}");
 }
+
+#[test]
+fn a_passing_search_warns_of_random_numbers_of_the_system() {
+    let (code, text) = test(&Place::new(), "--seed 0 --runs 2 -- random");
+    assert_eq!(code, Some(0), "{text}");
+    assert!(
+        text.contains("Seeds that may not repeat their runs: 1, first 0"),
+        "{text}"
+    );
+    assert!(text.contains("`thread_rng`"), "{text}");
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn a_traced_node_repeats_with_random_numbers_of_the_system() {
+    let (code, text) = test(&Place::new(), "--seed 0 --runs 2 --traced -- random");
+    assert_eq!(code, Some(0), "{text}");
+    assert!(!text.contains("may not repeat"), "{text}");
+    assert!(text.contains(r#""a client asked" in 2 runs"#), "{text}");
+}

@@ -65,7 +65,8 @@ where
     test(seed);
     panic!(
         "seed {seed} failed the first time ({report}) and passed the second, so the test is not \
-         deterministic; look for clocks, threads, and iteration over a HashMap or HashSet"
+         deterministic; look for random numbers of the system (`thread_rng`, `getrandom`), clocks, \
+         threads, and iteration over a HashMap or HashSet"
     );
 }
 

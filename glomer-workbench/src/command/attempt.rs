@@ -198,7 +198,11 @@ impl RunSetup<'_> {
                     recorded: options.states,
                     always: options.always.as_deref(),
                 };
-                virtual_processes::run_any(
+                let run = match options.traced {
+                    true => virtual_processes::run_traced,
+                    false => virtual_processes::run_any,
+                };
+                run(
                     &self.clock,
                     plan,
                     turn_latency,

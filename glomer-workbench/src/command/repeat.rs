@@ -1,4 +1,4 @@
-//! Repeats a failed run to find out whether its seed gives the same run again.
+//! Repeats a run to find out whether its seed gives the same run again.
 
 use std::fs;
 use std::io;
@@ -12,7 +12,7 @@ use crate::faults::plan::Plan;
 use crate::outcome::difference;
 
 impl RunSetup<'_> {
-    /// Repeats a failed run, and notes the first difference.
+    /// Repeats a run, and notes the first difference.
     pub(super) fn repeat(&self, attempt: &mut CheckedRun, logs: &Path) -> io::Result<()> {
         let Timing::Virtual { unrepeatable, .. } = &attempt.run.timing else {
             return Ok(());
@@ -50,8 +50,9 @@ impl RunSetup<'_> {
         {
             *unrepeatable = Some(format!(
                 "a second run with this seed was different, so the nodes are not deterministic; \
-                 look for iteration over a HashMap or HashSet, threads, and the clock of the \
-                 machine, or for std::random_device and the numbers of child processes. {difference}"
+                 {}. In other languages, look for std::random_device and the numbers of child \
+                 processes. {difference}",
+                difference::CAUSES
             ));
             let tested = &mut attempt.tested;
             tested.results.set_timing(&tested.run.timing);

@@ -300,8 +300,11 @@ impl CheckedRun {
             let name = option[0].trim_start_matches('-');
             (name.to_owned(), option[1].clone())
         });
+        let traced = options
+            .traced
+            .then(|| ("traced".to_owned(), "true".to_owned()));
         let case = StoredCase {
-            settings: self.case().settings().collect(),
+            settings: self.case().settings().chain(traced).collect(),
             program: program.collect(),
             args: options.args.clone(),
             always: options.always.as_ref().map(|it| it.display().to_string()),

@@ -47,6 +47,7 @@ pub(super) fn run(job: &RunSetup<'_>, seeds: &Seeds) -> io::Result<ExitCode> {
         shown: Mutex::new(Instant::now()),
         stored: Mutex::default(),
         needs_advice: AtomicBool::new(false),
+        repeated: seeds.get(0),
     };
     let folders = (0..jobs).map(|_| Scratch::new());
     let folders: Vec<Scratch> = folders.collect::<io::Result<_>>()?;
@@ -120,6 +121,8 @@ struct SeedSearch<'a> {
     stored: Mutex<BTreeMap<String, u64>>,
     /// Whether the nodes may speak another workload.
     needs_advice: AtomicBool,
+    /// The seed that runs twice, also if it passes.
+    repeated: Option<u64>,
 }
 
 impl SeedSearch<'_> {
@@ -158,7 +161,10 @@ impl SeedSearch<'_> {
             fs::remove_dir_all(logs)?;
         }
         let mut progress = self.progress.of_seed(seed);
-        let attempt = self.job.attempt(seed, logs, Some(&mut progress))?;
+        let mut attempt = self.job.attempt(seed, logs, Some(&mut progress))?;
+        if Some(seed) == self.repeated && !attempt.has_failed() {
+            self.job.repeat(&mut attempt, logs)?;
+        }
         let problem = attempt.run.problem.as_ref();
         if problem.is_some_and(Problem::is_interruption) {
             return Ok(None);

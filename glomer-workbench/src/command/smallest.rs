@@ -75,7 +75,7 @@ impl RunSetup<'_> {
         let began = Instant::now();
         let is_interrupted = || {
             self.interrupt.load(Ordering::Relaxed)
-                || self.clock.takes_long() && began.elapsed() >= LIMIT
+                || (self.clock.takes_long() || attempt.options.traced) && began.elapsed() >= LIMIT
         };
         let limits = Limits {
             turns: TURNS,

@@ -11,6 +11,11 @@ use crate::engine::journal::{Journal, NetEvent};
 use crate::engine::problem::Problem;
 use crate::workloads::text::excerpt;
 
+/// The usual reasons why a seed does not repeat its run, and the way out.
+pub(crate) const CAUSES: &str = "look for random numbers of the system (`thread_rng`, `rand::rng`, \
+    `getrandom`), clocks, threads, and iteration over a HashMap or HashSet. If a library has them, run the \
+    node with `glomer test --clock virtual --traced`";
+
 /// Describes the first difference between two runs.
 pub fn between(first: &Run, second: &Run) -> Option<String> {
     let found = events_differ(&first.journal, &second.journal)

@@ -7,6 +7,7 @@ mod exhaustive;
 #[cfg(feature = "command")]
 mod page;
 mod progress;
+mod repeat;
 mod results;
 mod run;
 mod search_cache;

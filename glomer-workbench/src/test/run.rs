@@ -39,7 +39,7 @@ const SLOW: Duration = Duration::from_secs(10);
 
 /// The problem of a run whose repetition had another history.
 const NOT_REPEATABLE: &str = "a second run with this seed had a different history, so the \
-    nodes are not deterministic; look for clocks, threads, and iteration over a HashMap or HashSet";
+    nodes are not deterministic";
 
 impl Test {
     /// Runs nodes whose handlers have the state type `S`. The state starts with its default value.
@@ -125,8 +125,13 @@ impl Test {
     fn search(&self, seeds: Vec<u64>, program: &Programs<'_>) -> Tests {
         let run = |seed| self.run_plan(self.plan_of(seed), program, None);
         let judged = Mutex::new((BTreeMap::new(), Summary::default()));
+        let repeated = seeds.first().copied().filter(|_| seeds.len() > 1);
+        let unrepeatable = std::sync::OnceLock::new();
         let refused = find_seed(seeds, |seed| {
             let tested = run(seed);
+            if Some(seed) == repeated && !self.refuses(&tested) {
+                unrepeatable.get_or_init(|| self.repeat(&tested, program));
+            }
             let (count, summary) = &mut *judged.lock().unwrap_or_else(PoisonError::into_inner);
             *count.entry(tested.validity()).or_insert(0) += 1;
             summary.add(&tested);
@@ -135,6 +140,7 @@ impl Test {
         let (count, summary) = judged.into_inner().unwrap_or_else(PoisonError::into_inner);
         let mut refused = refused.map(|(_, tested)| tested);
         let mut tests = Tests::new(self.plan.workload.name(), count, summary);
+        tests.warnings.extend(unrepeatable.into_inner().flatten());
         if refused.is_none()
             && let Some(finding) = tests.summary.finding()
         {
@@ -210,9 +216,10 @@ impl Test {
         let took = began.elapsed();
         if tested.run.history != again.run.history {
             let difference = difference::between(&tested.run, &again.run).unwrap_or_default();
-            tested
-                .objections
-                .push(format!("{NOT_REPEATABLE}. {difference}"));
+            tested.objections.push(format!(
+                "{NOT_REPEATABLE}; {}. {difference}",
+                difference::CAUSES
+            ));
             return None;
         }
         tested.records = again.records;

@@ -3,6 +3,7 @@
 mod cases;
 mod choices;
 mod progress;
+mod repeats;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 

@@ -180,6 +180,15 @@ pub struct TestOptions {
     #[arg(help_heading = "What to run")]
     pub clock: ClockKind,
 
+    /// Run Glomer nodes under glomer-clock, too, in virtual time
+    ///
+    /// Then a seed repeats its run although a library takes random numbers or the time from the system. Runs
+    /// are slower, and need Linux and the permission to use ptrace.
+    #[arg(long, value_name = "BOOL", action = ArgAction::Set, num_args = 0..=1)]
+    #[arg(default_value_t = false, default_missing_value = "true")]
+    #[arg(help_heading = "What to run", hide_short_help = true)]
+    pub traced: bool,
+
     /// Maximum random delay before a node handles a message, in ms, in virtual time
     ///
     /// Default: 2, 5 or 10, which follows from the seed.

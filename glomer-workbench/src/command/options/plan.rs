@@ -101,6 +101,7 @@ impl TestOptions {
         let virtual_only = [
             (TURN_LATENCY, self.turn_latency.is_some()),
             ("--jobs", self.jobs.is_some()),
+            ("--traced", self.traced),
             ("--choose", !self.choose.is_empty()),
             ("--always", self.always.is_some()),
             ("--what-if", !self.what_if.is_empty()),

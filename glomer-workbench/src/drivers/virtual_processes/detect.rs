@@ -28,6 +28,8 @@ pub(super) enum ClockSupport {
     Unknown,
     /// Through the clock protocol.
     ClockProtocol,
+    /// Through the clock protocol, under `glomer-clock`, which also seeds the random numbers of the system.
+    TracedProtocol,
     /// From `glomer-clock`, since they do not speak the clock protocol.
     None,
 }
@@ -112,6 +114,51 @@ pub fn run_any(
     };
     fs::remove_dir_all(logs)?;
     let support = *clock.0.get_or_init(|| support);
+    run_as(support, plan, turn_latency, launch, logs, control, states)
+}
+
+/// Runs a plan like [`run_any`], under `glomer-clock` also if the programs speak the clock protocol.
+///
+/// # Errors
+/// See [`run`](super::run).
+pub fn run_traced(
+    clock: &DetectedClock,
+    plan: Plan,
+    turn_latency: Duration,
+    launch: &Launch,
+    logs: &Path,
+    control: RunControl<'_>,
+    states: StateUse<'_>,
+) -> io::Result<Run> {
+    if clock.0.get().is_none() {
+        let first = RunControl {
+            progress: None,
+            ..control
+        };
+        // Starting the nodes shows their kind.
+        let start = Plan {
+            time_limit: Duration::ZERO,
+            recovery_time: Duration::ZERO,
+            ..plan.clone()
+        };
+        let run = run_any(
+            clock,
+            start,
+            turn_latency,
+            launch,
+            logs,
+            first,
+            StateUse::default(),
+        )?;
+        if clock.0.get().is_none() {
+            return Ok(run);
+        }
+        fs::remove_dir_all(logs)?;
+    }
+    let support = match clock.0.get() {
+        Some(ClockSupport::ClockProtocol) => ClockSupport::TracedProtocol,
+        _ => ClockSupport::None,
+    };
     run_as(support, plan, turn_latency, launch, logs, control, states)
 }
 

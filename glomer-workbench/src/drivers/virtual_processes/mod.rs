@@ -44,7 +44,7 @@ use crate::faults::Needs;
 use crate::faults::plan::Plan;
 use glomer_engine::drivers::timers::Timers;
 
-pub use self::detect::{DetectedClock, run_any};
+pub use self::detect::{DetectedClock, run_any, run_traced};
 pub use self::state_checks::StateUse;
 
 /// The progress line and the interruption of a run.
@@ -110,7 +110,7 @@ fn run_as(
     let names = node_names(&plan)?;
     let per_node = match support {
         ClockSupport::ClockProtocol | ClockSupport::Unknown => PER_NODE,
-        ClockSupport::None => PER_TRACED_NODE,
+        ClockSupport::None | ClockSupport::TracedProtocol => PER_TRACED_NODE,
     };
     let _files = OpenFiles::reserve(names.len(), per_node, |text| {
         if let Some(progress) = &control.progress {

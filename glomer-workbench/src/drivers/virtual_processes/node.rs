@@ -18,13 +18,15 @@ pub(super) const CLOCK: &str = "clock";
 pub(super) enum VirtualProcess {
     ClockProtocol(NodeProcess),
     Traced(Box<Traced>),
+    /// A process under `glomer-clock` that speaks the clock protocol.
+    TracedProtocol(Box<Traced>),
 }
 
 impl VirtualProcess {
     pub(super) fn clock_protocol(&mut self) -> Option<&mut NodeProcess> {
         match self {
             VirtualProcess::ClockProtocol(process) => Some(process),
-            VirtualProcess::Traced(_) => None,
+            VirtualProcess::Traced(_) | VirtualProcess::TracedProtocol(_) => None,
         }
     }
 }
@@ -94,23 +96,19 @@ impl NodeSlot {
         self.turn += 1;
         self.is_in_turn = true;
         let now = self.clock.at(now);
-        let process = match &mut self.process {
-            Some(VirtualProcess::ClockProtocol(process)) => process,
-            Some(VirtualProcess::Traced(process)) => {
-                let lines: &[u8] = if is_first_turn { &[] } else { &self.inbox };
-                process.begin_turn(now, lines);
-                if !is_first_turn {
-                    self.inbox.clear();
-                    self.messages = 0;
-                }
-                return;
+        if let Some(VirtualProcess::Traced(process)) = &mut self.process {
+            let lines: &[u8] = if is_first_turn { &[] } else { &self.inbox };
+            process.begin_turn(now, lines);
+            if !is_first_turn {
+                self.inbox.clear();
+                self.messages = 0;
             }
-            None => return,
-        };
-        let now = now.as_nanos();
+            return;
+        }
+        let nanos = now.as_nanos();
         let (turn, messages) = (self.turn, if is_first_turn { 0 } else { self.messages });
         let mut body =
-            format!(r#"{{"type":"clock","msg_id":{turn},"now":{now},"messages":{messages}"#);
+            format!(r#"{{"type":"clock","msg_id":{turn},"now":{nanos},"messages":{messages}"#);
         if is_first_turn {
             body += &format!(r#","seed":{seed}"#);
             if shows_state {
@@ -121,13 +119,23 @@ impl NodeSlot {
             }
         }
         body.push('}');
-        let output = process.output();
+        let mut lines = Vec::new();
+        let output = match &mut self.process {
+            Some(VirtualProcess::ClockProtocol(process)) => process.output(),
+            _ => &mut lines,
+        };
         wire::write(output, 0, CLOCK, &self.name, &body);
         if !is_first_turn {
             output.append(&mut self.inbox);
             self.messages = 0;
         }
-        process.flush();
+        match &mut self.process {
+            Some(VirtualProcess::ClockProtocol(process)) => {
+                process.flush();
+            }
+            Some(VirtualProcess::TracedProtocol(process)) => process.begin_turn(now, &lines),
+            Some(VirtualProcess::Traced(_)) | None => {}
+        }
     }
 }
 

@@ -95,6 +95,9 @@ impl VirtualNodes for ProcessNodes<'_> {
                 ClockSupport::ClockProtocol | ClockSupport::Unknown => {
                     VirtualProcess::ClockProtocol(NodeProcess::spawn(self.launch, disk, log)?)
                 }
+                ClockSupport::TracedProtocol => VirtualProcess::TracedProtocol(Box::new(
+                    Traced::spawn(self.launch, disk, log, seed)?,
+                )),
                 ClockSupport::None => {
                     VirtualProcess::Traced(Box::new(Traced::spawn(self.launch, disk, log, seed)?))
                 }
@@ -338,6 +341,9 @@ impl ProcessNodes<'_> {
                 }
                 return Ok(());
             }
+            Some(VirtualProcess::TracedProtocol(_)) => {
+                return self.end_traced_turn(now, node, sent);
+            }
             None => return Ok(()),
         };
         let failed = |kind| Err(Box::new(Problem::of(&slot.name, kind)));
@@ -413,6 +419,40 @@ impl ProcessNodes<'_> {
         }
     }
 
+    /// Ends the turn of a node that speaks the clock protocol under `glomer-clock`. The node's reply says
+    /// when it needs its next turn, whatever its other threads wait for.
+    fn end_traced_turn(
+        &mut self,
+        now: Duration,
+        node: usize,
+        sent: &mut dyn FnMut(usize, &[u8]),
+    ) -> Result<(), Box<Problem>> {
+        let slot = &mut self.slots[node];
+        let Some(VirtualProcess::TracedProtocol(process)) = &mut slot.process else {
+            return Ok(());
+        };
+        let (name, turn, mut done) = (&slot.name, slot.turn, None);
+        process.end_turn(name, TURN_LIMIT, self.control.interrupt, |line| match read(
+            line,
+            turn,
+            &self.for_clock,
+        ) {
+            TurnLine::Done(next, state, timers, notes) => done = Some((next, state, timers, notes)),
+            TurnLine::Message | TurnLine::NotDone => sent(node, line),
+        })?;
+        if let Some(why) = process.unrepeatable() {
+            self.stray.get_or_insert_with(|| format!("{name}: {why}"));
+        }
+        // A node that sleeps inside its turn would never end it, since time stands still.
+        let hangs = || Problem::of(name, ProblemKind::Hangs { after: TURN_LIMIT });
+        let (next, state, timers, notes) = done.ok_or_else(hangs)?;
+        self.timers.add(now, name, timers);
+        self.notes.add(notes);
+        self.new_state = state;
+        (slot.next, slot.is_in_turn) = (next, false);
+        Ok(())
+    }
+
     fn show(&mut self, now: Duration, engine: &Engine) {
         let Some(progress) = &mut self.control.progress else {
             return;
@@ -430,7 +470,9 @@ impl ProcessNodes<'_> {
         let nodes = self.slots.iter().filter_map(|slot| {
             let written = match slot.process.as_ref()? {
                 VirtualProcess::ClockProtocol(process) => process.unfinished(),
-                VirtualProcess::Traced(process) => process.unfinished(),
+                VirtualProcess::Traced(process) | VirtualProcess::TracedProtocol(process) => {
+                    process.unfinished()
+                }
             };
             Some((slot.name.clone(), NonReply::unfinished(written)?))
         });
