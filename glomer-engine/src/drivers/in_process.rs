@@ -64,6 +64,7 @@ pub fn run_with(
         violation: None,
         first_error: None,
         unsettled: None,
+        aims_faults: plan.schedule.is_none() && plan.faults.iter().any(|fault| fault.is_aimed()),
     };
     let mut engine = Engine::new(plan);
     engine.change_messages(changes);
@@ -112,6 +113,8 @@ struct InProcess<'a> {
     violation: Option<(Duration, Incident)>,
     first_error: Option<(Duration, Incident)>,
     unsettled: Option<Unsettled>,
+    /// Whether faults choose their targets by the states of nodes.
+    aims_faults: bool,
 }
 
 impl VirtualNodes for InProcess<'_> {
@@ -208,6 +211,9 @@ impl VirtualNodes for InProcess<'_> {
     fn warn(&mut self, _: &str) {}
 
     fn between_rounds(&mut self, now: Duration, engine: &mut Engine) {
+        if self.aims_faults {
+            engine.aim_faults(&self.host);
+        }
         if engine.continue_after_recovery(now)
             && let Err(violation) = self.host.check_eventually(now)
         {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use glomer_runtime::sim::{Handling, Health, Latency};
+use glomer_runtime::sim::{Handling, Health, Host, Latency};
 
 use super::{Action, Engine, NodeState, Phase};
 use crate::edn::Edn;
@@ -55,6 +55,11 @@ impl Engine {
             Some((at, nemesis.strike(&plan, at)))
         });
         strikes.collect()
+    }
+
+    /// Notes the targets of aimed faults, after the states of nodes may have changed.
+    pub(crate) fn aim_faults(&mut self, host: &Host) {
+        self.nemesis.aim(host);
     }
 
     /// Performs an operation of the nemesis.

@@ -3,6 +3,7 @@
 //! Each [`Fault`] of `--nemesis` has a file here and a line in `groups`. A fault of your own needs
 //! only the trait. A fault draws its targets and returns [`Effect`]s, which the engine applies.
 
+mod aimed;
 mod choices;
 mod duplicate;
 pub(crate) mod effect;
@@ -38,6 +39,7 @@ use std::sync::Arc;
 #[doc(inline)]
 pub use glomer_runtime::sim::{ChangedFate, MessageChange};
 
+pub use aimed::Aimed;
 pub use duplicate::Duplicate;
 pub use effect::{Effect, Needs};
 pub use failing_disk::FailingDisk;

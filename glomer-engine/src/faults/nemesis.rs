@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use glomer_runtime::Rng;
+use glomer_runtime::sim::Host;
 
 use super::pace::Pace;
 use super::plan::Plan;
@@ -37,6 +38,8 @@ struct FaultGroup {
     faults: Vec<(Arc<dyn Fault>, bool)>,
     pace: Pace,
     rng: Rng,
+    /// The nodes that the fault may strike now, if it is aimed.
+    targets: Vec<usize>,
 }
 
 /// The timers of all faults of a run.
@@ -80,6 +83,7 @@ impl Nemesis {
                 faults: faults.into_iter().map(|fault| (fault, false)).collect(),
                 pace: Pace::new(interval, Duration::ZERO, pace),
                 rng,
+                targets: Vec::new(),
             }
         };
         let built_in = groups();
@@ -102,6 +106,15 @@ impl Nemesis {
             strikes.expect("the schedule made the plan").into()
         });
         Nemesis { groups, scheduled }
+    }
+
+    /// Notes the targets of aimed faults, after the states of nodes may have changed.
+    pub(crate) fn aim(&mut self, host: &Host) {
+        for group in &mut self.groups {
+            if let [(fault, _)] = &group.faults[..] {
+                group.targets = fault.targets(host);
+            }
+        }
     }
 
     /// Returns when the next operation is due, measured from the first one. Returns `None` without
@@ -141,7 +154,10 @@ impl Nemesis {
         NemesisOp {
             begins: *is_active,
             strike: if *is_active {
-                fault.begin(plan, rng)
+                match rng.choose(&group.targets) {
+                    Some(node) => fault.begin_at(*node, plan, rng),
+                    None => fault.begin(plan, rng),
+                }
             } else {
                 fault.end(plan)
             },

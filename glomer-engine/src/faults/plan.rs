@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use glomer_runtime::Rng;
-use glomer_runtime::sim::{Delivery, Latency};
+use glomer_runtime::sim::{Delivery, Host, Latency};
 
 use super::effect::{Effect, Needs};
 use super::schedule::Schedule;
@@ -233,6 +233,22 @@ pub trait Fault: fmt::Debug + Send + Sync {
 
     /// Ends the fault, whether or not it has begun.
     fn end(&self, plan: &Plan) -> Strike;
+
+    /// Returns whether the fault chooses its targets by the states of nodes, as [`Aimed`](super::Aimed)
+    /// does. Then a run calls the next two methods instead of [`begin`](Fault::begin). Default: `false`.
+    fn is_aimed(&self) -> bool {
+        false
+    }
+
+    /// Returns the nodes that an aimed fault may strike now.
+    fn targets(&self, _: &Host) -> Vec<usize> {
+        Vec::new()
+    }
+
+    /// Begins an aimed fault at one of its [`targets`](Fault::targets).
+    fn begin_at(&self, _node: usize, plan: &Plan, rng: &Rng) -> Strike {
+        self.begin(plan, rng)
+    }
 }
 
 /// The begin or the end of a fault: its effects, and its values in the history.

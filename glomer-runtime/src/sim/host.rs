@@ -492,6 +492,17 @@ impl Host {
         seen
     }
 
+    /// Returns the running nodes whose states have the type `S` and meet a condition.
+    pub fn nodes_where<S: 'static>(&self, condition: impl Fn(&S) -> bool) -> Vec<usize> {
+        let mut nodes = Vec::new();
+        for node in 0..self.members.len() {
+            self.look_at(node, &mut |state| {
+                nodes.extend(state.downcast_ref().is_some_and(&condition).then_some(node));
+            });
+        }
+        nodes
+    }
+
     /// Passes the state of a node to `look`, unless the node is down or has not received `init`.
     pub(super) fn look_at(&self, node: usize, look: &mut dyn FnMut(&dyn Any)) {
         if let Some(running) = &self.members[node].node {

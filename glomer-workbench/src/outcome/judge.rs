@@ -54,6 +54,7 @@ pub(crate) fn judge(
     tested.weigh_errors();
     tested.explain_problem();
     tested.add_caveats();
+    tested.note_fault_targets();
     tested.results.update_map();
     tested
 }

@@ -21,6 +21,7 @@ mod evidence;
 pub mod explanation;
 pub(crate) mod failure_kind;
 pub mod failures;
+mod fault_targets;
 #[cfg(feature = "command")]
 pub(crate) mod findings;
 pub(crate) mod ignored_options;

@@ -1,5 +1,6 @@
 //! What nodes and tests can ask of a search.
 
+mod aimed;
 mod cases;
 mod choices;
 mod progress;

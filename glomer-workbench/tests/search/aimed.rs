@@ -1,0 +1,94 @@
+//! Faults that choose their targets by the states of nodes.
+
+use glomer_runtime::prelude::*;
+use glomer_runtime::sim::{ms, secs};
+use glomer_workbench::faults::Aimed;
+use glomer_workbench::faults::schedule::NamedEffect;
+use serde_json::Value;
+
+use super::echoes;
+
+/// n1 leads for the first two seconds, and n2 after them.
+#[derive(Default)]
+struct Member {
+    leads: bool,
+}
+
+#[every("10ms")]
+fn elect(member: &mut Member, cx: &Context) {
+    member.leads = cx.node_id() == if cx.now() < secs(2) { "n1" } else { "n2" };
+}
+
+#[handler("echo", reply = "echo")]
+fn echo(_: &Member, echo: Value) -> Value {
+    echo
+}
+
+fn leads(member: &Member) -> bool {
+    member.leads
+}
+
+/// Returns the node that an effect strikes.
+fn struck(effect: &NamedEffect) -> &str {
+    match effect {
+        NamedEffect::Kill(node) | NamedEffect::Pause(node) => node,
+        NamedEffect::Partition(grudge) => {
+            grudge
+                .iter()
+                .find(|(_, others)| others.len() == 2)
+                .unwrap()
+                .0
+        }
+        other => panic!("{other:?}"),
+    }
+}
+
+#[test]
+fn an_aimed_fault_strikes_the_node_that_has_the_role_at_that_time() {
+    for fault in [
+        Aimed::kill("leader", leads),
+        Aimed::pause("leader", leads),
+        Aimed::isolate("leader", leads),
+    ] {
+        let test = echoes().seeds(0..2).time_limit(secs(4));
+        let tests = (test.nemesis(fault).nemesis_interval(ms(200)))
+            .judge(|tested| {
+                let mut leaders = Vec::new();
+                for fault in &tested.run.schedule.faults {
+                    // The nodes need a tick to notice the change.
+                    if let [effect] = &fault.effects[..]
+                        && fault.begin.abs_diff(secs(2)) > ms(50)
+                    {
+                        assert_eq!(
+                            struck(effect),
+                            if fault.begin < secs(2) { "n1" } else { "n2" }
+                        );
+                        leaders.push(struck(effect));
+                    }
+                }
+                leaders.dedup();
+                assert_eq!(leaders, ["n1", "n2"]);
+            })
+            .run::<Member>();
+        assert!(
+            tests.evidence().contains("-leader)"),
+            "{}",
+            tests.evidence()
+        );
+        tests.assert_valid();
+    }
+}
+
+#[test]
+fn an_aimed_fault_without_a_target_gets_a_warning() {
+    let fault = Aimed::kill("learner", |_: &Member| false);
+    let warnings = echoes()
+        .nemesis(fault)
+        .run::<Member>()
+        .warnings()
+        .join("\n");
+    assert!(
+        warnings.contains("the fault `kill-learner` never began"),
+        "{warnings}"
+    );
+}
