@@ -196,6 +196,16 @@ impl Engine {
                 self.actions.push(Action::Resume(node));
                 return Some((node, "resumed"));
             }
+            Effect::Hold(grudge) => {
+                self.network.release_links(now);
+                for (node, others) in &grudge {
+                    for other in others {
+                        self.network
+                            .hold_link(self.address(*other), self.address(*node));
+                    }
+                }
+            }
+            Effect::LateCopy(p) => self.network.set_late_copy(now, p),
             Effect::Loss(p) => self.network.set_loss(p),
             Effect::Duplicate(p) => self.network.set_duplicate(p),
             Effect::Latency(latency) => self.network.set_latency(latency),

@@ -60,13 +60,20 @@ pub enum Effect {
     HoldNext(usize, usize, String),
     /// Delivers the messages that are held.
     Release,
+    /// The links to each node hold the messages of the nodes listed for it. Links that held messages before
+    /// deliver them, so an empty map ends the hold.
+    Hold(Grudge),
+    /// Keeps a copy of messages between nodes with this probability, and delivers the copies so far.
+    LateCopy(f64),
 }
 
 impl Effect {
     /// Returns which nodes the effect can strike.
     pub fn needs(&self) -> Needs {
         match self {
-            Effect::Rate(..) | Effect::Leap(..) => Needs::VirtualTime,
+            Effect::Rate(..) | Effect::Leap(..) | Effect::Hold(_) | Effect::LateCopy(_) => {
+                Needs::VirtualTime
+            }
             Effect::DiskHealth(..) | Effect::DiskLatency(..) => Needs::NodesInProcess,
             _ => Needs::Nothing,
         }
@@ -80,7 +87,8 @@ pub(crate) fn noted_value(effects: &[Effect], names: &[String]) -> Option<Edn> {
         [Effect::Partition(grudge)] => {
             Edn::vector([Edn::kw("isolated"), grudge::to_edn(grudge, names)])
         }
-        [Effect::Loss(p) | Effect::Duplicate(p)] => (*p).into(),
+        [Effect::Hold(grudge)] => Edn::vector([Edn::kw("held"), grudge::to_edn(grudge, names)]),
+        [Effect::Loss(p) | Effect::Duplicate(p) | Effect::LateCopy(p)] => (*p).into(),
         [Effect::Latency(latency)] => {
             let ms = latency.mean().as_millis() as u64;
             Edn::map([("latency-ms", ms.into())])

@@ -1,6 +1,6 @@
 //! The faults of a run: what breaks, when, and on which nodes.
 //!
-//! Each [`Fault`] of `--nemesis` has a file here and a line in `groups`. A fault of your own needs
+//! Each [`Fault`] of `--nemesis` has a file here and a line in `groups` or `later`. A fault of your own needs
 //! only the trait. A fault draws its targets and returns [`Effect`]s, which the engine applies.
 
 mod aimed;
@@ -9,7 +9,9 @@ mod duplicate;
 pub(crate) mod effect;
 mod failing_disk;
 pub mod grudge;
+mod hold;
 mod kill;
+mod late_copy;
 #[doc(hidden)]
 pub mod limits;
 mod loss;
@@ -43,7 +45,9 @@ pub use aimed::Aimed;
 pub use duplicate::Duplicate;
 pub use effect::{Effect, Needs};
 pub use failing_disk::FailingDisk;
+pub use hold::Hold;
 pub use kill::Kill;
+pub use late_copy::LateCopy;
 pub use loss::Loss;
 pub use lying_disk::LyingDisk;
 #[doc(hidden)]
@@ -59,9 +63,9 @@ pub use slow_disk::SlowDisk;
 pub use target::Target;
 pub use wipe::Wipe;
 
-/// Returns the faults that `--nemesis` offers, in groups that share a timer. The timer of a group
-/// follows from its index, so add new groups at the end. Faults that need nodes in this process are
-/// for `Test` alone.
+/// Returns the first faults that `--nemesis` offers, in groups that share a timer. The timers of all other
+/// faults follow from the number of groups, so add new faults to [`later`]. Faults that need nodes in this
+/// process are for `Test` alone.
 fn groups() -> [Faults; 8] {
     [
         Partition.into(),
@@ -73,6 +77,11 @@ fn groups() -> [Faults; 8] {
         Skew.into(),
         Wipe.into(),
     ]
+}
+
+/// Returns the other faults that `--nemesis` offers. Each has a timer of its own, like a fault of a user.
+fn later() -> Faults {
+    (Hold, LateCopy).into()
 }
 
 /// Returns the fault that `--nemesis` offers under this name. As for Maelstrom, blanks around the
@@ -105,6 +114,7 @@ impl Faults {
     pub fn built_in() -> Faults {
         groups()
             .iter()
+            .chain([&later()])
             .flat_map(|group| group.iter().cloned())
             .collect()
     }

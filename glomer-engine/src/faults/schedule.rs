@@ -37,7 +37,8 @@
 //! [`MessageChange`](super::MessageChange).
 //!
 //! Version 3 also has the [options](glomer_runtime::Context::choose) of nodes, unless they have their
-//! first values: `{"fault":"choice","value":"[\"pre_vote\" \"true\"]","begin":0.0,"effects":[]}`.
+//! first values: `{"fault":"choice","value":"[\"pre_vote\" \"true\"]","begin":0.0,"effects":[]}`. It
+//! also has the faults `hold` and `late-copy`, and their effects.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::io::{self, Write};
@@ -49,6 +50,7 @@ use serde::{Deserialize, Serialize};
 
 use super::OneMessage;
 use super::effect::Effect;
+use super::grudge::Grudge;
 use super::limits::{self, MOST_SLOW};
 use crate::edn::Edn;
 use crate::history::{Op, OpType, Process};
@@ -208,20 +210,27 @@ pub enum NamedEffect {
     DiskHealth(String, Health),
     /// Sets how long a node's disk takes to make writes durable.
     DiskLatency(String, Latency),
+    /// The links to each node hold the messages of the nodes listed for it.
+    Hold(BTreeMap<String, BTreeSet<String>>),
+    /// Keeps a copy of messages between nodes with this probability, and delivers the copies so far.
+    LateCopy(f64),
 }
 
 impl NamedEffect {
     /// Returns the effect with the names of nodes. Returns `None` for effects on single messages.
     pub(super) fn of(effect: &Effect, nodes: &[String]) -> Option<NamedEffect> {
         let name = |node: usize| nodes[node].clone();
+        let named = |grudge: &Grudge| {
+            let grudge = grudge.iter().map(|(node, others)| {
+                let others = others.iter().map(|other| name(*other));
+                (name(*node), others.collect())
+            });
+            grudge.collect()
+        };
         Some(match effect {
-            Effect::Partition(grudge) => {
-                let grudge = grudge.iter().map(|(node, others)| {
-                    let others = others.iter().map(|other| name(*other));
-                    (name(*node), others.collect())
-                });
-                NamedEffect::Partition(grudge.collect())
-            }
+            Effect::Partition(grudge) => NamedEffect::Partition(named(grudge)),
+            Effect::Hold(grudge) => NamedEffect::Hold(named(grudge)),
+            Effect::LateCopy(p) => NamedEffect::LateCopy(*p),
             Effect::Heal => NamedEffect::Heal,
             Effect::Kill(node) => NamedEffect::Kill(name(*node)),
             Effect::Start(node) => NamedEffect::Start(name(*node)),
@@ -251,15 +260,18 @@ impl NamedEffect {
             found.ok_or_else(|| format!("unknown node {name:?}; use a name in \"nodes\""))
         };
         let latency = |latency: &Latency| limits::time(latency.mean()).map(|_| *latency);
-        Ok(match self {
-            NamedEffect::Partition(grudge) => {
-                let mut numbers = BTreeMap::new();
-                for (node, others) in grudge {
-                    let others: Result<Vec<usize>, String> = others.iter().map(number).collect();
-                    numbers.insert(number(node)?, others?.into_iter().collect());
-                }
-                Effect::Partition(numbers)
+        let numbered = |grudge: &BTreeMap<String, BTreeSet<String>>| {
+            let mut numbers = Grudge::new();
+            for (node, others) in grudge {
+                let others: Result<Vec<usize>, String> = others.iter().map(number).collect();
+                numbers.insert(number(node)?, others?.into_iter().collect());
             }
+            Ok::<Grudge, String>(numbers)
+        };
+        Ok(match self {
+            NamedEffect::Partition(grudge) => Effect::Partition(numbered(grudge)?),
+            NamedEffect::Hold(grudge) => Effect::Hold(numbered(grudge)?),
+            NamedEffect::LateCopy(p) => Effect::LateCopy(probability(*p)?),
             NamedEffect::Heal => Effect::Heal,
             NamedEffect::Kill(node) => Effect::Kill(number(node)?),
             NamedEffect::Start(node) => Effect::Start(number(node)?),
@@ -295,12 +307,16 @@ impl NamedEffect {
         })
     }
 
+    fn holds_messages(&self) -> bool {
+        matches!(self, NamedEffect::Hold(_) | NamedEffect::LateCopy(_))
+    }
+
     /// Returns the effect with new names. `name` returns `None` for a node that is removed. Returns
     /// `None` if no node is left.
     fn renamed(&self, name: impl Fn(&str) -> Option<String>) -> Option<NamedEffect> {
         let mut effect = self.clone();
         match &mut effect {
-            NamedEffect::Partition(grudge) => {
+            NamedEffect::Partition(grudge) | NamedEffect::Hold(grudge) => {
                 let renamed = grudge.iter().filter_map(|(node, others)| {
                     let others: BTreeSet<String> =
                         others.iter().filter_map(|it| name(it)).collect();
@@ -323,6 +339,7 @@ impl NamedEffect {
             NamedEffect::Heal
             | NamedEffect::Loss(_)
             | NamedEffect::Duplicate(_)
+            | NamedEffect::LateCopy(_)
             | NamedEffect::Latency(_)
             | NamedEffect::Slow(_) => {}
         }
@@ -587,6 +604,7 @@ impl Schedule {
         // Older versions of Glomer can read the lower versions.
         let versions = self.faults.iter().map(|fault| match &*fault.fault {
             CHOICE => 3,
+            _ if fault.effects.iter().any(NamedEffect::holds_messages) => 3,
             MESSAGE => 2,
             _ => 1,
         });

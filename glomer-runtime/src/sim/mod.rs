@@ -269,6 +269,7 @@ mod disk;
 mod failure;
 mod faults;
 mod history;
+mod holds;
 mod host;
 mod invariant;
 mod journal;

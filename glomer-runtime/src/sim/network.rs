@@ -1,6 +1,7 @@
 //! The simulated network: messages in flight, their latencies, and faults.
 
 use super::changes::{Changes, MessageChange};
+use super::holds::{Holds, Waiting};
 use super::latency::{Latency, nanos};
 use super::passage::{Address, Dropped, Fate, MessageId, Passage};
 use crate::rng::Rng;
@@ -131,6 +132,7 @@ pub struct Network<T> {
     interceptions: Vec<Interception>,
     /// Messages that the network holds until their release.
     held: HashMap<MessageId, InFlight<T>>,
+    holds: Holds<InFlight<T>>,
     changes: Changes<T>,
 }
 
@@ -241,6 +243,7 @@ impl<T> Network<T> {
             free: Vec::new(),
             interceptions: Vec::new(),
             held: HashMap::new(),
+            holds: Holds::default(),
             changes: Changes::default(),
         }
     }
@@ -368,6 +371,49 @@ impl<T> Network<T> {
             }
             None => arranged.how = Handling::Usual,
         }
+    }
+
+    /// Holds all messages from `src` to `dest` from now on, until [`release_links`](Network::release_links).
+    pub fn hold_link(&mut self, src: Address, dest: Address) {
+        self.holds.hold((src, dest));
+    }
+
+    /// Ends all holds of links. Each held message then takes its latency.
+    pub fn release_links(&mut self, now: Duration) {
+        for link in self.holds.held_links() {
+            let held = self.holds.release(link);
+            self.send_waiting(now, held);
+        }
+    }
+
+    /// Sets the probability that a message between servers gets a late copy, from the next message on. The
+    /// copies so far then take their latencies. Default: 0.
+    ///
+    /// # Panics
+    /// If `p` is not in `0.0..=1.0`.
+    #[track_caller]
+    pub fn set_late_copy(&mut self, now: Duration, p: f64) {
+        self.holds.late_copy = probability("a late copy", p);
+        let copies = self.holds.take_copies();
+        self.send_waiting(now, copies);
+    }
+
+    fn send_waiting(&mut self, now: Duration, waiting: Waiting<InFlight<T>>) {
+        for (latency, flight) in waiting {
+            self.enqueue(nanos(now).saturating_add(latency), flight);
+        }
+    }
+
+    /// Draws whether the last message of a link gets a late copy, without a change to other draws.
+    fn gets_late_copy(&mut self, src: Address, dest: Address) -> bool {
+        let p = self.holds.late_copy;
+        p > 0.0
+            && self.is_between_servers(src, dest)
+            && Rng::seeded(!self.link(src, dest).seed).chance(p)
+    }
+
+    fn is_between_servers(&self, src: Address, dest: Address) -> bool {
+        src != dest && self.role(src) == Role::Server && self.role(dest) == Role::Server
     }
 
     /// Returns the next message that is due at `now` or earlier. Messages come in the order of
@@ -725,8 +771,17 @@ impl<T: Clone> Network<T> {
             dropped: lost.then_some(Dropped::Loss),
             taken: false,
         };
+        if !lost && self.gets_late_copy(src, dest) {
+            let copy = InFlight {
+                message: flight.message.clone(),
+                ..flight
+            };
+            self.holds.add_copy(latency, copy);
+        }
         if how == Handling::Hold && !lost {
             self.held.insert(id, flight);
+        } else if let Some(held) = self.holds.of_link((src, dest)) {
+            held.push((late.saturating_add(latency), flight));
         } else if let Some(latency) = again.filter(|_| !lost) {
             let again = sent_late.saturating_add(latency);
             let copy = InFlight {

@@ -78,7 +78,7 @@ pub fn fits(plan: &Plan, provided: Needs) -> io::Result<()> {
                  of their own"
             }
             Needs::VirtualTime | Needs::Nothing => {
-                "faults of clocks need virtual time, and these nodes run in real time"
+                "faults of clocks and held messages need virtual time, and these nodes run in real time"
             }
         };
         Err(io::Error::other(format!("{fault}; {why}")))

@@ -90,6 +90,8 @@ fn described(value: &Edn) -> String {
             _ => return value.name().map_or(value.to_string(), str::to_owned),
         },
     };
+    let is_held = value.as_seq().and_then(|it| it.first()?.name()) == Some("held");
+    let verb = if is_held { "waits for" } else { "drops" };
     let is_unchanged = |state: &Edn| match state.as_seq() {
         Some(others) => others.is_empty(),
         None => state.name().is_some_and(|name| UNCHANGED.contains(&name)),
@@ -100,7 +102,7 @@ fn described(value: &Edn) -> String {
         match state.as_seq() {
             Some(others) => {
                 let others: Vec<&str> = others.iter().filter_map(Edn::name).collect();
-                format!("{node} drops messages from {}", listed(&others))
+                format!("{node} {verb} messages from {}", listed(&others))
             }
             None => format!("{node} {}", state.name().unwrap_or_default()),
         }

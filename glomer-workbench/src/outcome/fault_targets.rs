@@ -1,6 +1,12 @@
 //! Whether faults found their targets: nodes with some state, or messages.
 
+use std::collections::HashSet;
+
 use super::tested::Tested;
+use crate::drivers::run::Run;
+use crate::engine::journal::{EventKind, involves_client};
+use crate::faults::period::{FaultPeriod, periods};
+use crate::faults::{Fault, Hold, LateCopy};
 
 impl Tested {
     /// Corrects the evidence for faults that may begin without a target.
@@ -17,6 +23,32 @@ impl Tested {
                 let began = planned.filter(|it| !it.effects.is_empty()).count();
                 (used.began, used.struck) = (Some(began as u64), began > 0);
             }
+            // The journal of a long run lacks its later messages.
+            if self.run.journal.total() > self.run.journal.events().len() as u64 {
+                continue;
+            }
+            if used.name == Hold.name() {
+                let periods = periods(&self.run.history, &self.plan.faults);
+                let mut holds = periods.iter().filter(|it| it.kind == Hold.name());
+                used.struck &= holds.any(|hold| holds_a_message(&self.run, hold));
+            } else if used.name == LateCopy.name() {
+                used.struck &= has_a_copy(&self.run);
+            }
         }
     }
+}
+
+fn holds_a_message(run: &Run, hold: &FaultPeriod<'_>) -> bool {
+    let mut events = run.journal.events().iter();
+    events.any(|it| {
+        it.kind == EventKind::Send && hold.covers(it.time) && hold.cuts(&it.src, &it.dest)
+    })
+}
+
+fn has_a_copy(run: &Run) -> bool {
+    let mut arrived = HashSet::new();
+    let mut events = run.journal.events().iter();
+    events.any(|it| {
+        it.kind == EventKind::Recv && !involves_client(&it.src, &it.dest) && !arrived.insert(it.id)
+    })
 }

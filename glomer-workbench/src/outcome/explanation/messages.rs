@@ -466,8 +466,10 @@ impl<'a> Messages<'a> {
                 .enumerate()
                 .find(|(_, fault)| fault.covers(when) && of(fault))
         };
+        // A hold names links, too, but drops nothing.
+        let is_cut = |fault: &FaultPeriod<'_>| fault.kind != "hold" && fault.cuts(src, node);
         match why {
-            Dropped::Partition => match active_fault(&|fault| fault.cuts(src, node), *time) {
+            Dropped::Partition => match active_fault(&is_cut, *time) {
                 Some((place, fault)) => (place, format!("{} dropped {{}}", fault.words())),
                 None => (usize::MAX - 3, "a partition dropped {}".to_owned()),
             },

@@ -1,0 +1,43 @@
+use glomer_runtime::Rng;
+
+use super::grudge::Grudge;
+use super::plan::Plan;
+use super::{Effect, Fault, Needs, OneWayPartition, Partition, Strike};
+
+/// Holds the messages between some nodes, and delivers them when the fault ends.
+///
+/// The links are those that a [`Partition`] or a [`OneWayPartition`] would cut. So old messages arrive
+/// after the cluster has moved on.
+#[derive(Clone, Copy, Debug)]
+pub struct Hold;
+
+impl Fault for Hold {
+    fn name(&self) -> &str {
+        "hold"
+    }
+
+    fn about(&self) -> &str {
+        "links hold their messages, and deliver them later"
+    }
+
+    fn needs(&self) -> Needs {
+        Needs::VirtualTime
+    }
+
+    fn begin(&self, plan: &Plan, rng: &Rng) -> Strike {
+        let mut strike = match rng.chance(0.5) {
+            true => Partition.begin(plan, rng),
+            false => OneWayPartition.begin(plan, rng),
+        };
+        for effect in &mut strike.effects {
+            if let Effect::Partition(grudge) = effect {
+                *effect = Effect::Hold(std::mem::take(grudge));
+            }
+        }
+        strike
+    }
+
+    fn end(&self, _: &Plan) -> Strike {
+        Strike::network_healed([Effect::Hold(Grudge::new())])
+    }
+}

@@ -1,0 +1,146 @@
+//! Links that hold messages or copy them.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use glomer_runtime::prelude::*;
+use glomer_runtime::sim::{Latency, Turn, ms, secs};
+use glomer_workbench::Test;
+use glomer_workbench::faults::schedule::Schedule;
+use glomer_workbench::faults::{Hold, LateCopy};
+use serde_json::Value;
+
+use super::echoes;
+
+/// Sends numbered messages to its peers for five seconds.
+#[derive(Default)]
+struct Counting {
+    sent: u64,
+    /// The numbers from each peer, in the order of their arrival.
+    received: BTreeMap<String, Vec<u64>>,
+    /// The longest time that a message took.
+    slowest: Duration,
+}
+
+#[every("100ms")]
+fn send_next(node: &mut Counting, cx: &Context) {
+    if cx.now() < secs(5) {
+        node.sent += 1;
+        for peer in cx.peers() {
+            cx.send(
+                peer,
+                Count {
+                    number: node.sent,
+                    at: cx.now(),
+                },
+            );
+        }
+    }
+}
+
+#[handler("count")]
+fn count(node: &mut Counting, cx: &Context, number: u64, at: Duration) {
+    node.slowest = node.slowest.max(cx.now() - at);
+    node.received
+        .entry(cx.sender().to_owned())
+        .or_default()
+        .push(number);
+}
+
+#[handler("echo", reply = "echo")]
+fn echo(_: &Counting, echo: Value) -> Value {
+    echo
+}
+
+fn counting() -> Test {
+    let test = echoes()
+        .seeds(0..3)
+        .time_limit(secs(5))
+        .recovery_time(secs(2));
+    test.latency(Latency::constant(ms(10)))
+        .nemesis_interval(secs(2))
+}
+
+fn is_late(_: &mut (), turn: &Turn<'_, Counting>) {
+    turn.sometimes("a message took a second", turn.state.slowest > secs(1));
+}
+
+/// Checks that each node has received each number of its peers, as often as `times` allows.
+fn assert_received(states: &BTreeMap<&str, &Counting>, times: &[usize]) {
+    for node in states.values() {
+        assert_eq!(node.received.len(), 2);
+        for (peer, numbers) in &node.received {
+            for sent in 1..=states[peer.as_str()].sent {
+                let arrivals = numbers.iter().filter(|number| **number == sent).count();
+                assert!(
+                    times.contains(&arrivals),
+                    "{sent} of {peer} arrived {arrivals} times"
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn held_messages_arrive_late_and_once() {
+    let test = counting().nemesis(Hold).always(is_late);
+    let tests = test
+        .eventually(|states| assert_received(states, &[1]))
+        .run::<Counting>();
+    assert_eq!(tests.warnings(), [""; 0]);
+    tests.assert_valid();
+}
+
+#[test]
+fn a_late_copy_follows_its_message() {
+    let test = counting().nemesis(LateCopy).always(is_late);
+    let tests = test
+        .eventually(|states| assert_received(states, &[1, 2]))
+        .run::<Counting>();
+    assert_eq!(tests.warnings(), [""; 0]);
+    tests.assert_valid();
+}
+
+#[test]
+fn a_schedule_replays_holds_and_late_copies() {
+    let prompt = counting().always(|_: &mut (), turn: &Turn<'_, Counting>| {
+        assert!(turn.state.slowest < secs(1), "a message was late");
+    });
+    for test in [
+        prompt.clone().nemesis(Hold),
+        prompt.clone().nemesis(LateCopy),
+    ] {
+        let tests = test.run::<Counting>();
+        let json = tests.smallest().unwrap().schedule.to_json().unwrap();
+        assert!(json.contains(r#""version": 3"#), "{json}");
+        let smallest = Schedule::from_json(&json).unwrap();
+        assert_eq!(smallest.size(), "0 operations, 1 fault");
+        let replay = prompt.clone().seeds([smallest.seed]).schedule(smallest);
+        assert!(
+            replay
+                .shrink(secs(0))
+                .run::<Counting>()
+                .refused()
+                .unwrap()
+                .run
+                .violation
+                .is_some()
+        );
+    }
+}
+
+#[test]
+fn a_hold_without_messages_gets_a_warning() {
+    let warnings = counting()
+        .nodes(1)
+        .nemesis((Hold, LateCopy))
+        .run::<Counting>()
+        .warnings()
+        .join("\n");
+    for fault in ["hold", "late-copy"] {
+        assert!(
+            warnings.contains(&format!("`{fault}` had no effect")),
+            "{warnings}"
+        );
+    }
+}
