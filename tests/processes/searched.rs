@@ -97,3 +97,18 @@ fn a_traced_node_repeats_with_random_numbers_of_the_system() {
     assert!(!text.contains("may not repeat"), "{text}");
     assert!(text.contains(r#""a client asked" in 2 runs"#), "{text}");
 }
+
+#[test]
+fn a_restarted_process_gets_a_new_connection() {
+    let place = Place::new();
+    let options = "--seed 0 --nemesis kill --nemesis-interval 0.3 --log-net-recv --links";
+    for (links, learns) in [("tcp", true), ("ordered", false)] {
+        let (_, text) = test(&place, &format!("{options} {links}"));
+        assert_eq!(text.contains(r#"{"type":"reconnected"}"#), learns, "{text}");
+        assert!(
+            place
+                .kept("run.json")
+                .contains(&format!(r#""links": "{links}""#))
+        );
+    }
+}

@@ -6,6 +6,7 @@
 
 #[doc(hidden)]
 pub mod clients;
+mod connections;
 mod faults;
 #[doc(hidden)]
 pub mod journal;
@@ -48,7 +49,7 @@ use crate::faults::grudge::Grudge;
 use crate::faults::pace::Pace;
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
-use crate::faults::{Duplicate, Fault, Loss, MessageChange, Nemesis, NemesisOp};
+use crate::faults::{Duplicate, Fault, LinkKind, Loss, MessageChange, Nemesis, NemesisOp};
 use crate::history::typed::Moment;
 use crate::history::{History, Op};
 use crate::workloads::run::{FinalChoice, Invocation, WorkloadRun};
@@ -202,6 +203,9 @@ impl Engine {
         let seeds = Rng::seeded(plan.seed);
         let mut network = Network::new(plan.latency, seeds.fork());
         network.set_delivery(plan.delivery);
+        if plan.links != LinkKind::Unordered {
+            network.use_connections();
+        }
         for node in &plan.setting.nodes {
             network.add(node, Role::Server);
         }
@@ -514,6 +518,7 @@ impl Engine {
                 self.expired(now, address, owner);
             }
             let progressed = self.advance(now);
+            self.reconnect(now);
             let arrives = self.network.next_due().is_some_and(|due| due <= now);
             if !progressed && !arrives {
                 break;

@@ -14,6 +14,7 @@ mod kill;
 mod late_copy;
 #[doc(hidden)]
 pub mod limits;
+mod link_kind;
 mod loss;
 mod lying_disk;
 mod message;
@@ -48,6 +49,7 @@ pub use failing_disk::FailingDisk;
 pub use hold::Hold;
 pub use kill::Kill;
 pub use late_copy::LateCopy;
+pub use link_kind::LinkKind;
 pub use loss::Loss;
 pub use lying_disk::LyingDisk;
 #[doc(hidden)]

@@ -10,6 +10,7 @@ use glomer_runtime::Rng;
 use glomer_runtime::sim::{Delivery, Host, Latency};
 
 use super::effect::{Effect, Needs};
+use super::link_kind::LinkKind;
 use super::schedule::Schedule;
 use super::target::Target;
 use crate::edn::Edn;
@@ -32,6 +33,8 @@ pub struct Plan {
     pub latency: Latency,
     /// How messages wait for their latency to pass.
     pub delivery: Delivery,
+    /// What the links between nodes guarantee.
+    pub links: LinkKind,
     /// Latency of writes on the disks of nodes in this process.
     pub disk_latency: Latency,
     /// Faults to inject.
@@ -129,6 +132,7 @@ impl Plan {
             time_limit: Duration::from_secs(60),
             latency: Latency::default(),
             delivery: Delivery::InTurn,
+            links: LinkKind::Unordered,
             disk_latency: Latency::exponential(Duration::from_millis(1)),
             faults: Faults::none(),
             nemesis_interval: Duration::from_secs(10),

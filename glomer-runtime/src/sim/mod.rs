@@ -264,6 +264,7 @@ mod check;
 mod client;
 mod clock;
 mod cluster;
+mod connections;
 mod diagram;
 mod disk;
 mod failure;

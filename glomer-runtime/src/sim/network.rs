@@ -1,6 +1,7 @@
 //! The simulated network: messages in flight, their latencies, and faults.
 
 use super::changes::{Changes, MessageChange};
+use super::connections::Connections;
 use super::holds::{Holds, Waiting};
 use super::latency::{Latency, nanos};
 use super::passage::{Address, Dropped, Fate, MessageId, Passage};
@@ -133,6 +134,8 @@ pub struct Network<T> {
     /// Messages that the network holds until their release.
     held: HashMap<MessageId, InFlight<T>>,
     holds: Holds<InFlight<T>>,
+    /// `None` unless servers have connections.
+    connections: Option<Connections>,
     changes: Changes<T>,
 }
 
@@ -244,6 +247,7 @@ impl<T> Network<T> {
             interceptions: Vec::new(),
             held: HashMap::new(),
             holds: Holds::default(),
+            connections: None,
             changes: Changes::default(),
         }
     }
@@ -367,10 +371,59 @@ impl<T> Network<T> {
             Some(id) => {
                 if let Some(flight) = self.held.remove(&id) {
                     self.enqueue(nanos(now), flight);
+                } else if arranged.how == Handling::Hold && self.connections.is_some() {
+                    let held = self.holds.release(arranged.link);
+                    self.send_waiting(now, held);
                 }
             }
             None => arranged.how = Handling::Usual,
         }
+    }
+
+    /// Gives each pair of servers a connection, as with TCP. Its messages arrive in order and once, however
+    /// their latencies vary.
+    ///
+    /// The connection breaks when it drops a message, or when one of its ends goes down. Then it loses all
+    /// messages in both directions, also those in flight, until [`reconnect`](Network::reconnect).
+    pub fn use_connections(&mut self) {
+        self.connections.get_or_insert_default();
+    }
+
+    /// Opens a new connection for each pair of servers whose connection broke, if both are ready and reach
+    /// each other. Returns these pairs.
+    pub fn reconnect(&mut self, is_ready: impl Fn(Address) -> bool) -> Vec<(Address, Address)> {
+        let reaches = |src: Address, dest: Address| {
+            is_ready(dest) && !self.endpoints[dest.index()].down && !self.is_blocked(src, dest)
+        };
+        let broken = self.connections.iter().flat_map(Connections::broken);
+        let pairs: Vec<_> = broken
+            .filter(|(a, b)| reaches(*a, *b) && reaches(*b, *a))
+            .collect();
+        if let Some(connections) = &mut self.connections {
+            for (a, b) in &pairs {
+                connections.open(*a, *b, self.next_id);
+            }
+        }
+        pairs
+    }
+
+    /// Returns the connections of the network, if this link belongs to one.
+    fn connection(&mut self, src: Address, dest: Address) -> Option<&mut Connections> {
+        let has_one = self.connections.is_some() && self.is_between_servers(src, dest);
+        self.connections.as_mut().filter(|_| has_one)
+    }
+
+    /// Drops an arriving message whose connection has broken, or breaks the connection that drops one.
+    fn pass_connection(&mut self, mut passage: Passage<T>) -> Passage<T> {
+        let Passage { src, dest, id, .. } = passage;
+        if let Some(connections) = self.connection(src, dest) {
+            match (connections.carries(src, dest, id), passage.fate) {
+                (true, Fate::Dropped(_)) => connections.close(src, dest),
+                (false, Fate::Delivered) => passage.fate = Fate::Dropped(Dropped::Loss),
+                _ => {}
+            }
+        }
+        passage
     }
 
     /// Holds all messages from `src` to `dest` from now on, until [`release_links`](Network::release_links).
@@ -420,9 +473,8 @@ impl<T> Network<T> {
     /// their due times, and then in the order of sending. Call this until it returns `None`.
     pub fn poll(&mut self, now: Duration) -> Option<Passage<T>> {
         while let Some(passage) = self.next_passage(now) {
-            let changed = self.changes.apply(now, passage);
-            if changed.is_some() {
-                return changed;
+            if let Some(changed) = self.changes.apply(now, passage) {
+                return Some(self.pass_connection(changed));
             }
         }
         self.changes.poll(now)
@@ -533,6 +585,13 @@ impl<T> Network<T> {
     /// Takes an address down, like a process that dies. Messages that arrive are dropped.
     pub fn take_down(&mut self, address: Address) {
         self.endpoints[address.index()].down = true;
+        if self.connections.is_some() && self.role(address) == Role::Server {
+            for other in self.addresses() {
+                if let Some(connections) = self.connection(address, other) {
+                    connections.close(address, other);
+                }
+            }
+        }
     }
 
     /// Brings an address up again. Messages that are still in flight will arrive.
@@ -656,7 +715,12 @@ impl<T> Network<T> {
     }
 
     fn enqueue(&mut self, due: u64, flight: InFlight<T>) {
-        let InFlight { dest, sent, .. } = flight;
+        let InFlight {
+            src, dest, sent, ..
+        } = flight;
+        let due = self
+            .connection(src, dest)
+            .map_or(due, |it| it.in_order(src, dest, due));
         let is_lost = flight.dropped.is_some();
         let slot = match self.free.pop() {
             Some(slot) => {
@@ -771,18 +835,23 @@ impl<T: Clone> Network<T> {
             dropped: lost.then_some(Dropped::Loss),
             taken: false,
         };
-        if !lost && self.gets_late_copy(src, dest) {
+        // A connection makes no copies, and later messages wait behind a held one.
+        let is_connected = self.connection(src, dest).is_some();
+        if how == Handling::Hold && is_connected {
+            self.holds.hold((src, dest));
+        }
+        if !lost && !is_connected && self.gets_late_copy(src, dest) {
             let copy = InFlight {
                 message: flight.message.clone(),
                 ..flight
             };
             self.holds.add_copy(latency, copy);
         }
-        if how == Handling::Hold && !lost {
+        if how == Handling::Hold && !lost && !is_connected {
             self.held.insert(id, flight);
         } else if let Some(held) = self.holds.of_link((src, dest)) {
             held.push((late.saturating_add(latency), flight));
-        } else if let Some(latency) = again.filter(|_| !lost) {
+        } else if let Some(latency) = again.filter(|_| !lost && !is_connected) {
             let again = sent_late.saturating_add(latency);
             let copy = InFlight {
                 message: flight.message.clone(),

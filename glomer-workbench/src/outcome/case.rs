@@ -10,7 +10,7 @@ use super::tested::Tested;
 use crate::checker::Availability;
 use crate::drivers::Timing;
 use crate::faults::plan::Plan;
-use crate::faults::{self, Duplicate, Fault, Loss, Slow};
+use crate::faults::{self, Duplicate, Fault, LinkKind, Loss, Slow};
 
 /// All settings of a run.
 #[derive(Clone, Copy)]
@@ -65,6 +65,9 @@ impl Case<'_> {
                 false => "on time",
             };
             add("delivery", delivery.to_owned());
+        }
+        if plan.links != LinkKind::Unordered {
+            add("links", plan.links.to_string());
         }
         if let Some(most) = self.turn_latency {
             add("clock", "virtual".to_owned());
@@ -171,6 +174,10 @@ impl Case<'_> {
                 "in-turn".to_owned(),
                 Some("Delivery::InTurn".to_owned()),
             );
+        }
+        if plan.links != LinkKind::Unordered {
+            let name = plan.links.to_string();
+            add("links", name.clone(), Some(parsed(&name)));
         }
         if let Some(most) = self.turn_latency {
             add("clock", "virtual".to_owned(), None);

@@ -4,6 +4,7 @@ mod choices;
 #[cfg(feature = "command")]
 mod cluster_page;
 mod exhaustive;
+mod links;
 #[cfg(feature = "command")]
 mod page;
 mod progress;

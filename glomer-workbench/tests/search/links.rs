@@ -1,4 +1,4 @@
-//! Links that hold messages or copy them.
+//! Links that hold messages, copy them, or keep their order.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -7,7 +7,9 @@ use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Latency, Turn, ms, secs};
 use glomer_workbench::Test;
 use glomer_workbench::faults::schedule::Schedule;
-use glomer_workbench::faults::{Hold, LateCopy};
+use glomer_workbench::faults::{
+    Duplicate, Hold, Kill, LateCopy, LinkKind, Loss, OneMessage, OneWayPartition, Partition,
+};
 use serde_json::Value;
 
 use super::echoes;
@@ -20,6 +22,8 @@ struct Counting {
     received: BTreeMap<String, Vec<u64>>,
     /// The longest time that a message took.
     slowest: Duration,
+    /// For each peer: how many of its numbers had arrived before each new connection.
+    connections: BTreeMap<String, Vec<usize>>,
 }
 
 #[every("100ms")]
@@ -45,6 +49,15 @@ fn count(node: &mut Counting, cx: &Context, number: u64, at: Duration) {
         .entry(cx.sender().to_owned())
         .or_default()
         .push(number);
+}
+
+#[handler("reconnected")]
+fn reconnected(node: &mut Counting, cx: &Context) {
+    let received = node.received.get(cx.sender()).map_or(0, Vec::len);
+    node.connections
+        .entry(cx.sender().to_owned())
+        .or_default()
+        .push(received);
 }
 
 #[handler("echo", reply = "echo")]
@@ -143,4 +156,74 @@ fn a_hold_without_messages_gets_a_warning() {
             "{warnings}"
         );
     }
+}
+
+fn stormy() -> Test {
+    let test = counting().latency(Latency::exponential(ms(150)));
+    test.nemesis_interval(ms(700)).shrink(secs(0))
+}
+
+#[test]
+fn ordered_links_neither_reorder_nor_copy() {
+    let faults = (Duplicate, LateCopy, Hold, Loss, OneMessage::held("count"));
+    let test = stormy()
+        .nemesis(faults)
+        .always(|_: &mut (), turn: &Turn<'_, Counting>| {
+            assert!(turn.state.connections.is_empty());
+            for numbers in turn.state.received.values() {
+                assert!(numbers.is_sorted_by(|a, b| a < b), "out of order");
+                turn.sometimes(
+                    "messages follow a gap",
+                    numbers.windows(2).any(|it| it[1] > it[0] + 1),
+                );
+            }
+        });
+    let unordered = test.clone().run::<Counting>();
+    assert!(
+        unordered
+            .refused()
+            .unwrap()
+            .to_string()
+            .contains("out of order")
+    );
+    test.links(LinkKind::Ordered)
+        .run::<Counting>()
+        .assert_valid();
+}
+
+#[test]
+fn a_node_learns_of_a_new_connection_before_each_gap() {
+    let faults = (Partition, OneWayPartition, Kill, Loss, Hold);
+    let test = stormy().seeds(0..6).nemesis(faults).links(LinkKind::Tcp);
+    test.always(|_: &mut (), turn: &Turn<'_, Counting>| {
+        for (peer, numbers) in &turn.state.received {
+            let last = numbers.len() - 1;
+            let before = last.checked_sub(1).map_or(0, |place| numbers[place]);
+            let connections = turn.state.connections.get(peer);
+            let is_new = connections.is_some_and(|it| it.contains(&last));
+            assert!(
+                is_new || numbers[last] == before + 1,
+                "a gap in {numbers:?} of {peer}"
+            );
+            turn.sometimes("a connection lost its tail", numbers[last] > before + 1);
+        }
+    })
+    .run::<Counting>()
+    .assert_valid();
+}
+
+#[test]
+fn nodes_connect_again_without_a_message_of_their_own() {
+    // Each first message breaks its connection, and the nodes stop sending before the loss ends.
+    let test = counting()
+        .time_limit(secs(6))
+        .p_loss(1.0)
+        .links(LinkKind::Tcp);
+    test.eventually(|states: &BTreeMap<&str, &Counting>| {
+        for node in states.values() {
+            assert_eq!((node.received.len(), node.connections.len()), (0, 2));
+        }
+    })
+    .run::<Counting>()
+    .assert_valid();
 }

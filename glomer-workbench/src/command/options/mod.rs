@@ -18,7 +18,7 @@ use self::values::{
 use super::program::ProgramOptions;
 use crate::checker::{Availability, ConsistencyModel};
 use crate::faults::limits::{MOST_JOBS, MOST_KEYS, MOST_NODES, MOST_TXN_LENGTH};
-use crate::faults::{self, Fault, Faults, MessageChange};
+use crate::faults::{self, Fault, Faults, LinkKind, MessageChange};
 use crate::outcome::results::Ending;
 use crate::outcome::rules::Rules;
 use crate::workloads::{Topology, Workloads};
@@ -106,6 +106,14 @@ pub struct TestOptions {
     #[arg(long, value_name = "HOW", default_value = "in-turn")]
     #[arg(help_heading = "Network", hide_short_help = true)]
     pub delivery: DeliveryOrder,
+
+    /// What links between nodes guarantee, in virtual time: unordered, ordered or tcp
+    ///
+    /// An ordered link delivers messages in order and once, and a fault loses all messages until the nodes
+    /// connect again. With tcp, both nodes then get the message {"type":"reconnected"}.
+    #[arg(long, value_name = "KIND", default_value = "unordered")]
+    #[arg(help_heading = "Network", hide_short_help = true)]
+    pub links: LinkKind,
 
     /// Faults to inject.
     #[arg(long, value_name = "FAULTS", value_delimiter = ',', value_parser = faults::named)]

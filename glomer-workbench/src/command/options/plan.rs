@@ -10,10 +10,10 @@ use glomer_runtime::sim::{self, Latency};
 
 use super::{ClockKind, Concurrency, DeliveryOrder, LatencyDist, NemesisTargets, TestOptions};
 use crate::drivers;
-use crate::faults::Needs;
 use crate::faults::limits::{LONGEST, MOST_CLIENTS, MOST_FILE_BYTES, MOST_NODES};
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
+use crate::faults::{LinkKind, Needs};
 use crate::report::store::SCHEDULE;
 use crate::workloads::{AnyWorkload, Setting, Workloads};
 
@@ -102,6 +102,7 @@ impl TestOptions {
             (TURN_LATENCY, self.turn_latency.is_some()),
             ("--jobs", self.jobs.is_some()),
             ("--traced", self.traced),
+            ("--links", self.links != LinkKind::Unordered),
             ("--choose", !self.choose.is_empty()),
             ("--always", self.always.is_some()),
             ("--what-if", !self.what_if.is_empty()),
@@ -247,6 +248,7 @@ impl TestOptions {
                 DeliveryOrder::InTurn => sim::Delivery::InTurn,
                 DeliveryOrder::OnTime => sim::Delivery::OnTime,
             },
+            links: self.links,
             faults: self.nemesis.iter().cloned().collect(),
             nemesis_interval: seconds(self.nemesis_interval),
             keeps_majority: self.nemesis_targets == NemesisTargets::Minority,
