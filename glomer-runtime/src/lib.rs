@@ -103,7 +103,7 @@ pub use crate::context::{Backoff, Context, Rpc, Shared, Sleep, Timer, Until, quo
 pub use crate::disk::store;
 pub use crate::disk::{Cut, Disk};
 pub use crate::macros::{Part, StartError};
-pub use crate::message::{Body, Error, Init, Message, OrError};
+pub use crate::message::{Body, Error, Foreign, Init, Message, OrError};
 pub use crate::mock::{Mock, Sent};
 pub use crate::node::Node;
 pub use crate::rng::Rng;

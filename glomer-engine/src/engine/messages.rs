@@ -8,6 +8,7 @@ use glomer_runtime::sim::{Address, Fate, Passage, Role};
 use serde_json::json;
 
 use super::clients::{Mismatch, Owner};
+use super::foreign::foreign_kind;
 use super::journal::{EventKind, MissingReply};
 use super::problem::{NonReply, ProblemKind};
 use super::wire;
@@ -125,7 +126,8 @@ impl Engine {
         } else {
             let read = Edn::from_json(&body).ok();
             let kind = read.as_ref().and_then(|body| body.get("type")?.name());
-            let kind = kind.unwrap_or_default();
+            let foreign = foreign_kind(&body).filter(|it| self.network.is_arranged(src, dest, it));
+            let kind = foreign.as_deref().or(kind).unwrap_or_default();
             self.network.send_as(now, src, dest, kind, body.clone())
         };
         self.in_flight += body.len();

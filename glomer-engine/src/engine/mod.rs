@@ -8,6 +8,7 @@
 pub mod clients;
 mod connections;
 mod faults;
+mod foreign;
 #[doc(hidden)]
 pub mod journal;
 mod lines;
@@ -26,6 +27,7 @@ pub use faults::LinkState;
 #[allow(deprecated, reason = "programs may use the former name")]
 #[doc(hidden)]
 pub use faults::Links;
+pub use foreign::{foreign_kind, readable};
 pub use output::{Action, Hits, Status};
 pub use unread::Warn;
 

@@ -12,7 +12,7 @@ const DELAY: &str = "delay-next";
 const HOLD: &str = "hold-next";
 
 /// Loses, delays or holds one message of a given type between two nodes. A held message arrives
-/// when the fault ends.
+/// when the fault ends. The kind of a [`Foreign`](glomer_runtime::Foreign) message counts as a type, too.
 ///
 /// Each time, the fault draws the two nodes, unless [`between`](OneMessage::between) names them.
 ///

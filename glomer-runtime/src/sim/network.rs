@@ -363,6 +363,12 @@ impl<T> Network<T> {
         Held(self.interceptions.len() - 1)
     }
 
+    /// Returns whether an [arranged](Network::arrange) handling waits for a message of this type on a link.
+    pub fn is_arranged(&self, src: Address, dest: Address, kind: &str) -> bool {
+        let mut arranged = self.interceptions.iter();
+        arranged.any(|it| it.message.is_none() && it.link == (src, dest) && *it.kind == *kind)
+    }
+
     /// Delivers a [held](Handling::Hold) message at `now`. If the message has not been sent yet,
     /// its handling will be as usual.
     pub fn release(&mut self, now: Duration, held: Held) {

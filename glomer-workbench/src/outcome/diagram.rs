@@ -312,7 +312,7 @@ fn draw(width: usize, run: &Run, events: &[Cow<'_, NetEvent>]) -> String {
             EventKind::Drop(_) => Mark::Sign(dest, '×'),
         };
         let what = match event.kind {
-            EventKind::Send => &shortened(&event.body),
+            EventKind::Send => &shortened(&crate::engine::readable(&event.body)),
             EventKind::Recv => "delivered",
             EventKind::Drop(Dropped::Loss) => "lost",
             EventKind::Drop(Dropped::Partition) => "dropped by a partition",

@@ -94,8 +94,9 @@ fn with_circumstances(mut reason: Reason, run: &Run, incident: &Incident) -> Rea
             EventKind::Drop(Dropped::Down) => ", while the node was down",
             EventKind::Send | EventKind::Recv => "",
         };
-        let mut body: String = event.body.chars().take(BODY).collect();
-        if body.len() < event.body.len() {
+        let whole = crate::engine::readable(&event.body);
+        let mut body: String = whole.chars().take(BODY).collect();
+        if body.len() < whole.len() {
             body.push('…');
         }
         let (time, src) = (seconds(event.time), &event.src);

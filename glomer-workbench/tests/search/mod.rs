@@ -3,6 +3,7 @@
 mod aimed;
 mod cases;
 mod choices;
+mod foreign;
 mod links;
 mod progress;
 mod repeats;

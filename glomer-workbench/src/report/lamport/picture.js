@@ -63,6 +63,8 @@ function saying(arrow) {
   const all = fields(arrow.body);
   const value = (wanted) => all.find(({ name }) => name === wanted)?.value;
   const kind = value("type")?.slice(1, -1) || "…";
+  const foreign = (key) => new RegExp(String.raw`"foreign_${key}":\s*"((?:[^"\\]|\\.)*)"`).exec(arrow.body)?.[1];
+  if (foreign("kind")) return [foreign("kind"), `${foreign("kind")} ${foreign("description") ?? ""}`.trim()];
   if (kind === "error" && value("text")) return [kind, `error ${value("text").slice(1, -1)}`];
   const others = all.filter(({ name }) => !["type", "msg_id", "in_reply_to"].includes(name));
   return [kind, [kind, ...others.map(({ name, value }) => `${name}=${value}`)].join(" ")];
