@@ -99,6 +99,7 @@ pub(crate) mod client;
 mod counter;
 mod echo;
 pub(crate) mod erased;
+mod extended;
 mod g_set;
 mod kafka;
 mod known;
@@ -136,6 +137,7 @@ pub use counter::{GCounter, PnCounter};
 pub use echo::Echo;
 #[doc(hidden)]
 pub use erased::AnyWorkload;
+pub use extended::{Either, Extended};
 pub use g_set::GSet;
 pub use kafka::Kafka;
 #[doc(hidden)]

@@ -3,6 +3,7 @@
 mod aimed;
 mod cases;
 mod choices;
+mod extended;
 mod foreign;
 mod links;
 mod progress;

@@ -1,0 +1,353 @@
+//! A workload with further operations from another one.
+
+use std::time::Duration;
+
+use glomer_runtime::{Error, Rng};
+
+use super::{
+    Client, Errors, FinalContext, FinalStep, Notation, NotedOp, NotedOutput, OpContext, Setting,
+    Threads, Workload,
+};
+use crate::checker::Availability;
+use crate::edn::Edn;
+use crate::history::typed::{Cast, Operation, Outcome, TypedHistory};
+use crate::history::{History, Op as Entry};
+use crate::verdict::Verdict;
+
+/// The key that marks the added operations in histories and schedules.
+const ADDED: &str = "added";
+
+/// A workload whose clients also perform the operations of a second one, such as "compact" or "transfer the
+/// lead". These are in the history and the schedule, so shrinking can remove them.
+///
+/// Each workload checks its own operations. The name and the description are those of the second workload.
+/// Threads, timeout, final phase and probes are those of the first.
+///
+/// ```
+/// use glomer_workbench::prelude::*;
+/// use glomer_workbench::workloads::{Extended, LinKv};
+///
+/// #[derive(Clone, Debug, Serialize, Deserialize)]
+/// struct Compact {}
+///
+/// impl Message for Compact {
+///     const TYPE: &'static str = "compact";
+///     type Reply = ();
+/// }
+///
+/// #[derive(Clone)]
+/// struct Compactions;
+///
+/// impl Workload for Compactions {
+///     const NAME: &'static str = "compacted-kv";
+///     const ABOUT: &'static str = "Registers whose log is compacted";
+///     type Op = Compact;
+///     type Output = ();
+///     type Session = ();
+///
+///     fn next(&mut self, _: &mut OpContext<'_, Self>) -> Option<Compact> {
+///         Some(Compact {})
+///     }
+///
+///     async fn perform(_: &mut (), client: &Client, op: &Compact) -> Result<(), Error> {
+///         client.call(op.clone()).await
+///     }
+///
+///     fn check(&self, _: &TypedHistory<Compact, ()>) -> Verdict {
+///         Verdict::new(true)
+///     }
+/// }
+///
+/// // One operation in twenty is a compaction.
+/// let test = glomer_workbench::Test::new(Extended::new(LinKv::default(), Compactions, 0.05));
+/// ```
+#[derive(Clone, Debug)]
+pub struct Extended<W, A> {
+    base: W,
+    added: A,
+    share: f64,
+    cast: Cast,
+}
+
+/// An operation or a result of an [`Extended`] workload.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Either<W, A> {
+    /// It belongs to the first workload.
+    Base(W),
+    /// It belongs to the second workload.
+    Added(A),
+}
+
+impl<W, A> Either<W, A> {
+    fn base(&self) -> Option<&W> {
+        match self {
+            Either::Base(base) => Some(base),
+            Either::Added(_) => None,
+        }
+    }
+
+    fn added(&self) -> Option<&A> {
+        match self {
+            Either::Base(_) => None,
+            Either::Added(added) => Some(added),
+        }
+    }
+}
+
+impl<W: Workload, A: Workload> Extended<W, A> {
+    /// Creates a workload in which this share of the operations comes from `added`, and the rest from `base`.
+    ///
+    /// # Panics
+    /// If the share is not between 0 and 1, or `added` has a final phase.
+    #[track_caller]
+    pub fn new(base: W, added: A, share: f64) -> Extended<W, A> {
+        assert!(
+            0.0 < share && share < 1.0,
+            "invalid share {share} of operations; give a number between 0 and 1"
+        );
+        assert!(
+            !added.has_final_phase(),
+            "the final phase of {} would not run; only the first workload can have one",
+            A::NAME
+        );
+        Extended {
+            base,
+            added,
+            share,
+            cast: Cast::default(),
+        }
+    }
+
+    /// Returns the history of one of the two workloads.
+    fn history_of<Op: Clone, Output: Clone>(
+        &self,
+        history: &TypedHistory<<Self as Workload>::Op, <Self as Workload>::Output>,
+        part: impl Fn(&Whole<Self>) -> Option<Operation<Op, Output>>,
+    ) -> TypedHistory<Op, Output> {
+        TypedHistory::of(history.iter().filter_map(part).collect()).with_cast(self.cast.clone())
+    }
+}
+
+/// An operation of a workload with its result.
+type Whole<W> = Operation<<W as Workload>::Op, <W as Workload>::Output>;
+
+/// Returns an operation in the types of one of the two workloads, if it belongs to that one.
+fn part<O, P, Op: Clone, Output: Clone>(
+    whole: &Operation<O, P>,
+    op: fn(&O) -> Option<&Op>,
+    output: fn(&P) -> Option<&Output>,
+) -> Option<Operation<Op, Output>> {
+    let mut part = Operation::new(whole.process, op(&whole.op)?.clone(), whole.invoked.time);
+    part.invoked = whole.invoked;
+    part.completed = whole.completed;
+    part.outcome = match &whole.outcome {
+        Outcome::Ok(result) => Outcome::Ok(output(result)?.clone()),
+        Outcome::Fail => Outcome::Fail,
+        Outcome::Info => Outcome::Info,
+    };
+    part.error.clone_from(&whole.error);
+    part.partial = whole.partial.as_ref().and_then(output).cloned();
+    part.is_final = whole.is_final;
+    Some(part)
+}
+
+/// Returns the context for one of the two workloads.
+fn context<'a, W: Workload, P: Workload>(
+    cx: &OpContext<'a, W>,
+    session: &'a P::Session,
+) -> OpContext<'a, P> {
+    OpContext {
+        thread: cx.thread,
+        process: cx.process,
+        threads: cx.threads,
+        at: cx.at,
+        session,
+        rng: cx.rng,
+    }
+}
+
+impl<W: Workload, A: Workload> Workload for Extended<W, A> {
+    const NAME: &'static str = A::NAME;
+    const ABOUT: &'static str = A::ABOUT;
+    const STALE_READS_MATTER: bool = W::STALE_READS_MATTER;
+    const MARKS_FINAL: bool = W::MARKS_FINAL;
+    type Op = Either<W::Op, A::Op>;
+    type Output = Either<W::Output, A::Output>;
+    type Session = (W::Session, A::Session);
+
+    fn can_run(setting: &Setting) -> Result<(), String> {
+        W::can_run(setting).and(A::can_run(setting))
+    }
+
+    fn begin(&mut self, setting: &Setting) {
+        self.base.begin(setting);
+        self.added.begin(setting);
+        self.cast = setting.cast();
+    }
+
+    async fn set_up(&self, client: &Client) -> Result<(), Error> {
+        self.base.set_up(client).await?;
+        self.added.set_up(client).await
+    }
+
+    fn thread(&mut self, threads: &Threads, rng: &Rng) -> Option<usize> {
+        self.base.thread(threads, rng)
+    }
+
+    fn next(&mut self, cx: &mut OpContext<'_, Self>) -> Option<Self::Op> {
+        let (base, added) = cx.session;
+        match cx.rng.chance(self.share) {
+            true => self.added.next(&mut context(cx, added)).map(Either::Added),
+            false => self.base.next(&mut context(cx, base)).map(Either::Base),
+        }
+    }
+
+    async fn perform(
+        session: &mut Self::Session,
+        client: &Client,
+        op: &Self::Op,
+    ) -> Result<Self::Output, Error> {
+        match op {
+            Either::Base(op) => W::perform(&mut session.0, client, op)
+                .await
+                .map(Either::Base),
+            Either::Added(op) => A::perform(&mut session.1, client, op)
+                .await
+                .map(Either::Added),
+        }
+    }
+
+    fn completed(&mut self, operation: &Whole<Self>) {
+        if let Some(operation) = part(operation, Either::base, Either::base) {
+            self.base.completed(&operation);
+        } else if let Some(operation) = part(operation, Either::added, Either::added) {
+            self.added.completed(&operation);
+        }
+    }
+
+    fn has_final_phase(&self) -> bool {
+        self.base.has_final_phase()
+    }
+
+    fn final_step(&mut self, cx: FinalContext<'_>) -> FinalStep<Self::Op> {
+        match self.base.final_step(cx) {
+            FinalStep::Invoke(op) => FinalStep::Invoke(Either::Base(op)),
+            FinalStep::Wait(until) => FinalStep::Wait(until),
+            FinalStep::Done => FinalStep::Done,
+        }
+    }
+
+    fn probe(&mut self, node: usize, done: usize) -> Option<Self::Op> {
+        self.base.probe(node, done).map(Either::Base)
+    }
+
+    fn keeps_clients(&self) -> bool {
+        self.base.keeps_clients()
+    }
+
+    fn timeout(&self) -> Duration {
+        self.base.timeout()
+    }
+
+    fn errors(op: &Self::Op) -> Errors {
+        match op {
+            Either::Base(op) => W::errors(op),
+            Either::Added(op) => A::errors(op),
+        }
+    }
+
+    fn availability(&self) -> Option<Availability> {
+        self.base.availability()
+    }
+
+    /// Returns the worse verdict, or that of the first workload if both are alike.
+    fn check(&self, history: &TypedHistory<Self::Op, Self::Output>) -> Verdict {
+        let base = self
+            .base
+            .check(&self.history_of(history, |it| part(it, Either::base, Either::base)));
+        let added = self
+            .added
+            .check(&self.history_of(history, |it| part(it, Either::added, Either::added)));
+        let (worse, other) = match added.validity() > base.validity() {
+            true => (added, base),
+            false => (base, added),
+        };
+        other.warnings().iter().fold(worse, Verdict::warn)
+    }
+
+    fn meaning(name: &str) -> Option<&'static str> {
+        W::meaning(name).or_else(|| A::meaning(name))
+    }
+
+    fn depends_on(setting: &Setting) -> Vec<(&'static str, String)> {
+        [W::depends_on(setting), A::depends_on(setting)].concat()
+    }
+
+    fn goes_with(earlier: &Self::Op, later: &Self::Op) -> bool {
+        match (earlier, later) {
+            (Either::Base(earlier), Either::Base(later)) => W::goes_with(earlier, later),
+            (Either::Added(earlier), Either::Added(later)) => A::goes_with(earlier, later),
+            _ => false,
+        }
+    }
+
+    fn value_fields() -> &'static [&'static str] {
+        W::value_fields()
+    }
+}
+
+fn is_added(extra: &[(String, Edn)]) -> bool {
+    extra.iter().any(|(key, _)| key == ADDED)
+}
+
+impl<W: NotedOp, A: NotedOp> NotedOp for Either<W, A> {
+    fn note(&self) -> Result<Notation, String> {
+        match self {
+            Either::Base(op) => op.note(),
+            Either::Added(op) => op.note().map(|mut notation| {
+                notation.extra.push((ADDED.to_owned(), true.into()));
+                notation
+            }),
+        }
+    }
+
+    fn read(notation: &Notation) -> Result<Self, String> {
+        match is_added(&notation.extra) {
+            true => A::read(notation).map(Either::Added),
+            false => W::read(notation).map(Either::Base),
+        }
+    }
+
+    fn prepare(history: &History) -> Option<History> {
+        W::prepare(history)
+    }
+}
+
+impl<W: NotedOutput, A: NotedOutput> NotedOutput for Either<W, A> {
+    fn note(&self) -> Result<Edn, String> {
+        match self {
+            Either::Base(output) => output.note(),
+            Either::Added(output) => output.note(),
+        }
+    }
+
+    fn extra_keys(&self) -> Vec<(String, Edn)> {
+        match self {
+            Either::Base(output) => output.extra_keys(),
+            Either::Added(output) => output.extra_keys(),
+        }
+    }
+
+    fn read(value: &Edn) -> Result<Self, String> {
+        W::read(value)
+            .map(Either::Base)
+            .or_else(|_| A::read(value).map(Either::Added))
+    }
+
+    fn told(completion: &Entry) -> Result<Option<Self>, String> {
+        Ok(match is_added(&completion.extra) {
+            true => A::told(completion)?.map(Either::Added),
+            false => W::told(completion)?.map(Either::Base),
+        })
+    }
+}

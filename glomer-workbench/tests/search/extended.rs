@@ -1,0 +1,121 @@
+//! A workload of Glomer with operations of one's own.
+
+use std::collections::BTreeMap;
+
+use glomer_runtime::prelude::*;
+use glomer_runtime::sim::secs;
+use glomer_workbench::Test;
+use glomer_workbench::history::typed::TypedHistory;
+use glomer_workbench::verdict::{Reason, Validity, Verdict};
+use glomer_workbench::workloads::{
+    AnyWorkload, Client, Extended, LinKv, OpContext, Setting, Workload,
+};
+use serde::{Deserialize, Serialize};
+
+use super::failure;
+
+#[derive(Default)]
+struct Store {
+    loses_values: bool,
+    values: BTreeMap<u64, u64>,
+}
+
+#[handler("read", reply = "value")]
+fn read(store: &Store, key: u64) -> Result<u64, Error> {
+    let value = store.values.get(&key).copied();
+    value.ok_or_else(|| Error::key_does_not_exist("no value"))
+}
+
+#[handler("write")]
+fn write(store: &mut Store, key: u64, value: u64) {
+    store.values.insert(key, value);
+}
+
+#[handler("cas")]
+fn cas(store: &mut Store, key: u64, from: u64, to: u64) -> Result<(), Error> {
+    if read(store, key)? != from {
+        return Err(Error::precondition_failed("another value"));
+    }
+    write(store, key, to);
+    Ok(())
+}
+
+#[handler("compact", reply = "keys")]
+fn compact(store: &mut Store) -> usize {
+    if store.loses_values {
+        store.values.clear();
+    }
+    store.values.len()
+}
+
+/// Compacts the store, which must have at most this number of keys.
+#[derive(Clone)]
+struct Compactions(usize);
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+enum Op {
+    Compact,
+}
+
+impl Workload for Compactions {
+    const NAME: &'static str = "compacted-kv";
+    const ABOUT: &'static str = "Registers whose log is compacted";
+    type Op = Op;
+    type Output = usize;
+    type Session = ();
+
+    fn next(&mut self, _: &mut OpContext<'_, Self>) -> Option<Op> {
+        Some(Op::Compact)
+    }
+
+    async fn perform(_: &mut (), client: &Client, _: &Op) -> Result<usize, Error> {
+        client.call(Compact {}).await
+    }
+
+    fn check(&self, history: &TypedHistory<Op, usize>) -> Verdict {
+        match history.iter().any(|it| it.output() > Some(&self.0)) {
+            true => Verdict::new(false).because(Reason::new("too many keys")),
+            false => Verdict::new(true),
+        }
+    }
+}
+
+fn workload(most_keys: usize) -> Extended<LinKv, Compactions> {
+    Extended::new(LinKv::default(), Compactions(most_keys), 0.1)
+}
+
+fn compacting(most_keys: usize) -> Test {
+    let test = Test::new(workload(most_keys)).nodes(1).rate(30.0);
+    test.time_limit(secs(3)).seeds(0..3)
+}
+
+#[test]
+fn shrinking_keeps_only_the_added_operation_that_the_failure_needs() {
+    let tests = compacting(100).run_with(|_| Store {
+        loses_values: true,
+        ..Store::default()
+    });
+    let operations = &tests.smallest().unwrap().schedule.operations;
+    let functions: Vec<&str> = operations.iter().map(|op| &*op.f).collect();
+    assert!(
+        matches!(functions[..], ["write", "compact", _]),
+        "{functions:?}"
+    );
+}
+
+#[test]
+fn both_workloads_check_their_operations_also_in_a_recorded_history() {
+    let test = compacting(100).require_progress().judge(|tested| {
+        let mut setting = Setting::new(1);
+        setting.concurrency = tested.run.schedule.concurrency;
+        for (most_keys, expected) in [(100, Validity::True), (0, Validity::False)] {
+            let verdict =
+                AnyWorkload::new(workload(most_keys)).check(&setting, &tested.run.history);
+            assert_eq!(verdict.validity(), expected);
+        }
+    });
+    test.run::<Store>().assert_valid();
+
+    let text = failure(compacting(0).run::<Store>());
+    assert!(text.contains("too many keys"), "{text}");
+}
