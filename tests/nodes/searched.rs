@@ -1,6 +1,7 @@
 //! A node that echoes, and uses what a search offers. Its arguments select the parts.
 
 use std::hash::{BuildHasher, RandomState};
+use std::time::Duration;
 
 use glomer_runtime::prelude::*;
 use serde_json::Value;
@@ -19,6 +20,18 @@ fn echo(cx: &Context, echo: Value) -> Value {
         return "a lie".into();
     }
     echo
+}
+
+#[handler("init")]
+fn init(cx: &Context) {
+    if has("busy") {
+        cx.after(Duration::ZERO, Tick {});
+    }
+}
+
+#[handler("tick")]
+fn tick(cx: &Context) {
+    cx.after(Duration::from_micros(400), Tick {});
 }
 
 #[handler("write")]

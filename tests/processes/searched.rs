@@ -112,3 +112,14 @@ fn a_restarted_process_gets_a_new_connection() {
         );
     }
 }
+
+#[test]
+fn the_limit_of_shrinking_is_an_option() {
+    // A few runs take all turns that a second of the limit allows.
+    let (code, text) = test(
+        &Place::new(),
+        "--seed 0 --choose lies=true --shrink-limit 1 -- options busy",
+    );
+    assert_eq!(code, Some(1), "{text}");
+    assert!(text.contains("the search reached its limit"), "{text}");
+}

@@ -43,6 +43,10 @@ pub struct Args {
     #[arg(short, long)]
     pub yes: bool,
 
+    /// Limit of the search, in seconds, as --shrink-limit of `glomer test`
+    #[arg(long, value_name = "SECONDS", default_value_t = 30, value_parser = super::options::positive::<u64>)]
+    pub limit: u64,
+
     /// Do not show progress
     #[arg(short, long)]
     pub quiet: bool,
@@ -73,6 +77,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     let mut options = TestOptions {
         clock: ClockKind::Virtual,
         no_shrink: false,
+        shrink_limit: args.limit,
         ..stored_options::of_run(dir, &schedule, workloads)?
     };
     check_faults(dir, &schedule)?;

@@ -14,7 +14,8 @@ use crate::outcome::results::Ending;
 use crate::outcome::shrink::replays::{Purpose, Replays};
 use crate::outcome::shrink::{Limits, TURNS};
 
-/// Maximum duration of shrinking if starting the programs takes longer than their turns.
+/// Default of `--shrink-limit`, which corresponds to [`TURNS`]. It is the maximum duration if starting the
+/// programs takes longer than their turns.
 const LIMIT: Duration = Duration::from_secs(30);
 
 /// The smallest run that fails in the same way as another one.
@@ -73,12 +74,13 @@ impl RunSetup<'_> {
         };
         progress.set_activity("shrinking the run");
         let began = Instant::now();
+        let limit = Duration::from_secs(attempt.options.shrink_limit);
         let is_interrupted = || {
             self.interrupt.load(Ordering::Relaxed)
-                || (self.clock.takes_long() || attempt.options.traced) && began.elapsed() >= LIMIT
+                || (self.clock.takes_long() || attempt.options.traced) && began.elapsed() >= limit
         };
         let limits = Limits {
-            turns: TURNS,
+            turns: (TURNS as f64 * limit.div_duration_f64(LIMIT)) as u64,
             threads,
         };
         let Some(mut found) = replays.smallest(limits, &is_interrupted)? else {

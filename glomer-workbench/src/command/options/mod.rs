@@ -286,6 +286,13 @@ pub struct TestOptions {
     #[arg(help_heading = "Seeds and searches", hide_short_help = true)]
     pub no_shrink: bool,
 
+    /// Limit of the search for the smallest run, in seconds
+    ///
+    /// It counts turns of nodes, a million for 30 s, so a seed has the same smallest run on every machine.
+    #[arg(long, value_name = "SECONDS", default_value_t = 30, value_parser = positive::<u64>)]
+    #[arg(help_heading = "Seeds and searches", hide_short_help = true)]
+    pub shrink_limit: u64,
+
     /// Let each seed choose faults, rate, latencies and number of nodes
     ///
     /// The other options are the limits.
