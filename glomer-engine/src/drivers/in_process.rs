@@ -11,7 +11,7 @@ use glomer_runtime::{Action as NodeAction, Output};
 use super::deliveries::{ArrivedMessage, DelayedDeliveries};
 use super::node_errors::NodeErrors;
 use super::node_records::NodeRecords;
-use super::run::{Incident, Run, Timing};
+use super::run::{Incident, Run, Timing, Unsettled};
 use super::timers::Timers;
 use super::virtual_time::{VirtualNodes, drive};
 use crate::engine::Engine;
@@ -56,6 +56,8 @@ pub fn run_with_disks(
     host.set_known_seed(known);
     host.set_log_level(Level::Error);
     host.set_invariants(invariants);
+    let chooser = plan.chooser();
+    host.set_chooser(chooser.clone());
     for node in 0..plan.setting.nodes.len() {
         host.set_disk_latency(node, plan.disk_latency);
     }
@@ -73,9 +75,12 @@ pub fn run_with_disks(
         timers: Timers::default(),
         violation: None,
         first_error: None,
+        unsettled: None,
+        aims_faults: plan.schedule.is_none() && plan.faults.iter().any(|fault| fault.is_aimed()),
     };
     let mut engine = Engine::new(plan);
     engine.change_messages(changes);
+    engine.wait_after_recovery();
     let turns = drive(
         &mut engine,
         &mut DelayedDeliveries::new(seed, turn_latency),
@@ -93,6 +98,9 @@ pub fn run_with_disks(
     };
     let mut run = Run::of(engine, node_errors, timing);
     nodes.timers.finish(&mut run);
+    run.cases = nodes.host.take_cases();
+    run.unsettled = nodes.unsettled;
+    run.note_choices(&chooser, nodes.host.choices());
     run.checked_states = nodes.host.checked_states();
     let timed = |(now, incident)| Incident {
         time: run.time_of(now),
@@ -117,6 +125,9 @@ struct InProcess<'a> {
     /// The incidents of the run, with times since its start.
     violation: Option<(Duration, Incident)>,
     first_error: Option<(Duration, Incident)>,
+    unsettled: Option<Unsettled>,
+    /// Whether faults choose their targets by the states of nodes.
+    aims_faults: bool,
 }
 
 impl VirtualNodes for InProcess<'_> {
@@ -212,7 +223,20 @@ impl VirtualNodes for InProcess<'_> {
 
     fn warn(&mut self, _: &str) {}
 
-    fn between_rounds(&mut self, _: Duration, _: &mut Engine) {}
+    fn between_rounds(&mut self, now: Duration, engine: &mut Engine) {
+        if self.aims_faults {
+            engine.aim_faults(&self.host);
+        }
+        if engine.continue_after_recovery(now)
+            && let Err(violation) = self.host.check_eventually(now)
+        {
+            self.unsettled = Some(Unsettled {
+                message: violation.message,
+                place: violation.place,
+                states: violation.states,
+            });
+        }
+    }
 }
 
 impl InProcess<'_> {

@@ -1,8 +1,10 @@
 //! The record of a run.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
+use glomer_runtime::sim::{Chooser, Chosen};
 use hdrhistogram::Histogram;
 use serde::{Deserialize, Serialize};
 
@@ -41,6 +43,12 @@ pub struct Run {
     pub violation: Option<Incident>,
     /// The first turn in which a node reported an error, if the driver knows it.
     pub first_error: Option<Incident>,
+    /// The cases that a search must reach, each with whether this run reached it.
+    pub cases: BTreeMap<String, bool>,
+    /// The options that nodes asked for.
+    pub choices: BTreeMap<String, Chosen>,
+    /// The check of the states that did not hold after the recovery time.
+    pub unsettled: Option<Unsettled>,
 }
 
 /// A turn of a node in which something went wrong.
@@ -53,6 +61,17 @@ pub struct Incident {
     /// The message or the timer that the node handled, in words.
     pub step: Option<String>,
     /// Names of nodes, this one first, with the start of their states as text.
+    pub states: Vec<(String, String)>,
+}
+
+/// A check that did not hold after the faults had ended and the nodes had time to recover.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Unsettled {
+    /// The message of the assertion.
+    pub message: String,
+    /// The place of the assertion in the source.
+    pub place: String,
+    /// Names of nodes, with the start of their states as text.
     pub states: Vec<(String, String)>,
 }
 
@@ -92,7 +111,29 @@ impl Run {
             checked_states: Vec::new(),
             violation: None,
             first_error: None,
+            cases: BTreeMap::new(),
+            choices: BTreeMap::new(),
+            unsettled: None,
         }
+    }
+
+    /// Notes the options that nodes asked for, and warns of given values that no node offered.
+    pub fn note_choices(&mut self, chooser: &Chooser, choices: BTreeMap<String, Chosen>) {
+        let unused = chooser
+            .values
+            .iter()
+            .filter(|(name, _)| !choices.contains_key(*name));
+        self.warnings.extend(unused.map(|(name, value)| {
+            format!("`{name}` = {value} has no effect, because no node offered it to `choose`")
+        }));
+        self.schedule.add_choices(&choices);
+        self.choices = choices;
+    }
+
+    /// Describes each option that nodes asked for: `pre_vote = true`.
+    pub fn described_choices(&self) -> impl Iterator<Item = String> {
+        let choices = self.choices.iter();
+        choices.map(|(name, chosen)| format!("{name} = {}", chosen.value))
     }
 
     /// Converts a time since the start of the run to the scale of the history, in ns.
@@ -117,6 +158,9 @@ impl Run {
             checked_states: Vec::new(),
             violation: None,
             first_error: None,
+            cases: BTreeMap::new(),
+            choices: BTreeMap::new(),
+            unsettled: None,
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use glomer_runtime::sim::{Handling, Health, Latency};
+use glomer_runtime::sim::{Handling, Health, Host, Latency};
 
 use super::{Action, Engine, NodeState, Phase};
 use crate::edn::Edn;
@@ -55,6 +55,11 @@ impl Engine {
             Some((at, nemesis.strike(&plan, at)))
         });
         strikes.collect()
+    }
+
+    /// Notes the targets of aimed faults, after the states of nodes may have changed.
+    pub(crate) fn aim_faults(&mut self, host: &Host) {
+        self.nemesis.aim(host);
     }
 
     /// Performs an operation of the nemesis.
@@ -191,6 +196,16 @@ impl Engine {
                 self.actions.push(Action::Resume(node));
                 return Some((node, "resumed"));
             }
+            Effect::Hold(grudge) => {
+                self.network.release_links(now);
+                for (node, others) in &grudge {
+                    for other in others {
+                        self.network
+                            .hold_link(self.address(*other), self.address(*node));
+                    }
+                }
+            }
+            Effect::LateCopy(p) => self.network.set_late_copy(now, p),
             Effect::Loss(p) => self.network.set_loss(p),
             Effect::Duplicate(p) => self.network.set_duplicate(p),
             Effect::Latency(latency) => self.network.set_latency(latency),

@@ -6,7 +6,9 @@
 
 #[doc(hidden)]
 pub mod clients;
+mod connections;
 mod faults;
+mod foreign;
 #[doc(hidden)]
 pub mod journal;
 mod lines;
@@ -16,6 +18,7 @@ mod output;
 mod phases;
 #[doc(hidden)]
 pub mod problem;
+mod progress;
 mod unread;
 #[doc(hidden)]
 pub mod wire;
@@ -24,6 +27,7 @@ pub use faults::LinkState;
 #[allow(deprecated, reason = "programs may use the former name")]
 #[doc(hidden)]
 pub use faults::Links;
+pub use foreign::{foreign_kind, readable};
 pub use output::{Action, Hits, Status};
 pub use unread::Warn;
 
@@ -47,7 +51,7 @@ use crate::faults::grudge::Grudge;
 use crate::faults::pace::Pace;
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
-use crate::faults::{Duplicate, Fault, Loss, MessageChange, Nemesis, NemesisOp};
+use crate::faults::{Duplicate, Fault, LinkKind, Loss, MessageChange, Nemesis, NemesisOp};
 use crate::history::typed::Moment;
 use crate::history::{History, Op};
 use crate::workloads::run::{FinalChoice, Invocation, WorkloadRun};
@@ -153,6 +157,8 @@ pub struct Engine {
     /// Seed of the next operation, if the engine has already tried to start it.
     op_seed: Option<u64>,
     final_rng: Rng,
+    /// Whether the final phase waits for the driver.
+    waits_after_recovery: bool,
 
     nemesis: Nemesis,
     /// The completion of the nemesis's operation, while it waits for nodes to start.
@@ -199,6 +205,9 @@ impl Engine {
         let seeds = Rng::seeded(plan.seed);
         let mut network = Network::new(plan.latency, seeds.fork());
         network.set_delivery(plan.delivery);
+        if plan.links != LinkKind::Unordered {
+            network.use_connections();
+        }
         for node in &plan.setting.nodes {
             network.add(node, Role::Server);
         }
@@ -254,6 +263,7 @@ impl Engine {
             op_seeds,
             op_seed: None,
             final_rng,
+            waits_after_recovery: false,
             nemesis: Nemesis::new(&plan, nemesis_rng),
             nemesis_completion: None,
             faults: Vec::new(),
@@ -287,6 +297,9 @@ impl Engine {
 
     /// Starts the run.
     pub fn start(&mut self, now: Duration) {
+        if let Err(error) = self.plan.check_progress() {
+            return self.stop(Problem::of_workload(error));
+        }
         for node in 0..self.nodes.len() {
             self.start_node(now, node);
         }
@@ -507,6 +520,7 @@ impl Engine {
                 self.expired(now, address, owner);
             }
             let progressed = self.advance(now);
+            self.reconnect(now);
             let arrives = self.network.next_due().is_some_and(|due| due <= now);
             if !progressed && !arrives {
                 break;

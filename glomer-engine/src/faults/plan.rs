@@ -1,14 +1,16 @@
 //! The plan of a run, and the trait of its faults.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
 use glomer_runtime::Rng;
-use glomer_runtime::sim::{Delivery, Latency};
+use glomer_runtime::sim::{Delivery, Host, Latency};
 
 use super::effect::{Effect, Needs};
+use super::link_kind::LinkKind;
 use super::schedule::Schedule;
 use super::target::Target;
 use crate::edn::Edn;
@@ -31,6 +33,8 @@ pub struct Plan {
     pub latency: Latency,
     /// How messages wait for their latency to pass.
     pub delivery: Delivery,
+    /// What the links between nodes guarantee.
+    pub links: LinkKind,
     /// Latency of writes on the disks of nodes in this process.
     pub disk_latency: Latency,
     /// Faults to inject.
@@ -49,8 +53,18 @@ pub struct Plan {
     pub p_duplicate: Option<f64>,
     /// Time that nodes have to recover from faults before the final operations.
     pub recovery_time: Duration,
+    /// Whether the run ends all faults and lets the nodes recover on a calm network, also if the workload
+    /// has no final phase.
+    pub calms_down: bool,
+    /// Whether each node must complete the [probes](Workload::probe) of the workload after it has recovered
+    /// on a calm network.
+    pub requires_progress: bool,
     /// Operations and faults to replay instead of random ones; see [`Schedule::plan`].
     pub schedule: Option<Arc<Schedule>>,
+    /// Values of the nodes' [options](glomer_runtime::Context::choose), as `Debug` prints them.
+    pub choices: BTreeMap<String, String>,
+    /// Whether the seed draws the other options of the nodes. Otherwise they have their first values.
+    pub draws_choices: bool,
     /// Whether to log each message that is sent.
     pub log_net_send: bool,
     /// Whether to log each message that is received.
@@ -118,6 +132,7 @@ impl Plan {
             time_limit: Duration::from_secs(60),
             latency: Latency::default(),
             delivery: Delivery::InTurn,
+            links: LinkKind::Unordered,
             disk_latency: Latency::exponential(Duration::from_millis(1)),
             faults: Faults::none(),
             nemesis_interval: Duration::from_secs(10),
@@ -125,12 +140,36 @@ impl Plan {
             p_loss: None,
             p_duplicate: None,
             recovery_time: Duration::from_secs(10),
+            calms_down: false,
+            requires_progress: false,
             schedule: None,
+            choices: BTreeMap::new(),
+            draws_choices: false,
             log_net_send: false,
             log_net_recv: false,
             history_limits: HistoryLimits::default(),
             journal_limits: JournalLimits::default(),
         }
+    }
+
+    /// Checks that the run can show progress, if the plan requires it.
+    ///
+    /// # Errors
+    /// If the workload has no probes, or a node has no client.
+    pub fn check_progress(&self) -> Result<(), String> {
+        let (workload, nodes) = (&self.workload, self.setting.nodes.len());
+        if self.requires_progress && !workload.has_probes(&self.setting) {
+            return Err(format!(
+                "{workload} cannot require progress; that needs lin-kv, transactions, or a workload with \
+                 `probe` and without a final phase"
+            ));
+        }
+        if self.requires_progress && self.setting.concurrency < nodes {
+            return Err(format!(
+                "progress needs a client for each node; raise the concurrency to {nodes}"
+            ));
+        }
+        Ok(())
     }
 }
 
@@ -198,6 +237,22 @@ pub trait Fault: fmt::Debug + Send + Sync {
 
     /// Ends the fault, whether or not it has begun.
     fn end(&self, plan: &Plan) -> Strike;
+
+    /// Returns whether the fault chooses its targets by the states of nodes, as [`Aimed`](super::Aimed)
+    /// does. Then a run calls the next two methods instead of [`begin`](Fault::begin). Default: `false`.
+    fn is_aimed(&self) -> bool {
+        false
+    }
+
+    /// Returns the nodes that an aimed fault may strike now.
+    fn targets(&self, _: &Host) -> Vec<usize> {
+        Vec::new()
+    }
+
+    /// Begins an aimed fault at one of its [`targets`](Fault::targets).
+    fn begin_at(&self, _node: usize, plan: &Plan, rng: &Rng) -> Strike {
+        self.begin(plan, rng)
+    }
 }
 
 /// The begin or the end of a fault: its effects, and its values in the history.

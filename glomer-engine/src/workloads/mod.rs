@@ -99,6 +99,7 @@ pub(crate) mod client;
 mod counter;
 mod echo;
 pub(crate) mod erased;
+mod extended;
 mod g_set;
 mod kafka;
 mod known;
@@ -136,6 +137,7 @@ pub use counter::{GCounter, PnCounter};
 pub use echo::Echo;
 #[doc(hidden)]
 pub use erased::AnyWorkload;
+pub use extended::{Either, Extended};
 pub use g_set::GSet;
 pub use kafka::Kafka;
 #[doc(hidden)]
@@ -146,6 +148,9 @@ pub use request_error::Errors;
 pub use topology::{Neighbours, Topology};
 pub use txn::{TxnListAppend, TxnRwRegister};
 pub use unique_ids::UniqueIds;
+
+/// The first key of probes. Other operations count their keys from 0, and never reach it.
+const PROBE_KEYS: u64 = 1_000_000_000;
 
 /// The requests of clients and the check of their results. See the [module](self).
 ///
@@ -222,6 +227,16 @@ pub trait Workload: Clone + Send + Sync + Sized + 'static {
     /// Returns the next step of a free thread in the final phase.
     fn final_step(&mut self, _: FinalContext<'_>) -> FinalStep<Self::Op> {
         FinalStep::Done
+    }
+
+    /// Returns the next operation that a node must complete if the test requires progress, or `None` if
+    /// the node has completed all. `done` is the number of those that have succeeded. After a failure, the
+    /// run asks again.
+    ///
+    /// A probe must be able to succeed after any history, also in a replay, which does not call
+    /// [`next`](Workload::next). Only a workload without a final phase can have probes. Default: none.
+    fn probe(&mut self, _node: usize, _done: usize) -> Option<Self::Op> {
+        None
     }
 
     /// Returns whether a thread keeps its client and its session when its process ends. Default:

@@ -3,6 +3,8 @@
 //! [`Context`](crate::Context) gives handlers parts of it, and [`Node`](crate::Node) drives it.
 //! Nothing here does I/O or reads a clock.
 
+mod cases;
+mod choices;
 mod contents;
 mod held;
 mod identity;
@@ -22,6 +24,9 @@ use std::time::Duration;
 
 use serde::Serialize;
 
+pub(crate) use self::cases::Cases;
+pub(crate) use self::choices::Choices;
+pub use self::choices::{Chooser, Chosen};
 use self::contents::Before;
 pub use self::contents::{Contents, Write};
 use self::held::{HeldMessages, MAX_HELD_BYTES};
@@ -74,6 +79,10 @@ pub(crate) struct Core {
     pub(crate) rpcs: Rpcs,
     pub(crate) timers: Timers,
     pub(crate) tasks: Tasks,
+    /// Empty outside of tests.
+    pub(crate) cases: OnceCell<Rc<Cases>>,
+    /// Empty outside of tests.
+    pub(crate) choices: OnceCell<Rc<Choices>>,
 }
 
 impl Core {
@@ -97,6 +106,8 @@ impl Core {
             rpcs: Rpcs::default(),
             timers: Timers::default(),
             tasks: Tasks::default(),
+            cases: OnceCell::new(),
+            choices: OnceCell::new(),
         });
         core.reseed(seed);
         core

@@ -4,14 +4,14 @@ use super::clock::Clock;
 use super::disk::{DiskUse, Failed, Health, SimulatedDisk};
 use super::latency::Latency;
 use super::program::Program;
-use crate::core::{Contents, Output};
+use crate::core::{Cases, Choices, Chooser, Chosen, Contents, Output};
 use crate::log::{Level, Record};
 use crate::macros::{StartError, StateType};
 use crate::node::{AnyNode, DueTimers, OVER, StateBudget, StateChanges, Step};
 use crate::rng::Rng;
 use crate::watch::{Watch, during};
 use std::any::{Any, type_name};
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
 use std::rc::Rc;
 use std::time::Duration;
@@ -88,6 +88,8 @@ pub struct Host {
     observer: Option<Box<dyn Observer>>,
     /// The last step of any node, until the observer has seen it.
     unseen: Option<(usize, Step)>,
+    pub(super) cases: Rc<Cases>,
+    choices: Rc<Choices>,
 }
 
 /// Looks at the nodes of a host after each of their steps: a message or a timer.
@@ -164,6 +166,8 @@ impl Host {
             state_budget: None,
             observer: None,
             unseen: None,
+            cases: Rc::default(),
+            choices: Rc::default(),
         }
     }
 
@@ -183,6 +187,17 @@ impl Host {
         self.log_level = level;
     }
 
+    /// Sets the source of the [options](crate::Context::choose) of nodes, from their next start.
+    /// Default: the first values.
+    pub fn set_chooser(&mut self, chooser: Chooser) {
+        self.choices = Rc::new(Choices::new(chooser));
+    }
+
+    /// Returns the options that nodes have asked for.
+    pub fn choices(&self) -> BTreeMap<String, Chosen> {
+        self.choices.made()
+    }
+
     // Starts and ends.
 
     /// Starts a node with a new state and its disk, after ending it if it runs. It then needs
@@ -198,6 +213,8 @@ impl Host {
         let mut started = (member.program.make)(seed)?;
         started.set_log_level(self.log_level);
         started.share_names(Rc::clone(&self.names));
+        started.note_cases(&self.cases);
+        started.use_choices(&self.choices);
         if member.program.forgets {
             started.use_memory_for_disk();
         } else {
@@ -430,6 +447,15 @@ impl Host {
 
     // Observation.
 
+    /// Takes the [cases](crate::Context::sometimes) that nodes and invariants have named, each with
+    /// whether it was reached.
+    pub fn take_cases(&mut self) -> BTreeMap<String, bool> {
+        let cases = self.cases.take().into_iter();
+        cases
+            .map(|(name, is_reached)| (name.to_owned(), is_reached))
+            .collect()
+    }
+
     /// Returns whether no running node has a waiting handler, a task, a pending
     /// [`after`](crate::Context::after) or a write that is not durable. Ignores paused nodes.
     pub fn is_idle(&self) -> bool {
@@ -469,6 +495,17 @@ impl Host {
             type_name::<S>()
         );
         seen
+    }
+
+    /// Returns the running nodes whose states have the type `S` and meet a condition.
+    pub fn nodes_where<S: 'static>(&self, condition: impl Fn(&S) -> bool) -> Vec<usize> {
+        let mut nodes = Vec::new();
+        for node in 0..self.members.len() {
+            self.look_at(node, &mut |state| {
+                nodes.extend(state.downcast_ref().is_some_and(&condition).then_some(node));
+            });
+        }
+        nodes
     }
 
     /// Passes the state of a node to `look`, unless the node is down or has not received `init`.

@@ -264,11 +264,13 @@ mod check;
 mod client;
 mod clock;
 mod cluster;
+mod connections;
 mod diagram;
 mod disk;
 mod failure;
 mod faults;
 mod history;
+mod holds;
 mod host;
 mod idle_faults;
 mod invariant;
@@ -287,6 +289,7 @@ mod traffic;
 mod warning;
 mod world;
 
+pub use crate::core::{Chooser, Chosen};
 #[doc(hidden)]
 pub use crate::node::StateBudget;
 pub use crate::services::simulated as service;

@@ -248,6 +248,14 @@ impl CheckedRun {
             arguments.remove(&[&name]);
             arguments.add(&name, value);
         }
+        for (name, chosen) in &self.run.choices {
+            if self.plan.chooser().seed.is_some()
+                && !chosen.is_first
+                && !self.plan.choices.contains_key(name)
+            {
+                arguments.add("--choose", format!("{name}={}", chosen.value));
+            }
+        }
         arguments.add("--seed", self.plan.seed);
         arguments
     }
@@ -292,8 +300,11 @@ impl CheckedRun {
             let name = option[0].trim_start_matches('-');
             (name.to_owned(), option[1].clone())
         });
+        let traced = options
+            .traced
+            .then(|| ("traced".to_owned(), "true".to_owned()));
         let case = StoredCase {
-            settings: self.case().settings().collect(),
+            settings: self.case().settings().chain(traced).collect(),
             program: program.collect(),
             args: options.args.clone(),
             always: options.always.as_ref().map(|it| it.display().to_string()),

@@ -43,6 +43,10 @@ pub struct Args {
     #[arg(short, long)]
     pub yes: bool,
 
+    /// Limit of the search, in seconds, as --shrink-limit of `glomer test`
+    #[arg(long, value_name = "SECONDS", default_value_t = 30, value_parser = super::options::positive::<u64>)]
+    pub limit: u64,
+
     /// Do not show progress
     #[arg(short, long)]
     pub quiet: bool,
@@ -73,6 +77,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     let mut options = TestOptions {
         clock: ClockKind::Virtual,
         no_shrink: false,
+        shrink_limit: args.limit,
         ..stored_options::of_run(dir, &schedule, workloads)?
     };
     check_faults(dir, &schedule)?;
@@ -164,7 +169,9 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
 /// Checks that the command has all faults of a schedule.
 fn check_faults(dir: &Path, schedule: &Schedule) -> io::Result<()> {
     let mut names = schedule.faults.iter().map(|planned| &*planned.fault);
-    match names.find(|name| *name != "message" && faults::replayed(name).is_err()) {
+    match names
+        .find(|name| !["message", "choice"].contains(name) && faults::replayed(name).is_err())
+    {
         None => Ok(()),
         Some(name) => Err(io::Error::other(format!(
             "{}: the command cannot inject the fault {name:?}. Faults of disks and faults of your own \

@@ -111,6 +111,8 @@ fn described(value: &Edn) -> String {
             _ => return value.name().map_or(value.to_string(), str::to_owned),
         },
     };
+    let is_held = value.as_seq().and_then(|it| it.first()?.name()) == Some("held");
+    let verb = if is_held { "waits for" } else { "drops" };
     let is_unchanged = |state: &Edn| match state.as_seq() {
         Some(others) => others.is_empty(),
         None => state.name().is_some_and(|name| UNCHANGED.contains(&name)),
@@ -121,7 +123,7 @@ fn described(value: &Edn) -> String {
         match state.as_seq() {
             Some(others) => {
                 let others: Vec<&str> = others.iter().filter_map(Edn::name).collect();
-                format!("{node} drops messages from {}", listed(&others))
+                format!("{node} {verb} messages from {}", listed(&others))
             }
             None => format!("{node} {}", state.name().unwrap_or_default()),
         }
@@ -332,7 +334,7 @@ fn draw(width: usize, run: &Run, events: &[Cow<'_, NetEvent>]) -> String {
             EventKind::Drop(_) => Mark::Sign(dest, '×'),
         };
         let what = match event.kind {
-            EventKind::Send => &shortened(&event.body),
+            EventKind::Send => &shortened(&crate::engine::readable(&event.body)),
             EventKind::Recv => "delivered",
             EventKind::Drop(Dropped::Loss) => "lost",
             EventKind::Drop(Dropped::Partition) => "dropped by a partition",

@@ -14,6 +14,7 @@
 
 #[cfg(feature = "command")]
 pub(crate) mod case;
+mod coverage;
 pub mod diagram;
 pub mod difference;
 pub(crate) mod draw;
@@ -21,6 +22,7 @@ mod evidence;
 pub mod explanation;
 pub(crate) mod failure_kind;
 pub mod failures;
+mod fault_targets;
 #[cfg(feature = "command")]
 pub(crate) mod findings;
 pub(crate) mod ignored_options;
@@ -29,6 +31,7 @@ mod inconclusive;
 pub(crate) mod journal_body;
 pub(crate) mod judge;
 mod outages;
+mod progress;
 pub mod results;
 pub(crate) mod rules;
 pub mod shrink;

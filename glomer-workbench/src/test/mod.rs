@@ -1,10 +1,14 @@
 //! Tests of nodes in this process, for `cargo test`.
 
+mod choices;
 #[cfg(feature = "command")]
 mod cluster_page;
 mod exhaustive;
+mod links;
 #[cfg(feature = "command")]
 mod page;
+mod progress;
+mod repeat;
 mod results;
 mod run;
 mod screen;
@@ -127,6 +131,7 @@ impl Test {
     pub fn new(workload: impl Workload) -> Test {
         Test {
             plan: Plan {
+                draws_choices: true,
                 delivery: Delivery::OnTime,
                 ..Plan::new(workload, 5)
             },

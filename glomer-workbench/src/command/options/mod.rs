@@ -13,12 +13,12 @@ use clap::ArgAction;
 use clap::builder::{PossibleValue, PossibleValuesParser};
 
 use self::values::{
-    above_zero, latency, node_name, not_negative, positive_up_to, probability, up_to,
+    above_zero, choice, latency, node_name, not_negative, positive_up_to, probability, up_to,
 };
 use super::program::ProgramOptions;
 use crate::checker::{Availability, ConsistencyModel};
 use crate::faults::limits::{MOST_JOBS, MOST_KEYS, MOST_NODES, MOST_TXN_LENGTH};
-use crate::faults::{self, Fault, Faults, MessageChange};
+use crate::faults::{self, Fault, Faults, LinkKind, MessageChange};
 use crate::outcome::draw::Drawn;
 use crate::outcome::results::Ending;
 use crate::outcome::rules::Rules;
@@ -109,6 +109,14 @@ pub struct TestOptions {
     #[arg(help_heading = "Network", hide_short_help = true)]
     pub delivery: DeliveryOrder,
 
+    /// What links between nodes guarantee, in virtual time: unordered, ordered or tcp
+    ///
+    /// An ordered link delivers messages in order and once, and a fault loses all messages until the nodes
+    /// connect again. With tcp, both nodes then get the message {"type":"reconnected"}.
+    #[arg(long, value_name = "KIND", default_value = "unordered")]
+    #[arg(help_heading = "Network", hide_short_help = true)]
+    pub links: LinkKind,
+
     /// Faults to inject.
     #[arg(long, value_name = "FAULTS", value_delimiter = ',', value_parser = faults::named)]
     #[arg(help = faults_to_choose_from())]
@@ -134,6 +142,14 @@ pub struct TestOptions {
     #[arg(long, value_name = "EXPECTED")]
     #[arg(help_heading = "Checks", hide_short_help = true)]
     pub availability: Option<Availability>,
+
+    /// Require that every node completes operations again after the faults, for lin-kv and transactions
+    ///
+    /// Nodes first get the --recovery-time on a calm network.
+    #[arg(long, value_name = "BOOL", action = ArgAction::Set, num_args = 0..=1)]
+    #[arg(default_value_t = false, default_missing_value = "true")]
+    #[arg(help_heading = "Checks", hide_short_help = true)]
+    pub require_progress: bool,
 
     /// Consistency models that transactions must satisfy, separated by commas
     #[arg(
@@ -173,6 +189,15 @@ pub struct TestOptions {
     #[arg(long, value_name = "CLOCK", default_value = "real")]
     #[arg(help_heading = "What to run")]
     pub clock: ClockKind,
+
+    /// Run Glomer nodes under glomer-clock, too, in virtual time
+    ///
+    /// Then a seed repeats its run although a library takes random numbers or the time from the system. Runs
+    /// are slower, and need Linux and the permission to use ptrace.
+    #[arg(long, value_name = "BOOL", action = ArgAction::Set, num_args = 0..=1)]
+    #[arg(default_value_t = false, default_missing_value = "true")]
+    #[arg(help_heading = "What to run", hide_short_help = true)]
+    pub traced: bool,
 
     /// Maximum random delay before a node handles a message, in ms, in virtual time
     ///
@@ -229,6 +254,13 @@ pub struct TestOptions {
     #[arg(help_heading = "Seeds and searches", hide_short_help = true)]
     pub seeds: Option<PathBuf>,
 
+    /// Value of an option that nodes ask for with cx.choose, in virtual time
+    ///
+    /// May be repeated. Default: a value that the seed draws in a search, otherwise the first one.
+    #[arg(long, value_name = "NAME=VALUE", value_parser = choice)]
+    #[arg(help_heading = "Seeds and searches", hide_short_help = true)]
+    pub choose: Vec<(String, String)>,
+
     /// Number of parallel runs in virtual time
     ///
     /// Default: one for each core.
@@ -255,6 +287,13 @@ pub struct TestOptions {
     #[arg(long)]
     #[arg(help_heading = "Seeds and searches", hide_short_help = true)]
     pub no_shrink: bool,
+
+    /// Limit of the search for the smallest run, in seconds
+    ///
+    /// It counts turns of nodes, a million for 30 s, so a seed has the same smallest run on every machine.
+    #[arg(long, value_name = "SECONDS", default_value_t = 30, value_parser = positive::<u64>)]
+    #[arg(help_heading = "Seeds and searches", hide_short_help = true)]
+    pub shrink_limit: u64,
 
     /// Let each seed choose faults, rate, latencies and number of nodes
     ///

@@ -10,11 +10,11 @@ use glomer_runtime::sim::{self, Latency};
 
 use super::{ClockKind, Concurrency, DeliveryOrder, LatencyDist, NemesisTargets, TestOptions};
 use crate::drivers;
-use crate::faults::Needs;
 use crate::faults::limits::{LONGEST, MOST_CLIENTS, MOST_FILE_BYTES, MOST_NODES};
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
 use crate::outcome::draw::fit_clients;
+use crate::faults::{LinkKind, Needs};
 use crate::report::store::SCHEDULE;
 use crate::workloads::{AnyWorkload, Setting, Workloads};
 
@@ -92,12 +92,16 @@ impl TestOptions {
             Some(schedule) => self.replay(workloads, schedule)?,
             None => self.plan(workloads, 0)?,
         };
+        plan.check_progress()?;
         if self.clock == ClockKind::Virtual {
             return drivers::fits(&plan, Needs::VirtualTime).map_err(|error| error.to_string());
         }
         let virtual_only = [
             (TURN_LATENCY, self.turn_latency.is_some()),
             ("--jobs", self.jobs.is_some()),
+            ("--traced", self.traced),
+            ("--links", self.links != LinkKind::Unordered),
+            ("--choose", !self.choose.is_empty()),
             ("--always", self.always.is_some()),
             ("--what-if", !self.what_if.is_empty()),
         ];
@@ -259,13 +263,17 @@ impl TestOptions {
                 DeliveryOrder::InTurn => sim::Delivery::InTurn,
                 DeliveryOrder::OnTime => sim::Delivery::OnTime,
             },
+            links: self.links,
             faults: self.nemesis.iter().cloned().collect(),
             nemesis_interval: seconds(self.nemesis_interval),
             keeps_majority: self.nemesis_targets == NemesisTargets::Minority,
             p_loss: self.p_loss,
             p_duplicate: self.p_duplicate,
             recovery_time: seconds(self.recovery_time),
+            requires_progress: self.require_progress,
             schedule: None,
+            choices: self.choose.iter().cloned().collect(),
+            draws_choices: self.is_search || self.swarm,
             log_net_send: self.log_net_send,
             log_net_recv: self.log_net_recv,
             ..plan

@@ -7,6 +7,7 @@
 mod detect;
 mod node;
 mod nodes;
+mod search_notes;
 mod state_checks;
 mod state_lines;
 mod traced;
@@ -24,6 +25,7 @@ use memchr::memmem::Finder;
 use self::detect::ClockSupport;
 use self::node::{CLOCK, NodeSlot};
 use self::nodes::ProcessNodes;
+use self::search_notes::SearchNotes;
 use self::state_checks::StateChecker;
 use self::state_lines::StateLines;
 use super::deliveries::DelayedDeliveries;
@@ -42,7 +44,7 @@ use crate::faults::Needs;
 use crate::faults::plan::Plan;
 use glomer_engine::drivers::timers::Timers;
 
-pub use self::detect::{DetectedClock, run_any};
+pub use self::detect::{DetectedClock, run_any, run_traced};
 pub use self::state_checks::StateUse;
 
 /// The progress line and the interruption of a run.
@@ -108,7 +110,7 @@ fn run_as(
     let names = node_names(&plan)?;
     let per_node = match support {
         ClockSupport::ClockProtocol | ClockSupport::Unknown => PER_NODE,
-        ClockSupport::None => PER_TRACED_NODE,
+        ClockSupport::None | ClockSupport::TracedProtocol => PER_TRACED_NODE,
     };
     let _files = OpenFiles::reserve(names.len(), per_node, |text| {
         if let Some(progress) = &control.progress {
@@ -125,6 +127,8 @@ fn run_as(
         support,
         launch,
         follower: control.log_stderr.then(|| logs.follow()),
+        notes: SearchNotes::default(),
+        chooser: plan.chooser(),
         logs,
         disks,
         slots: names
@@ -176,6 +180,7 @@ fn run_as(
         unrepeatable: nodes.stray,
     };
     let mut run = Run::of(engine, errors, timing);
+    nodes.notes.finish(&nodes.chooser, &mut run);
     nodes.timers.finish(&mut run);
     run.violation = nodes.violation.map(|(now, incident)| Incident {
         time: now.as_nanos() as i64 - origin.as_nanos() as i64,

@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
-use glomer_runtime::sim::Clock;
+use glomer_runtime::sim::{Chooser, Clock};
 use memchr::memmem::Finder;
 use serde::Deserialize;
 
+use super::search_notes::SearchNotes;
 use super::traced::Traced;
 use crate::drivers::process::NodeProcess;
 use crate::engine::wire;
@@ -17,13 +18,15 @@ pub(super) const CLOCK: &str = "clock";
 pub(super) enum VirtualProcess {
     ClockProtocol(NodeProcess),
     Traced(Box<Traced>),
+    /// A process under `glomer-clock` that speaks the clock protocol.
+    TracedProtocol(Box<Traced>),
 }
 
 impl VirtualProcess {
     pub(super) fn clock_protocol(&mut self) -> Option<&mut NodeProcess> {
         match self {
             VirtualProcess::ClockProtocol(process) => Some(process),
-            VirtualProcess::Traced(_) => None,
+            VirtualProcess::Traced(_) | VirtualProcess::TracedProtocol(_) => None,
         }
     }
 }
@@ -82,42 +85,57 @@ impl NodeSlot {
 
     /// Writes the message that starts a turn, and the messages of the turn, as far as the pipe
     /// accepts them. The first turn asks the node to show its state, if that is wanted.
-    pub(super) fn begin_turn(&mut self, now: Duration, seed: u64, shows_state: bool) {
+    pub(super) fn begin_turn(
+        &mut self,
+        now: Duration,
+        seed: u64,
+        shows_state: bool,
+        chooser: &Chooser,
+    ) {
         let is_first_turn = self.turn == 0;
         self.turn += 1;
         self.is_in_turn = true;
         let now = self.clock.at(now);
-        let process = match &mut self.process {
-            Some(VirtualProcess::ClockProtocol(process)) => process,
-            Some(VirtualProcess::Traced(process)) => {
-                let lines: &[u8] = if is_first_turn { &[] } else { &self.inbox };
-                process.begin_turn(now, lines);
-                if !is_first_turn {
-                    self.inbox.clear();
-                    self.messages = 0;
-                }
-                return;
+        if let Some(VirtualProcess::Traced(process)) = &mut self.process {
+            let lines: &[u8] = if is_first_turn { &[] } else { &self.inbox };
+            process.begin_turn(now, lines);
+            if !is_first_turn {
+                self.inbox.clear();
+                self.messages = 0;
             }
-            None => return,
-        };
-        let now = now.as_nanos();
+            return;
+        }
+        let nanos = now.as_nanos();
         let (turn, messages) = (self.turn, if is_first_turn { 0 } else { self.messages });
         let mut body =
-            format!(r#"{{"type":"clock","msg_id":{turn},"now":{now},"messages":{messages}"#);
+            format!(r#"{{"type":"clock","msg_id":{turn},"now":{nanos},"messages":{messages}"#);
         if is_first_turn {
             body += &format!(r#","seed":{seed}"#);
             if shows_state {
                 body += r#","state":true"#;
             }
+            if *chooser != Chooser::default() {
+                body += &format!(r#","choose":{}"#, serde_json::json!(chooser));
+            }
         }
         body.push('}');
-        let output = process.output();
+        let mut lines = Vec::new();
+        let output = match &mut self.process {
+            Some(VirtualProcess::ClockProtocol(process)) => process.output(),
+            _ => &mut lines,
+        };
         wire::write(output, 0, CLOCK, &self.name, &body);
         if !is_first_turn {
             output.append(&mut self.inbox);
             self.messages = 0;
         }
-        process.flush();
+        match &mut self.process {
+            Some(VirtualProcess::ClockProtocol(process)) => {
+                process.flush();
+            }
+            Some(VirtualProcess::TracedProtocol(process)) => process.begin_turn(now, &lines),
+            Some(VirtualProcess::Traced(_)) | None => {}
+        }
     }
 }
 
@@ -133,13 +151,16 @@ struct ClockReply {
     /// The timers that ran in the turn, in words, if the state was asked for.
     #[serde(default)]
     timers: Vec<String>,
+    #[serde(flatten)]
+    notes: SearchNotes,
 }
 
 /// The meaning of a line that a node writes during a turn.
 pub(super) enum TurnLine {
     Message,
-    /// The end of the turn: the time of the next one, the new state as text, and the timers that ran.
-    Done(Option<Duration>, Option<String>, Vec<String>),
+    /// The end of the turn: the time of the next one, the new state as text, the timers that ran, and
+    /// the notes for a search.
+    Done(Option<Duration>, Option<String>, Vec<String>, SearchNotes),
     /// A message for the clock that does not end the turn.
     NotDone,
 }
@@ -155,7 +176,8 @@ pub(super) fn read(line: &[u8], turn: u64, for_clock: &Finder<'_>) -> TurnLine {
         }
         match serde_json::from_str::<ClockReply>(message.body) {
             Ok(done) if done.kind == "clock_ok" && done.in_reply_to == turn => {
-                TurnLine::Done(done.next.map(Duration::from_nanos), done.state, done.timers)
+                let next = done.next.map(Duration::from_nanos);
+                TurnLine::Done(next, done.state, done.timers, done.notes)
             }
             _ => TurnLine::NotDone,
         }

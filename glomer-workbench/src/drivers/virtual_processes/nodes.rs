@@ -6,7 +6,7 @@ use std::os::fd::AsFd;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
-use glomer_runtime::sim::{Health, Latency, node_seed};
+use glomer_runtime::sim::{Chooser, Health, Latency, node_seed};
 use memchr::memmem::Finder;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 use nix::sys::signal::Signal;
@@ -14,6 +14,7 @@ use nix::sys::signal::Signal;
 use super::RunControl;
 use super::detect::{ClockSupport, is_clock_reply};
 use super::node::{NodeSlot, TurnLine, VirtualProcess, read};
+use super::search_notes::SearchNotes;
 use super::state_checks::StateChecker;
 use super::state_lines::StateLines;
 use super::traced::Traced;
@@ -56,6 +57,8 @@ pub(super) struct ProcessNodes<'a> {
     pub(super) logs: NodeLogs,
     pub(super) disks: Disks,
     pub(super) follower: Option<Follower>,
+    pub(super) notes: SearchNotes,
+    pub(super) chooser: Chooser,
     pub(super) slots: Vec<NodeSlot>,
     /// Nodes by the time at which they are due for a turn, so that a round does not look at all
     /// nodes of a large cluster.
@@ -104,6 +107,9 @@ impl VirtualNodes for ProcessNodes<'_> {
                 ClockSupport::ClockProtocol | ClockSupport::Unknown => {
                     VirtualProcess::ClockProtocol(NodeProcess::spawn(self.launch, disk, log)?)
                 }
+                ClockSupport::TracedProtocol => VirtualProcess::TracedProtocol(Box::new(
+                    Traced::spawn(self.launch, disk, log, seed)?,
+                )),
                 ClockSupport::None => {
                     VirtualProcess::Traced(Box::new(Traced::spawn(self.launch, disk, log, seed)?))
                 }
@@ -196,7 +202,7 @@ impl VirtualNodes for ProcessNodes<'_> {
             self.take_strays(*node, sent);
             let slot = &mut self.slots[*node];
             let seed = node_seed(self.seed, &slot.name, slot.incarnation - 1);
-            slot.begin_turn(now, seed, self.lines.is_some());
+            slot.begin_turn(now, seed, self.lines.is_some(), &self.chooser);
         }
         for node in &due {
             let ended = self.end_turn(now, *node, sent);
@@ -359,6 +365,9 @@ impl ProcessNodes<'_> {
                 }
                 return Ok(());
             }
+            Some(VirtualProcess::TracedProtocol(_)) => {
+                return self.end_traced_turn(now, node, sent);
+            }
             None => return Ok(()),
         };
         let failed = |kind| Err(Box::new(Problem::of(&slot.name, kind)));
@@ -377,7 +386,10 @@ impl ProcessNodes<'_> {
                     return;
                 }
                 match read(line, slot.turn, &self.for_clock) {
-                    TurnLine::Done(next, state, timers) => done = Some((next, state, timers)),
+                    TurnLine::Done(next, state, timers, notes) => {
+                        self.notes.add(notes);
+                        done = Some((next, state, timers));
+                    }
                     TurnLine::Message | TurnLine::NotDone
                         if is_first_turn && wire::read(line, |_| ()).is_some() =>
                     {
@@ -431,6 +443,40 @@ impl ProcessNodes<'_> {
         }
     }
 
+    /// Ends the turn of a node that speaks the clock protocol under `glomer-clock`. The node's reply says
+    /// when it needs its next turn, whatever its other threads wait for.
+    fn end_traced_turn(
+        &mut self,
+        now: Duration,
+        node: usize,
+        sent: &mut dyn FnMut(usize, &[u8]),
+    ) -> Result<(), Box<Problem>> {
+        let slot = &mut self.slots[node];
+        let Some(VirtualProcess::TracedProtocol(process)) = &mut slot.process else {
+            return Ok(());
+        };
+        let (name, turn, mut done) = (&slot.name, slot.turn, None);
+        process.end_turn(name, TURN_LIMIT, self.control.interrupt, |line| match read(
+            line,
+            turn,
+            &self.for_clock,
+        ) {
+            TurnLine::Done(next, state, timers, notes) => done = Some((next, state, timers, notes)),
+            TurnLine::Message | TurnLine::NotDone => sent(node, line),
+        })?;
+        if let Some(why) = process.unrepeatable() {
+            self.stray.get_or_insert_with(|| format!("{name}: {why}"));
+        }
+        // A node that sleeps inside its turn would never end it, since time stands still.
+        let hangs = || Problem::of(name, ProblemKind::Hangs { after: TURN_LIMIT });
+        let (next, state, timers, notes) = done.ok_or_else(hangs)?;
+        self.timers.add(now, name, timers);
+        self.notes.add(notes);
+        self.new_state = state;
+        (slot.next, slot.is_in_turn) = (next, false);
+        Ok(())
+    }
+
     fn show(&mut self, now: Duration, engine: &Engine) {
         let Some(progress) = &mut self.control.progress else {
             return;
@@ -448,7 +494,9 @@ impl ProcessNodes<'_> {
         let nodes = self.slots.iter().filter_map(|slot| {
             let written = match slot.process.as_ref()? {
                 VirtualProcess::ClockProtocol(process) => process.unfinished(),
-                VirtualProcess::Traced(process) => process.unfinished(),
+                VirtualProcess::Traced(process) | VirtualProcess::TracedProtocol(process) => {
+                    process.unfinished()
+                }
             };
             Some((slot.name.clone(), NonReply::unfinished(written)?))
         });

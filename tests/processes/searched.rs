@@ -1,0 +1,125 @@
+//! What nodes in processes of their own can ask of a search.
+
+use glomer_tests::place::Place;
+
+/// Tests the node `searched` in virtual time. Returns the exit code, and the output in one line.
+fn test(place: &Place, options: &str) -> (Option<i32>, String) {
+    let common = "test -w echo --clock virtual --node-count 2 --time-limit 2 --rate 5";
+    let words = common
+        .split(' ')
+        .chain(["--bin", env!("CARGO_BIN_EXE_searched")]);
+    let (code, text) = place.glomer(&words.chain(options.split(' ')).collect::<Vec<_>>());
+    (code, text.split_whitespace().collect::<Vec<_>>().join(" "))
+}
+
+#[test]
+fn a_search_counts_the_cases_of_nodes_and_fails_without_one() {
+    let place = Place::new();
+    let (code, text) = test(&place, "--seed 0 --runs 3");
+    assert_eq!(code, Some(0), "{text}");
+    assert!(text.contains(r#""a client asked" in 3 runs"#), "{text}");
+
+    let (code, text) = test(&place, "--seed 0 --runs 3 -- unreached");
+    assert_eq!(code, Some(2), "{text}");
+    assert!(
+        text.contains(r#"fails because no run reached "a client asked""#),
+        "{text}"
+    );
+}
+
+#[test]
+fn only_a_search_draws_options_and_its_commands_repeat_them() {
+    let place = Place::new();
+    let (code, text) = test(&place, "--seed 0 --runs 8 --until-failure -- options");
+    assert_eq!(code, Some(1), "{text}");
+    assert!(
+        text.contains("→ 1 operation, 0 faults, lies = true"),
+        "{text}"
+    );
+    assert!(
+        place
+            .kept("schedule.json")
+            .contains(r#""--choose","lies=true""#)
+    );
+
+    for (options, expected) in [
+        ("--seed 0 --runs 8 --choose lies=false -- options", 0),
+        ("--seed 0 -- options", 0),
+        ("--seed 0 --no-shrink --choose lies=true -- options", 1),
+    ] {
+        let (code, text) = test(&place, options);
+        assert_eq!(code, Some(expected), "{options}: {text}");
+    }
+}
+
+#[test]
+fn a_stored_schedule_keeps_its_option() {
+    let place = Place::new();
+    let stored = include_str!("../stored/version-3/choices.json");
+    std::fs::write(place.0.path().join("stored.json"), stored).unwrap();
+    let (code, text) = test(&place, "--schedule stored.json --no-shrink -- options");
+    assert_eq!(code, Some(1), "{text}");
+    assert!(text.contains("a lie"), "{text}");
+}
+
+#[test]
+fn the_command_requires_progress_and_explains_its_lack_again() {
+    let place = Place::new();
+    let (code, text) = test(&place, "-w lin-kv --rate 0 --seed 0 --require-progress");
+    let expected = "Why: n0 and n1 made no progress after the faults ended";
+    assert_eq!(code, Some(1), "{text}");
+    assert!(text.contains(expected), "{text}");
+    let (code, text) = place.glomer(&["explain", "store/latest"]);
+    assert_eq!(code, Some(1), "{text}");
+    assert!(text.contains(expected), "{text}");
+
+    let (code, text) = test(&place, "--require-progress");
+    assert_eq!(code, Some(255), "{text}");
+    assert!(text.contains("echo cannot require progress"), "{text}");
+}
+
+#[test]
+fn a_passing_search_warns_of_random_numbers_of_the_system() {
+    let (code, text) = test(&Place::new(), "--seed 0 --runs 2 -- random");
+    assert_eq!(code, Some(0), "{text}");
+    assert!(
+        text.contains("Seeds that may not repeat their runs: 1, first 0"),
+        "{text}"
+    );
+    assert!(text.contains("`thread_rng`"), "{text}");
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn a_traced_node_repeats_with_random_numbers_of_the_system() {
+    let (code, text) = test(&Place::new(), "--seed 0 --runs 2 --traced -- random");
+    assert_eq!(code, Some(0), "{text}");
+    assert!(!text.contains("may not repeat"), "{text}");
+    assert!(text.contains(r#""a client asked" in 2 runs"#), "{text}");
+}
+
+#[test]
+fn a_restarted_process_gets_a_new_connection() {
+    let place = Place::new();
+    let options = "--seed 0 --nemesis kill --nemesis-interval 0.3 --log-net-recv --links";
+    for (links, learns) in [("tcp", true), ("ordered", false)] {
+        let (_, text) = test(&place, &format!("{options} {links}"));
+        assert_eq!(text.contains(r#"{"type":"reconnected"}"#), learns, "{text}");
+        assert!(
+            place
+                .kept("run.json")
+                .contains(&format!(r#""links": "{links}""#))
+        );
+    }
+}
+
+#[test]
+fn the_limit_of_shrinking_is_an_option() {
+    // A few runs take all turns that a second of the limit allows.
+    let (code, text) = test(
+        &Place::new(),
+        "--seed 0 --choose lies=true --shrink-limit 1 -- options busy",
+    );
+    assert_eq!(code, Some(1), "{text}");
+    assert!(text.contains("the search reached its limit"), "{text}");
+}
