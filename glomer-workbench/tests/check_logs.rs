@@ -194,6 +194,92 @@ fn each_key_has_an_object_of_its_own() {
 }
 
 #[test]
+fn an_unread_key_may_name_the_object() {
+    let queues = log(&[
+        r#"enqueue "queue": "a", "value": 1"#,
+        r#"dequeue "queue": "b", "value": 1"#,
+    ]);
+    expect_advice(&queues, "--field key=queue", INVALID);
+    expect_advice(&queues, "--field ignore=queue", VALID);
+    let tables = |read: u64| {
+        log(&[
+            r#"put "table": "t", "key": "a", "value": 1"#,
+            r#"put "table": "u", "key": "a", "value": 2"#,
+            &format!(r#"get "table": "t", "key": "a", "value": {read}"#),
+        ])
+    };
+    expect_advice(&tables(1), "--field key=table --field key=key", VALID);
+    expect_advice(&tables(2), "--field key=table --field key=key", INVALID);
+    let shelves = tables(2)
+        .replace("table", "shelf")
+        .replace(r#""key": "a", "#, "");
+    expect(&shelves, "", VALID, "Warning: the key `shelf` is not read");
+    expect(&shelves, "--field key=shelf", INVALID, "");
+}
+
+#[test]
+fn a_read_of_a_rejected_write_is_not_valid() {
+    let with = |ok: &str, rejected: &str| {
+        log(&[
+            &format!(r#"put "value": 1, {ok}"#),
+            &format!(r#"put "value": 2, {rejected}"#),
+            &format!(r#"get "value": 2, {ok}"#),
+        ])
+    };
+    let flags = with(r#""applied": true"#, r#""applied": false"#);
+    expect_advice(
+        &flags,
+        "--field outcome=applied --word fail=false --word ok=true",
+        INVALID,
+    );
+    let words = with(r#""status": "fine""#, r#""status": "shed""#);
+    let transactions = log(&[
+        r#"txn "ops": [["w", "x", 2]], "status": "aborted""#,
+        r#"txn "ops": [["r", "x", 2]], "status": "committed""#,
+    ]);
+    // Each of the two unknown words gets its question.
+    expect(&words, "", REFUSED, "`--word fail=shed`");
+    expect(&words, "--word fail=shed", REFUSED, "`--word ok=fine`");
+    expect(&words, "--word fail=shed --word ok=fine", INVALID, "Why: ");
+    expect_advice(&transactions, "--word fail=aborted", INVALID);
+}
+
+#[test]
+fn the_field_for_errors_may_say_that_there_is_none() {
+    let with = |word: &str| stale().replace(r#""put""#, &format!(r#""put", "error": "{word}""#));
+    for word in ["-", "NaN", "N/A"] {
+        expect(&with(word), "", INVALID, "3 ok");
+    }
+    expect_advice(&with("fine"), "--word ok=fine", INVALID);
+    expect_advice(&with("fine"), "--word info=fine", VALID);
+}
+
+#[test]
+fn an_increment_may_have_its_amount_under_any_key() {
+    let with = |add: &str, read: u64| log(&[add, &format!(r#"read "value": {read}"#)]);
+    let both = "--field value=by --field value=value";
+    for add in [r#"incr "by": 5"#, r#"add "by": 5"#] {
+        expect_advice(&with(add, 5), both, VALID);
+        expect_advice(&with(add, 1), both, INVALID);
+    }
+    let results = log(&[
+        r#"incr "value": 1"#,
+        r#"incr "value": 2"#,
+        r#"get "value": 2"#,
+    ]);
+    expect_advice(&results, "--field result=value --field value=", VALID);
+    expect_advice(&results, "--field value=value", INVALID);
+}
+
+#[test]
+fn a_read_may_return_an_integer_as_a_float() {
+    let table =
+        |read: &str| format!("op,arg,result,start,end\nput,1,,1,2\nput,2,,3,4\nget,,{read},5,6\n");
+    expect(&table("2.0"), "", VALID, "reads returned 2.0 for 2");
+    expect(&table("1.0"), "", INVALID, "Why: ");
+}
+
+#[test]
 fn options_apply_or_say_that_they_do_not() {
     let sequential = "--consistency-models sequential";
     let (one, two) = (r#"put "value": 1"#, r#"put "value": 2"#);
@@ -250,6 +336,8 @@ fn a_store_may_not_have_been_empty() {
         "--initial-value null",
         INVALID,
     );
+    let zero = log(&[r#"get "value": 0"#, r#"put "value": 1"#]);
+    expect(&zero, "", UNKNOWN, "add `--initial-value '0'`");
     let changed = log(&[a, r#"get "key": "a", "value": 5"#]);
     expect(
         &changed,
@@ -402,6 +490,12 @@ fn a_log_gets_a_page_on_request() {
     );
 
     let own = dir.path().join("history.jsonl");
+    fs::write(&own, stale()).unwrap();
+    let reason = text(&explain(dir.path()).stdout).to_string();
+    assert!(
+        reason.contains("350 (operation 4, line 3, client anna)"),
+        "{reason}"
+    );
     let guessed = log(&[r#"put "value": 1"#, "delete", r#"get "value": "gone""#]);
     fs::write(&own, &guessed).unwrap();
     expect(

@@ -324,9 +324,13 @@ impl Folder<'_> {
             ..Run::recorded(history, journal)
         };
         let plan = plan_of_history(&options, &workloads, &nodes)?;
-        let attempt = CheckedRun::of(plan, run, options);
-        if stored.workload.is_none() {
-            confirm_log(&file, name, attempt.validity(), self.workloads)?;
+        let mut attempt = CheckedRun::of(plan, run, options);
+        // Only the reasons of the run cite its messages.
+        if stored.workload.is_none()
+            && let Some(why) = confirm_log(&file, name, attempt.validity(), self.workloads)?
+            && !has_messages
+        {
+            attempt.results.why = why;
         }
         Ok(StoredRun {
             attempt,

@@ -88,6 +88,30 @@ impl<'a> Mapping<'a> {
         self.all(field).find_map(|column| column.of(entry))
     }
 
+    /// Returns the key of the object of an entry. Several fields make a list.
+    pub(super) fn key(&self, entry: &Edn) -> Option<Edn> {
+        if self.all(Field::Key).count() < 2 {
+            return self.get(Field::Key, entry).cloned();
+        }
+        self.get(Field::Key, entry)?;
+        let parts = self.all(Field::Key).map(|column| column.of(entry).cloned());
+        Some(Edn::vector(parts.map(Option::unwrap_or_default)))
+    }
+
+    /// Returns the names for `--field` that add a column to those of a field.
+    pub(super) fn names_with<'c>(&self, field: Field, column: &'c Column) -> Vec<&'c str>
+    where
+        'a: 'c,
+    {
+        // A named field replaces the found one, and joins another named one.
+        let is_found = self.named.field(field).is_none();
+        let found = self
+            .column(field)
+            .filter(|found| is_found && found.count > 0);
+        let columns = [column].into_iter().chain(found);
+        columns.map(|column| column.name.as_str()).collect()
+    }
+
     pub(super) fn unit(&self, field: Field) -> i64 {
         let unit = self.units.iter().find(|(other, ..)| *other == field);
         unit.map_or(1, |(_, unit, _)| *unit)

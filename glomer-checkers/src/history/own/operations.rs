@@ -8,7 +8,7 @@ use super::names::Field;
 use super::outcomes::Outcomes;
 use super::times::{duration_with_unit, is_never};
 use super::unread::Unread;
-use super::values::{find_nil, require_values, settle_pairs};
+use super::values::{find_nil, increments, require_values, settle_pairs};
 use super::words::{FAULT, is_known, is_write, some_of, text};
 use crate::edn::Edn;
 use crate::history::clock::{Time, time_text};
@@ -192,13 +192,13 @@ impl<'a> Operations<'a> {
         let value = self.argument(entry, &f);
         let mut op = Op::new(OpType::Invoke, process, f, value);
         let client = client.filter(|client| Edn::from(process) != **client);
-        let extra = [(CLIENT, client), (KEY, self.mapping.get(Field::Key, entry))];
+        let extra = [(CLIENT, client.cloned()), (KEY, self.mapping.key(entry))];
         op.extra
             .reserve_exact(extra.iter().filter(|(_, value)| value.is_some()).count());
         op.extra.extend(
             extra
                 .into_iter()
-                .filter_map(|(name, value)| Some((name.to_owned(), value?.clone()))),
+                .filter_map(|(name, value)| Some((name.to_owned(), value?))),
         );
         op
     }
@@ -329,6 +329,7 @@ impl<'a> Operations<'a> {
             .doubts(!self.unread.iter().any(Unread::may_have_outcomes));
         doubts.extend(nil_doubt);
         doubts.extend(settle_pairs(&mut self.whole, mapping));
+        doubts.extend(increments(&self.whole, mapping));
         let has_locks = self
             .whole
             .iter()

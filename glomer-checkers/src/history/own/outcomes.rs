@@ -66,6 +66,8 @@ pub(super) struct Outcomes<'a> {
     with_results: FxHashSet<String>,
     /// The functions that succeeded by a known word.
     successes: FxHashSet<String>,
+    /// The functions that count as done at least once.
+    done: FxHashSet<String>,
     /// Whether a read without a value is marked as a success.
     has_nil_success: bool,
     /// Whether any read found no value, which shows how the log says that.
@@ -87,6 +89,7 @@ impl<'a> Outcomes<'a> {
             only_success: outcomes.find(|column| column.count_words(is_success) == column.count),
             with_results: FxHashSet::default(),
             successes: FxHashSet::default(),
+            done: FxHashSet::default(),
             has_nil_success: false,
             has_nil_read: false,
             endings: [0; 4],
@@ -265,6 +268,9 @@ impl<'a> Outcomes<'a> {
         }
         self.has_nil_read |=
             !is_guessed && end.kind == OpType::Ok && may_find_nothing(&end.f) && end.value.is_nil();
+        if end.kind == OpType::Ok && !self.done.contains(&end.f) {
+            self.done.insert(end.f.clone());
+        }
         self.endings[ending as usize] += 1;
         if let Some(signal) = said.signal.map(|signal| &mut self.signals[signal as usize]) {
             signal.endings[ending as usize] += 1;
@@ -353,7 +359,7 @@ impl<'a> Outcomes<'a> {
                     // Without a known word for success, this word may well be that one.
                     let is_exception = signal.meaning == Meaning::Unclear
                         && !signal.is_result
-                        && !self.successes.is_empty();
+                        && (!self.successes.is_empty() || self.has_rival(signal));
                     let effect = if is_exception {
                         Effect::Tightens
                     } else {
@@ -382,7 +388,57 @@ impl<'a> Outcomes<'a> {
         let shows_nil = self.has_nil_read && are_complete;
         doubts
             .chain(self.errors_of_reads().filter(|_| !shows_nil))
+            .chain(self.errors_of_all_writes())
             .collect()
+    }
+
+    /// Returns whether no read has a word, and reads share another one with the same writes. That
+    /// other word then is the likely one for success.
+    fn has_rival(&self, signal: &Signal<'_>) -> bool {
+        let has_reads = |signal: &Signal<'_>| signal.functions.iter().any(|f| is_reader(f));
+        !has_reads(signal)
+            && self.signals.iter().any(|other| {
+                other.key == signal.key
+                    && has_reads(other)
+                    && !other.functions.is_disjoint(&signal.functions)
+            })
+    }
+
+    /// Returns whether a word counts as an error only because of the key that has it.
+    fn is_unknown_error(&self, signal: &Signal<'_>) -> bool {
+        let word = &signal.word;
+        let known = self.mapping.named.known_meaning(word);
+        signal.meaning == Meaning::Info
+            && word != "true"
+            && known
+                .or(words::meaning_of_part(word))
+                .or(words::http_meaning(word))
+                .is_none()
+    }
+
+    /// Returns the doubts about unknown errors of writes that never succeeded, because these may mean
+    /// "no error".
+    fn errors_of_all_writes(&self) -> impl Iterator<Item = Doubt> {
+        let never_succeeded =
+            |f: &String| words::needs_argument(f) && f != "cas" && !self.done.contains(f);
+        let signals = self.signals.iter().filter(move |signal| {
+            signal.functions.iter().any(never_succeeded) && self.is_unknown_error(signal)
+        });
+        signals.filter_map(|signal| {
+            let reading = |effect, name, case| Reading::new(effect, case).word(name, &signal.word);
+            Some(Doubt {
+                guess: format!(
+                    "{} (first in {}) counts as an unknown outcome, but then no such write succeeded",
+                    signal.label(),
+                    signal.first?
+                ),
+                readings: vec![
+                    reading(Effect::Chosen, "info", "that is right"),
+                    reading(Effect::Tightens, "ok", "it means success"),
+                ],
+                needs_warning: true,
+            })
+        })
     }
 
     /// Returns the words that stand for no value.
@@ -394,7 +450,6 @@ impl<'a> Outcomes<'a> {
 
     /// Returns the doubts about unknown errors that only reads have, because these may mean "no value".
     fn errors_of_reads(&self) -> impl Iterator<Item = Doubt> {
-        let named = self.mapping.named;
         let is_of_write = |signal: &&Signal<'_>| {
             signal
                 .functions
@@ -404,19 +459,9 @@ impl<'a> Outcomes<'a> {
         let of_writes = self.signals.iter().filter(is_of_write);
         let of_writes: FxHashSet<String> = of_writes.map(|it| without_numbers(&it.word)).collect();
         let signals = self.signals.iter().filter(move |signal| {
-            let word = &signal.word;
-            let is_unknown = || {
-                named
-                    .known_meaning(word)
-                    .or(words::meaning_of_part(word))
-                    .or(words::http_meaning(word))
-                    .is_none()
-            };
-            signal.meaning == Meaning::Info
-                && word != "true"
-                && signal.functions.iter().any(|f| may_find_nothing(f))
-                && !of_writes.contains(&without_numbers(word))
-                && is_unknown()
+            signal.functions.iter().any(|f| may_find_nothing(f))
+                && !of_writes.contains(&without_numbers(&signal.word))
+                && self.is_unknown_error(signal)
         });
         signals.filter_map(|signal| {
             let reading = |effect, name, case| Reading::new(effect, case).word(name, &signal.word);

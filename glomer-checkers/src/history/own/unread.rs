@@ -7,7 +7,7 @@ use super::mapping::{Form, Mapping};
 use super::names::{Field, among, words};
 use super::survey::Column;
 use super::words::{
-    Meaning, http_meaning, is_blank, is_reader, meaning_of_part, text, usual_meaning,
+    Meaning, http_meaning, is_blank, is_increment, is_reader, meaning_of_part, text, usual_meaning,
 };
 use crate::edn::Edn;
 use crate::history::entry::Op;
@@ -94,9 +94,37 @@ impl<'a> Unread<'a> {
         if self.may_be_error() {
             readings = vec![Reading::new(Effect::Explains, "it is the error").field("error", name)];
         }
-        if lacks(Field::Key) && !self.is_telling() && self.may_be_name(entries, has_locks) {
-            let key = Reading::new(Effect::Explains, "it names the object of an operation");
-            readings.push(key.field("key", name));
+        if let Some(word) = self.flag_for_failure() {
+            let failure = Reading::new(Effect::Changes, "such operations had no effect");
+            let success = if word == "true" { "false" } else { "true" };
+            let failure = failure.field("outcome", name).word("fail", word);
+            readings.push(failure.word("ok", success));
+        }
+        let adding = |field: Field, effect, case| {
+            let keys = mapping.names_with(field, self.column).into_iter();
+            keys.fold(Reading::new(effect, case), |reading, key| {
+                reading.field(field.name(), key)
+            })
+        };
+        let object = "it names the object of an operation";
+        let mut needs_warning = false;
+        if self.names_object() && (lacks(Field::Key) || mapping.has(Field::Key)) {
+            readings = vec![adding(Field::Key, Effect::Changes, object)];
+        } else if lacks(Field::Key) && !self.is_telling() && self.may_be_name(entries, has_locks) {
+            // Any key that does not matter would split a valid history into invalid ones.
+            readings.push(adding(Field::Key, Effect::Explains, object));
+            needs_warning = !self.column.has_more_words
+                && self
+                    .functions
+                    .iter()
+                    .any(|f| is_reader(f) && f != "generate");
+        }
+        if self.may_be_amount() {
+            let effect = match self.is_named("by step delta amount") {
+                true => Effect::Changes,
+                false => Effect::Explains,
+            };
+            readings.push(adding(Field::Value, effect, "it is the amount"));
         }
         if lacks(Field::Process) && self.may_be_name(entries, has_locks) {
             // Only the holder may release a lock.
@@ -119,12 +147,41 @@ impl<'a> Unread<'a> {
         Some(Doubt {
             guess: format!("the key `{name}` is not read"),
             readings,
-            needs_warning: false,
+            needs_warning,
         })
     }
 
     pub(super) fn may_have_outcomes(&self) -> bool {
         self.may_be_error() || !self.as_outcome().is_empty()
+    }
+
+    /// Returns whether the key has one of these names, perhaps as in `queue_id` or `is_applied`.
+    fn is_named(&self, names: &str) -> bool {
+        let mut words = words(self.column.key());
+        words.retain(|word| !among(word, "is was id name key"));
+        matches!(words.as_slice(), [word] if among(word, names))
+    }
+
+    /// Returns whether the name of the key suggests an object, and its values differ.
+    fn names_object(&self) -> bool {
+        let objects = "queue lock table bucket collection namespace object resource";
+        let column = self.column;
+        let has_names = column.is_plain() && column.booleans() == 0 && column.words.len() > 1;
+        has_names && self.is_named(objects)
+    }
+
+    /// Returns the value of a flag such as `committed` that says that an operation had no effect.
+    fn flag_for_failure(&self) -> Option<&'static str> {
+        let flags = [("committed applied", "false"), ("aborted rejected", "true")];
+        let (_, word) = flags.into_iter().find(|(names, _)| self.is_named(names))?;
+        (self.varies && self.column.words.contains_key(word)).then_some(word)
+    }
+
+    /// Returns whether the key has numbers, and only in increments.
+    fn may_be_amount(&self) -> bool {
+        self.column.times.count == self.column.count
+            && !self.functions.is_empty()
+            && self.functions.iter().all(|f| is_increment(f))
     }
 
     fn names_server(&self) -> bool {

@@ -7,8 +7,8 @@ use super::mapping::Mapping;
 use super::names::Field;
 use super::unread::Unread;
 use super::words::{
-    Meaning, is_blank, is_reader, is_write, meaning_of_part, needs_argument, some_of, text,
-    usual_meaning,
+    Meaning, is_blank, is_increment, is_reader, is_write, meaning_of_part, needs_argument, some_of,
+    text, usual_meaning,
 };
 use crate::edn::Edn;
 use crate::history::entry::{KEY, Op, OpType, is_transaction};
@@ -45,7 +45,16 @@ pub(super) fn require_values(
     let refuse = |op: &Op, what: &str, field: Field, likely: Vec<&Unread<'_>>| {
         let name = field.name();
         let advice = match likely.as_slice() {
-            [only] => option("field", &format!("{name}={}", only.column.name)),
+            [only] => {
+                let keys = match field {
+                    Field::Value => mapping.names_with(field, only.column),
+                    _ => vec![only.column.name.as_str()],
+                };
+                let options = keys
+                    .iter()
+                    .map(|key| option("field", &format!("{name}={key}")));
+                options.collect::<Vec<String>>().join(" ")
+            }
             _ => format!("--field {name}=KEY"),
         };
         let keys = match likely.len() {
@@ -164,9 +173,7 @@ pub(super) fn find_nil(
     // Appends and sums return values that nobody wrote.
     let computes = |operation: &Whole| {
         let f = &operation.invocation.f;
-        ["append", "add", "generate"].contains(&f.as_str())
-            || f.starts_with("inc")
-            || f.starts_with("dec")
+        ["append", "add", "generate"].contains(&f.as_str()) || is_increment(f)
     };
     let may_guess = !operations.iter().any(computes);
     let may_be_nil = |value: &Edn| match value {
@@ -244,6 +251,27 @@ pub(super) fn find_nil(
         }
     }
     (words, doubt)
+}
+
+/// Returns a doubt if the values of increments may be their results.
+pub(super) fn increments(operations: &[Whole], mapping: &Mapping<'_>) -> Option<Doubt> {
+    let starts = || operations.iter().map(|operation| &operation.invocation);
+    let name = &mapping.column(Field::Value)?.name;
+    let is_open = mapping.named.field(Field::Value).is_none()
+        && !mapping.has(Field::Result)
+        && !starts().any(|start| needs_argument(&start.f));
+    let first =
+        starts().find(|start| is_open && is_increment(&start.f) && !start.value.is_nil())?;
+    Some(Doubt {
+        guess: format!("`{name}` counts as the amount of each `{}`", first.f),
+        readings: vec![
+            Reading::new(Effect::Chosen, "that is right").field("value", name),
+            Reading::new(Effect::Explains, "it is the result")
+                .field("result", name)
+                .field("value", ""),
+        ],
+        needs_warning: false,
+    })
 }
 
 /// Decides whether the pairs that a log without keys writes are values, or `[key value]` as in

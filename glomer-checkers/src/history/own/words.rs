@@ -33,7 +33,7 @@ pub(super) const FAULT: &str = "fault";
 const STARTS: &str =
     "invoke invoked invocation call called start started begin began request req sent";
 const SUCCESSES: &str = "ok return returned response success succeeded complete completed done end \
-                         ended finish finished reply";
+                         ended finish finished reply committed";
 const ERRORS: &str = "info error failed failure timeout timedout unknown indeterminate";
 const NO_VALUE: &str = "notfound keynotfound nosuchkey nokey errnokey keydoesnotexist empty";
 /// Parts of errors that may say that a key has no value.
@@ -77,6 +77,10 @@ pub(super) fn is_delete(f: &str) -> bool {
     matches!(f, "delete" | "del" | "remove")
 }
 
+pub(super) fn is_increment(f: &str) -> bool {
+    among(f, "incr increment inc decr decrement dec")
+}
+
 pub(super) fn needs_argument(f: &str) -> bool {
     is_write(f)
         || matches!(
@@ -87,8 +91,8 @@ pub(super) fn needs_argument(f: &str) -> bool {
 
 /// Returns whether a workload has this function.
 pub(super) fn is_known(f: &str) -> bool {
-    let others = "acquire release txn send poll assign incr increment inc decr decrement dec";
-    is_reader(f) || needs_argument(f) || is_delete(f) || among(f, others)
+    let others = "acquire release txn send poll assign";
+    is_reader(f) || needs_argument(f) || is_delete(f) || is_increment(f) || among(f, others)
 }
 
 /// Returns the meaning of the name in `--word NAME=WORD`, if that is an outcome.
@@ -198,7 +202,7 @@ impl Named {
         if let Some(given) = self.given_meaning(word) {
             return given;
         }
-        if among(&plain(word), "ok success none nil null noerror") {
+        if word == "-" || among(&plain(word), "ok success none nil null nan na noerror") {
             return Meaning::Ok;
         }
         let usual = usual_meaning(word).filter(|meaning| *meaning == Meaning::Nil);

@@ -130,8 +130,10 @@ fn never_written(
                 Function::Write(new) | Function::Cas(_, new) => new == value,
             }
     };
-    let is_read = stuck.op.f == Function::Read && !value.is_nil();
-    if !is_read || register.operations.iter().any(|it| writes(it)) {
+    let mut functions = register.operations.iter().map(|it| &it.op.f);
+    let computes = functions.any(|f| matches!(f, Function::Append(_) | Function::Add(_)));
+    let is_read = stuck.op.f == Function::Read || stuck.op.f == Function::Get && !computes;
+    if !is_read || value.is_nil() || register.operations.iter().any(|it| writes(it)) {
         return None;
     }
     // The search already names a write that is recorded as failed. A failed cas needs no

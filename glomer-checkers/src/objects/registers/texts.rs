@@ -31,7 +31,9 @@ pub(super) fn with_texts_as_written(
             && matches!(operation.op.f, Function::Read | Function::Get)
             && !output.value.is_nil()
             && !written.contains(&output.value)
-            && let Some(same) = by_text.get(&text(&output.value))
+            && let Some(same) = by_text
+                .get(&text(&output.value))
+                .or_else(|| by_text.get(&whole(&output.value)?))
         {
             first.get_or_insert_with(|| (output.value.clone(), (*same).clone()));
             output.value = (*same).clone();
@@ -42,6 +44,17 @@ pub(super) fn with_texts_as_written(
     let (read, wrote) = first?;
     let warning = format!("reads returned {read} for {wrote}, so these count as the same value");
     Some((converted, warning))
+}
+
+/// Returns the digits of a float such as `1.0`, as spreadsheets write an integer.
+fn whole(value: &Edn) -> Option<String> {
+    match value {
+        // A greater float may be a rounded integer.
+        Edn::Float(number) if number.fract() == 0.0 && number.abs() < 1e15 => {
+            Some(format!("{number:.0}"))
+        }
+        _ => None,
+    }
 }
 
 /// Returns a value without the difference between numbers and texts.

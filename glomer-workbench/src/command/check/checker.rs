@@ -3,10 +3,12 @@
 use std::io;
 use std::path::Path;
 
+use super::page::explanation;
 use crate::checker::Availability;
 use crate::edn::Edn;
 use crate::history::{History, OpType, Reader, Recording};
 use crate::objects::{self, Expected, Object};
+use crate::outcome::explanation::Explanation;
 use crate::outcome::verdicts::{Verdicts, check_history, with_verdict};
 use crate::verdict::{Reason, Validity, Verdict};
 use crate::workloads::{AnyWorkload, LinKv, Setting, Workload, Workloads};
@@ -283,6 +285,7 @@ fn stats_of_log(stats: &Verdict, history: &History) -> Verdict {
 
 /// Confirms the verdict that the checker of a workload gave to the history in a file, if that is
 /// somebody's own log. Only `glomer check` has the options for such logs.
+/// Returns the reasons in the terms of such a log.
 ///
 /// # Errors
 /// If `glomer check` gives another verdict, or none.
@@ -291,16 +294,16 @@ pub(in crate::command) fn confirm_log(
     name: &str,
     validity: Validity,
     workloads: &Workloads,
-) -> io::Result<()> {
+) -> io::Result<Option<Explanation>> {
     let recording = Reader::new().open(file)?;
     if !recording.is_own_log() {
-        return Ok(());
+        return Ok(None);
     }
     let checker = Checker::new(name, Requirements::default(), &recording, workloads);
     let checker = checker.map_err(io::Error::other)?;
     let checked = checker.check(&recording.history);
     if checked.validity() == validity && checker.confirm(&recording, &checked).is_ok() {
-        return Ok(());
+        return Ok(Some(explanation(&recording, &checked)));
     }
     Err(io::Error::other(format!(
         "{}: this log needs the reader of `glomer check`, whose option `--report DIR` writes the page",

@@ -106,9 +106,8 @@ impl Page<'_> {
     }
 }
 
-/// Returns the results, whose reasons cite the file and keep the numbers by which the page links
-/// operations.
-fn results(recording: &Recording, checked: &Verdicts, warnings: Vec<String>) -> Results {
+/// Returns reasons that cite the file, and keep the numbers by which the page links operations.
+pub(super) fn explanation(recording: &Recording, checked: &Verdicts) -> Explanation {
     let mut cited = Verdict::new(checked.validity());
     for reason in Explanation::of_history(checked.by_importance()).reasons() {
         let mut new = Reason::new(recording.annotate(reason.headline()));
@@ -120,13 +119,17 @@ fn results(recording: &Recording, checked: &Verdicts, warnings: Vec<String>) -> 
     if let Some(error) = checked.workload.error() {
         cited = cited.because(Reason::new(recording.annotate(error)));
     }
+    Explanation::of_history([("workload", &cited)])
+}
+
+fn results(recording: &Recording, checked: &Verdicts, warnings: Vec<String>) -> Results {
     let of_checkers = checked.warnings().map(|warning| recording.cite(warning));
     let warnings = warnings.into_iter().chain(of_checkers);
     Results {
         validity: checked.validity(),
         map: checked.to_edn(&recording.history),
         checked: checked.clone(),
-        why: Explanation::of_history([("workload", &cited)]),
+        why: explanation(recording, checked),
         warnings: warnings.map(|warning| capital(&warning) + ".").collect(),
         asked_nothing: false,
         delivery: None,
