@@ -156,7 +156,8 @@ fn the_page_opens_at_a_panic() {
         ..Lamp::default()
     };
     let report = report_of(|| echo_test().run_with(fragile).assert_valid());
-    let script = "return [unseen('.lamport .failure.here', '.log-now pre'), texts('.lamport .failure text'),
+    let script =
+        "return [unseen('.lamport .failure.here', '.log-now pre'), texts('.lamport .failure text'),
         all('.log-now mark').length > 0]";
     let Some([seen]) = look(&report, [("", script)]) else {
         return;

@@ -13,8 +13,8 @@ use crate::drivers;
 use crate::faults::limits::{LONGEST, MOST_CLIENTS, MOST_FILE_BYTES, MOST_NODES};
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
-use crate::outcome::draw::fit_clients;
 use crate::faults::{LinkKind, Needs};
+use crate::outcome::draw::fit_clients;
 use crate::report::store::SCHEDULE;
 use crate::workloads::{AnyWorkload, Setting, Workloads};
 
@@ -200,14 +200,11 @@ impl TestOptions {
             fit_clients(&workload, &mut setting, least);
         }
         if let Err(error) = workload.can_run(&setting) {
-            let nodes = setting.nodes.len();
-            let fitting = (1..=MOST_PER_NODE).find(|count| {
-                setting.concurrency = count * nodes;
-                workload.can_run(&setting).is_ok()
-            });
-            return Err(match fitting {
-                Some(count) => format!("{error}; use --concurrency {count}n"),
-                None => error,
+            fit_clients(&workload, &mut setting, 1);
+            let per_node = setting.concurrency / setting.nodes.len();
+            return Err(match workload.can_run(&setting) {
+                Ok(()) => format!("{error}; use --concurrency {per_node}n"),
+                Err(_) => error,
             });
         }
         Ok(self.plan_of(workload, setting, seed))

@@ -456,14 +456,18 @@ impl ProcessNodes<'_> {
             return Ok(());
         };
         let (name, turn, mut done) = (&slot.name, slot.turn, None);
-        process.end_turn(name, TURN_LIMIT, self.control.interrupt, |line| match read(
+        let ended = process.end_turn(name, TURN_LIMIT, self.control.interrupt, |line| match read(
             line,
             turn,
             &self.for_clock,
         ) {
             TurnLine::Done(next, state, timers, notes) => done = Some((next, state, timers, notes)),
             TurnLine::Message | TurnLine::NotDone => sent(node, line),
-        })?;
+        });
+        match ended {
+            Ok(next) => next?,
+            Err(error) => return Err(self.fail(error)),
+        };
         if let Some(why) = process.unrepeatable() {
             self.stray.get_or_insert_with(|| format!("{name}: {why}"));
         }
