@@ -9,7 +9,7 @@ mod collect;
 mod entry;
 mod error;
 mod etcd;
-mod excerpt;
+pub(crate) mod excerpt;
 mod log;
 pub mod notation;
 mod order;
@@ -27,8 +27,7 @@ pub mod typed;
 pub use self::entry::{Op, OpType, Process};
 pub(crate) use self::entry::{REFUSED, is_transaction};
 pub use self::error::HistoryError;
-#[doc(hidden)]
-pub use self::excerpt::Excerpt;
+pub(crate) use self::excerpt::Excerpt;
 pub use self::reader::Reader;
 pub use self::recorded::History;
 pub use self::recording::Recording;

@@ -45,5 +45,8 @@ pub mod checker;
 pub mod edn;
 pub mod history;
 pub mod input;
+#[doc(hidden)]
+pub mod internal;
 pub mod objects;
 pub mod verdict;
+mod words;

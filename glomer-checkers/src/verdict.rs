@@ -1,10 +1,13 @@
 //! The verdict of a checker on a history.
 
+pub(crate) mod edits;
+
 use std::fmt;
 use std::time::Duration;
 
 use crate::edn::Edn;
 use crate::history::History;
+use crate::words::{ENTRY, without_numbers};
 
 /// Whether a history is correct, from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -182,46 +185,11 @@ impl Reason {
         self
     }
 
-    /// Adds a last line, which does not belong to the evidence.
-    #[must_use]
-    #[doc(hidden)]
-    pub fn conclude(mut self, sentence: &str) -> Reason {
-        self.lines = self.lines().into_iter().map(Line::Said).collect();
-        self.others = None;
-        self.is_accepted_by_maelstrom = false;
-        self.lines.push(Line::Said(sentence.to_owned()));
-        self
-    }
-
-    /// Adds the number of further things with the same error: `18 other` and the plural, or
-    /// `another` and the singular. Adds nothing if `count` is 0.
-    #[must_use]
-    #[doc(hidden)]
-    pub fn and_others(self, count: usize, singular: &str) -> Reason {
-        match count {
-            0 => self,
-            1 => self.same_for(format!("another {singular}")),
-            count => self.same_for(format!("{count} other {singular}s")),
-        }
-    }
-
     /// Adds a last line, which says that Maelstrom would accept this.
     #[must_use]
     pub fn accepted_by_maelstrom(mut self) -> Reason {
         self.is_accepted_by_maelstrom = true;
         self
-    }
-
-    /// Returns whether the last line says that Maelstrom would accept this.
-    #[doc(hidden)]
-    pub fn is_accepted_by_maelstrom(&self) -> bool {
-        self.is_accepted_by_maelstrom
-    }
-
-    /// Removes that line.
-    #[doc(hidden)]
-    pub fn forget_maelstrom(&mut self) {
-        self.is_accepted_by_maelstrom = false;
     }
 
     /// Sets the text that groups runs that fail in the same way. Needed only if their headlines
@@ -287,43 +255,6 @@ impl Reason {
     pub fn messages(&self) -> &[u64] {
         &self.messages
     }
-
-    /// Returns the first value that a node lacks, and the place of the line on its messages among
-    /// [`lines`](Reason::lines), if there is such a line.
-    #[doc(hidden)]
-    pub fn missing(&self) -> Option<(&Edn, Option<usize>)> {
-        self.missing.as_ref().map(|(value, line)| (value, *line))
-    }
-
-    /// Replaces each [`Carried`] by the line that `describe` returns for it, if any, and cites the
-    /// messages that it returns.
-    #[doc(hidden)]
-    pub fn with_messages(
-        mut self,
-        describe: impl Fn(&Carried) -> (Option<String>, Vec<u64>),
-    ) -> Reason {
-        for line in std::mem::take(&mut self.lines) {
-            match line {
-                Line::Said(_) => self.lines.push(line),
-                Line::Carried(what) => {
-                    let (text, messages) = describe(&what);
-                    let place = text.as_ref().map(|_| self.lines.len());
-                    self.missing.get_or_insert((what.value, place));
-                    self.lines.extend(text.map(Line::Said));
-                    self.messages.extend(messages);
-                }
-            }
-        }
-        self
-    }
-
-    /// Cites further messages.
-    #[doc(hidden)]
-    pub fn mark(&mut self, messages: impl IntoIterator<Item = u64>) {
-        self.messages.extend(messages);
-        self.messages.sort();
-        self.messages.dedup();
-    }
 }
 
 /// Prints the headline, then the lines of evidence.
@@ -343,33 +274,6 @@ fn names(text: &str, index: usize) -> bool {
         let digits = rest.split(|c: char| !c.is_ascii_digit()).next();
         digits.is_some_and(|digits| digits == index.to_string())
     })
-}
-
-/// Returns the text with a capital first letter.
-#[doc(hidden)]
-pub fn capital(text: &str) -> String {
-    let mut letters = text.chars();
-    let first = letters.next().map(|first| first.to_uppercase().to_string());
-    first.unwrap_or_default() + letters.as_str()
-}
-
-/// Returns a count with its noun: `1 read`, `2 reads`.
-#[doc(hidden)]
-pub fn counted(count: usize, singular: &str) -> String {
-    match count {
-        1 => format!("1 {singular}"),
-        _ => format!("{count} {singular}s"),
-    }
-}
-
-/// Returns the names as a list in a sentence: `n0`, `n0 and n1`, `n0, n1 and n2`.
-#[doc(hidden)]
-pub fn listed(names: &[&str]) -> String {
-    match names {
-        [] => String::new(),
-        [one] => (*one).to_owned(),
-        [first @ .., last] => format!("{} and {last}", first.join(", ")),
-    }
 }
 
 /// The verdict of a checker: the validity of a history, figures, and the reasons if it is invalid.
@@ -413,13 +317,6 @@ impl Verdict {
         Verdict::new(Validity::Unknown).figure(ERROR, error.into())
     }
 
-    /// Returns the reason why the checker could not decide, if any.
-    #[doc(hidden)]
-    pub fn error(&self) -> Option<&str> {
-        let error = self.get(ERROR).and_then(Edn::name);
-        error.filter(|_| self.validity == Validity::Unknown)
-    }
-
     /// Adds a figure after the existing ones. Use kebab-case for the name.
     #[must_use]
     pub fn figure(mut self, name: impl Into<String>, value: impl Into<Edn>) -> Verdict {
@@ -448,20 +345,6 @@ impl Verdict {
     pub fn warn(mut self, text: impl Into<String>) -> Verdict {
         self.warnings.push(text.into());
         self
-    }
-
-    /// Changes `invalid` to `unknown`, for a history without the final phase of its workload. Nodes
-    /// have time to agree before that phase, so without it, missing values may still be in flight.
-    #[doc(hidden)]
-    pub fn without_final_phase(mut self) -> Verdict {
-        if self.validity != Validity::False {
-            return self;
-        }
-        self.validity = Validity::Unknown;
-        self.warn(
-            "the run ended before the nodes had time to agree, so values that look lost may still \
-             have been in flight",
-        )
     }
 
     /// Sets the validity to `False`.
@@ -507,42 +390,10 @@ impl Verdict {
     pub fn warnings(&self) -> &[String] {
         &self.warnings
     }
-
-    /// Returns the results map, without the warnings, which are the same for all checkers. Replaces
-    /// each [`entry`] in a figure by the whole entry of the history.
-    #[doc(hidden)]
-    pub fn to_edn(&self, history: &History) -> Edn {
-        let mut figures = self.figures.iter();
-        let shown = |(name, value): &(String, Edn)| (name.clone(), show(value, history));
-        let mut entries: Vec<(String, Edn)> =
-            figures.by_ref().take(self.before).map(shown).collect();
-        entries.push(("valid?".to_owned(), self.validity.into()));
-        entries.extend(figures.map(shown));
-        Edn::map(entries)
-    }
 }
 
 /// The figure with the reason why a checker could not decide.
 const ERROR: &str = "error";
-
-/// The tag of a history entry in results.
-const ENTRY: &str = "jepsen.history.Op";
-
-/// Returns a reference to the history entry with this index, for use in a figure. Results show the
-/// whole entry.
-#[doc(hidden)]
-pub fn entry(index: usize) -> Edn {
-    Edn::Tagged(ENTRY.to_owned(), Box::new(index.into()))
-}
-
-/// Like [`entry`], but results show the entry with the function `f` instead of its own.
-#[doc(hidden)]
-pub fn entry_as(index: usize, f: &str) -> Edn {
-    Edn::Tagged(
-        ENTRY.to_owned(),
-        Box::new(Edn::vector([Edn::from(index), f.into()])),
-    )
-}
 
 /// Returns the history entry that a value made by [`entry`] or [`entry_as`] refers to.
 fn entry_of(history: &History, meant: &Edn) -> Option<Edn> {
@@ -557,15 +408,6 @@ fn entry_of(history: &History, meant: &Edn) -> Option<Edn> {
         f.clone_into(&mut op.f);
     }
     Some(op.to_tagged())
-}
-
-/// Returns the index of the history entry that a figure refers to.
-#[doc(hidden)]
-pub fn entry_index(figure: &Edn) -> Option<usize> {
-    match figure {
-        Edn::Tagged(tag, index) if tag == ENTRY => usize::try_from(index.as_int()?).ok(),
-        _ => None,
-    }
 }
 
 /// Replaces references to history entries in a figure by the entries.
@@ -588,24 +430,12 @@ fn show(value: &Edn, history: &History) -> Edn {
     }
 }
 
-/// Replaces each number in a text by `#`.
-#[doc(hidden)]
-pub fn without_numbers(text: &str) -> String {
-    let mut plain = String::new();
-    for c in text.chars() {
-        if !c.is_ascii_digit() {
-            plain.push(c);
-        } else if !plain.ends_with('#') {
-            plain.push('#');
-        }
-    }
-    plain
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::history::{Op, OpType, Process};
+    use crate::verdict::edits::VerdictExt;
+    use crate::words::entry;
 
     #[test]
     fn figures_stand_where_they_were_put_and_show_entries_whole() {

@@ -1,6 +1,7 @@
 //! Tests reading the logs of people's own programs.
 
 use glomer_checkers::history::{History, HistoryError, Reader, Recording};
+use glomer_checkers::internal::VerdictExt;
 use glomer_checkers::objects::{Expected, Object};
 use glomer_checkers::verdict::Validity;
 

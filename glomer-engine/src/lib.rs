@@ -7,14 +7,12 @@
 
 #![cfg_attr(docsrs, feature(doc_cfg))]
 
-#[doc(hidden)]
-pub mod drivers;
-#[doc(hidden)]
-pub mod engine;
+mod drivers;
+mod engine;
 pub mod faults;
 #[doc(hidden)]
-pub mod version;
+pub mod internal;
+mod version;
 pub mod workloads;
 
-#[doc(hidden)]
-pub use glomer_checkers::{checker, edn, history, objects, verdict};
+use glomer_checkers::{checker, edn, history, objects, verdict};

@@ -84,6 +84,8 @@ mod core;
 mod disk;
 pub mod driver;
 pub mod guide;
+#[doc(hidden)]
+pub mod internal;
 pub mod log;
 mod macros;
 mod message;

@@ -7,6 +7,7 @@ use crate::verdict::Verdict;
 #[doc(hidden)]
 #[deprecated(note = "renamed to `workloads`")]
 pub mod workload {
+    pub use crate::internal::{AnyWorkload, Workloads};
     pub use crate::workloads::*;
 }
 
@@ -23,29 +24,29 @@ pub mod run {
     #[doc(hidden)]
     pub mod clients {
         pub use crate::engine::clients::*;
-        pub use crate::workloads::request_error::RequestError as Failure;
+        pub use crate::internal::request_error::RequestError as Failure;
     }
     #[doc(hidden)]
     pub mod problem {
         pub use crate::engine::problem::*;
-        pub use crate::workloads::text::excerpt;
+        pub use crate::internal::text::excerpt;
     }
-    #[doc(hidden)]
-    pub use crate::drivers::{self as drive, Run, Timing, node_errors};
     #[doc(hidden)]
     #[cfg(feature = "command")]
     pub use crate::drivers::{process, progress, stderr};
     #[doc(hidden)]
-    pub use crate::engine::{self, journal, wire};
+    pub use crate::internal::drivers::{self as drive, Run, Timing, node_errors};
     #[doc(hidden)]
-    pub use crate::faults::pace;
+    pub use crate::internal::engine::{self, journal, wire};
+    #[doc(hidden)]
+    pub use crate::internal::pace;
+    #[doc(hidden)]
+    pub use crate::internal::threads;
     #[doc(hidden)]
     pub use crate::outcome::diagram;
     #[doc(hidden)]
     #[cfg(feature = "command")]
     pub use crate::outcome::difference;
-    #[doc(hidden)]
-    pub use crate::workloads::threads;
 }
 
 #[doc(hidden)]

@@ -21,33 +21,28 @@
 
 #![cfg_attr(docsrs, feature(doc_cfg))]
 
-#[doc(hidden)]
 #[cfg(feature = "command")]
-pub mod command;
-#[doc(hidden)]
+mod command;
 #[cfg(feature = "command")]
-pub mod drivers;
+mod drivers;
 mod former;
 #[doc = include_str!("guide.md")]
 pub mod guide {}
 #[doc(hidden)]
-pub mod outcome;
-#[doc(hidden)]
+pub mod internal;
+mod outcome;
 #[cfg(feature = "command")]
-pub mod report;
+mod report;
 mod test;
 
 #[cfg(feature = "command")]
 pub use command::cli::Cli;
 pub use former::*;
-#[doc(hidden)]
-pub use glomer_checkers::objects;
+use glomer_checkers::objects;
 pub use glomer_checkers::{checker, edn, history, verdict};
-#[doc(hidden)]
 #[cfg(not(feature = "command"))]
-pub use glomer_engine::drivers;
-#[doc(hidden)]
-pub use glomer_engine::engine;
+use glomer_engine::internal::drivers;
+use glomer_engine::internal::engine;
 #[doc(inline)]
 pub use glomer_engine::{faults, workloads};
 pub use outcome::shrink::Shrunk;

@@ -7,8 +7,9 @@
 use glomer_workbench::checker::ConsistencyModel;
 use glomer_workbench::edn::Edn;
 use glomer_workbench::history::History;
-use glomer_workbench::outcome::verdicts;
-use glomer_workbench::workloads::{Setting, Workloads};
+use glomer_workbench::internal::Workloads;
+use glomer_workbench::internal::outcome::verdicts;
+use glomer_workbench::workloads::Setting;
 
 /// The parts of the results that a history determines.
 const PARTS: [&str; 5] = ["exceptions", "stats", "availability", "workload", "valid?"];

@@ -3,13 +3,15 @@
 use glomer_workbench::checker::{self, Availability, Validity, merge_validity};
 use glomer_workbench::edn::Edn;
 use glomer_workbench::history::History;
-use glomer_workbench::outcome::verdicts::check_history;
-use glomer_workbench::workloads::{Setting, Workloads};
+use glomer_workbench::internal::VerdictExt;
+use glomer_workbench::internal::Workloads;
+use glomer_workbench::internal::outcome::verdicts::check_history;
+use glomer_workbench::workloads::Setting;
 
 use crate::support::{assert_has, edn, history};
 
 fn stats(history: &History) -> Edn {
-    checker::stats(history).to_edn(history)
+    glomer_workbench::internal::stats(history).to_edn(history)
 }
 
 fn availability(history: &History, expected: Option<Availability>) -> Edn {
@@ -17,7 +19,7 @@ fn availability(history: &History, expected: Option<Availability>) -> Edn {
 }
 
 fn exceptions(history: &History) -> Edn {
-    checker::exceptions(history).to_edn(history)
+    glomer_workbench::internal::exceptions(history).to_edn(history)
 }
 
 #[test]
@@ -65,7 +67,7 @@ fn the_reason_names_the_function_that_never_succeeded() {
         2 info read
         ",
     );
-    let stats = checker::stats(&history);
+    let stats = glomer_workbench::internal::stats(&history);
     let [reason] = stats.reasons() else {
         panic!("{stats:?}");
     };

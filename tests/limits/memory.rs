@@ -11,14 +11,15 @@ use std::thread;
 
 use glomer_runtime::sim::{ms, secs};
 use glomer_tests::Process;
-use glomer_workbench::drivers::Run;
-use glomer_workbench::drivers::process::Launch;
-use glomer_workbench::drivers::virtual_processes::{self, RunControl};
 use glomer_workbench::faults::Faults;
 use glomer_workbench::faults::plan::{HistoryLimits, JournalLimits, Plan};
 use glomer_workbench::history::History;
-use glomer_workbench::outcome::results::{Ending, Expectations, check_run};
-use glomer_workbench::workloads::{AnyWorkload, Broadcast, Setting};
+use glomer_workbench::internal::AnyWorkload;
+use glomer_workbench::internal::drivers::Run;
+use glomer_workbench::internal::drivers::process::Launch;
+use glomer_workbench::internal::drivers::virtual_processes::{self, RunControl};
+use glomer_workbench::internal::outcome::results::{Ending, Expectations, check_run};
+use glomer_workbench::workloads::{Broadcast, Setting};
 use serde_json::{Value, json};
 
 const MIB: u64 = 1024 * 1024;

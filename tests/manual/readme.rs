@@ -5,8 +5,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use glomer_workbench::command::cli::grammar;
-use glomer_workbench::workloads::Workloads;
+use glomer_workbench::internal::Workloads;
+use glomer_workbench::internal::command::cli::grammar;
 use serde_json::Value;
 
 /// Compiled, but not run: the schedule is that of a reader.

@@ -8,8 +8,8 @@ use std::fmt::Write;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use glomer_workbench::command::cli::grammar;
-use glomer_workbench::workloads::Workloads;
+use glomer_workbench::internal::Workloads;
+use glomer_workbench::internal::command::cli::grammar;
 
 const OPTIONS: &str = "docs/reference/options.md";
 

@@ -9,11 +9,11 @@ use std::time::Duration;
 
 use glomer_runtime::sim::{Delivery, Latency, Program, ms, secs};
 use glomer_workbench::Test;
-use glomer_workbench::drivers::in_process;
-use glomer_workbench::drivers::process::Launch;
-use glomer_workbench::drivers::virtual_processes::{self, RunControl};
 use glomer_workbench::faults::plan::Plan;
 use glomer_workbench::faults::{Kill, Partition, Pause, Skew};
+use glomer_workbench::internal::drivers::in_process;
+use glomer_workbench::internal::drivers::process::Launch;
+use glomer_workbench::internal::drivers::virtual_processes::{self, RunControl};
 use glomer_workbench::workloads::{self, Broadcast};
 
 use glomer_tests::flood::Flood;

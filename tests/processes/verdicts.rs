@@ -11,6 +11,7 @@ use glomer_tests::place::{Place, stdout};
 use glomer_tests::scenarios::{Broadcast, Scenario};
 use glomer_workbench::faults::schedule::Schedule;
 use glomer_workbench::faults::{Partition, Pause};
+use glomer_workbench::internal::ScheduleExt;
 use glomer_workbench::{Test, Tests, workloads};
 
 const REFERENCE: &str = include_str!("../../docs/reference/verdicts.md");

@@ -4,7 +4,9 @@ use crate::checker::grouped::grouped;
 use crate::edn::Edn;
 use crate::history::Excerpt;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
-use crate::verdict::{Reason, Validity, Verdict, entry};
+use crate::verdict::edits::ReasonExt;
+use crate::verdict::{Reason, Validity, Verdict};
+use crate::words::entry;
 
 /// The meaning of an operation for a bank.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -300,7 +302,6 @@ fn why<Op, Output, A: Clone + Into<Edn>>(
 }
 
 /// Returns the meaning of a figure.
-#[doc(hidden)]
 pub fn meaning(name: &str) -> Option<&'static str> {
     Some(match name {
         "wrong-total" => "the balances of a read do not sum to the total of the bank",

@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use super::final_reads;
 use crate::edn::Edn;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
-use crate::verdict::{Reason, Validity, Verdict, counted, entry, listed};
+use crate::verdict::edits::ReasonExt;
+use crate::verdict::{Reason, Validity, Verdict};
+use crate::words::{counted, entry, listed};
 
 /// The maximum number of ranges of acceptable sums. Clients usually add small numbers, so that the
 /// ranges merge. Otherwise, each indeterminate addition can double their number, and the checker
@@ -485,7 +487,6 @@ fn with_or_without(ranges: &[(i128, i128)], delta: i128) -> Vec<(i128, i128)> {
 }
 
 /// Returns the meaning of a figure.
-#[doc(hidden)]
 pub fn meaning(name: &str) -> Option<&'static str> {
     (name == "acceptable")
         .then_some("the ranges of correct final reads, with or without each indeterminate addition")

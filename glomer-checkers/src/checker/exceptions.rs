@@ -2,7 +2,8 @@
 
 use crate::edn::Edn;
 use crate::history::{History, Op, OpType};
-use crate::verdict::{Verdict, entry};
+use crate::verdict::Verdict;
+use crate::words::entry;
 
 /// Groups indeterminate operations by the class of their `:exception`, the most frequent first.
 /// They do not make a history invalid, because a crashed client says nothing about the nodes.

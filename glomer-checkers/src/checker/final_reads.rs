@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use crate::history::typed::TypedHistory;
-use crate::verdict::{Reason, listed};
+use crate::verdict::Reason;
+use crate::words::listed;
 
 /// Maximum number of nodes that the reason names.
 const MAX_NAMED: usize = 8;

@@ -69,7 +69,6 @@ impl<Name> Default for Mutex<Name> {
 
 /// The state of a lock.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-#[doc(hidden)]
 pub enum Held {
     /// The lock is free.
     Free,
@@ -146,7 +145,6 @@ impl<Name> Default for FencedLock<Name> {
 
 /// The state of a fenced lock: its holder, and the greatest token so far.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-#[doc(hidden)]
 pub struct Fenced {
     state: Held,
     fence: Option<i64>,

@@ -7,6 +7,7 @@ use rustc_hash::FxHashMap;
 use crate::edn::Edn;
 use crate::history::Excerpt;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
+use crate::verdict::edits::ReasonExt;
 use crate::verdict::{Reason, Validity, Verdict};
 
 /// The maximum number of elements of each kind in results.
@@ -338,7 +339,6 @@ fn missing(element: &Element, is_empty: bool, taken: usize, unknown_drain: bool)
 }
 
 /// Returns the meaning of a figure.
-#[doc(hidden)]
 pub fn meaning(name: &str) -> Option<&'static str> {
     Some(match name {
         "unexpected" => "dequeued, but not enqueued before",

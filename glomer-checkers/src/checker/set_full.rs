@@ -22,7 +22,9 @@ use super::{Onlooker, final_reads};
 use crate::edn::Edn;
 use crate::history::Excerpt;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
-use crate::verdict::{Carried, Reason, Validity, Verdict, entry, entry_as};
+use crate::verdict::edits::ReasonExt;
+use crate::verdict::{Carried, Reason, Validity, Verdict};
+use crate::words::{entry, entry_as};
 
 /// The maximum number of stale elements in results.
 const WORST_SHOWN: usize = 8;
@@ -164,7 +166,6 @@ enum Event<'h, Op, Output, E> {
 }
 
 /// Checks a set during a run, so that the run need not keep the results of reads.
-#[doc(hidden)]
 #[derive(Debug)]
 pub struct SetOnlooker<Op> {
     added: fn(&Op) -> Option<&Edn>,
@@ -560,7 +561,6 @@ fn quantiles(mut latencies: Vec<i64>) -> Option<Edn> {
 
 /// Returns the time in milliseconds until an element was in every read, at one of the quantiles of
 /// a verdict.
-#[doc(hidden)]
 pub fn latency(verdict: &Verdict, quantile: f64) -> Option<f64> {
     let latencies = verdict.get("stable-latencies")?.as_map()?;
     let number = |figure: &Edn| match figure {
@@ -574,7 +574,6 @@ pub fn latency(verdict: &Verdict, quantile: f64) -> Option<f64> {
 }
 
 /// Returns the meaning of a figure.
-#[doc(hidden)]
 pub fn meaning(name: &str) -> Option<&'static str> {
     Some(match name {
         "duplicated" => "returned more than once by one read",

@@ -9,6 +9,7 @@ use crate::history::{History, OpType};
 
 use super::{Validity, Verdict};
 use crate::verdict::Reason;
+use crate::verdict::edits::VerdictExt;
 
 #[derive(Default)]
 struct Counts {

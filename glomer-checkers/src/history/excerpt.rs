@@ -5,7 +5,6 @@ use std::fmt;
 use crate::edn::Edn;
 
 /// Prints a value for a message, cut after 160 characters.
-#[doc(hidden)]
 #[derive(Debug)]
 pub struct Excerpt<'a>(pub &'a Edn);
 

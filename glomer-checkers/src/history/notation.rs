@@ -19,6 +19,7 @@ use serde_json::de::IoRead;
 use super::outermost;
 use crate::edn::Edn;
 use crate::history::{History, Op as Entry, OpType};
+use crate::words::unknown;
 
 /// The form of an operation in a recorded history.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -181,15 +182,6 @@ impl NotedOutput for Edn {
     fn read(value: &Edn) -> Result<Edn, String> {
         Ok(value.clone())
     }
-}
-
-/// Returns the error for a function that is not one of `known`.
-#[doc(hidden)]
-pub fn unknown(f: &str, known: &[&str]) -> String {
-    format!(
-        "unknown operation `{f}`, expected one of: {}",
-        known.join(", ")
-    )
 }
 
 fn to_edn<T: Serialize>(value: &T) -> Result<Edn, String> {

@@ -1,11 +1,15 @@
 //! Typed histories, which checkers read: whole operations in the types of their workload.
 
+pub(crate) mod cast;
+
 use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
+use self::cast::Cast;
 use crate::edn::Edn;
 use crate::history::notation::{Notation, NotedOp, NotedOutput};
+use crate::history::typed::cast::TypedHistoryExt;
 use crate::history::{self, Op as Entry, OpType, Process};
 
 /// The position of an invocation or a completion in a history.
@@ -138,22 +142,6 @@ impl<Op, Output> TypedHistory<Op, Output> {
     /// Returns the operations, in the order in which they began.
     pub fn operations(&self) -> &[Operation<Op, Output>] {
         &self.operations
-    }
-
-    /// Creates a history from operations that are sorted and have their indices.
-    #[doc(hidden)]
-    pub fn of(operations: Vec<Operation<Op, Output>>) -> Self {
-        Self {
-            operations,
-            cast: Cast::default(),
-            clients: Vec::new(),
-        }
-    }
-
-    /// Sets which nodes the processes send requests to.
-    #[doc(hidden)]
-    pub fn with_cast(self, cast: Cast) -> Self {
-        Self { cast, ..self }
     }
 
     /// Creates a history of other operations by the same processes.
@@ -305,31 +293,5 @@ impl<Op, Output> FromIterator<Operation<Op, Output>> for TypedHistory<Op, Output
         }
         operations.sort_by_key(|operation| operation.invoked);
         Self::of(operations)
-    }
-}
-
-/// The assignment of processes to nodes, as in Jepsen: process `p` is thread `p mod t`, and thread
-/// `t` uses node `t mod n`.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[doc(hidden)]
-pub struct Cast {
-    nodes: Vec<String>,
-    threads: usize,
-}
-
-impl Cast {
-    /// Creates the assignment for a number of threads. 0 threads mean that it is unknown.
-    #[doc(hidden)]
-    pub fn new(nodes: Vec<String>, threads: usize) -> Cast {
-        Cast { nodes, threads }
-    }
-
-    /// Returns the node that a process uses.
-    #[doc(hidden)]
-    pub fn node(&self, process: u64) -> Option<&str> {
-        let process = usize::try_from(process).ok()?;
-        let thread = process.checked_rem(self.threads)?;
-        let node = thread.checked_rem(self.nodes.len())?;
-        Some(&self.nodes[node])
     }
 }

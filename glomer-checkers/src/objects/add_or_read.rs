@@ -1,7 +1,7 @@
 //! The operations of clients of counters and grow-only sets.
 
 use crate::edn::Edn;
-use crate::history::notation::{self, Notation, NotedOp};
+use crate::history::notation::{Notation, NotedOp};
 
 /// An operation of a client.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -24,7 +24,7 @@ impl NotedOp for AddOrRead {
         match notation.f.as_str() {
             "add" => Ok(AddOrRead::Add(notation.value.clone())),
             "read" => Ok(AddOrRead::Read),
-            other => Err(notation::unknown(other, &["add", "read"])),
+            other => Err(crate::words::unknown(other, &["add", "read"])),
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::checker::{Bank, BankOp};
 use crate::edn::Edn;
-use crate::history::notation::{self, Notation, NotedOp};
+use crate::history::notation::{Notation, NotedOp};
 use crate::history::typed::TypedHistory;
 use crate::verdict::Verdict;
 
@@ -48,7 +48,7 @@ impl NotedOp for TransferOrRead {
                     .ok_or("the :amount of a transfer is not a number")?,
             }),
             "read" => Ok(Self::Read),
-            other => Err(notation::unknown(other, &["transfer", "read"])),
+            other => Err(crate::words::unknown(other, &["transfer", "read"])),
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use super::sets;
 use crate::edn::Edn;
-use crate::history::notation::{self, Notation, NotedOp};
+use crate::history::notation::{Notation, NotedOp};
 use crate::history::typed::TypedHistory;
 use crate::verdict::Verdict;
 
@@ -27,7 +27,7 @@ impl NotedOp for BroadcastOp {
         match notation.f.as_str() {
             "broadcast" => Ok(BroadcastOp::Broadcast(notation.value.clone())),
             "read" => Ok(BroadcastOp::Read),
-            other => Err(notation::unknown(other, &["broadcast", "read"])),
+            other => Err(crate::words::unknown(other, &["broadcast", "read"])),
         }
     }
 }

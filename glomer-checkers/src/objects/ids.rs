@@ -2,7 +2,7 @@
 
 use crate::checker::unique;
 use crate::edn::Edn;
-use crate::history::notation::{self, Notation, NotedOp};
+use crate::history::notation::{Notation, NotedOp};
 use crate::history::typed::TypedHistory;
 use crate::verdict::Verdict;
 
@@ -18,7 +18,7 @@ impl NotedOp for Generate {
     fn read(notation: &Notation) -> Result<Generate, String> {
         match notation.f.as_str() {
             "generate" => Ok(Generate),
-            other => Err(notation::unknown(other, &["generate"])),
+            other => Err(crate::words::unknown(other, &["generate"])),
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::checker::{FencedLock, LockOp, Mutex, linearizable};
 use crate::edn::Edn;
-use crate::history::notation::{self, Notation, NotedOp};
+use crate::history::notation::{Notation, NotedOp};
 use crate::history::typed::{Operation, Outcome, TypedHistory};
 use crate::verdict::Verdict;
 
@@ -30,7 +30,7 @@ impl NotedOp for AcquireOrRelease {
         match notation.f.as_str() {
             "acquire" => Ok(Self::Acquire(lock)),
             "release" => Ok(Self::Release(lock)),
-            other => Err(notation::unknown(other, &["acquire", "release"])),
+            other => Err(crate::words::unknown(other, &["acquire", "release"])),
         }
     }
 }

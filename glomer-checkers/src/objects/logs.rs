@@ -43,7 +43,6 @@ pub enum LogsOp {
 
 impl LogsOp {
     /// Returns an `assign` after which the client polls these keys from these offsets.
-    #[doc(hidden)]
     pub fn assign_at(offsets: Vec<(Edn, Edn)>) -> LogsOp {
         let keys = Edn::vector(offsets.iter().map(|(key, _)| key.clone()));
         LogsOp::Other(Notation {
@@ -53,7 +52,6 @@ impl LogsOp {
     }
 
     /// Returns the offsets of an `assign` that names them.
-    #[doc(hidden)]
     pub fn offsets(&self) -> Option<&[(Edn, Edn)]> {
         let LogsOp::Other(notation) = self else {
             return None;

@@ -20,22 +20,23 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 
-mod add_or_read;
-mod bank;
-mod broadcast;
-mod counters;
+pub(crate) mod add_or_read;
+pub(crate) mod bank;
+pub(crate) mod broadcast;
+pub(crate) mod counters;
 mod expected;
-mod guess;
-mod ids;
+pub(crate) mod guess;
+pub(crate) mod ids;
 mod initial_values;
 mod keyed;
-mod locks;
-mod logs;
+pub(crate) mod locks;
+pub(crate) mod logs;
 mod multi_register;
-mod queues;
+pub(crate) mod nothing;
+pub(crate) mod queues;
 mod registers;
-mod sets;
-mod transactions;
+pub(crate) mod sets;
+pub(crate) mod transactions;
 
 use std::fmt;
 
@@ -48,36 +49,25 @@ use crate::history::notation::{NotedOp, NotedOutput};
 use crate::history::typed::TypedHistory;
 use crate::verdict::Verdict;
 
-#[doc(hidden)]
-pub use add_or_read::AddOrRead;
-#[doc(hidden)]
-pub use bank::{TransferOrRead, transfers};
-#[doc(hidden)]
-pub use broadcast::{BroadcastOp, broadcast};
-#[doc(hidden)]
-pub use counters::counter;
+pub(crate) use bank::transfers;
+pub(crate) use broadcast::broadcast;
+pub(crate) use counters::counter;
 pub use expected::Expected;
-#[doc(hidden)]
-pub use guess::{advice, likely};
+pub(crate) use guess::advice;
 pub use guess::{guess, is_known_function};
-#[doc(hidden)]
-pub use ids::{Generate, unique_ids};
-#[doc(hidden)]
-pub use locks::{AcquireOrRelease, fenced_lock, mutex};
-#[doc(hidden)]
-pub use logs::{LogsOp, LogsOutput, logs};
+pub(crate) use ids::unique_ids;
+pub(crate) use locks::{fenced_lock, mutex};
+pub(crate) use logs::logs;
 pub use multi_register::multi_register;
-#[doc(hidden)]
-pub use queues::{EnqueueOrDequeue, queues};
+pub(crate) use nothing::nothing;
+pub(crate) use queues::queues;
 #[doc(hidden)]
 #[doc(hidden)]
 #[allow(deprecated)]
 pub use registers::Answer;
 pub use registers::{Function, KeyedOp, KeyedOutput, registers, with_key};
-#[doc(hidden)]
-pub use sets::set;
-#[doc(hidden)]
-pub use transactions::{NotedMop, Txn};
+pub(crate) use sets::set;
+pub(crate) use transactions::{NotedMop, Txn};
 
 /// A kind of object that histories can be checked as.
 #[derive(Clone, Copy)]
@@ -94,12 +84,6 @@ impl fmt::Debug for Object {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_tuple("Object").field(&self.name).finish()
     }
-}
-
-/// Returns the verdict on a history without operations.
-#[doc(hidden)]
-pub fn nothing() -> Verdict {
-    Verdict::unknown("the history has no operations of clients, so it shows nothing")
 }
 
 /// Reads a recorded history in the types of its operations, and checks it.

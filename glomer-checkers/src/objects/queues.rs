@@ -2,7 +2,7 @@
 
 use crate::checker::{Delivery, QueueOp, queue};
 use crate::edn::Edn;
-use crate::history::notation::{self, Notation, NotedOp};
+use crate::history::notation::{Notation, NotedOp};
 use crate::history::typed::TypedHistory;
 use crate::verdict::Verdict;
 
@@ -31,7 +31,10 @@ impl NotedOp for EnqueueOrDequeue {
             "enqueue" => Ok(Self::Enqueue(notation.value.clone())),
             "dequeue" => Ok(Self::Dequeue),
             "drain" => Ok(Self::Drain),
-            other => Err(notation::unknown(other, &["enqueue", "dequeue", "drain"])),
+            other => Err(crate::words::unknown(
+                other,
+                &["enqueue", "dequeue", "drain"],
+            )),
         }
     }
 }

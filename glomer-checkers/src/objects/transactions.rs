@@ -3,7 +3,7 @@
 use crate::checker::{ListOp, RegisterOp};
 use crate::edn::Edn;
 use crate::history::is_transaction;
-use crate::history::notation::{self, Notation, NotedOp, NotedOutput};
+use crate::history::notation::{Notation, NotedOp, NotedOutput};
 
 /// A transaction. Jepsen writes it as a vector of `[:r key nil]`, `[:append key element]` and `[:w
 /// key value]`. The results of reads replace `nil`.
@@ -118,7 +118,7 @@ impl<Mop: NotedMop> NotedOp for Txn<Mop> {
     fn read(notation: &Notation) -> Result<Self, String> {
         match Txn::of(&notation.value) {
             Err(_) if notation.f != "txn" && !is_transaction(&notation.value) => {
-                Err(notation::unknown(&notation.f, &["txn"]))
+                Err(crate::words::unknown(&notation.f, &["txn"]))
             }
             txn => txn,
         }

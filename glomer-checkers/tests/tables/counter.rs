@@ -2,7 +2,8 @@
 
 use glomer_checkers::edn::Edn;
 use glomer_checkers::verdict::Validity;
-use glomer_engine::workloads::{Setting, Workloads};
+use glomer_engine::internal::Workloads;
+use glomer_engine::workloads::Setting;
 
 use super::support::{STRICTER, assert_has, assert_table, check, history};
 

@@ -3,7 +3,8 @@
 use glomer_checkers::checker::Validity;
 use glomer_checkers::edn::Edn;
 use glomer_checkers::history::History;
-use glomer_engine::workloads::{Setting, Workloads};
+use glomer_engine::internal::Workloads;
+use glomer_engine::workloads::Setting;
 
 use super::support::{assert_has, assert_table, check, history, verdict};
 

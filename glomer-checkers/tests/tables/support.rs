@@ -2,7 +2,9 @@
 
 use glomer_checkers::edn::Edn;
 use glomer_checkers::history::{History, Op, OpType, Process};
-use glomer_engine::workloads::{Setting, Workloads};
+use glomer_checkers::internal::VerdictExt;
+use glomer_engine::internal::Workloads;
+use glomer_engine::workloads::Setting;
 
 /// Reads a history from lines of `process kind function value`, ten milliseconds apart, such as
 ///

@@ -8,6 +8,7 @@ use glomer_runtime::Rng;
 use glomer_runtime::sim::Latency;
 
 use crate::faults::schedule::Schedule;
+use crate::faults::schedule::edits::ScheduleExt;
 use crate::faults::{Fault, Faults, Partition};
 use crate::workloads::{AnyWorkload, UniqueIds, Workload};
 

@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use glomer_runtime::sim::{Health, Latency, World};
+use glomer_runtime::internal::World;
+use glomer_runtime::sim::{Health, Latency};
 
 use super::deliveries::{ArrivedMessage, DelayedDeliveries};
 use crate::engine::problem::{Problem, ProblemKind};

@@ -45,7 +45,6 @@ impl Engine {
 
     /// Returns the operations that the nemesis performs in the main phase of a plan, with the times
     /// at which they are due.
-    #[doc(hidden)]
     pub fn planned_strikes(plan: Plan) -> Vec<(Duration, NemesisOp)> {
         let Engine {
             mut nemesis, plan, ..

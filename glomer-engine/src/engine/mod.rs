@@ -4,23 +4,19 @@
 //! output is the actions for the driver, and the time of the next event. Times are measured from
 //! the creation of the engine. The same seed and the same input give the same output.
 
-#[doc(hidden)]
 pub mod clients;
 mod connections;
 mod faults;
 mod foreign;
-#[doc(hidden)]
 pub mod journal;
 mod lines;
 mod messages;
 mod operations;
 mod output;
 mod phases;
-#[doc(hidden)]
 pub mod problem;
 mod progress;
 mod unread;
-#[doc(hidden)]
 pub mod wire;
 
 pub use faults::LinkState;

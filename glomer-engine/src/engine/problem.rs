@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use super::wire::LineError;
 use crate::edn::Edn;
-use crate::verdict::without_numbers;
 use crate::workloads::text::excerpt;
+use glomer_checkers::internal::without_numbers;
 
 /// Returns the current directory of nodes in processes of their own: the temporary directory, as
 /// under Maelstrom.

@@ -66,19 +66,6 @@ pub fn to_edn(grudge: &Grudge, names: &[String]) -> Edn {
     Edn::Map(entries.collect())
 }
 
-/// Returns whether some node gets no messages of some other node, not even through the rest.
-#[doc(hidden)]
-pub fn separates(grudge: &Grudge, nodes: usize) -> bool {
-    let drops = |dest: usize, src: usize| grudge.get(&dest).is_some_and(|it| it.contains(&src));
-    (0..nodes).any(|origin| {
-        let (mut reached, mut next) = (BTreeSet::from([origin]), vec![origin]);
-        while let Some(src) = next.pop() {
-            next.extend((0..nodes).filter(|dest| !drops(*dest, src) && reached.insert(*dest)));
-        }
-        reached.len() < nodes
-    })
-}
-
 /// Returns the smallest number of nodes that is a majority.
 pub fn majority(nodes: usize) -> usize {
     nodes / 2 + 1

@@ -1,7 +1,7 @@
 //! Limits of the numbers that options and schedules set.
 
-pub use glomer_runtime::sim::LONGEST;
-pub(super) use glomer_runtime::sim::up_to_a_year as time;
+pub use glomer_runtime::internal::LONGEST;
+pub(super) use glomer_runtime::internal::up_to_a_year as time;
 
 /// Maximum number of nodes; no machine can run more processes.
 pub const MOST_NODES: usize = 100_000;

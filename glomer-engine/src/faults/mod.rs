@@ -12,23 +12,20 @@ pub mod grudge;
 mod hold;
 mod kill;
 mod late_copy;
-#[doc(hidden)]
-pub mod limits;
+pub(crate) mod limits;
 mod link_kind;
 mod loss;
 mod lying_disk;
 mod message;
-mod nemesis;
+pub(crate) mod nemesis;
 mod one_message;
 mod one_way_partition;
-#[doc(hidden)]
-pub mod pace;
+pub(crate) mod pace;
 mod partition;
 mod pause;
-#[doc(hidden)]
-pub mod period;
+pub(crate) mod period;
 pub mod plan;
-mod replay;
+pub(crate) mod replay;
 pub mod schedule;
 mod schedule_check;
 mod skew;
@@ -52,8 +49,7 @@ pub use late_copy::LateCopy;
 pub use link_kind::LinkKind;
 pub use loss::Loss;
 pub use lying_disk::LyingDisk;
-#[doc(hidden)]
-pub use nemesis::{Nemesis, NemesisOp};
+pub(crate) use nemesis::{Nemesis, NemesisOp};
 pub use one_message::OneMessage;
 pub use one_way_partition::OneWayPartition;
 pub use partition::Partition;
@@ -97,18 +93,6 @@ pub fn named(name: &str) -> Result<Arc<dyn Fault>, String> {
         let names: Vec<&str> = known.iter().map(|fault| fault.name()).collect();
         format!("must be one of {}", names.join(", "))
     })
-}
-
-/// Returns the fault of this name for the replay of a schedule: one of [`named`], or a [`OneMessage`].
-///
-/// # Errors
-/// As [`named`].
-#[doc(hidden)]
-pub fn replayed(name: &str) -> Result<Arc<dyn Fault>, String> {
-    match OneMessage::replayed(name) {
-        Some(fault) => Ok(Arc::new(fault)),
-        None => named(name),
-    }
 }
 
 impl Faults {

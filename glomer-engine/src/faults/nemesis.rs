@@ -1,5 +1,6 @@
 //! Decides which fault begins or ends when.
 
+use std::collections::BTreeSet;
 use std::collections::VecDeque;
 use std::fmt;
 use std::sync::Arc;
@@ -12,6 +13,7 @@ use super::pace::Pace;
 use super::plan::Plan;
 use super::replay::TimedStrike;
 use super::{Effect, Fault, Strike, groups};
+use crate::faults::replay::ScheduleStrikes;
 
 /// An operation of the nemesis: the begin or the end of a fault.
 #[derive(Clone, Debug)]
@@ -179,6 +181,18 @@ impl Nemesis {
         ends.sort_by_key(|operation| operation.strike.effects.iter().any(starts));
         ends
     }
+}
+
+/// Returns whether some node gets no messages of some other node, not even through the rest.
+pub fn separates(grudge: &super::grudge::Grudge, nodes: usize) -> bool {
+    let drops = |dest: usize, src: usize| grudge.get(&dest).is_some_and(|it| it.contains(&src));
+    (0..nodes).any(|origin| {
+        let (mut reached, mut next) = (BTreeSet::from([origin]), vec![origin]);
+        while let Some(src) = next.pop() {
+            next.extend((0..nodes).filter(|dest| !drops(*dest, src) && reached.insert(*dest)));
+        }
+        reached.len() < nodes
+    })
 }
 
 #[cfg(test)]

@@ -334,7 +334,7 @@ impl Faults {
         for fault in all {
             let shown = format!("{fault:?}");
             if chosen.iter().all(|it| format!("{it:?}") != shown) {
-                glomer_runtime::sim::warn(&format!(
+                glomer_runtime::internal::warn(&format!(
                     "{shown} has no effect, because a run has only one fault with the name `{}`; test it \
                      on its own",
                     fault.name()

@@ -77,13 +77,34 @@ impl Schedule {
         plan.faults = plan.faults.iter().cloned().chain(named).collect();
         Ok(plan)
     }
+}
 
+/// The begin or end of a fault: its time, the fault, and the strike if it begins.
+pub(crate) type TimedStrike = (Duration, Arc<dyn Fault>, Option<Strike>);
+
+/// Returns the fault of this name for the replay of a schedule: one of [`named`](super::named), or a
+/// [`OneMessage`](super::OneMessage).
+///
+/// # Errors
+/// As [`named`](super::named).
+pub fn replayed(name: &str) -> Result<Arc<dyn Fault>, String> {
+    match super::OneMessage::replayed(name) {
+        Some(fault) => Ok(Arc::new(fault)),
+        None => super::named(name),
+    }
+}
+
+/// The strikes of a [`Schedule`], which are not part of its API.
+pub trait ScheduleStrikes {
     /// Returns the begins and ends of all faults, ordered by time.
     ///
     /// # Errors
     /// If a fault is unknown or invalid.
-    #[doc(hidden)]
-    pub fn strikes(&self, plan: &Plan) -> Result<Vec<TimedStrike>, ScheduleError> {
+    fn strikes(&self, plan: &Plan) -> Result<Vec<TimedStrike>, ScheduleError>;
+}
+
+impl ScheduleStrikes for Schedule {
+    fn strikes(&self, plan: &Plan) -> Result<Vec<TimedStrike>, ScheduleError> {
         let nodes = self.node_indices();
         let mut strikes = Vec::new();
         for (index, planned) in self.faults.iter().enumerate() {
@@ -94,8 +115,9 @@ impl Schedule {
             let name = planned.fault.as_str();
             let fault = match plan.faults.named(name) {
                 Some(fault) => fault.clone(),
-                None => super::replayed(name)
-                    .map_err(|error| invalid(format!("fault {name:?} {error}")))?,
+                None => {
+                    replayed(name).map_err(|error| invalid(format!("fault {name:?} {error}")))?
+                }
             };
             let strike = Strike {
                 value: planned.value.clone(),
@@ -109,6 +131,3 @@ impl Schedule {
         Ok(strikes)
     }
 }
-
-/// The begin or end of a fault: its time, the fault, and the strike if it begins.
-pub(crate) type TimedStrike = (Duration, Arc<dyn Fault>, Option<Strike>);

@@ -40,6 +40,8 @@
 //! first values: `{"fault":"choice","value":"[\"pre_vote\" \"true\"]","begin":0.0,"effects":[]}`. It
 //! also has the faults `hold` and `late-copy`, and their effects.
 
+pub(crate) mod edits;
+
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::io::{self, Write};
 use std::ops::Range;
@@ -53,10 +55,11 @@ use super::effect::Effect;
 use super::grudge::Grudge;
 use super::limits::{self, MOST_SLOW};
 use crate::edn::Edn;
+use crate::faults::schedule::edits::ScheduleExt;
 use crate::history::{Op, OpType, Process};
-use crate::verdict::counted;
 use crate::version;
 use crate::workloads::{AnyWorkload, Notation};
+use glomer_checkers::internal::counted;
 
 /// Newest version of the format.
 pub(super) const VERSION: u64 = 3;
@@ -354,27 +357,6 @@ fn probability(p: f64) -> Result<f64, String> {
 }
 
 impl Schedule {
-    /// Returns the value of an option, in its long form, of the command that created the schedule.
-    #[doc(hidden)]
-    pub fn recorded(&self, option: &str) -> Option<&str> {
-        let words = self.arguments.split(|word| word == "--").next()?;
-        // The last value of a repeated option counts.
-        words.iter().enumerate().rev().find_map(|(place, word)| {
-            match word.strip_prefix(option)? {
-                "" => words.get(place + 1).map(String::as_str),
-                rest => rest.strip_prefix('='),
-            }
-        })
-    }
-
-    /// Returns whether the arguments are a whole command. A schedule of a test may have options alone.
-    #[doc(hidden)]
-    pub fn has_command(&self) -> bool {
-        self.arguments
-            .first()
-            .is_some_and(|word| !word.starts_with('-'))
-    }
-
     /// Returns the indices of the nodes by their names.
     pub(super) fn node_indices(&self) -> NodeIndices<'_> {
         let nodes = self.nodes.iter().enumerate();
@@ -420,139 +402,6 @@ impl Schedule {
         queues
     }
 
-    /// Returns the schedule without these operations, and without the operations that depend on
-    /// them.
-    #[doc(hidden)]
-    pub fn without_operations(&self, removed: Range<usize>, workload: &AnyWorkload) -> Schedule {
-        let operations = self.operations.iter().map(|op| (op.thread, op.notation()));
-        let operations: Vec<(usize, Notation)> = operations.collect();
-        let mut kept = BTreeSet::new();
-        for (place, needed) in workload.dependencies(&operations).into_iter().enumerate() {
-            let has_needed = needed.is_none_or(|needed| kept.contains(&needed));
-            if has_needed && !removed.contains(&place) {
-                kept.insert(place);
-            }
-        }
-        self.with_operations(&kept)
-    }
-
-    /// Returns the schedule with these operations only.
-    #[doc(hidden)]
-    pub fn with_operations(&self, kept: &BTreeSet<usize>) -> Schedule {
-        let operations = self.operations.iter().enumerate();
-        let operations = operations.filter(|(place, _)| kept.contains(place));
-        Schedule {
-            operations: operations.map(|(_, op)| op.clone()).collect(),
-            ..self.clone()
-        }
-    }
-
-    /// Returns the schedule up to a time.
-    #[doc(hidden)]
-    pub fn until(&self, end: Duration) -> Schedule {
-        let mut shorter = self.clone();
-        shorter.time_limit = end;
-        shorter.operations.retain(|op| op.at < end);
-        shorter.faults.retain(|fault| fault.begin < end);
-        shorter
-    }
-
-    /// Returns the schedule without these faults.
-    #[doc(hidden)]
-    pub fn without_faults(&self, removed: Range<usize>) -> Schedule {
-        let mut smaller = self.clone();
-        smaller.faults.drain(removed);
-        smaller
-    }
-
-    /// Returns the threads that have operations.
-    #[doc(hidden)]
-    pub fn used_threads(&self) -> Vec<usize> {
-        let threads: BTreeSet<usize> = self.operations.iter().map(|op| op.thread).collect();
-        threads.into_iter().collect()
-    }
-
-    /// Returns the schedule without the operations of some threads. The range selects among the
-    /// threads that have operations.
-    #[doc(hidden)]
-    pub fn without_threads(&self, removed: Range<usize>) -> Schedule {
-        let removed = &self.used_threads()[removed];
-        let mut smaller = self.clone();
-        smaller
-            .operations
-            .retain(|op| !removed.contains(&op.thread));
-        smaller
-    }
-
-    /// Returns the schedule without a node, its clients, and the effects on it. The clients of
-    /// other nodes stay with their nodes. Each later node takes the name of the one before it, since
-    /// programs may count on names without gaps.
-    #[doc(hidden)]
-    pub fn without_node(&self, removed: usize) -> Schedule {
-        let before = self.nodes.len();
-        let nodes = self.nodes[..before - 1].to_vec();
-        let indices = self.node_indices();
-        let renamed = |name: &str| {
-            let node = *indices.get(name).filter(|node| **node != removed)?;
-            Some(nodes[node - usize::from(node > removed)].clone())
-        };
-        let renumbered = |thread: usize| {
-            let (round, node) = (thread / before, thread % before);
-            let node = node - usize::from(node > removed);
-            round * (before - 1) + node
-        };
-        let of_others = self
-            .operations
-            .iter()
-            .filter(|op| op.thread % before != removed);
-        let operations = of_others.map(|op| Planned {
-            thread: renumbered(op.thread),
-            ..op.clone()
-        });
-        let operations: Vec<Planned> = operations.collect();
-        let faults = self.faults.iter().filter_map(|fault| {
-            if fault.fault == CHOICE {
-                return Some(fault.clone());
-            }
-            if fault.fault == MESSAGE {
-                return fault.renamed_message(renamed);
-            }
-            let effects = fault.effects.iter();
-            let effects: Vec<NamedEffect> = effects
-                .filter_map(|effect| effect.renamed(renamed))
-                .collect();
-            (!effects.is_empty()).then(|| PlannedFault {
-                effects,
-                ..fault.clone()
-            })
-        });
-        let faults = faults.collect();
-        let removed_threads = (0..self.concurrency).filter(|thread| thread % before == removed);
-        let concurrency = self.concurrency - removed_threads.count();
-        Schedule {
-            nodes,
-            operations,
-            faults,
-            concurrency: concurrency.max(1),
-            ..self.clone()
-        }
-    }
-
-    /// Returns the time at which the last operation or fault starts or ends.
-    #[doc(hidden)]
-    pub fn last(&self) -> Duration {
-        let operations = self.operations.iter().map(|op| op.at);
-        let faults = self.faults.iter();
-        let faults = faults.flat_map(|fault| [Some(fault.begin), fault.end].into_iter().flatten());
-        operations.chain(faults).max().unwrap_or_default()
-    }
-
-    /// Returns whether the schedule has neither operations nor faults.
-    #[doc(hidden)]
-    pub fn is_empty(&self) -> bool {
-        self.operations.is_empty() && self.faults.is_empty()
-    }
-
     /// Describes the size: `412 operations, 14 faults`.
     pub fn size(&self) -> String {
         let changes = self.faults.iter().filter(|fault| fault.fault == MESSAGE);
@@ -583,51 +432,6 @@ impl Schedule {
         self.write_json(&self.arguments, &mut text)
             .map_err(serde_json::Error::io)?;
         Ok(String::from_utf8_lossy(&text).into_owned())
-    }
-
-    /// Writes the JSON of the schedule with these arguments, a line at a time.
-    ///
-    /// # Errors
-    /// As [`to_json`](Schedule::to_json), and if `output` returns an error.
-    #[doc(hidden)]
-    pub fn write_json(&self, arguments: &[String], output: &mut impl Write) -> io::Result<()> {
-        let head = serde_json::to_value(Schedule {
-            workload: self.workload.clone(),
-            seed: self.seed,
-            nodes: self.nodes.clone(),
-            concurrency: self.concurrency,
-            time_limit: self.time_limit,
-            arguments: arguments.to_vec(),
-            operations: Vec::new(),
-            faults: Vec::new(),
-        })?;
-        // Older versions of Glomer can read the lower versions.
-        let versions = self.faults.iter().map(|fault| match &*fault.fault {
-            CHOICE => 3,
-            _ if fault.effects.iter().any(NamedEffect::holds_messages) => 3,
-            MESSAGE => 2,
-            _ => 1,
-        });
-        let version = versions.max().unwrap_or(1);
-        writeln!(output, "{{\n  \"version\": {version},")?;
-        let names = [
-            "workload",
-            "seed",
-            "nodes",
-            "concurrency",
-            "time-limit",
-            "arguments",
-        ];
-        for name in names {
-            if let Some(value) = head.get(name) {
-                writeln!(output, "  \"{name}\": {value},")?;
-            }
-        }
-        write!(output, "  \"operations\": ")?;
-        write_lines(&self.operations, output)?;
-        write!(output, ",\n  \"faults\": ")?;
-        write_lines(&self.faults, output)?;
-        writeln!(output, "\n}}")
     }
 }
 

@@ -5,7 +5,7 @@ use serde_json::json;
 
 use super::{Client, Errors, ReplyForm, take};
 use crate::edn::Edn;
-use crate::objects::AddOrRead;
+use glomer_checkers::internal::objects::AddOrRead;
 
 const ADD_OK: ReplyForm = ReplyForm {
     kind: "add_ok",

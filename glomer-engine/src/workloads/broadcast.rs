@@ -9,10 +9,11 @@ use super::{
     Client, Errors, FinalContext, FinalStep, OpContext, ReplyForm, Setting, Shape, TypedHistory,
     Workload, take,
 };
-use crate::checker::{self, Onlooker, SetOnlooker};
+use crate::checker::Onlooker;
 use crate::edn::Edn;
-use crate::objects::{self, BroadcastOp as Op};
 use crate::verdict::Verdict;
+use glomer_checkers::internal::SetOnlooker;
+use glomer_checkers::internal::objects::BroadcastOp as Op;
 
 const TOPOLOGY_OK: ReplyForm = ReplyForm {
     kind: "topology_ok",
@@ -88,7 +89,7 @@ impl Workload for Broadcast {
     }
 
     fn check(&self, history: &TypedHistory<Op, Edn>) -> Verdict {
-        objects::broadcast(history)
+        glomer_checkers::internal::objects::broadcast(history)
     }
 
     fn onlooker(&self) -> Option<Box<dyn Onlooker<Op, Edn>>> {
@@ -99,7 +100,7 @@ impl Workload for Broadcast {
     }
 
     fn meaning(name: &str) -> Option<&'static str> {
-        checker::set_full::meaning(name)
+        glomer_checkers::internal::set_full::meaning(name)
     }
 
     fn depends_on(setting: &Setting) -> Vec<(&'static str, String)> {

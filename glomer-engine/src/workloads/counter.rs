@@ -6,10 +6,9 @@ use super::add_or_read::{errors, perform};
 use super::{
     Client, Errors, FinalContext, FinalStep, OpContext, ReplyForm, Shape, TypedHistory, Workload,
 };
-use crate::checker;
 use crate::edn::Edn;
-use crate::objects::{self, AddOrRead};
 use crate::verdict::Verdict;
+use glomer_checkers::internal::objects::AddOrRead;
 
 const READ_OK: ReplyForm = ReplyForm {
     kind: "read_ok",
@@ -71,11 +70,11 @@ macro_rules! counter {
             }
 
             fn check(&self, history: &TypedHistory<AddOrRead, Edn>) -> Verdict {
-                objects::counter(history)
+                glomer_checkers::internal::objects::counter(history)
             }
 
             fn meaning(name: &str) -> Option<&'static str> {
-                checker::counter::meaning(name)
+                glomer_checkers::internal::counter::meaning(name)
             }
         }
     };

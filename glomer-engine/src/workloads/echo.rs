@@ -6,8 +6,9 @@ use serde_json::json;
 use super::{Client, Notation, NotedOp, OpContext, ReplyForm, Shape, TypedHistory, Workload};
 use crate::edn::Edn;
 use crate::history::typed::{Operation, Outcome};
-use crate::history::{Excerpt, notation};
 use crate::verdict::{Reason, Verdict};
+use glomer_checkers::internal::Excerpt;
+use glomer_checkers::internal::ReasonExt;
 
 const ECHO_OK: ReplyForm = ReplyForm {
     kind: "echo_ok",
@@ -30,7 +31,7 @@ impl NotedOp for EchoOp {
     fn read(notation: &Notation) -> Result<EchoOp, String> {
         match notation.f.as_str() {
             "echo" => Ok(EchoOp(notation.value.clone())),
-            other => Err(notation::unknown(other, &["echo"])),
+            other => Err(glomer_checkers::internal::unknown(other, &["echo"])),
         }
     }
 }

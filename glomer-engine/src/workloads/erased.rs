@@ -8,8 +8,9 @@ use super::{Notation, NotedOp, Setting, Workload};
 use crate::checker::Availability;
 use crate::history::History;
 use crate::history::typed::TypedHistory;
-use crate::objects;
 use crate::verdict::Verdict;
+use glomer_checkers::internal::Cast;
+use glomer_checkers::internal::TypedHistoryExt;
 
 /// A workload of any type.
 #[derive(Clone)]
@@ -38,7 +39,6 @@ impl AnyWorkload {
     }
 
     /// Returns the same workload under another name.
-    #[doc(hidden)]
     #[must_use]
     pub fn renamed(self, name: &'static str) -> AnyWorkload {
         AnyWorkload(self.0, name)
@@ -65,7 +65,6 @@ impl AnyWorkload {
     }
 
     /// Returns whether the results of reads grow with the run.
-    #[doc(hidden)]
     pub fn outputs_grow(&self) -> bool {
         self.0.outputs_grow()
     }
@@ -107,7 +106,6 @@ impl AnyWorkload {
 
     /// Returns the fields of messages that hold the values of clients, as far as the workload names
     /// them.
-    #[doc(hidden)]
     pub fn value_fields(&self) -> &'static [&'static str] {
         self.0.value_fields()
     }
@@ -177,7 +175,7 @@ impl<W: Workload> Erased for W {
             Ok(history) => workload.check(&history.with_cast(setting.cast())),
             Err(error) => Verdict::unknown(error),
         };
-        objects::advice(W::NAME, record, verdict)
+        glomer_checkers::internal::objects::advice(W::NAME, record, verdict)
     }
 
     fn meaning(&self, name: &str) -> Option<&'static str> {
@@ -208,5 +206,17 @@ impl<W: Workload> Erased for W {
             })
         });
         earlier.collect()
+    }
+}
+
+/// The methods of [`Setting`] that are not part of the API.
+pub trait SettingExt {
+    /// Returns which process sends its requests to which node.
+    fn cast(&self) -> Cast;
+}
+
+impl SettingExt for Setting {
+    fn cast(&self) -> Cast {
+        Cast::new(self.nodes.clone(), self.concurrency)
     }
 }

@@ -10,9 +10,12 @@ use super::{
 };
 use crate::checker::Availability;
 use crate::edn::Edn;
-use crate::history::typed::{Cast, Operation, Outcome, TypedHistory};
+use crate::history::typed::{Operation, Outcome, TypedHistory};
 use crate::history::{History, Op as Entry};
 use crate::verdict::Verdict;
+use crate::workloads::erased::SettingExt;
+use glomer_checkers::internal::Cast;
+use glomer_checkers::internal::TypedHistoryExt;
 
 /// The key that marks the added operations in histories and schedules.
 const ADDED: &str = "added";

@@ -7,10 +7,11 @@ use super::unique_numbers::UniqueNumbers;
 use super::{
     Client, Errors, FinalContext, FinalStep, OpContext, ReplyForm, Shape, TypedHistory, Workload,
 };
-use crate::checker::{self, Onlooker, SetOnlooker};
+use crate::checker::Onlooker;
 use crate::edn::Edn;
-use crate::objects::{self, AddOrRead};
 use crate::verdict::Verdict;
+use glomer_checkers::internal::SetOnlooker;
+use glomer_checkers::internal::objects::AddOrRead;
 
 const READ_OK: ReplyForm = ReplyForm {
     kind: "read_ok",
@@ -55,7 +56,7 @@ impl Workload for GSet {
     }
 
     fn check(&self, history: &TypedHistory<AddOrRead, Edn>) -> Verdict {
-        objects::set(history)
+        glomer_checkers::internal::objects::set(history)
     }
 
     fn onlooker(&self) -> Option<Box<dyn Onlooker<AddOrRead, Edn>>> {
@@ -66,6 +67,6 @@ impl Workload for GSet {
     }
 
     fn meaning(name: &str) -> Option<&'static str> {
-        checker::set_full::meaning(name)
+        glomer_checkers::internal::set_full::meaning(name)
     }
 }

@@ -22,11 +22,10 @@ use super::{
     Client, Errors, FinalContext, FinalStep, OpContext, ReplyForm, Setting, Shape, TypedHistory,
     Workload, take,
 };
-use crate::checker;
 use crate::edn::Edn;
 use crate::history::typed::{Operation, Outcome};
-use crate::objects::{self, LogsOp as Op, LogsOutput as Output};
 use crate::verdict::Verdict;
+use glomer_checkers::internal::objects::{LogsOp as Op, LogsOutput as Output};
 
 const SEND_OK: ReplyForm = ReplyForm {
     kind: "send_ok",
@@ -227,7 +226,7 @@ impl Workload for Kafka {
     }
 
     fn check(&self, history: &TypedHistory<Op, Output>) -> Verdict {
-        objects::logs(history)
+        glomer_checkers::internal::objects::logs(history)
     }
 
     /// Keys and offsets are numbers, too.
@@ -244,7 +243,7 @@ impl Workload for Kafka {
     }
 
     fn meaning(name: &str) -> Option<&'static str> {
-        checker::kafka::meaning(name)
+        glomer_checkers::internal::kafka::meaning(name)
     }
 }
 

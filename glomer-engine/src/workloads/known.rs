@@ -6,7 +6,6 @@ use super::{
 };
 
 /// The workloads of a command: Maelstrom's, and the ones that a program added.
-#[doc(hidden)]
 #[derive(Clone, Debug)]
 pub struct Workloads(Vec<AnyWorkload>);
 
@@ -57,7 +56,6 @@ impl Workloads {
 
 impl AnyWorkload {
     /// Returns whether Maelstrom has a workload of this name.
-    #[doc(hidden)]
     pub fn is_maelstroms(&self) -> bool {
         Workloads::default().get(self.name()).is_ok()
     }

@@ -102,17 +102,14 @@ pub(crate) mod erased;
 mod extended;
 mod g_set;
 mod kafka;
-mod known;
+pub(crate) mod known;
 mod lin_kv;
 pub(crate) mod received;
 mod reply_form;
-#[doc(hidden)]
-pub mod request_error;
+pub(crate) mod request_error;
 pub(crate) mod run;
-#[doc(hidden)]
-pub mod text;
-#[doc(hidden)]
-pub mod threads;
+pub(crate) mod text;
+pub(crate) mod threads;
 mod topology;
 mod txn;
 mod unique_ids;
@@ -126,7 +123,7 @@ use glomer_runtime::{Error, Rng};
 
 use crate::checker::{Availability, ConsistencyModel, Onlooker};
 use crate::edn::Edn;
-use crate::history::typed::{Cast, Operation, TypedHistory};
+use crate::history::typed::{Operation, TypedHistory};
 use crate::verdict::Verdict;
 
 pub use self::threads::Threads;
@@ -135,13 +132,10 @@ pub use broadcast::Broadcast;
 pub use client::Client;
 pub use counter::{GCounter, PnCounter};
 pub use echo::Echo;
-#[doc(hidden)]
-pub use erased::AnyWorkload;
+pub(crate) use erased::AnyWorkload;
 pub use extended::{Either, Extended};
 pub use g_set::GSet;
 pub use kafka::Kafka;
-#[doc(hidden)]
-pub use known::Workloads;
 pub use lin_kv::LinKv;
 pub use reply_form::{ReplyForm, Shape};
 pub use request_error::Errors;
@@ -349,12 +343,6 @@ impl Setting {
             max_writes_per_key: 16,
             consistency_models: vec![ConsistencyModel::STRICT_SERIALIZABLE],
         }
-    }
-
-    /// Returns which process sends its requests to which node.
-    #[doc(hidden)]
-    pub fn cast(&self) -> Cast {
-        Cast::new(self.nodes.clone(), self.concurrency)
     }
 }
 

@@ -4,6 +4,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::time::Duration;
 
+use glomer_checkers::internal::TypedHistoryExt;
 use glomer_runtime::Rng;
 
 use super::client::{Client, ClientRequest, ClientTask, TaskState};
@@ -18,6 +19,7 @@ use crate::edn::Edn;
 use crate::history::OpType;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
 use crate::verdict::Verdict;
+use crate::workloads::erased::SettingExt;
 
 /// An operation that a client has to perform, as the history notes it.
 #[derive(Clone, Debug, PartialEq, Eq)]

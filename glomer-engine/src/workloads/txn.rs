@@ -6,10 +6,10 @@ use glomer_runtime::{Error, Rng};
 use serde_json::json;
 
 use super::{Client, OpContext, ReplyForm, Setting, Shape, TypedHistory, Workload, take};
-use crate::checker::{self, ConsistencyModel, ListOp, RegisterOp, list_append, rw_register};
+use crate::checker::{ConsistencyModel, ListOp, RegisterOp, list_append, rw_register};
 use crate::edn::Edn;
-use crate::objects::{NotedMop, Txn};
 use crate::verdict::Verdict;
+use glomer_checkers::internal::objects::{NotedMop, Txn};
 
 const LIST_TXN_OK: ReplyForm = ReplyForm {
     kind: "txn_ok",
@@ -209,7 +209,7 @@ macro_rules! transactions {
             }
 
             fn meaning(name: &str) -> Option<&'static str> {
-                checker::txn::meaning(name)
+                glomer_checkers::internal::txn::meaning(name)
             }
 
             fn depends_on(setting: &Setting) -> Vec<(&'static str, String)> {

@@ -5,8 +5,8 @@ use serde_json::json;
 
 use super::{Client, OpContext, ReplyForm, Shape, TypedHistory, Workload, take};
 use crate::edn::Edn;
-use crate::objects::{self, Generate};
 use crate::verdict::Verdict;
+use glomer_checkers::internal::objects::Generate;
 
 const GENERATE_OK: ReplyForm = ReplyForm {
     kind: "generate_ok",
@@ -40,7 +40,7 @@ impl Workload for UniqueIds {
     }
 
     fn check(&self, history: &TypedHistory<Generate, Edn>) -> Verdict {
-        objects::unique_ids(history)
+        glomer_checkers::internal::objects::unique_ids(history)
     }
 
     fn meaning(name: &str) -> Option<&'static str> {

@@ -26,10 +26,10 @@ mod journal;
 use std::process::ExitCode;
 
 use glomer_runtime::driver::NodeName;
-use glomer_workbench::command::options::{ClockKind, GivenArguments, TestOptions};
-use glomer_workbench::command::test::run_elsewhere;
-use glomer_workbench::outcome::results::FAILURE;
-use glomer_workbench::workloads::Workloads;
+use glomer_workbench::internal::Workloads;
+use glomer_workbench::internal::command::options::{ClockKind, GivenArguments, TestOptions};
+use glomer_workbench::internal::command::test::run_elsewhere;
+use glomer_workbench::internal::outcome::results::FAILURE;
 use tokio::runtime::Handle;
 
 use self::carriers::Carriers;

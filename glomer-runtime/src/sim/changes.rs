@@ -12,14 +12,12 @@ use std::time::Duration;
 pub(super) const WHAT_IF_VARIABLE: &str = "GLOMER_WHAT_IF";
 
 /// Maximum of all times: a year. No run lasts longer, and larger numbers would lose precision.
-#[doc(hidden)]
 pub const LONGEST: Duration = Duration::from_secs(365 * 86_400);
 
 /// Checks that a time is not above its maximum.
 ///
 /// # Errors
 /// If it is.
-#[doc(hidden)]
 pub fn up_to_a_year(time: Duration) -> Result<Duration, String> {
     if time <= LONGEST {
         return Ok(time);
@@ -253,3 +251,8 @@ impl<T> Changes<T> {
         Some(passage)
     }
 }
+
+/// The methods of [`MessageChange`] that are not part of the API.
+pub trait MessageChangeExt {}
+
+impl MessageChangeExt for MessageChange {}

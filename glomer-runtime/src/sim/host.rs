@@ -570,44 +570,6 @@ impl Host {
         self.members[node].node.as_ref()?.state_text()
     }
 
-    /// Follows the states of nodes from their next start, for [`changed_state`](Host::changed_state).
-    #[doc(hidden)]
-    pub fn follow_states(&mut self, budget: StateBudget) {
-        self.state_budget = Some(budget);
-    }
-
-    /// Returns the state of a node as text, if the host follows it and it has changed since the last call.
-    #[doc(hidden)]
-    pub fn changed_state(&mut self, node: usize) -> Option<&str> {
-        let member = &mut self.members[node];
-        member.states.as_mut()?.change(member.node.as_ref()?)
-    }
-
-    /// Takes the descriptions of the timers that a node has run, if the host follows states.
-    #[doc(hidden)]
-    pub fn take_timers(&mut self, node: usize) -> Vec<String> {
-        let running = self.members[node].node.as_mut();
-        running.map(AnyNode::take_timers).unwrap_or_default()
-    }
-
-    /// Returns the states of the first nodes as text, each cut to one or two lines, with their names. The
-    /// state of `first` comes first.
-    #[doc(hidden)]
-    pub fn state_excerpts(&self, first: usize) -> Vec<(String, String)> {
-        const NODES: usize = 5;
-        const LENGTH: usize = 160;
-        let others = (0..self.members.len()).filter(|other| *other != first);
-        let excerpt = |node: usize| {
-            let mut state = self.state_text(node)?;
-            if let Some((end, _)) = state.char_indices().nth(LENGTH) {
-                state.replace_range(end.., "…");
-            }
-            Some((self.names[node].clone(), state))
-        };
-        let nodes = [first].into_iter().chain(others);
-        nodes.filter_map(excerpt).take(NODES).collect()
-    }
-
     /// Sets the alarm of a node after a tick or a line.
     fn update_alarm(&mut self, now: Duration, node: usize) {
         let member = &mut self.members[node];
@@ -638,5 +600,52 @@ impl Host {
         let before = std::mem::replace(&mut self.members[node].waiting, waiting);
         self.waiting += usize::from(waiting);
         self.waiting -= usize::from(before);
+    }
+}
+
+/// The methods of [`Host`] that are not part of the API.
+pub trait HostExt {
+    /// Follows the states of nodes from their next start, for [`changed_state`](Host::changed_state).
+    fn follow_states(&mut self, budget: StateBudget);
+
+    /// Returns the state of a node as text, if the host follows it and it has changed since the last call.
+    fn changed_state(&mut self, node: usize) -> Option<&str>;
+
+    /// Takes the descriptions of the timers that a node has run, if the host follows states.
+    fn take_timers(&mut self, node: usize) -> Vec<String>;
+
+    /// Returns the states of the first nodes as text, each cut to one or two lines, with their names. The
+    /// state of `first` comes first.
+    fn state_excerpts(&self, first: usize) -> Vec<(String, String)>;
+}
+
+impl HostExt for Host {
+    fn follow_states(&mut self, budget: StateBudget) {
+        self.state_budget = Some(budget);
+    }
+
+    fn changed_state(&mut self, node: usize) -> Option<&str> {
+        let member = &mut self.members[node];
+        member.states.as_mut()?.change(member.node.as_ref()?)
+    }
+
+    fn take_timers(&mut self, node: usize) -> Vec<String> {
+        let running = self.members[node].node.as_mut();
+        running.map(AnyNode::take_timers).unwrap_or_default()
+    }
+
+    fn state_excerpts(&self, first: usize) -> Vec<(String, String)> {
+        const NODES: usize = 5;
+        const LENGTH: usize = 160;
+        let others = (0..self.members.len()).filter(|other| *other != first);
+        let excerpt = |node: usize| {
+            let mut state = self.state_text(node)?;
+            if let Some((end, _)) = state.char_indices().nth(LENGTH) {
+                state.replace_range(end.., "…");
+            }
+            Some((self.names[node].clone(), state))
+        };
+        let nodes = [first].into_iter().chain(others);
+        nodes.filter_map(excerpt).take(NODES).collect()
     }
 }

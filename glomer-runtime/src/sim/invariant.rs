@@ -8,6 +8,7 @@ use std::time::Duration;
 use super::host::{Host, Observer};
 use crate::macros::StateType;
 use crate::node::Step;
+use crate::sim::host::HostExt;
 
 /// A node after a turn, in which it handled a message or ran a timer. See
 /// [`Builder::always`](super::Builder::always).
@@ -145,21 +146,6 @@ impl Invariant {
         }
     }
 
-    /// Creates an invariant for nodes of any state type. `check` gets all nodes, the time, and the number of
-    /// the node that had a turn.
-    #[doc(hidden)]
-    pub fn of_host(mut check: impl FnMut(&Host, Duration, usize) + 'static) -> Invariant {
-        Invariant {
-            check: Box::new(move |host, now, node| {
-                check(host, now, node);
-                true
-            }),
-            state: None,
-            checked: 0,
-            is_eventual: false,
-        }
-    }
-
     /// Checks the invariant after a turn of a node.
     ///
     /// # Errors
@@ -241,30 +227,6 @@ impl Observer for Invariants {
 }
 
 impl Host {
-    /// Makes the host check these invariants after each message and each timer of a node.
-    #[doc(hidden)]
-    pub fn set_invariants(&mut self, all: Vec<Invariant>) {
-        if !all.is_empty() {
-            self.set_observer(Invariants {
-                all,
-                violation: None,
-                seen: Vec::new(),
-            });
-        }
-    }
-
-    /// Checks the invariants at the end of a node's turn, after its output was taken.
-    ///
-    /// # Errors
-    /// If an invariant does not hold now, or did not hold after an earlier step of any node.
-    #[doc(hidden)]
-    pub fn check_invariants(&mut self, now: Duration, node: usize) -> Result<(), Violation> {
-        self.show_turn(now, node);
-        let invariants = self.observer::<Invariants>();
-        let violation = invariants.and_then(|it| it.violation.take());
-        violation.map_or(Ok(()), Err)
-    }
-
     /// Runs the checks that must hold [eventually](Invariant::eventually).
     ///
     /// # Errors
@@ -281,11 +243,64 @@ impl Host {
         }
         checked
     }
+}
+
+/// The methods of [`Invariant`] that are not part of the API.
+pub trait InvariantExt {
+    /// Creates an invariant for nodes of any state type. `check` gets all nodes, the time, and the number of
+    /// the node that had a turn.
+    fn of_host(check: impl FnMut(&Host, Duration, usize) + 'static) -> Invariant;
+}
+
+impl InvariantExt for Invariant {
+    fn of_host(mut check: impl FnMut(&Host, Duration, usize) + 'static) -> Invariant {
+        Invariant {
+            check: Box::new(move |host, now, node| {
+                check(host, now, node);
+                true
+            }),
+            state: None,
+            checked: 0,
+            is_eventual: false,
+        }
+    }
+}
+
+/// The invariants of a [`Host`], which are not part of its API.
+pub trait HostInvariants {
+    /// Makes the host check these invariants after each message and each timer of a node.
+    fn set_invariants(&mut self, all: Vec<Invariant>);
+
+    /// Checks the invariants at the end of a node's turn, after its output was taken.
+    ///
+    /// # Errors
+    /// If an invariant does not hold now, or did not hold after an earlier step of any node.
+    fn check_invariants(&mut self, now: Duration, node: usize) -> Result<(), Violation>;
 
     /// Returns for each invariant of a state type the number of states that it has checked, or why it has
     /// checked none.
-    #[doc(hidden)]
-    pub fn checked_states(&mut self) -> Vec<Result<u64, String>> {
+    fn checked_states(&mut self) -> Vec<Result<u64, String>>;
+}
+
+impl HostInvariants for Host {
+    fn set_invariants(&mut self, all: Vec<Invariant>) {
+        if !all.is_empty() {
+            self.set_observer(Invariants {
+                all,
+                violation: None,
+                seen: Vec::new(),
+            });
+        }
+    }
+
+    fn check_invariants(&mut self, now: Duration, node: usize) -> Result<(), Violation> {
+        self.show_turn(now, node);
+        let invariants = self.observer::<Invariants>();
+        let violation = invariants.and_then(|it| it.violation.take());
+        violation.map_or(Ok(()), Err)
+    }
+
+    fn checked_states(&mut self) -> Vec<Result<u64, String>> {
         let Some(Invariants { all, seen, .. }) = self.observer() else {
             return Vec::new();
         };

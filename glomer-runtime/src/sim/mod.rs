@@ -259,72 +259,54 @@
 
 mod builder;
 mod caller;
-mod changes;
-mod check;
+pub(crate) mod changes;
+pub(crate) mod check;
 mod client;
 mod clock;
 mod cluster;
 mod connections;
 mod diagram;
 mod disk;
-mod failure;
+pub(crate) mod failure;
 mod faults;
 mod history;
 mod holds;
-mod host;
+pub(crate) mod host;
 mod idle_faults;
-mod invariant;
+pub(crate) mod invariant;
 mod journal;
-mod lanes;
+pub(crate) mod lanes;
 mod latency;
 mod network;
-mod outages;
+pub(crate) mod outages;
 mod packet;
 mod passage;
-mod program;
+pub(crate) mod program;
 mod recorder;
-mod search;
+pub(crate) mod search;
 mod simulation;
 mod traffic;
-mod warning;
-mod world;
+pub(crate) mod warning;
+pub(crate) mod world;
 
 pub use crate::core::{Chooser, Chosen};
-#[doc(hidden)]
-pub use crate::node::StateBudget;
 pub use crate::services::simulated as service;
 pub use builder::Builder;
 pub use changes::{ChangedFate, MessageChange};
-#[doc(hidden)]
-pub use changes::{LONGEST, up_to_a_year};
-#[doc(hidden)]
-pub use check::state_budget;
 pub use check::{catch_failure, check, command_for, find_seed};
 pub use client::Client;
 pub use clock::Clock;
 pub use cluster::Cluster;
 pub use disk::{DiskUse, Health};
-#[doc(hidden)]
-pub use failure::{FailedCluster, FailureReport};
 pub use history::{Operation, Pending};
 pub use host::{Host, node_seed};
 pub use invariant::{Invariant, Turn, Violation};
 pub use journal::{Entry, EntryKind, Journal};
-#[doc(hidden)]
-pub use lanes::{Lanes, Mark};
 pub use latency::Latency;
 pub use network::{Delivery, Handling, Held, Network, Role};
-#[doc(hidden)]
-pub use outages::{Outage, OutageKind};
 pub use passage::{Address, Dropped, Fate, MessageId, Passage};
 pub use program::Program;
-#[doc(hidden)]
-pub use search::{find_first, find_first_on};
 pub use traffic::{Tally, Traffic};
-#[doc(hidden)]
-pub use warning::warn;
-#[doc(hidden)]
-pub use world::World;
 
 use std::time::Duration;
 

@@ -42,20 +42,26 @@ impl Program {
         self.forgets = true;
         self
     }
-
-    /// Returns a warning for each function that no node of these programs runs, because it has no state
-    /// parameter. Functions in other folders may belong to the nodes of other tests.
-    #[doc(hidden)]
-    pub fn stateless_functions(programs: impl IntoIterator<Item = Program>) -> Vec<String> {
-        let nodes = programs.into_iter().filter_map(|it| (it.make)(0).ok());
-        // A node without a state runs these functions, and has no warnings.
-        let warnings = nodes.map(|node| node.stateless_functions(true));
-        warnings.min_by_key(Vec::len).unwrap_or_default()
-    }
 }
 
 impl fmt::Debug for Program {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("Program")
+    }
+}
+
+/// The methods of [`Program`] that are not part of the API.
+pub trait ProgramExt {
+    /// Returns a warning for each function that no node of these programs runs, because it has no state
+    /// parameter. Functions in other folders may belong to the nodes of other tests.
+    fn stateless_functions(programs: impl IntoIterator<Item = Program>) -> Vec<String>;
+}
+
+impl ProgramExt for Program {
+    fn stateless_functions(programs: impl IntoIterator<Item = Program>) -> Vec<String> {
+        let nodes = programs.into_iter().filter_map(|it| (it.make)(0).ok());
+        // A node without a state runs these functions, and has no warnings.
+        let warnings = nodes.map(|node| node.stateless_functions(true));
+        warnings.min_by_key(Vec::len).unwrap_or_default()
     }
 }

@@ -18,7 +18,6 @@ pub(super) fn searching() -> bool {
 }
 
 /// Does the same as [`find_seed`](super::find_seed) for numbers of any kind, whatever the environment variable.
-#[doc(hidden)]
 pub fn find_first<I, T: Send>(
     numbers: I,
     look: impl Fn(u64) -> Option<T> + Sync,

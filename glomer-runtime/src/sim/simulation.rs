@@ -34,6 +34,8 @@ use crate::message::read::Envelope;
 use crate::message::{Error, Init, Message};
 use crate::rng::Rng;
 use crate::services::simulated::Service;
+use crate::sim::host::HostExt;
+use crate::sim::invariant::HostInvariants;
 
 /// The limit for the replies to `init`, as in Maelstrom.
 const INIT_TIMEOUT: Duration = Duration::from_secs(10);

@@ -18,12 +18,12 @@ use crate::drivers::{NodeKind, node_names, processes};
 use crate::engine::problem::ProblemKind;
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
+use crate::internal::Workloads;
 use crate::outcome::case::Case;
 use crate::outcome::judge::judge;
 use crate::outcome::results::Ending;
 use crate::outcome::tested::Tested;
 use crate::report::summary::RunSummary;
-use crate::workloads::Workloads;
 
 /// The common parts of all runs of a command.
 pub(super) struct RunSetup<'a> {

@@ -20,9 +20,10 @@ use crate::drivers::run::{Run, Timing};
 use crate::engine::problem::Problem;
 use crate::faults::Faults;
 use crate::faults::plan::Plan;
+use crate::internal::AnyWorkload;
 use crate::outcome::results::{Ending, Expectations, check_run};
 use crate::report::store::RunDir;
-use crate::workloads::{AnyWorkload, Broadcast, Echo, Setting};
+use crate::workloads::{Broadcast, Echo, Setting};
 
 /// The options of `glomer bench`.
 #[derive(Clone, Debug, clap::Args)]

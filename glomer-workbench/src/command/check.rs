@@ -19,12 +19,14 @@ use super::stored_options::{self, CheckOptions};
 use crate::drivers::terminal;
 use crate::edn::Edn;
 use crate::history::{History, Recording};
+use crate::internal::VerdictExt;
+use crate::internal::Workloads;
 use crate::objects::{self, Object};
 use crate::outcome::explanation::Explanation;
 use crate::outcome::results::Ending;
 use crate::outcome::verdicts::Verdicts;
 use crate::report::summary::RunSummary;
-use crate::workloads::{LinKv, Workload, Workloads};
+use crate::workloads::{LinKv, Workload};
 
 pub use self::options::Args;
 pub(super) use self::options::with_names;

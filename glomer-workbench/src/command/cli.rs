@@ -15,8 +15,9 @@ use super::this_program::shell_command;
 use super::usage;
 use crate::command;
 use crate::drivers::terminal::print_all;
+use crate::internal::{AnyWorkload, Workloads};
 use crate::outcome::results::FAILURE;
-use crate::workloads::{AnyWorkload, Workload, Workloads};
+use crate::workloads::Workload;
 
 const EXAMPLE: &str = "Example: glomer test -w broadcast --bin path/to/node";
 

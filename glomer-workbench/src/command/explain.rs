@@ -11,11 +11,11 @@ use super::layout::{self, print, print_error};
 use super::stored_page::PageOf;
 use super::stored_run::{StoredRun, is_run};
 use crate::drivers::terminal;
+use crate::internal::Workloads;
 use crate::outcome::diagram::diagram_within;
 use crate::outcome::results::Ending;
 use crate::outcome::summary::Summary;
 use crate::report::store::{self, RunDir};
-use crate::workloads::Workloads;
 
 /// Folder of today's page, in that of the run.
 pub(super) const EXPLAINED: &str = "explained";

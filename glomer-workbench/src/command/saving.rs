@@ -16,6 +16,7 @@ use crate::drivers::disks::Disks;
 use crate::drivers::logs::{LOG, TIMES};
 use crate::drivers::{NodeKind, node_names, spool, states};
 use crate::faults::MessageChange;
+use crate::internal::ScheduleExt;
 use crate::outcome::diagram::diagram_within;
 use crate::report::store::{RunDir, SCHEDULE, SMALLEST};
 use crate::report::summary::{RunSummary, StoredCase};

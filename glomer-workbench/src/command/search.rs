@@ -9,7 +9,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 use std::{fs, io, thread};
 
-use glomer_runtime::sim::find_first_on;
+use glomer_runtime::internal::find_first_on;
 
 use super::attempt::{CheckedRun, RunSetup};
 use super::brief::Paint;

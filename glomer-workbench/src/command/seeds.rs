@@ -7,7 +7,7 @@ use std::path::Path;
 use glomer_checkers::input::read_within;
 
 use super::options::TestOptions;
-use crate::faults::limits::MOST_FILE_BYTES;
+use crate::internal::limits::MOST_FILE_BYTES;
 
 /// The seeds of a command: first those of a file, then consecutive ones.
 pub(super) struct Seeds {

@@ -27,11 +27,11 @@ use self::responses::{failed, html_page, redirect, refused};
 use super::explain::EXPLAINED;
 use super::{live_page, stored_run};
 use crate::drivers::terminal::print;
+use crate::internal::Workloads;
 use crate::outcome::results::Ending;
 use crate::report::address;
 use crate::report::compare::{self, ComparedRun};
 use crate::report::summary::RunSummary;
-use crate::workloads::Workloads;
 
 /// Number of requests that the server answers at the same time.
 const THREADS: usize = 32;

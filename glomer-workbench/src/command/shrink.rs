@@ -15,12 +15,11 @@ use crate::drivers::NodeKind;
 use crate::drivers::process::{Launch, cores};
 use crate::drivers::progress::Progress;
 use crate::drivers::virtual_processes::DetectedClock;
-use crate::faults;
 use crate::faults::schedule::Schedule;
+use crate::internal::Workloads;
 use crate::outcome::results::Ending;
 use crate::report::store::SCHEDULE;
 use crate::report::summary::RunSummary;
-use crate::workloads::Workloads;
 
 const OTHER_PROGRAM: &str = "To name the program of the nodes, add --bin, --package or --example.";
 
@@ -169,9 +168,9 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
 /// Checks that the command has all faults of a schedule.
 fn check_faults(dir: &Path, schedule: &Schedule) -> io::Result<()> {
     let mut names = schedule.faults.iter().map(|planned| &*planned.fault);
-    match names
-        .find(|name| !["message", "choice"].contains(name) && faults::replayed(name).is_err())
-    {
+    match names.find(|name| {
+        !["message", "choice"].contains(name) && crate::internal::replayed(name).is_err()
+    }) {
         None => Ok(()),
         Some(name) => Err(io::Error::other(format!(
             "{}: the command cannot inject the fault {name:?}. Faults of disks and faults of your own \

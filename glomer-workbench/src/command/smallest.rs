@@ -10,6 +10,7 @@ use super::attempt::{CheckedRun, RunSetup, hangs};
 use super::options::TestOptions;
 use crate::drivers::process::stay_on_one_core;
 use crate::drivers::progress::Progress;
+use crate::internal::ScheduleExt;
 use crate::outcome::results::Ending;
 use crate::outcome::shrink::replays::{Purpose, Replays};
 use crate::outcome::shrink::{Limits, TURNS};

@@ -10,10 +10,11 @@ use super::options::TestOptions;
 use super::test;
 use crate::checker::{Availability, ConsistencyModel};
 use crate::faults::schedule::Schedule;
+use crate::internal::ScheduleExt;
+use crate::internal::Workloads;
 use crate::report::exports::JEPSEN_LOG;
 use crate::report::store::{self, SCHEDULE};
 use crate::report::summary::RunSummary;
-use crate::workloads::Workloads;
 
 /// Number of bytes at the start of Maelstrom's log in which its command line is.
 const LOG_START: u64 = 64 << 10;

@@ -10,11 +10,11 @@ use maud::html;
 use super::stored_options;
 use super::stored_run::{self, StoredRun};
 use crate::faults::MessageChange;
+use crate::internal::Workloads;
 use crate::report::compare::{self, ORIGINAL};
 use crate::report::store::{self, NODE_LOGS, SMALLEST};
 use crate::report::summary::RunSummary;
 use crate::report::{self, exports};
-use crate::workloads::Workloads;
 
 /// The folder of a stored run, and the one for its page.
 #[derive(Clone, Copy)]

@@ -26,9 +26,10 @@ use crate::drivers::run::{Run, Timing};
 use crate::edn::Edn;
 use crate::engine::journal::Journal;
 use crate::engine::problem::Problem;
-use crate::faults;
 use crate::faults::plan::Plan;
 use crate::history::{History, OpType};
+use crate::internal::ReasonExt;
+use crate::internal::Workloads;
 use crate::objects::{self, Expected, Object};
 use crate::outcome::explanation::Explanation;
 use crate::outcome::results::{self, Results};
@@ -41,7 +42,6 @@ use crate::report::store::{self, NODE_LOGS, SCHEDULE};
 use crate::report::summary::{RunSummary, parse_file, stored_verdict};
 use crate::report::{stand_in, stored};
 use crate::verdict::{Reason, Validity, Verdict};
-use crate::workloads::Workloads;
 
 /// A stored run, and what its page says of its options.
 pub(super) struct StoredRun {
@@ -155,7 +155,7 @@ impl Folder<'_> {
         let mut known = schedule.clone();
         known
             .faults
-            .retain(|it| faults::replayed(&it.fault).is_ok());
+            .retain(|it| crate::internal::replayed(&it.fault).is_ok());
         let plan = options.replay(&workloads, &Arc::new(known));
         let plan = plan.map_err(io::Error::other)?;
         let (journal, faults) = match summary.glomer {

@@ -25,6 +25,7 @@ use crate::drivers::virtual_processes::DetectedClock;
 use crate::drivers::{NodeKind, RemoteNodes};
 use crate::edn::Edn;
 use crate::faults::schedule::Schedule;
+use crate::internal::Workloads;
 use crate::outcome::failures::Failures;
 use crate::outcome::ignored_options::ignored_options;
 use crate::outcome::results::{Ending, FAILURE};
@@ -32,7 +33,6 @@ use crate::outcome::rules::{Role, Rules};
 use crate::outcome::summary::Summary;
 use crate::report::store::RunDir;
 use crate::report::store::{SCHEDULE, SMALLEST};
-use crate::workloads::Workloads;
 
 /// The options of `glomer test`.
 #[derive(Debug, clap::Args)]

@@ -6,7 +6,7 @@ use std::ffi::OsString;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 
 use super::this_program::{shell_command, this_program};
-use crate::workloads::Workloads;
+use crate::internal::Workloads;
 
 /// Returns what to type instead of an argument that is wrong with every command.
 pub(super) fn wrong_option(arg: &str) -> Option<String> {

@@ -11,6 +11,7 @@ use super::progress::Progress;
 use super::run::Run;
 use crate::faults::Needs;
 use crate::faults::plan::Plan;
+use crate::internal::ScheduleStrikes;
 
 /// Nodes in real time that another crate runs.
 pub trait RemoteNodes: Sync {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::drivers::run::Run;
-use crate::verdict::counted;
+use crate::internal::counted;
 
 /// The number of runs that reached each case.
 #[derive(Clone, Debug, Default)]

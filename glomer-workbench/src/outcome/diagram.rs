@@ -6,15 +6,16 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::fmt::Write;
 use std::sync::Arc;
 
-use glomer_runtime::sim::{Dropped, Lanes, Mark};
+use glomer_runtime::internal::{Lanes, Mark};
+use glomer_runtime::sim::Dropped;
 
 use super::incident::first_error;
 use crate::drivers::run::Run;
 use crate::edn::Edn;
 use crate::engine::journal::{EventKind, NetEvent, involves_client};
 use crate::history::{Op, OpType, Process};
+use crate::internal::listed;
 use crate::outcome::wrap::{WIDTH, wrap};
-use crate::verdict::listed;
 
 /// Maximum number of events in a diagram.
 const MOST_EVENTS: usize = 40;

@@ -9,7 +9,7 @@ use glomer_runtime::driver::NodeName;
 use crate::drivers::run::Run;
 use crate::engine::journal::{Journal, NetEvent};
 use crate::engine::problem::Problem;
-use crate::workloads::text::excerpt;
+use crate::internal::text::excerpt;
 
 /// The usual reasons why a seed does not repeat its run, and the way out.
 pub(crate) const CAUSES: &str = "look for random numbers of the system (`thread_rng`, `rand::rng`, \

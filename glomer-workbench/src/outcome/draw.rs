@@ -8,8 +8,9 @@ use glomer_runtime::sim::{Delivery, Latency};
 use super::ignored_options::strikes_nodes;
 use crate::drivers::SearchSettings;
 use crate::faults::plan::Plan;
-use crate::verdict::counted;
-use crate::workloads::{AnyWorkload, Setting};
+use crate::internal::AnyWorkload;
+use crate::internal::counted;
+use crate::workloads::Setting;
 
 /// Maximum number of clients for each node, if the user does not give a number.
 const MOST_PER_NODE: usize = 10;

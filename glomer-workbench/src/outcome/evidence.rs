@@ -9,10 +9,10 @@ use super::journal_body::JournalBody;
 use crate::drivers::run::Run;
 use crate::edn::Edn;
 use crate::engine::journal::{EventKind, NetEvent, involves_client};
-use crate::faults::period::{FaultPeriod, periods};
 use crate::faults::plan::Plan;
 use crate::faults::{Duplicate, Fault, Loss};
 use crate::history::OpType;
+use crate::internal::period::{FaultPeriod, periods};
 
 /// What the checks of a run examined.
 #[derive(Clone, Debug, Default)]

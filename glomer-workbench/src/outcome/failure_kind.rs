@@ -2,8 +2,8 @@
 
 use super::results::{Expectations, Results, failures};
 use crate::drivers::run::Run;
-use crate::faults::period::{FaultPeriod, periods};
 use crate::history::{History, Op};
+use crate::internal::period::{FaultPeriod, periods};
 use crate::verdict::{Reason, Validity};
 
 /// A kind of failure, which can be compared with the failures of another run.

@@ -6,9 +6,9 @@ use super::tested::Tested;
 use crate::drivers::run::Run;
 use crate::engine::foreign_kind;
 use crate::engine::journal::{EventKind, involves_client};
-use crate::faults::period::{FaultPeriod, periods};
 use crate::faults::schedule::PlannedFault;
 use crate::faults::{Fault, Hold, LateCopy};
+use crate::internal::period::{FaultPeriod, periods};
 
 impl Tested {
     /// Corrects the evidence for faults that may begin without a target.

@@ -6,6 +6,7 @@ use glomer_runtime::sim::Dropped;
 use crate::drivers::run::{Incident, Run};
 use crate::engine::journal::{EventKind, NetEvent};
 use crate::engine::problem::Problem;
+use crate::internal::ReasonExt;
 use crate::verdict::Reason;
 
 /// Maximum number of messages before the turn.

@@ -5,10 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::outages::Outages;
 use super::results::{Expectations, Results};
 use super::verdicts::Verdicts;
-use crate::checker::txn;
 use crate::drivers::run::Run;
 use crate::edn::Edn;
 use crate::history::{Op, OpType, Process};
+use crate::internal::VerdictExt;
+use crate::internal::txn;
 use crate::verdict::{Validity, Verdict};
 
 /// Errors with which a node replies that the requested data does not exist or has another value.

@@ -20,7 +20,9 @@ use super::{incident, silent_nodes};
 use crate::checker::Availability;
 use crate::drivers::run::Run;
 use crate::faults::plan::Plan;
-use crate::verdict::{Reason, Validity, Verdict, counted};
+use crate::internal::VerdictExt;
+use crate::internal::counted;
+use crate::verdict::{Reason, Validity, Verdict};
 
 /// Judges the run of a plan. `availability` is the fraction of operations that must succeed.
 pub(crate) fn judge(

@@ -1,9 +1,10 @@
 //! Operations that could not succeed, since faults had taken too many nodes away.
 
 use super::results::Expectations;
-use crate::faults::period::{self, FaultPeriod};
-use crate::history::typed::Cast;
 use crate::history::{History, Op, Process};
+use crate::internal::Cast;
+use crate::internal::SettingExt;
+use crate::internal::period::{self, FaultPeriod};
 
 /// The faults of a run, for the question whether an operation could succeed.
 pub(super) struct Outages<'a> {

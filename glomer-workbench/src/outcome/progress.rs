@@ -7,7 +7,9 @@ use super::inconclusive::breaks_a_promise;
 use super::tested::Tested;
 use crate::drivers::run::Unsettled;
 use crate::history::{Op, OpType, Process};
-use crate::verdict::{Reason, Validity, counted, listed, without_numbers};
+use crate::internal::SettingExt;
+use crate::internal::{counted, listed, without_numbers};
+use crate::verdict::{Reason, Validity};
 
 impl Tested {
     /// Makes a run invalid if a node failed its probes, or a check of the states did not hold in the end.

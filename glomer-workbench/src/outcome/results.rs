@@ -18,10 +18,13 @@ use crate::engine::problem::Problem;
 use crate::faults::Faults;
 use crate::faults::plan::Plan;
 use crate::history::OpType;
-use crate::verdict::{Reason, Validity, Verdict, merge_validity, without_numbers};
-use crate::workloads::{AnyWorkload, Setting};
+use crate::internal::AnyWorkload;
+use crate::internal::VerdictExt;
+use crate::internal::without_numbers;
+use crate::verdict::{Reason, Validity, Verdict, merge_validity};
+use crate::workloads::Setting;
 #[cfg(feature = "command")]
-use glomer_engine::version::{self, Versioned};
+use glomer_engine::internal::version::{self, Versioned};
 
 /// Exit code for wrong usage, and for runs that could not be completed.
 pub const FAILURE: u8 = 255;

@@ -7,7 +7,8 @@ use std::collections::BTreeMap;
 use super::outages::Outages;
 use super::results::Expectations;
 use crate::history::{History, Op, OpType, Process};
-use crate::verdict::counted;
+use crate::internal::SettingExt;
+use crate::internal::counted;
 
 /// Minimum number of operations of a node that never gave a result.
 const LEAST: usize = 2;

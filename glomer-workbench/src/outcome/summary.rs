@@ -11,7 +11,7 @@ use super::inconclusive::{Inconclusive, failed_functions};
 use super::results::Ending;
 use super::rules::{ErrorRule, Role};
 use super::tested::Tested;
-use crate::verdict::{counted, without_numbers};
+use crate::internal::{counted, without_numbers};
 
 /// A search warns if at least one of this many runs showed nothing.
 const MANY_INCONCLUSIVE: u64 = 5;

@@ -15,7 +15,8 @@ use crate::drivers::run::Run;
 use crate::edn::Edn;
 use crate::engine::problem::Problem;
 use crate::faults::plan::Plan;
-use crate::verdict::{Reason, Validity, merge_validity, without_numbers};
+use crate::internal::without_numbers;
+use crate::verdict::{Reason, Validity, merge_validity};
 
 /// Width of the results in an explanation.
 pub(crate) const WIDTH: usize = 100;

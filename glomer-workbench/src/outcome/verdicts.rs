@@ -2,11 +2,14 @@
 //! history.
 
 use super::explanation::Explanation;
-use crate::checker::{Availability, availability, exceptions, stats};
+use crate::checker::{Availability, availability};
 use crate::edn::Edn;
 use crate::history::History;
+use crate::internal::AnyWorkload;
+use crate::internal::VerdictExt;
+use crate::internal::{exceptions, stats};
 use crate::verdict::{Validity, Verdict, merge_validity};
-use crate::workloads::{AnyWorkload, Setting};
+use crate::workloads::Setting;
 
 /// All verdicts on a history.
 #[derive(Clone, Debug, PartialEq)]

@@ -14,7 +14,7 @@ use std::sync::Arc;
 use flate2::Compression;
 use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
-use glomer_engine::version;
+use glomer_engine::internal::version;
 use glomer_runtime::driver::NodeName;
 use glomer_runtime::sim::Dropped;
 use serde::{Deserialize, Serialize};
@@ -25,7 +25,7 @@ use super::store;
 use crate::drivers::journal_loader::JournalLoader;
 use crate::edn::Edn;
 use crate::engine::journal::{EventKind, Journal, NetEvent, TimerEvent};
-use crate::faults::period::FaultPeriod;
+use crate::internal::period::FaultPeriod;
 
 /// Name of the file.
 pub(crate) const FILE: &str = "events.jsonl.gz";

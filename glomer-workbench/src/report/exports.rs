@@ -9,6 +9,7 @@ use super::store::{RunDir, SCHEDULE};
 use crate::drivers::spool;
 use crate::edn::Edn;
 use crate::history::{History, Op};
+use crate::internal::ScheduleExt;
 use crate::outcome::results::{self, Ending};
 use crate::outcome::tested::Tested;
 

@@ -28,10 +28,11 @@ use std::path::Path;
 
 use crate::drivers::node_errors::NodeErrors;
 use crate::engine::journal::Journal;
-use crate::faults::{Faults, period};
+use crate::faults::Faults;
 use crate::history::History;
+use crate::internal::AnyWorkload;
+use crate::internal::period;
 use crate::outcome::results::{Ending, Results};
-use crate::workloads::AnyWorkload;
 
 pub(crate) use self::lamport::FailedTurn;
 pub(crate) use self::of_run::logs_of;

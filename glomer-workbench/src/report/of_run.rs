@@ -8,7 +8,7 @@ use glomer_runtime::driver::NodeName;
 use super::store::NODE_LOGS;
 use super::{FailedTurn, exports};
 use crate::drivers::logs::LOG;
-use crate::faults::period::{FaultPeriod, periods};
+use crate::internal::period::{FaultPeriod, periods};
 use crate::outcome::incident;
 use crate::outcome::tested::Tested;
 

@@ -7,7 +7,7 @@ use maud::{Markup, PreEscaped, html};
 
 use super::operations::Ended;
 use super::text::printable;
-use crate::faults::period::FaultPeriod;
+use crate::internal::period::FaultPeriod;
 
 const STYLE: &str = include_str!("plot.css");
 

@@ -4,7 +4,7 @@ use maud::html;
 
 use super::operations::{Ended, Pair, functions};
 use super::plot::{Frame, Scale, line, line_symbol, seconds, trim};
-use crate::faults::period::FaultPeriod;
+use crate::internal::period::FaultPeriod;
 
 /// Possible windows of a rate in seconds. The plot uses the first one that divides the time axis
 /// into at most [`WINDOWS`] parts.

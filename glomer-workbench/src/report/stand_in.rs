@@ -7,8 +7,9 @@ use glomer_runtime::Error;
 
 use crate::edn::Edn;
 use crate::history::typed::TypedHistory;
+use crate::internal::AnyWorkload;
 use crate::verdict::Verdict;
-use crate::workloads::{AnyWorkload, Client, Notation, NotedOp, OpContext, Workload};
+use crate::workloads::{Client, Notation, NotedOp, OpContext, Workload};
 
 /// Returns a workload with this name that has no operations, and this verdict on every history.
 pub(crate) fn workload(name: &str, verdict: Verdict) -> AnyWorkload {

@@ -15,7 +15,7 @@ use crate::outcome::results::{self, Results};
 use crate::outcome::tested::Tested;
 use crate::report::store::{self, RunDir};
 use crate::verdict::Validity;
-use glomer_engine::version::{self, Versioned};
+use glomer_engine::internal::version::{self, Versioned};
 
 /// Options that a list shows elsewhere, or that do not affect the run.
 const SHOWN_ELSEWHERE: [&str; 5] = ["workload", "program", "nodes", "clock", "nemesis"];

@@ -11,8 +11,9 @@ use crate::checker::Validity;
 use crate::drivers::node_errors::Cause;
 use crate::edn::Edn;
 use crate::faults::MessageChange;
+use crate::internal::AnyWorkload;
+use crate::internal::ReasonExt;
 use crate::verdict::Reason;
-use crate::workloads::AnyWorkload;
 
 /// Maximum number of parts of the results that are shown as not valid.
 const MAX_DOUBTS: usize = 5;

@@ -5,9 +5,8 @@ use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 
-use glomer_runtime::sim::{
-    EntryKind, FailedCluster, FailureReport, Fate, Operation, OutageKind, command_for,
-};
+use glomer_runtime::internal::{FailedCluster, FailureReport, OutageKind};
+use glomer_runtime::sim::{EntryKind, Fate, Operation, command_for};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
@@ -21,8 +20,8 @@ use crate::edn::Edn;
 use crate::engine::journal::{EventKind, Journal, TimerEvent};
 use crate::engine::problem::{Problem, ProblemKind};
 use crate::faults::Faults;
-use crate::faults::period::FaultPeriod;
 use crate::history::{History, Op, OpType, Process};
+use crate::internal::period::FaultPeriod;
 use crate::outcome::explanation::Explanation;
 use crate::outcome::findings::Findings;
 use crate::outcome::incident;

@@ -7,7 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use glomer_runtime::sim::{Delivery, Latency, find_first};
+use glomer_runtime::internal::find_first;
+use glomer_runtime::sim::{Delivery, Latency};
 
 use super::run::Programs;
 use super::{Test, Tested, Tests};
@@ -16,8 +17,9 @@ use crate::engine::journal::EventKind;
 use crate::faults::plan::Plan;
 use crate::faults::schedule::{NamedEffect, PlannedFault, Schedule};
 use crate::faults::{ChangedFate, Fault, Faults, Kill, MessageChange};
+use crate::internal::counted;
 use crate::outcome::summary::Summary;
-use crate::verdict::{Validity, counted};
+use crate::verdict::Validity;
 
 /// By how much a late message is late: less and more than the default timeout of an rpc, 1 s.
 const LATE: [Duration; 2] = [Duration::from_millis(500), Duration::from_millis(1_500)];

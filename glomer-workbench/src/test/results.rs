@@ -5,16 +5,19 @@ use std::fmt::{self, Write};
 use std::panic::{self, Location};
 use std::thread;
 
-use glomer_runtime::sim::{command_for, warn};
+use glomer_runtime::internal::warn;
+use glomer_runtime::sim::command_for;
 
 use super::screen::Screen;
+use crate::internal::VerdictExt;
+use crate::internal::without_numbers;
 use crate::outcome::diagram::diagram_in_lines;
 use crate::outcome::incident::without_backtraces;
 use crate::outcome::rules::ErrorRule;
 use crate::outcome::shrink::Shrunk;
 use crate::outcome::summary::Summary;
 use crate::outcome::tested::{Tested, WIDTH};
-use crate::verdict::{Validity, without_numbers};
+use crate::verdict::Validity;
 
 /// Maximum number of lines with the figures of a checker that gives no reason.
 const FIGURE_LINES: usize = 12;

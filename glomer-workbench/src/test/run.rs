@@ -7,7 +7,8 @@ use std::time::{Duration, Instant};
 use std::{env, thread};
 
 use glomer_runtime::Init;
-use glomer_runtime::sim::{Program, StateBudget, catch_failure, find_seed, state_budget};
+use glomer_runtime::internal::{StateBudget, state_budget};
+use glomer_runtime::sim::{Program, catch_failure, find_seed};
 
 use super::search_cache::SearchCache;
 use super::{Test, Tested, Tests};
@@ -16,6 +17,7 @@ use crate::drivers::{self, SearchSettings, in_process};
 use crate::faults::MessageChange;
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
+use crate::internal::ProgramExt;
 use crate::outcome::difference;
 use crate::outcome::draw::{draw, fit_clients};
 use crate::outcome::ignored_options::ignored_options;

@@ -9,13 +9,13 @@ use glomer_runtime::Rng;
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Health, Latency, ms, secs};
 use glomer_workbench::edn::Edn;
-use glomer_workbench::engine::Hits;
 use glomer_workbench::faults::plan::Plan;
 use glomer_workbench::faults::schedule::Schedule;
 use glomer_workbench::faults::{
     Effect, FailingDisk, Fault, Faults, Kill, LyingDisk, Needs, Pause, SlowDisk, Strike, Wipe,
 };
 use glomer_workbench::history::{Op, OpType};
+use glomer_workbench::internal::engine::Hits;
 use glomer_workbench::verdict::Validity;
 use glomer_workbench::workloads::GSet;
 use glomer_workbench::{Test, Tested};

@@ -3,8 +3,8 @@
 use std::fs;
 use std::path::Path;
 
-use glomer_workbench::engine::journal::TimerEvent;
-use glomer_workbench::report::compare::{ComparedRun, page};
+use glomer_workbench::internal::engine::journal::TimerEvent;
+use glomer_workbench::internal::report::compare::{ComparedRun, page};
 use serde_json::json;
 use tempfile::TempDir;
 

@@ -7,7 +7,7 @@ use std::{env, fs, thread};
 
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Cluster, Turn, ms, secs};
-use glomer_workbench::engine::journal::TimerEvent;
+use glomer_workbench::internal::engine::journal::TimerEvent;
 use glomer_workbench::{Test, workloads};
 use serde_json::{Value, json};
 use tempfile::TempDir;

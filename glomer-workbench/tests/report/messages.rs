@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use glomer_workbench::engine::journal::Journal;
+use glomer_workbench::internal::engine::journal::Journal;
 use roxmltree::{Document, Node};
 use serde_json::{Value, json};
 

@@ -5,14 +5,15 @@ use std::borrow::Cow;
 use std::time::Duration;
 
 use glomer_runtime::Rng;
-use glomer_workbench::drivers::{Run, Timing};
 use glomer_workbench::faults::plan::Plan;
 use glomer_workbench::faults::{Fault, Kill, Strike};
 use glomer_workbench::history::History;
-use glomer_workbench::outcome::explanation::Explanation;
-use glomer_workbench::outcome::verdicts::check_history;
+use glomer_workbench::internal::drivers::{Run, Timing};
+use glomer_workbench::internal::outcome::explanation::Explanation;
+use glomer_workbench::internal::outcome::verdicts::check_history;
+use glomer_workbench::internal::{AnyWorkload, Workloads};
 use glomer_workbench::verdict::{Validity, Verdict};
-use glomer_workbench::workloads::{AnyWorkload, Setting, TxnListAppend, Workloads};
+use glomer_workbench::workloads::{Setting, TxnListAppend};
 use scraper::{ElementRef, Html, Selector};
 
 use super::sample::{Parts, Report};

@@ -5,17 +5,18 @@ use std::sync::Arc;
 
 use glomer_runtime::sim::Dropped;
 use glomer_workbench::checker::Validity;
-use glomer_workbench::drivers::node_errors::NodeErrors;
 use glomer_workbench::edn::Edn;
-use glomer_workbench::engine::journal::{EventKind, Journal};
 use glomer_workbench::faults::Faults;
 use glomer_workbench::history::History;
-use glomer_workbench::outcome::explanation::Explanation;
-use glomer_workbench::outcome::results::{Ending, Results};
-use glomer_workbench::outcome::verdicts::Verdicts;
-use glomer_workbench::report::{self, ReportInput};
+use glomer_workbench::internal::AnyWorkload;
+use glomer_workbench::internal::drivers::node_errors::NodeErrors;
+use glomer_workbench::internal::engine::journal::{EventKind, Journal};
+use glomer_workbench::internal::outcome::explanation::Explanation;
+use glomer_workbench::internal::outcome::results::{Ending, Results};
+use glomer_workbench::internal::outcome::verdicts::Verdicts;
+use glomer_workbench::internal::report::{self, ReportInput};
 use glomer_workbench::verdict::Verdict;
-use glomer_workbench::workloads::{AnyWorkload, Broadcast};
+use glomer_workbench::workloads::Broadcast;
 use tempfile::TempDir;
 
 /// Ten seconds: a partition from 2 s to 6 s, an operation of each outcome.

@@ -4,11 +4,12 @@ use std::fmt::Write;
 use std::fs;
 use std::process::Command;
 
-use glomer_workbench::engine::journal::Journal;
 use glomer_workbench::history::History;
-use glomer_workbench::outcome::explanation::Explanation;
-use glomer_workbench::outcome::verdicts::check_history;
-use glomer_workbench::workloads::{AnyWorkload, LinKv, Setting};
+use glomer_workbench::internal::AnyWorkload;
+use glomer_workbench::internal::engine::journal::Journal;
+use glomer_workbench::internal::outcome::explanation::Explanation;
+use glomer_workbench::internal::outcome::verdicts::check_history;
+use glomer_workbench::workloads::{LinKv, Setting};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 

@@ -2,8 +2,8 @@
 
 use std::fs;
 
-use glomer_workbench::engine::journal::{EventKind, Journal, NetEvent};
-use glomer_workbench::report::stored;
+use glomer_workbench::internal::engine::journal::{EventKind, Journal, NetEvent};
+use glomer_workbench::internal::report::stored;
 
 use super::sample::{HOSTILE, Net, Report};
 

@@ -1,7 +1,7 @@
 //! The outcome of an operation for each kind of reply, by workload. The tables follow Maelstrom's
 //! `client.clj` (`recv!`, `rpc!`, `with-errors`, `check-body`) and the schemas of its workloads.
 
-use glomer_workbench::workloads::Workloads;
+use glomer_workbench::internal::Workloads;
 
 use super::*;
 

@@ -10,10 +10,11 @@ use std::time::Duration;
 use glomer_runtime::handler;
 use glomer_runtime::sim::{ms, secs};
 use glomer_workbench::edn::Edn;
-use glomer_workbench::engine::problem::ProblemKind;
 use glomer_workbench::history::{OpType, Process};
+use glomer_workbench::internal::engine::problem::ProblemKind;
+use glomer_workbench::internal::{AnyWorkload, Workloads};
 use glomer_workbench::prelude::*;
-use glomer_workbench::workloads::{AnyWorkload, Broadcast, LinKv, Workloads};
+use glomer_workbench::workloads::{Broadcast, LinKv};
 use serde_json::{Value, json};
 
 use super::{Ran, echo, ok, plan, run};

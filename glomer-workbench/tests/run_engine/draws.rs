@@ -1,6 +1,6 @@
 //! Each seed produces the same operations in every version, so a seed that failed fails again.
 
-use glomer_workbench::workloads::Workloads;
+use glomer_workbench::internal::Workloads;
 
 use super::*;
 

@@ -11,18 +11,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use glomer_runtime::sim::{Latency, ms, secs};
-use glomer_workbench::engine::journal::{EventKind, Journal};
-use glomer_workbench::engine::problem::{Problem, ProblemKind};
-use glomer_workbench::engine::{Action, Engine};
 use glomer_workbench::faults::plan::Plan;
 use glomer_workbench::faults::schedule::Schedule;
 use glomer_workbench::faults::{
     Faults, Kill, Loss, OneWayPartition, Partition, Pause, Skew, Slow, Wipe,
 };
 use glomer_workbench::history::{History, Op, OpType, Process};
-use glomer_workbench::workloads::{
-    AnyWorkload, Broadcast, Echo, Kafka, LinKv, TxnListAppend, Workload,
-};
+use glomer_workbench::internal::AnyWorkload;
+use glomer_workbench::internal::engine::journal::{EventKind, Journal};
+use glomer_workbench::internal::engine::problem::{Problem, ProblemKind};
+use glomer_workbench::internal::engine::{Action, Engine};
+use glomer_workbench::workloads::{Broadcast, Echo, Kafka, LinKv, TxnListAppend, Workload};
 use serde_json::{Value, json};
 
 fn plan(workload: impl Workload, nodes: usize) -> Plan {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use glomer_workbench::faults::Duplicate;
-use glomer_workbench::workloads::Workloads;
+use glomer_workbench::internal::Workloads;
 
 use super::draws::forgetful;
 use super::*;

@@ -1,6 +1,6 @@
 //! Warnings about messages after which Maelstrom stops reading the output of a node.
 
-use glomer_workbench::engine::Warn;
+use glomer_workbench::internal::engine::Warn;
 
 use super::*;
 

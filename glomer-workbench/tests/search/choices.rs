@@ -6,6 +6,7 @@ use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Turn, ms};
 use glomer_workbench::faults::Kill;
 use glomer_workbench::faults::schedule::Schedule;
+use glomer_workbench::internal::ScheduleExt;
 use glomer_workbench::{Test, workloads};
 use serde_json::Value;
 

@@ -6,10 +6,9 @@ use glomer_runtime::prelude::*;
 use glomer_runtime::sim::secs;
 use glomer_workbench::Test;
 use glomer_workbench::history::typed::TypedHistory;
+use glomer_workbench::internal::AnyWorkload;
 use glomer_workbench::verdict::{Reason, Validity, Verdict};
-use glomer_workbench::workloads::{
-    AnyWorkload, Client, Extended, LinKv, OpContext, Setting, Workload,
-};
+use glomer_workbench::workloads::{Client, Extended, LinKv, OpContext, Setting, Workload};
 use serde::{Deserialize, Serialize};
 
 use super::failure;

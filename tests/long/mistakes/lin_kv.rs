@@ -6,7 +6,8 @@ use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Latency, ms, secs};
 use glomer_workbench::Test;
 use glomer_workbench::faults::{OneWayPartition, Partition, Pause};
-use glomer_workbench::workloads::{LinKv, Setting, Workloads};
+use glomer_workbench::internal::Workloads;
+use glomer_workbench::workloads::{LinKv, Setting};
 use serde::{Deserialize, Serialize};
 
 use super::support::{At, Mistake, Planted, assert_correct_passes, assert_found, mistake};

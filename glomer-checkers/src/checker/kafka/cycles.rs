@@ -13,7 +13,7 @@ use rustc_hash::FxHashMap;
 
 use crate::edn::Edn;
 use crate::history::OpType;
-use crate::verdict::entry;
+use crate::words::entry;
 
 use super::facts::{Facts, KeyValue};
 use super::transaction::{Event, Names};

@@ -10,7 +10,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use crate::checker::grouped::grouped;
 use crate::edn::Edn;
 use crate::history::OpType;
-use crate::verdict::counted;
+use crate::words::counted;
 
 use super::facts::{Facts, KeyValue};
 use super::transaction::{Event, EventKind, Id, LogFunction, Names};

@@ -5,7 +5,7 @@ use rustc_hash::FxHashMap;
 use crate::edn::Edn;
 use crate::history::OpType;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
-use crate::verdict::entry;
+use crate::words::entry;
 
 /// The number of a key or a message.
 pub(super) type Id = u32;

@@ -6,10 +6,12 @@ use rustc_hash::FxHashMap;
 
 use crate::edn::Edn;
 use crate::history::{Excerpt, OpType};
-use crate::verdict::{Reason, entry_index, listed};
+use crate::verdict::Reason;
+use crate::words::{entry_index, listed};
 
 use super::transaction::{Event, Id, Message, Names, transactions};
 use super::{ALLOWED, UNCOMMITTED, UNDELIVERED, UNSEEN};
+use crate::verdict::edits::ReasonExt;
 
 /// The types of errors, the most important first.
 const ORDER: [&str; 18] = [

@@ -11,7 +11,7 @@ use rustc_hash::FxHashMap;
 
 use crate::edn::Edn;
 use crate::history::Excerpt;
-use crate::verdict::entry;
+use crate::words::entry;
 
 use super::transactions::{Entry, Mop};
 use super::txn_history::TxnHistory;

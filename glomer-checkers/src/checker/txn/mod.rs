@@ -40,9 +40,10 @@ use rustc_hash::FxHashSet;
 use crate::edn::Edn;
 use crate::history::typed::{Outcome, TypedHistory};
 use crate::history::{Excerpt, History, OpType, Process};
-use crate::verdict::{counted, entry, entry_index};
+use crate::words::{counted, entry, entry_index};
 
 use super::{ConsistencyModel, Validity, Verdict};
+use crate::verdict::edits::VerdictExt;
 use clean::{Lists, MopRef, Order};
 use clean_registers::Registers;
 use sessions::Guarantee;
@@ -50,7 +51,6 @@ use transactions::{Entry, Mop, Transaction, transactions};
 use txn_history::TxnHistory;
 use why::{Case, Dependency, Evidence};
 
-#[doc(hidden)]
 pub use meaning::meaning;
 pub use transactions::{ListOp, RegisterOp};
 
@@ -463,7 +463,6 @@ const EMPTY: &str = "empty-transaction-graph";
 
 /// Returns whether the only problem of a history is that no transaction depends on another, as in
 /// short runs of correct nodes. For Maelstrom, that makes registers invalid.
-#[doc(hidden)]
 pub fn lacks_dependencies(verdict: &Verdict) -> bool {
     let alone = Edn::list([Edn::kw(EMPTY)]);
     verdict.validity() != Validity::True && verdict.get("anomaly-types") == Some(&alone)
@@ -1153,6 +1152,7 @@ fn given(value: &serde_json::Value) -> Edn {
 mod tests {
     use super::*;
     use crate::history::typed::Operation;
+    use crate::history::typed::cast::TypedHistoryExt;
     use glomer_runtime::Rng;
 
     type Txn = Vec<ListOp<u64, u64>>;

@@ -11,7 +11,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::edn::Edn;
 use crate::history::{Excerpt, OpType};
-use crate::verdict::{counted, entry};
+use crate::words::{counted, entry};
 
 use super::transactions::{Entry, Mop, Transaction};
 

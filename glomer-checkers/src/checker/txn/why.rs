@@ -4,11 +4,13 @@ use rustc_hash::FxHashMap;
 
 use crate::edn::Edn;
 use crate::history::{Excerpt, OpType};
-use crate::verdict::{Reason, capital, listed};
+use crate::verdict::Reason;
+use crate::words::{capital, listed};
 
 use super::meaning::meaning;
 use super::transactions::{Entry, Mop, Transaction};
 use super::txn_history::TxnHistory;
+use crate::verdict::edits::ReasonExt;
 
 /// The anomalies, the most important first. Cycles come last, the most informative ones first.
 const ORDER: [&str; 18] = [

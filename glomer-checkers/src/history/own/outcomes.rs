@@ -13,7 +13,7 @@ use crate::history::error::HistoryError;
 use crate::history::excerpt::Excerpt;
 use crate::history::origins::{Origins, Place};
 use crate::history::pairing::repeats_request;
-use crate::verdict::without_numbers;
+use crate::words::without_numbers;
 
 /// The number of words that the mapping shows for each outcome.
 const SHOWN: usize = 4;

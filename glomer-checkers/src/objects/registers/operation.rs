@@ -3,7 +3,7 @@
 use super::{keys, sums};
 use crate::edn::Edn;
 use crate::history::History;
-use crate::history::notation::{self, Notation, NotedOp, NotedOutput};
+use crate::history::notation::{Notation, NotedOp, NotedOutput};
 use crate::objects::guess::is_known_transaction;
 
 /// An operation of a client on a key.
@@ -108,7 +108,7 @@ impl NotedOp for KeyedOp {
             ("cas", _) => return Err("the value of a cas is not [key [from to]]".to_owned()),
             (other, _) => {
                 let known = ["read", "write", "cas", "delete", "incr", "append"];
-                return Err(notation::unknown(other, &known));
+                return Err(crate::words::unknown(other, &known));
             }
         };
         Ok(KeyedOp {

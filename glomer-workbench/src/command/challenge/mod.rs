@@ -32,11 +32,11 @@ use crate::drivers::process::Launch;
 use crate::drivers::progress::Progress;
 use crate::drivers::terminal;
 use crate::drivers::virtual_processes::DetectedClock;
+use crate::internal::Workloads;
 use crate::outcome::incident::without_backtraces;
 use crate::outcome::results::Ending;
 use crate::outcome::rules::{ErrorRule, Rules};
 use crate::outcome::summary::Summary;
-use crate::workloads::Workloads;
 
 /// The options of `glomer challenge`.
 #[derive(Clone, Debug, clap::Args)]

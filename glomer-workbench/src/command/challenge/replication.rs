@@ -4,8 +4,9 @@
 use std::collections::HashMap;
 
 use crate::edn::Edn;
-use crate::faults::period::periods;
 use crate::history::{Op, OpType, Process};
+use crate::internal::SettingExt;
+use crate::internal::period::periods;
 use crate::outcome::tested::Tested;
 
 /// Time without a partition in which some write must reach a reader at another node, in ns.

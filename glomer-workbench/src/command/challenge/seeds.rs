@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use crate::engine::Engine;
 use crate::faults::Effect;
-use crate::faults::grudge::separates;
 use crate::faults::plan::Plan;
+use crate::internal::separates;
 
 /// Minimum duration of the last partition, so that clients change something on both sides.
 const SHORTEST: Duration = Duration::from_secs(2);

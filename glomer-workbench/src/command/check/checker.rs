@@ -7,11 +7,12 @@ use super::page::explanation;
 use crate::checker::Availability;
 use crate::edn::Edn;
 use crate::history::{History, OpType, Reader, Recording};
-use crate::objects::{self, Expected, Object};
+use crate::internal::{AnyWorkload, Workloads};
+use crate::objects::{Expected, Object};
 use crate::outcome::explanation::Explanation;
 use crate::outcome::verdicts::{Verdicts, check_history, with_verdict};
 use crate::verdict::{Reason, Validity, Verdict};
-use crate::workloads::{AnyWorkload, LinKv, Setting, Workload, Workloads};
+use crate::workloads::{LinKv, Setting, Workload};
 
 /// The user's requirements for a history.
 #[derive(Clone, Default)]
@@ -167,7 +168,7 @@ impl<'a> Checker<'a> {
             ..
         } = &self.requirements;
         if history.client_ops().next().is_none() {
-            return with_verdict(objects::nothing(), history, None);
+            return with_verdict(crate::internal::objects::nothing(), history, None);
         }
         let of_object =
             |object: Object| with_verdict(object.check(history, expected), history, *availability);

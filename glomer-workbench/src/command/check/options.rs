@@ -11,9 +11,9 @@ use crate::command::layout::print_error;
 use crate::command::stored_options::CheckOptions;
 use crate::edn::Edn;
 use crate::history::Reader;
+use crate::internal::Workloads;
 use crate::objects::{Expected, Object};
 use crate::outcome::results::Ending;
-use crate::workloads::Workloads;
 
 /// The options of `glomer check`. Options with the same names in `glomer test` have the same
 /// meaning.

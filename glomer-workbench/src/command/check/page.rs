@@ -8,6 +8,8 @@ use crate::drivers::node_errors::NodeErrors;
 use crate::engine::journal::Journal;
 use crate::faults::Faults;
 use crate::history::Recording;
+use crate::internal::VerdictExt;
+use crate::internal::capital;
 use crate::objects::Object;
 use crate::outcome::explanation::Explanation;
 use crate::outcome::results::{Ending, Results};
@@ -15,7 +17,7 @@ use crate::outcome::verdicts::Verdicts;
 use crate::report::store::{self, RunDir};
 use crate::report::summary::RunSummary;
 use crate::report::{self, ReportInput, events, exports, stand_in};
-use crate::verdict::{Reason, Verdict, capital};
+use crate::verdict::{Reason, Verdict};
 
 /// The option in `run.json` that names the checked file. Only reports of `glomer check` have it.
 const CHECKED: &str = "checked file";

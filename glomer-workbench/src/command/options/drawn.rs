@@ -4,6 +4,7 @@ use super::{DeliveryOrder, LatencyDist, TestOptions};
 use crate::drivers::SearchSettings;
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
+use crate::internal::ScheduleExt;
 use crate::outcome::draw::draw;
 
 impl TestOptions {

@@ -17,12 +17,13 @@ use self::values::{
 };
 use super::program::ProgramOptions;
 use crate::checker::{Availability, ConsistencyModel};
-use crate::faults::limits::{MOST_JOBS, MOST_KEYS, MOST_NODES, MOST_TXN_LENGTH};
 use crate::faults::{self, Fault, Faults, LinkKind, MessageChange};
+use crate::internal::Workloads;
+use crate::internal::limits::{MOST_JOBS, MOST_KEYS, MOST_NODES, MOST_TXN_LENGTH};
 use crate::outcome::draw::Drawn;
 use crate::outcome::results::Ending;
 use crate::outcome::rules::Rules;
-use crate::workloads::{Topology, Workloads};
+use crate::workloads::Topology;
 
 pub use self::arguments::GivenArguments;
 pub(super) use self::plan::TURN_LATENCY;

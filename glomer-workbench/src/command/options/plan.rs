@@ -10,13 +10,15 @@ use glomer_runtime::sim::{self, Latency};
 
 use super::{ClockKind, Concurrency, DeliveryOrder, LatencyDist, NemesisTargets, TestOptions};
 use crate::drivers;
-use crate::faults::limits::{LONGEST, MOST_CLIENTS, MOST_FILE_BYTES, MOST_NODES};
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
 use crate::faults::{LinkKind, Needs};
+use crate::internal::ScheduleExt;
+use crate::internal::limits::{LONGEST, MOST_CLIENTS, MOST_FILE_BYTES, MOST_NODES};
+use crate::internal::{AnyWorkload, Workloads};
 use crate::outcome::draw::fit_clients;
 use crate::report::store::SCHEDULE;
-use crate::workloads::{AnyWorkload, Setting, Workloads};
+use crate::workloads::Setting;
 
 /// The option for the maximum delay before a node handles a message.
 pub(in crate::command) const TURN_LATENCY: &str = "--turn-latency";

@@ -14,10 +14,10 @@ use super::responses::document;
 use crate::command::stored_page::has_related;
 use crate::command::this_program::shell_command;
 use crate::command::{live_page, stored_run};
+use crate::internal::{counted, without_numbers};
 use crate::report::store::{NAME, SMALLEST};
 use crate::report::summary::RunSummary;
 use crate::report::{address, compare};
-use crate::verdict::{counted, without_numbers};
 
 /// Maximum number of runs on a page.
 const MOST: usize = 500;

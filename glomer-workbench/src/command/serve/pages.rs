@@ -12,9 +12,9 @@ use tempfile::TempDir;
 
 use crate::command::page_cache;
 use crate::command::stored_page::PageOf;
+use crate::internal::Workloads;
 use crate::report::summary::RunSummary;
 use crate::report::{compare, store};
-use crate::workloads::Workloads;
 
 /// Size of the files in memory, in bytes, above which the oldest page is dropped.
 const MOST_BYTES: usize = 512 << 20;

@@ -18,8 +18,8 @@ use crate::drivers::process::Launch;
 use crate::drivers::progress::Progress;
 use crate::drivers::virtual_processes::DetectedClock;
 use crate::faults::MessageChange;
+use crate::internal::Workloads;
 use crate::report::store::SCHEDULE;
-use crate::workloads::Workloads;
 
 /// Maximum length of a form in bytes.
 const LONGEST: u64 = 64 << 10;

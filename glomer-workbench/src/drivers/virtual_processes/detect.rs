@@ -19,7 +19,7 @@ use crate::drivers::stderr::last_lines;
 use crate::engine::problem::{FirstTurnFailure, Problem, ProblemKind};
 use crate::engine::wire;
 use crate::faults::plan::Plan;
-use crate::workloads::text::excerpt;
+use crate::internal::text::excerpt;
 
 /// How the programs of a command get their time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

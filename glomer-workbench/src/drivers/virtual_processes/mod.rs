@@ -42,7 +42,7 @@ use super::virtual_time::drive;
 use crate::engine::{Engine, Warn};
 use crate::faults::Needs;
 use crate::faults::plan::Plan;
-use glomer_engine::drivers::timers::Timers;
+use glomer_engine::internal::drivers::timers::Timers;
 
 pub use self::detect::{DetectedClock, run_any, run_traced};
 pub use self::state_checks::StateUse;

@@ -31,8 +31,8 @@ use crate::drivers::virtual_time::VirtualNodes;
 use crate::engine::Engine;
 use crate::engine::problem::{FirstTurnFailure, NonReply, Problem, ProblemKind};
 use crate::engine::wire;
-use crate::workloads::text::excerpt;
-use glomer_engine::drivers::timers::Timers;
+use crate::internal::text::excerpt;
+use glomer_engine::internal::drivers::timers::Timers;
 
 /// Timeout of a turn, in real time.
 const TURN_LIMIT: Duration = Duration::from_secs(10);

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 
 use serde_json::value::RawValue;
 
-use crate::workloads::text::excerpt;
+use crate::internal::text::excerpt;
 
 /// Keys of messages. Nodes often log these, and a message may have a field `state`.
 const MESSAGE_KEYS: [&str; 3] = ["body", "msg_id", "in_reply_to"];

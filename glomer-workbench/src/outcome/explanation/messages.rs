@@ -12,11 +12,12 @@ use super::fields::ValueFields;
 use super::neighbours::NeighbourGraph;
 use crate::edn::Edn;
 use crate::engine::journal::{EventKind, Journal, NetEvent, involves_client};
-use crate::faults::period::FaultPeriod;
-use crate::history::typed::Cast;
 use crate::history::{History, Process};
+use crate::internal::Cast;
+use crate::internal::period::FaultPeriod;
+use crate::internal::{capital, counted, listed};
 use crate::outcome::journal_body::JournalBody;
-use crate::verdict::{Carried, capital, counted, listed};
+use crate::verdict::Carried;
 
 /// Maximum number of messages that are marked for a value. If there are more, the marked ones are
 /// those that first brought the value to a node, and those to the node that lacks it.
@@ -586,7 +587,8 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::faults::{Faults, period};
+    use crate::faults::Faults;
+    use crate::internal::period;
 
     /// A journal under construction, with times in milliseconds.
     #[derive(Default)]

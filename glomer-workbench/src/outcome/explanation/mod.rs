@@ -18,10 +18,14 @@ use self::messages::Messages;
 use self::stale_reads::StaleRead;
 use crate::drivers::run::Run;
 use crate::edn::Edn;
-use crate::faults::{Faults, MessageChange, period};
+use crate::faults::{Faults, MessageChange};
 use crate::history::Process;
+use crate::internal::AnyWorkload;
+use crate::internal::ReasonExt;
+use crate::internal::SettingExt;
+use crate::internal::period;
 use crate::verdict::{Reason, Validity, Verdict};
-use crate::workloads::{AnyWorkload, Setting};
+use crate::workloads::Setting;
 
 /// Maximum number of lines in a terminal.
 const LINES: usize = 8;

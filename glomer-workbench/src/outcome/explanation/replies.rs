@@ -4,9 +4,10 @@
 use std::collections::BTreeSet;
 
 use crate::drivers::run::Run;
-use crate::history::typed::Cast;
 use crate::history::{History, Op, OpType, Process};
-use crate::verdict::{Reason, capital};
+use crate::internal::Cast;
+use crate::internal::capital;
+use crate::verdict::Reason;
 
 /// The start of the error of an operation whose reply lacks a field or has a wrong one.
 const MALFORMED: &str = "indeterminate: Malformed RPC response: ";

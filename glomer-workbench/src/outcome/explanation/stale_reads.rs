@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use crate::edn::Edn;
 use crate::engine::journal::{EventKind, Journal};
-use crate::history::Excerpt;
+use crate::internal::Excerpt;
 use crate::outcome::journal_body::JournalBody;
 
 const SERVICE: &str = "seq-kv";

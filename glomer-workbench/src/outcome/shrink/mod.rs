@@ -15,7 +15,8 @@ use std::time::{Duration, Instant};
 use self::frequency::Frequency;
 use self::race::Race;
 use crate::faults::schedule::Schedule;
-use crate::workloads::AnyWorkload;
+use crate::internal::AnyWorkload;
+use crate::internal::ScheduleExt;
 
 /// Default number of turns of nodes that shrinking may take. A core needs about 30 s for them.
 pub const TURNS: u64 = 1_000_000;
@@ -308,6 +309,7 @@ mod tests {
     use super::*;
     use crate::edn::Edn;
     use crate::faults::schedule::{NamedEffect, Planned, PlannedFault};
+    use crate::internal::ScheduleExt;
     use crate::prelude::*;
     use crate::workloads::{Broadcast, Notation, NotedOp};
 

@@ -14,7 +14,7 @@ use serde::Deserialize;
 use super::stored::data;
 use super::{STYLE, lamport, playback, store};
 use crate::faults::MessageChange;
-use crate::verdict::listed;
+use crate::internal::listed;
 
 /// Name of the page, beside the run with changed messages.
 pub(crate) const FILE: &str = "compare.html";

@@ -27,7 +27,7 @@ use self::survey::Survey;
 use super::legend::{self, Swatch};
 use super::text::{count, moment};
 use crate::engine::journal::{Journal, NetEvent};
-use crate::faults::period::FaultPeriod;
+use crate::internal::period::FaultPeriod;
 use crate::outcome::journal_body::JournalBody;
 use crate::verdict::Reason;
 

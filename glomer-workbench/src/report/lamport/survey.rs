@@ -8,7 +8,7 @@ use super::bodies::Bodies;
 use super::node_events::NodeEvent;
 use super::{Kind, Step, is_cut, steps};
 use crate::engine::journal::{EventKind, Journal};
-use crate::faults::period::FaultPeriod;
+use crate::internal::period::FaultPeriod;
 
 /// Maximum number of steps in a part, and size of its bodies after which a part ends.
 const MOST_STEPS: usize = 2_000;

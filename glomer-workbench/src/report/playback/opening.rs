@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::engine::journal::EventKind;
+use crate::internal::ReasonExt;
 use crate::report::ReportInput;
 use crate::report::lamport::Diagram;
 use crate::report::operations::Pair;

@@ -1,0 +1,49 @@
+//! The items that the other crates of Glomer use. They are not part of the API, and may change in any
+//! version.
+
+pub use crate::checker::exceptions::exceptions;
+pub use crate::checker::set_full::SetOnlooker;
+pub use crate::checker::stats::stats;
+pub use crate::history::excerpt::Excerpt;
+pub use crate::history::typed::cast::{Cast, TypedHistoryExt};
+pub use crate::verdict::edits::{ReasonExt, VerdictExt};
+pub use crate::words::*;
+
+pub mod bank {
+    pub use crate::checker::bank::*;
+}
+
+pub mod counter {
+    pub use crate::checker::counter::*;
+}
+
+pub mod kafka {
+    pub use crate::checker::kafka::*;
+}
+
+pub mod queue {
+    pub use crate::checker::queue::*;
+}
+
+pub mod set_full {
+    pub use crate::checker::set_full::*;
+}
+
+pub mod txn {
+    pub use crate::checker::txn::*;
+}
+
+pub mod objects {
+    pub use crate::objects::add_or_read::AddOrRead;
+    pub use crate::objects::bank::{TransferOrRead, transfers};
+    pub use crate::objects::broadcast::{BroadcastOp, broadcast};
+    pub use crate::objects::counters::counter;
+    pub use crate::objects::guess::{advice, likely};
+    pub use crate::objects::ids::{Generate, unique_ids};
+    pub use crate::objects::locks::{AcquireOrRelease, fenced_lock, mutex};
+    pub use crate::objects::logs::{LogsOp, LogsOutput, logs};
+    pub use crate::objects::nothing::nothing;
+    pub use crate::objects::queues::{EnqueueOrDequeue, queues};
+    pub use crate::objects::sets::set;
+    pub use crate::objects::transactions::{NotedMop, Txn};
+}

@@ -1,0 +1,129 @@
+//! Changes of reasons and verdicts that only the crates of Glomer make.
+
+use super::*;
+
+/// The methods of [`Reason`] that are not part of the API.
+pub trait ReasonExt {
+    /// Adds a last line, which does not belong to the evidence.
+    #[must_use]
+    fn conclude(self, sentence: &str) -> Reason;
+
+    /// Adds the number of further things with the same error: `18 other` and the plural, or
+    /// `another` and the singular. Adds nothing if `count` is 0.
+    #[must_use]
+    fn and_others(self, count: usize, singular: &str) -> Reason;
+
+    /// Returns whether the last line says that Maelstrom would accept this.
+    fn is_accepted_by_maelstrom(&self) -> bool;
+
+    /// Removes that line.
+    fn forget_maelstrom(&mut self);
+
+    /// Returns the first value that a node lacks, and the place of the line on its messages among
+    /// [`lines`](Reason::lines), if there is such a line.
+    fn missing(&self) -> Option<(&Edn, Option<usize>)>;
+
+    /// Replaces each [`Carried`] by the line that `describe` returns for it, if any, and cites the
+    /// messages that it returns.
+    fn with_messages(self, describe: impl Fn(&Carried) -> (Option<String>, Vec<u64>)) -> Reason;
+
+    /// Cites further messages.
+    fn mark(&mut self, messages: impl IntoIterator<Item = u64>);
+}
+
+impl ReasonExt for Reason {
+    fn conclude(mut self, sentence: &str) -> Reason {
+        self.lines = self.lines().into_iter().map(Line::Said).collect();
+        self.others = None;
+        self.is_accepted_by_maelstrom = false;
+        self.lines.push(Line::Said(sentence.to_owned()));
+        self
+    }
+
+    fn and_others(self, count: usize, singular: &str) -> Reason {
+        match count {
+            0 => self,
+            1 => self.same_for(format!("another {singular}")),
+            count => self.same_for(format!("{count} other {singular}s")),
+        }
+    }
+
+    fn is_accepted_by_maelstrom(&self) -> bool {
+        self.is_accepted_by_maelstrom
+    }
+
+    fn forget_maelstrom(&mut self) {
+        self.is_accepted_by_maelstrom = false;
+    }
+
+    fn missing(&self) -> Option<(&Edn, Option<usize>)> {
+        self.missing.as_ref().map(|(value, line)| (value, *line))
+    }
+
+    fn with_messages(
+        mut self,
+        describe: impl Fn(&Carried) -> (Option<String>, Vec<u64>),
+    ) -> Reason {
+        for line in std::mem::take(&mut self.lines) {
+            match line {
+                Line::Said(_) => self.lines.push(line),
+                Line::Carried(what) => {
+                    let (text, messages) = describe(&what);
+                    let place = text.as_ref().map(|_| self.lines.len());
+                    self.missing.get_or_insert((what.value, place));
+                    self.lines.extend(text.map(Line::Said));
+                    self.messages.extend(messages);
+                }
+            }
+        }
+        self
+    }
+
+    fn mark(&mut self, messages: impl IntoIterator<Item = u64>) {
+        self.messages.extend(messages);
+        self.messages.sort();
+        self.messages.dedup();
+    }
+}
+
+/// The methods of [`Verdict`] that are not part of the API.
+pub trait VerdictExt {
+    /// Returns the reason why the checker could not decide, if any.
+    fn error(&self) -> Option<&str>;
+
+    /// Changes `invalid` to `unknown`, for a history without the final phase of its workload. Nodes
+    /// have time to agree before that phase, so without it, missing values may still be in flight.
+    fn without_final_phase(self) -> Verdict;
+
+    /// Returns the results map, without the warnings, which are the same for all checkers. Replaces
+    /// each [`entry`] in a figure by the whole entry of the history.
+    fn to_edn(&self, history: &History) -> Edn;
+}
+
+impl VerdictExt for Verdict {
+    fn error(&self) -> Option<&str> {
+        let error = self.get(ERROR).and_then(Edn::name);
+        error.filter(|_| self.validity == Validity::Unknown)
+    }
+
+    fn without_final_phase(mut self) -> Verdict {
+        if self.validity != Validity::False {
+            return self;
+        }
+        self.validity = Validity::Unknown;
+        self.warn(
+            "the run ended before the nodes had time to agree, so values that look lost may still \
+             have been in flight",
+        )
+    }
+
+    fn to_edn(&self, history: &History) -> Edn {
+        let mut figures = self.figures.iter();
+        let shown = |(name, value): &(String, Edn)| (name.clone(), show(value, history));
+        let mut entries: Vec<(String, Edn)> =
+            figures.by_ref().take(self.before).map(shown).collect();
+        entries.push(("valid?".to_owned(), self.validity.into()));
+        entries.extend(figures.map(shown));
+        Edn::map(entries)
+    }
+}

@@ -1,0 +1,219 @@
+//! Changes of schedules, which shrinking makes, and other methods that only the crates of Glomer use.
+
+use super::*;
+
+/// The methods of [`Schedule`] that are not part of the API.
+pub trait ScheduleExt {
+    /// Returns the value of an option, in its long form, of the command that created the schedule.
+    fn recorded(&self, option: &str) -> Option<&str>;
+
+    /// Returns whether the arguments are a whole command. A schedule of a test may have options alone.
+    fn has_command(&self) -> bool;
+
+    /// Returns the schedule without these operations, and without the operations that depend on
+    /// them.
+    fn without_operations(&self, removed: Range<usize>, workload: &AnyWorkload) -> Schedule;
+
+    /// Returns the schedule with these operations only.
+    fn with_operations(&self, kept: &BTreeSet<usize>) -> Schedule;
+
+    /// Returns the schedule up to a time.
+    fn until(&self, end: Duration) -> Schedule;
+
+    /// Returns the schedule without these faults.
+    fn without_faults(&self, removed: Range<usize>) -> Schedule;
+
+    /// Returns the threads that have operations.
+    fn used_threads(&self) -> Vec<usize>;
+
+    /// Returns the schedule without the operations of some threads. The range selects among the
+    /// threads that have operations.
+    fn without_threads(&self, removed: Range<usize>) -> Schedule;
+
+    /// Returns the schedule without a node, its clients, and the effects on it. The clients of
+    /// other nodes stay with their nodes. Each later node takes the name of the one before it, since
+    /// programs may count on names without gaps.
+    fn without_node(&self, removed: usize) -> Schedule;
+
+    /// Returns the time at which the last operation or fault starts or ends.
+    fn last(&self) -> Duration;
+
+    /// Returns whether the schedule has neither operations nor faults.
+    fn is_empty(&self) -> bool;
+
+    /// Writes the JSON of the schedule with these arguments, a line at a time.
+    ///
+    /// # Errors
+    /// As [`to_json`](Schedule::to_json), and if `output` returns an error.
+    fn write_json(&self, arguments: &[String], output: &mut impl Write) -> io::Result<()>;
+}
+
+impl ScheduleExt for Schedule {
+    fn recorded(&self, option: &str) -> Option<&str> {
+        let words = self.arguments.split(|word| word == "--").next()?;
+        // The last value of a repeated option counts.
+        words.iter().enumerate().rev().find_map(|(place, word)| {
+            match word.strip_prefix(option)? {
+                "" => words.get(place + 1).map(String::as_str),
+                rest => rest.strip_prefix('='),
+            }
+        })
+    }
+
+    fn has_command(&self) -> bool {
+        self.arguments
+            .first()
+            .is_some_and(|word| !word.starts_with('-'))
+    }
+
+    fn without_operations(&self, removed: Range<usize>, workload: &AnyWorkload) -> Schedule {
+        let operations = self.operations.iter().map(|op| (op.thread, op.notation()));
+        let operations: Vec<(usize, Notation)> = operations.collect();
+        let mut kept = BTreeSet::new();
+        for (place, needed) in workload.dependencies(&operations).into_iter().enumerate() {
+            let has_needed = needed.is_none_or(|needed| kept.contains(&needed));
+            if has_needed && !removed.contains(&place) {
+                kept.insert(place);
+            }
+        }
+        self.with_operations(&kept)
+    }
+
+    fn with_operations(&self, kept: &BTreeSet<usize>) -> Schedule {
+        let operations = self.operations.iter().enumerate();
+        let operations = operations.filter(|(place, _)| kept.contains(place));
+        Schedule {
+            operations: operations.map(|(_, op)| op.clone()).collect(),
+            ..self.clone()
+        }
+    }
+
+    fn until(&self, end: Duration) -> Schedule {
+        let mut shorter = self.clone();
+        shorter.time_limit = end;
+        shorter.operations.retain(|op| op.at < end);
+        shorter.faults.retain(|fault| fault.begin < end);
+        shorter
+    }
+
+    fn without_faults(&self, removed: Range<usize>) -> Schedule {
+        let mut smaller = self.clone();
+        smaller.faults.drain(removed);
+        smaller
+    }
+
+    fn used_threads(&self) -> Vec<usize> {
+        let threads: BTreeSet<usize> = self.operations.iter().map(|op| op.thread).collect();
+        threads.into_iter().collect()
+    }
+
+    fn without_threads(&self, removed: Range<usize>) -> Schedule {
+        let removed = &self.used_threads()[removed];
+        let mut smaller = self.clone();
+        smaller
+            .operations
+            .retain(|op| !removed.contains(&op.thread));
+        smaller
+    }
+
+    fn without_node(&self, removed: usize) -> Schedule {
+        let before = self.nodes.len();
+        let nodes = self.nodes[..before - 1].to_vec();
+        let indices = self.node_indices();
+        let renamed = |name: &str| {
+            let node = *indices.get(name).filter(|node| **node != removed)?;
+            Some(nodes[node - usize::from(node > removed)].clone())
+        };
+        let renumbered = |thread: usize| {
+            let (round, node) = (thread / before, thread % before);
+            let node = node - usize::from(node > removed);
+            round * (before - 1) + node
+        };
+        let of_others = self
+            .operations
+            .iter()
+            .filter(|op| op.thread % before != removed);
+        let operations = of_others.map(|op| Planned {
+            thread: renumbered(op.thread),
+            ..op.clone()
+        });
+        let operations: Vec<Planned> = operations.collect();
+        let faults = self.faults.iter().filter_map(|fault| {
+            if fault.fault == CHOICE {
+                return Some(fault.clone());
+            }
+            if fault.fault == MESSAGE {
+                return fault.renamed_message(renamed);
+            }
+            let effects = fault.effects.iter();
+            let effects: Vec<NamedEffect> = effects
+                .filter_map(|effect| effect.renamed(renamed))
+                .collect();
+            (!effects.is_empty()).then(|| PlannedFault {
+                effects,
+                ..fault.clone()
+            })
+        });
+        let faults = faults.collect();
+        let removed_threads = (0..self.concurrency).filter(|thread| thread % before == removed);
+        let concurrency = self.concurrency - removed_threads.count();
+        Schedule {
+            nodes,
+            operations,
+            faults,
+            concurrency: concurrency.max(1),
+            ..self.clone()
+        }
+    }
+
+    fn last(&self) -> Duration {
+        let operations = self.operations.iter().map(|op| op.at);
+        let faults = self.faults.iter();
+        let faults = faults.flat_map(|fault| [Some(fault.begin), fault.end].into_iter().flatten());
+        operations.chain(faults).max().unwrap_or_default()
+    }
+
+    fn is_empty(&self) -> bool {
+        self.operations.is_empty() && self.faults.is_empty()
+    }
+
+    fn write_json(&self, arguments: &[String], output: &mut impl Write) -> io::Result<()> {
+        let head = serde_json::to_value(Schedule {
+            workload: self.workload.clone(),
+            seed: self.seed,
+            nodes: self.nodes.clone(),
+            concurrency: self.concurrency,
+            time_limit: self.time_limit,
+            arguments: arguments.to_vec(),
+            operations: Vec::new(),
+            faults: Vec::new(),
+        })?;
+        // Older versions of Glomer can read the lower versions.
+        let versions = self.faults.iter().map(|fault| match &*fault.fault {
+            CHOICE => 3,
+            _ if fault.effects.iter().any(NamedEffect::holds_messages) => 3,
+            MESSAGE => 2,
+            _ => 1,
+        });
+        let version = versions.max().unwrap_or(1);
+        writeln!(output, "{{\n  \"version\": {version},")?;
+        let names = [
+            "workload",
+            "seed",
+            "nodes",
+            "concurrency",
+            "time-limit",
+            "arguments",
+        ];
+        for name in names {
+            if let Some(value) = head.get(name) {
+                writeln!(output, "  \"{name}\": {value},")?;
+            }
+        }
+        write!(output, "  \"operations\": ")?;
+        write_lines(&self.operations, output)?;
+        write!(output, ",\n  \"faults\": ")?;
+        write_lines(&self.faults, output)?;
+        writeln!(output, "\n}}")
+    }
+}

@@ -1,0 +1,49 @@
+//! The items that the other crates of Glomer use. They are not part of the API, and may change in any
+//! version.
+
+pub use glomer_checkers::internal::*;
+pub use glomer_runtime::internal::*;
+
+pub use crate::faults::nemesis::separates;
+pub use crate::faults::nemesis::{Nemesis, NemesisOp};
+pub use crate::faults::replay::{ScheduleStrikes, replayed};
+pub use crate::faults::schedule::edits::ScheduleExt;
+pub use crate::workloads::erased::AnyWorkload;
+pub use crate::workloads::erased::SettingExt;
+pub use crate::workloads::known::Workloads;
+
+pub mod limits {
+    pub use crate::faults::limits::*;
+}
+
+pub mod pace {
+    pub use crate::faults::pace::*;
+}
+
+pub mod period {
+    pub use crate::faults::period::*;
+}
+
+pub mod request_error {
+    pub use crate::workloads::request_error::*;
+}
+
+pub mod text {
+    pub use crate::workloads::text::*;
+}
+
+pub mod threads {
+    pub use crate::workloads::threads::*;
+}
+
+pub mod drivers {
+    pub use crate::drivers::*;
+}
+
+pub mod engine {
+    pub use crate::engine::*;
+}
+
+pub mod version {
+    pub use crate::version::*;
+}

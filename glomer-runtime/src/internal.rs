@@ -1,0 +1,16 @@
+//! The items that the other crates of Glomer use. They are not part of the API, and may change in any
+//! version.
+
+pub use crate::node::StateBudget;
+pub use crate::sim::changes::MessageChangeExt;
+pub use crate::sim::changes::{LONGEST, up_to_a_year};
+pub use crate::sim::check::state_budget;
+pub use crate::sim::failure::{FailedCluster, FailureReport};
+pub use crate::sim::host::HostExt;
+pub use crate::sim::invariant::{HostInvariants, InvariantExt};
+pub use crate::sim::lanes::{Lanes, Mark};
+pub use crate::sim::outages::{Outage, OutageKind};
+pub use crate::sim::program::ProgramExt;
+pub use crate::sim::search::{find_first, find_first_on};
+pub use crate::sim::warning::warn;
+pub use crate::sim::world::World;
