@@ -395,7 +395,7 @@ impl Verdict {
 /// The figure with the reason why a checker could not decide.
 const ERROR: &str = "error";
 
-/// Returns the history entry that a value made by [`entry`] or [`entry_as`] refers to.
+/// Returns the history entry that a value made by `entry` or `entry_as` refers to.
 fn entry_of(history: &History, meant: &Edn) -> Option<Edn> {
     let (index, f) = match meant.as_seq() {
         Some([index, f]) => (index, f.name()),

@@ -67,7 +67,7 @@ pub(crate) use queues::queues;
 pub use registers::Answer;
 pub use registers::{Function, KeyedOp, KeyedOutput, registers, with_key};
 pub(crate) use sets::set;
-pub(crate) use transactions::{NotedMop, Txn};
+pub(crate) use transactions::Txn;
 
 /// A kind of object that histories can be checked as.
 #[derive(Clone, Copy)]

@@ -96,7 +96,7 @@ pub trait VerdictExt {
     fn without_final_phase(self) -> Verdict;
 
     /// Returns the results map, without the warnings, which are the same for all checkers. Replaces
-    /// each [`entry`] in a figure by the whole entry of the history.
+    /// each [`entry`](crate::words::entry) in a figure by the whole entry of the history.
     fn to_edn(&self, history: &History) -> Edn;
 }
 

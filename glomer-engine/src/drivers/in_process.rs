@@ -2,9 +2,7 @@
 
 use std::time::Duration;
 
-use glomer_runtime::internal::HostExt;
-use glomer_runtime::internal::HostInvariants;
-use glomer_runtime::internal::StateBudget;
+use glomer_runtime::internal::{HostExt, HostInvariants, StateBudget};
 use glomer_runtime::log::Level;
 use glomer_runtime::sim::{
     DiskUse, Health, Host, Invariant, Latency, MessageChange, Program, Violation,

@@ -4,10 +4,11 @@ use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use glomer_checkers::internal::without_numbers;
+
 use super::wire::LineError;
 use crate::edn::Edn;
 use crate::workloads::text::excerpt;
-use glomer_checkers::internal::without_numbers;
 
 /// Returns the current directory of nodes in processes of their own: the temporary directory, as
 /// under Maelstrom.

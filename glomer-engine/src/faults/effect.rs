@@ -62,8 +62,10 @@ pub enum Effect {
     Release,
     /// The links to each node hold the messages of the nodes listed for it. Links that held messages before
     /// deliver them, so an empty map ends the hold.
+    #[non_exhaustive]
     Hold(Grudge),
     /// Keeps a copy of messages between nodes with this probability, and delivers the copies so far.
+    #[non_exhaustive]
     LateCopy(f64),
 }
 

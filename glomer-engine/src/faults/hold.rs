@@ -13,7 +13,7 @@ pub struct Hold;
 
 impl Fault for Hold {
     fn name(&self) -> &str {
-        "hold"
+        super::schedule::HOLD
     }
 
     fn about(&self) -> &str {

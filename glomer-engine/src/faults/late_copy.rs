@@ -14,7 +14,7 @@ pub struct LateCopy;
 
 impl Fault for LateCopy {
     fn name(&self) -> &str {
-        "late-copy"
+        super::schedule::LATE_COPY
     }
 
     fn about(&self) -> &str {

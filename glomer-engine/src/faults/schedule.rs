@@ -38,7 +38,8 @@
 //!
 //! Version 3 also has the [options](glomer_runtime::Context::choose) of nodes, unless they have their
 //! first values: `{"fault":"choice","value":"[\"pre_vote\" \"true\"]","begin":0.0,"effects":[]}`. It
-//! also has the faults `hold` and `late-copy`, and their effects.
+//! also has the faults `hold` and `late-copy`. The effect `partition` of the first holds messages, and
+//! the effect `duplicate` of the second delays the copies.
 
 pub(crate) mod edits;
 
@@ -47,6 +48,7 @@ use std::io::{self, Write};
 use std::ops::Range;
 use std::time::Duration;
 
+use glomer_checkers::internal::counted;
 use glomer_runtime::sim::{Health, Latency};
 use serde::{Deserialize, Serialize};
 
@@ -59,7 +61,6 @@ use crate::faults::schedule::edits::ScheduleExt;
 use crate::history::{Op, OpType, Process};
 use crate::version;
 use crate::workloads::{AnyWorkload, Notation};
-use glomer_checkers::internal::counted;
 
 /// Newest version of the format.
 pub(super) const VERSION: u64 = 3;
@@ -69,6 +70,10 @@ pub(super) const CHOICE: &str = "choice";
 
 /// Name of the faults that change a single message.
 pub(super) const MESSAGE: &str = "message";
+
+/// The faults whose effects keep messages until the fault ends.
+pub(super) const HOLD: &str = "hold";
+pub(super) const LATE_COPY: &str = "late-copy";
 
 /// The indices of nodes by their names.
 pub(super) type NodeIndices<'a> = HashMap<&'a str, usize>;
@@ -213,10 +218,6 @@ pub enum NamedEffect {
     DiskHealth(String, Health),
     /// Sets how long a node's disk takes to make writes durable.
     DiskLatency(String, Latency),
-    /// The links to each node hold the messages of the nodes listed for it.
-    Hold(BTreeMap<String, BTreeSet<String>>),
-    /// Keeps a copy of messages between nodes with this probability, and delivers the copies so far.
-    LateCopy(f64),
 }
 
 impl NamedEffect {
@@ -231,9 +232,10 @@ impl NamedEffect {
             grudge.collect()
         };
         Some(match effect {
-            Effect::Partition(grudge) => NamedEffect::Partition(named(grudge)),
-            Effect::Hold(grudge) => NamedEffect::Hold(named(grudge)),
-            Effect::LateCopy(p) => NamedEffect::LateCopy(*p),
+            // Programs may match all variants, so the name of the fault tells `Hold` and `LateCopy` apart.
+            Effect::Partition(grudge) | Effect::Hold(grudge) => {
+                NamedEffect::Partition(named(grudge))
+            }
             Effect::Heal => NamedEffect::Heal,
             Effect::Kill(node) => NamedEffect::Kill(name(*node)),
             Effect::Start(node) => NamedEffect::Start(name(*node)),
@@ -241,7 +243,7 @@ impl NamedEffect {
             Effect::Pause(node) => NamedEffect::Pause(name(*node)),
             Effect::Resume(node) => NamedEffect::Resume(name(*node)),
             Effect::Loss(p) => NamedEffect::Loss(*p),
-            Effect::Duplicate(p) => NamedEffect::Duplicate(*p),
+            Effect::Duplicate(p) | Effect::LateCopy(p) => NamedEffect::Duplicate(*p),
             Effect::Latency(latency) => NamedEffect::Latency(*latency),
             Effect::Slow(factor) => NamedEffect::Slow(*factor),
             Effect::Rate(node, rate) => NamedEffect::Rate(name(*node), *rate),
@@ -273,8 +275,6 @@ impl NamedEffect {
         };
         Ok(match self {
             NamedEffect::Partition(grudge) => Effect::Partition(numbered(grudge)?),
-            NamedEffect::Hold(grudge) => Effect::Hold(numbered(grudge)?),
-            NamedEffect::LateCopy(p) => Effect::LateCopy(probability(*p)?),
             NamedEffect::Heal => Effect::Heal,
             NamedEffect::Kill(node) => Effect::Kill(number(node)?),
             NamedEffect::Start(node) => Effect::Start(number(node)?),
@@ -310,16 +310,12 @@ impl NamedEffect {
         })
     }
 
-    fn holds_messages(&self) -> bool {
-        matches!(self, NamedEffect::Hold(_) | NamedEffect::LateCopy(_))
-    }
-
     /// Returns the effect with new names. `name` returns `None` for a node that is removed. Returns
     /// `None` if no node is left.
     fn renamed(&self, name: impl Fn(&str) -> Option<String>) -> Option<NamedEffect> {
         let mut effect = self.clone();
         match &mut effect {
-            NamedEffect::Partition(grudge) | NamedEffect::Hold(grudge) => {
+            NamedEffect::Partition(grudge) => {
                 let renamed = grudge.iter().filter_map(|(node, others)| {
                     let others: BTreeSet<String> =
                         others.iter().filter_map(|it| name(it)).collect();
@@ -342,7 +338,6 @@ impl NamedEffect {
             NamedEffect::Heal
             | NamedEffect::Loss(_)
             | NamedEffect::Duplicate(_)
-            | NamedEffect::LateCopy(_)
             | NamedEffect::Latency(_)
             | NamedEffect::Slow(_) => {}
         }
@@ -450,7 +445,13 @@ impl PlannedFault {
     /// # Errors
     /// If a node is unknown, or a number exceeds its limits.
     pub(super) fn effects(&self, nodes: &NodeIndices<'_>) -> Result<Vec<Effect>, String> {
-        let effects = self.effects.iter().map(|effect| effect.effect(nodes));
+        let effects = self.effects.iter().map(|effect| {
+            Ok(match (self.fault.as_str(), effect.effect(nodes)?) {
+                (HOLD, Effect::Partition(grudge)) => Effect::Hold(grudge),
+                (LATE_COPY, Effect::Duplicate(p)) => Effect::LateCopy(p),
+                (_, effect) => effect,
+            })
+        });
         let mut effects = effects.collect::<Result<Vec<Effect>, String>>()?;
         let one_message = OneMessage::effect_of(&self.value, |name| nodes.get(name).copied());
         if let Some(Effect::DelayNext(.., by)) = &one_message {

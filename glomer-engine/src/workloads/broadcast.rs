@@ -1,5 +1,7 @@
 //! `broadcast`: every value must reach every node.
 
+use glomer_checkers::internal::objects::BroadcastOp as Op;
+use glomer_checkers::internal::{SetOnlooker, objects, set_full};
 use glomer_runtime::Error;
 use serde_json::json;
 
@@ -12,8 +14,6 @@ use super::{
 use crate::checker::Onlooker;
 use crate::edn::Edn;
 use crate::verdict::Verdict;
-use glomer_checkers::internal::SetOnlooker;
-use glomer_checkers::internal::objects::BroadcastOp as Op;
 
 const TOPOLOGY_OK: ReplyForm = ReplyForm {
     kind: "topology_ok",
@@ -89,7 +89,7 @@ impl Workload for Broadcast {
     }
 
     fn check(&self, history: &TypedHistory<Op, Edn>) -> Verdict {
-        glomer_checkers::internal::objects::broadcast(history)
+        objects::broadcast(history)
     }
 
     fn onlooker(&self) -> Option<Box<dyn Onlooker<Op, Edn>>> {
@@ -100,7 +100,7 @@ impl Workload for Broadcast {
     }
 
     fn meaning(name: &str) -> Option<&'static str> {
-        glomer_checkers::internal::set_full::meaning(name)
+        set_full::meaning(name)
     }
 
     fn depends_on(setting: &Setting) -> Vec<(&'static str, String)> {

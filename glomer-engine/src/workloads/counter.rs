@@ -1,5 +1,7 @@
 //! `g-counter` and `pn-counter`: counters whose final value must be the same on all nodes.
 
+use glomer_checkers::internal::objects;
+use glomer_checkers::internal::objects::AddOrRead;
 use glomer_runtime::{Error, Rng};
 
 use super::add_or_read::{errors, perform};
@@ -8,7 +10,6 @@ use super::{
 };
 use crate::edn::Edn;
 use crate::verdict::Verdict;
-use glomer_checkers::internal::objects::AddOrRead;
 
 const READ_OK: ReplyForm = ReplyForm {
     kind: "read_ok",
@@ -70,7 +71,7 @@ macro_rules! counter {
             }
 
             fn check(&self, history: &TypedHistory<AddOrRead, Edn>) -> Verdict {
-                glomer_checkers::internal::objects::counter(history)
+                objects::counter(history)
             }
 
             fn meaning(name: &str) -> Option<&'static str> {

@@ -1,5 +1,6 @@
 //! `echo`: nodes send back the values that they receive.
 
+use glomer_checkers::internal::{Excerpt, ReasonExt};
 use glomer_runtime::Error;
 use serde_json::json;
 
@@ -7,8 +8,6 @@ use super::{Client, Notation, NotedOp, OpContext, ReplyForm, Shape, TypedHistory
 use crate::edn::Edn;
 use crate::history::typed::{Operation, Outcome};
 use crate::verdict::{Reason, Verdict};
-use glomer_checkers::internal::Excerpt;
-use glomer_checkers::internal::ReasonExt;
 
 const ECHO_OK: ReplyForm = ReplyForm {
     kind: "echo_ok",

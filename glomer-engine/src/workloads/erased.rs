@@ -3,14 +3,15 @@
 use std::fmt;
 use std::sync::Arc;
 
+use glomer_checkers::internal::{TypedHistoryExt, objects};
+
+use super::cast::SettingExt;
 use super::run::{TypedRun, WorkloadRun};
 use super::{Notation, NotedOp, Setting, Workload};
 use crate::checker::Availability;
 use crate::history::History;
 use crate::history::typed::TypedHistory;
 use crate::verdict::Verdict;
-use glomer_checkers::internal::Cast;
-use glomer_checkers::internal::TypedHistoryExt;
 
 /// A workload of any type.
 #[derive(Clone)]
@@ -175,7 +176,7 @@ impl<W: Workload> Erased for W {
             Ok(history) => workload.check(&history.with_cast(setting.cast())),
             Err(error) => Verdict::unknown(error),
         };
-        glomer_checkers::internal::objects::advice(W::NAME, record, verdict)
+        objects::advice(W::NAME, record, verdict)
     }
 
     fn meaning(&self, name: &str) -> Option<&'static str> {
@@ -206,17 +207,5 @@ impl<W: Workload> Erased for W {
             })
         });
         earlier.collect()
-    }
-}
-
-/// The methods of [`Setting`] that are not part of the API.
-pub trait SettingExt {
-    /// Returns which process sends its requests to which node.
-    fn cast(&self) -> Cast;
-}
-
-impl SettingExt for Setting {
-    fn cast(&self) -> Cast {
-        Cast::new(self.nodes.clone(), self.concurrency)
     }
 }

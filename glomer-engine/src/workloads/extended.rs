@@ -2,8 +2,10 @@
 
 use std::time::Duration;
 
+use glomer_checkers::internal::{Cast, TypedHistoryExt};
 use glomer_runtime::{Error, Rng};
 
+use super::cast::SettingExt;
 use super::{
     Client, Errors, FinalContext, FinalStep, Notation, NotedOp, NotedOutput, OpContext, Setting,
     Threads, Workload,
@@ -13,9 +15,6 @@ use crate::edn::Edn;
 use crate::history::typed::{Operation, Outcome, TypedHistory};
 use crate::history::{History, Op as Entry};
 use crate::verdict::Verdict;
-use crate::workloads::erased::SettingExt;
-use glomer_checkers::internal::Cast;
-use glomer_checkers::internal::TypedHistoryExt;
 
 /// The key that marks the added operations in histories and schedules.
 const ADDED: &str = "added";

@@ -1,5 +1,7 @@
 //! `g-set`: a set that only grows.
 
+use glomer_checkers::internal::objects::AddOrRead;
+use glomer_checkers::internal::{SetOnlooker, objects, set_full};
 use glomer_runtime::Error;
 
 use super::add_or_read::{errors, perform};
@@ -10,8 +12,6 @@ use super::{
 use crate::checker::Onlooker;
 use crate::edn::Edn;
 use crate::verdict::Verdict;
-use glomer_checkers::internal::SetOnlooker;
-use glomer_checkers::internal::objects::AddOrRead;
 
 const READ_OK: ReplyForm = ReplyForm {
     kind: "read_ok",
@@ -56,7 +56,7 @@ impl Workload for GSet {
     }
 
     fn check(&self, history: &TypedHistory<AddOrRead, Edn>) -> Verdict {
-        glomer_checkers::internal::objects::set(history)
+        objects::set(history)
     }
 
     fn onlooker(&self) -> Option<Box<dyn Onlooker<AddOrRead, Edn>>> {
@@ -67,6 +67,6 @@ impl Workload for GSet {
     }
 
     fn meaning(name: &str) -> Option<&'static str> {
-        glomer_checkers::internal::set_full::meaning(name)
+        set_full::meaning(name)
     }
 }

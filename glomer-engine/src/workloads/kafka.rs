@@ -14,6 +14,8 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
+use glomer_checkers::internal::objects;
+use glomer_checkers::internal::objects::{LogsOp as Op, LogsOutput as Output};
 use glomer_runtime::{Error, Rng};
 use serde_json::json;
 
@@ -25,7 +27,6 @@ use super::{
 use crate::edn::Edn;
 use crate::history::typed::{Operation, Outcome};
 use crate::verdict::Verdict;
-use glomer_checkers::internal::objects::{LogsOp as Op, LogsOutput as Output};
 
 const SEND_OK: ReplyForm = ReplyForm {
     kind: "send_ok",
@@ -226,7 +227,7 @@ impl Workload for Kafka {
     }
 
     fn check(&self, history: &TypedHistory<Op, Output>) -> Verdict {
-        glomer_checkers::internal::objects::logs(history)
+        objects::logs(history)
     }
 
     /// Keys and offsets are numbers, too.

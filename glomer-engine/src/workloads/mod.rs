@@ -95,6 +95,7 @@
 
 mod add_or_read;
 mod broadcast;
+pub(crate) mod cast;
 pub(crate) mod client;
 mod counter;
 mod echo;

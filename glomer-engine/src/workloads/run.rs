@@ -7,6 +7,7 @@ use std::time::Duration;
 use glomer_checkers::internal::TypedHistoryExt;
 use glomer_runtime::Rng;
 
+use super::cast::SettingExt;
 use super::client::{Client, ClientRequest, ClientTask, TaskState};
 use super::received::{MalformedReply, ReceivedReply};
 use super::request_error::RequestError;
@@ -19,7 +20,6 @@ use crate::edn::Edn;
 use crate::history::OpType;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
 use crate::verdict::Verdict;
-use crate::workloads::erased::SettingExt;
 
 /// An operation that a client has to perform, as the history notes it.
 #[derive(Clone, Debug, PartialEq, Eq)]

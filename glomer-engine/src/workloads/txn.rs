@@ -2,6 +2,7 @@
 
 use std::collections::HashMap;
 
+use glomer_checkers::internal::objects::{NotedMop, Txn};
 use glomer_runtime::{Error, Rng};
 use serde_json::json;
 
@@ -9,7 +10,6 @@ use super::{Client, OpContext, ReplyForm, Setting, Shape, TypedHistory, Workload
 use crate::checker::{ConsistencyModel, ListOp, RegisterOp, list_append, rw_register};
 use crate::edn::Edn;
 use crate::verdict::Verdict;
-use glomer_checkers::internal::objects::{NotedMop, Txn};
 
 const LIST_TXN_OK: ReplyForm = ReplyForm {
     kind: "txn_ok",

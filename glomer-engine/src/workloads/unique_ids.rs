@@ -1,12 +1,13 @@
 //! `unique-ids`: nodes generate identifiers, and no two operations may get the same one.
 
+use glomer_checkers::internal::objects;
+use glomer_checkers::internal::objects::Generate;
 use glomer_runtime::Error;
 use serde_json::json;
 
 use super::{Client, OpContext, ReplyForm, Shape, TypedHistory, Workload, take};
 use crate::edn::Edn;
 use crate::verdict::Verdict;
-use glomer_checkers::internal::objects::Generate;
 
 const GENERATE_OK: ReplyForm = ReplyForm {
     kind: "generate_ok",
@@ -40,7 +41,7 @@ impl Workload for UniqueIds {
     }
 
     fn check(&self, history: &TypedHistory<Generate, Edn>) -> Verdict {
-        glomer_checkers::internal::objects::unique_ids(history)
+        objects::unique_ids(history)
     }
 
     fn meaning(name: &str) -> Option<&'static str> {

@@ -8,6 +8,7 @@ use clap::builder::styling::{AnsiColor, Style};
 
 use super::attempt::CheckedRun;
 use crate::history::OpType;
+use crate::internal::set_full;
 use crate::outcome::results::Ending;
 use crate::outcome::summary::Summary;
 
@@ -114,8 +115,7 @@ pub(super) fn brief(attempt: &CheckedRun) -> String {
             "states"
         );
     }
-    let stable =
-        |quantile| crate::internal::set_full::latency(&attempt.results.checked.workload, quantile);
+    let stable = |quantile| set_full::latency(&attempt.results.checked.workload, quantile);
     if let (Some(median), Some(most)) = (stable(0.5), stable(1.0)) {
         let _ = writeln!(
             text,

@@ -8,8 +8,7 @@ use glomer_runtime::sim::{Delivery, Latency};
 use super::ignored_options::strikes_nodes;
 use crate::drivers::SearchSettings;
 use crate::faults::plan::Plan;
-use crate::internal::AnyWorkload;
-use crate::internal::counted;
+use crate::internal::{AnyWorkload, counted};
 use crate::workloads::Setting;
 
 /// Maximum number of clients for each node, if the user does not give a number.

@@ -5,8 +5,7 @@ use std::time::Duration;
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
 use crate::faults::{Duplicate, Fault, Loss, OneWayPartition, Partition, Slow, Wipe};
-use crate::internal::ScheduleExt;
-use crate::internal::counted;
+use crate::internal::{ScheduleExt, counted};
 
 /// Options that a failure may depend on, and that a replay does not take from its schedule.
 const CONDITIONS: [&str; 8] = [

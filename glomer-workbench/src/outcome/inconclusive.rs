@@ -2,14 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::expectations::Expectations;
 use super::outages::Outages;
-use super::results::{Expectations, Results};
 use super::verdicts::Verdicts;
 use crate::drivers::run::Run;
 use crate::edn::Edn;
 use crate::history::{Op, OpType, Process};
-use crate::internal::VerdictExt;
-use crate::internal::txn;
+use crate::internal::{VerdictExt, txn};
 use crate::verdict::{Validity, Verdict};
 
 /// Errors with which a node replies that the requested data does not exist or has another value.
@@ -51,19 +50,20 @@ impl Inconclusive {
     /// Returns why a run is inconclusive, or `None` if it is valid or something is wrong.
     pub(super) fn of(
         run: &Run,
-        results: &Results,
+        checked: &Verdicts,
+        validity: Validity,
+        asked_nothing: bool,
         expected: &Expectations,
     ) -> Option<Inconclusive> {
-        if results.asked_nothing {
+        if asked_nothing {
             return Some(Inconclusive::Outage);
         }
-        let checked = &results.checked;
         let workload = &checked.workload;
         // Any other error says that the checker could not read the history.
         let is_unreadable = workload
             .error()
             .is_some_and(|it| !it.ends_with("shows nothing"));
-        if results.validity == Validity::True && run.history.client_ops().next().is_some()
+        if validity == Validity::True && run.history.client_ops().next().is_some()
             || run.problem.is_some()
             || is_invalid(&checked.exceptions)
             || is_invalid(&checked.availability)

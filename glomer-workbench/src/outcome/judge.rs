@@ -20,8 +20,7 @@ use super::{incident, silent_nodes};
 use crate::checker::Availability;
 use crate::drivers::run::Run;
 use crate::faults::plan::Plan;
-use crate::internal::VerdictExt;
-use crate::internal::counted;
+use crate::internal::{VerdictExt, counted};
 use crate::verdict::{Reason, Validity, Verdict};
 
 /// Judges the run of a plan. `availability` is the fraction of operations that must succeed.
@@ -33,7 +32,13 @@ pub(crate) fn judge(
 ) -> Tested {
     let expected = Expectations::of(&plan, availability);
     let results = check_run(&run, &expected);
-    let inconclusive = Inconclusive::of(&run, &results, &expected);
+    let inconclusive = Inconclusive::of(
+        &run,
+        &results.checked,
+        results.validity,
+        results.asked_nothing,
+        &expected,
+    );
     let mut tested = Tested {
         seed: plan.seed,
         failure_kinds: failure_kinds(&run, &results, &expected, inconclusive),

@@ -19,6 +19,7 @@ pub mod diagram;
 pub mod difference;
 pub(crate) mod draw;
 mod evidence;
+mod expectations;
 pub mod explanation;
 pub(crate) mod failure_kind;
 pub mod failures;

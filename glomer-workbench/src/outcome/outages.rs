@@ -1,10 +1,9 @@
 //! Operations that could not succeed, since faults had taken too many nodes away.
 
-use super::results::Expectations;
+use super::expectations::Expectations;
 use crate::history::{History, Op, Process};
-use crate::internal::Cast;
-use crate::internal::SettingExt;
 use crate::internal::period::{self, FaultPeriod};
+use crate::internal::{Cast, SettingExt};
 
 /// The faults of a run, for the question whether an operation could succeed.
 pub(super) struct Outages<'a> {

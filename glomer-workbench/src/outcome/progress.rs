@@ -7,8 +7,7 @@ use super::inconclusive::breaks_a_promise;
 use super::tested::Tested;
 use crate::drivers::run::Unsettled;
 use crate::history::{Op, OpType, Process};
-use crate::internal::SettingExt;
-use crate::internal::{counted, listed, without_numbers};
+use crate::internal::{SettingExt, counted, listed, without_numbers};
 use crate::verdict::{Reason, Validity};
 
 impl Tested {

@@ -3,26 +3,20 @@
 use std::collections::BTreeSet;
 use std::process::ExitCode;
 
-use glomer_runtime::sim::Delivery;
 use hdrhistogram::Histogram;
 
+pub use super::expectations::Expectations;
 use super::explanation::Explanation;
 use super::failures::Failures;
 use super::verdicts::{Verdicts, WARNINGS, WHY, check_history, with_verdict};
 use super::{inconclusive, silent_nodes};
-use crate::checker::Availability;
 use crate::drivers::run::{Run, Timing};
 use crate::edn::Edn;
 use crate::engine::journal::{Counts, Journal};
 use crate::engine::problem::Problem;
-use crate::faults::Faults;
-use crate::faults::plan::Plan;
 use crate::history::OpType;
-use crate::internal::AnyWorkload;
-use crate::internal::VerdictExt;
-use crate::internal::without_numbers;
+use crate::internal::{VerdictExt, without_numbers};
 use crate::verdict::{Reason, Validity, Verdict, merge_validity};
-use crate::workloads::Setting;
 #[cfg(feature = "command")]
 use glomer_engine::internal::version::{self, Versioned};
 
@@ -36,40 +30,6 @@ pub(crate) const FILE: &str = "results.json";
 /// Version of that file's format.
 #[cfg(feature = "command")]
 const VERSION: u64 = 1;
-
-/// The requirements for a run, and its setting.
-#[derive(Clone, Debug)]
-pub struct Expectations {
-    /// The workload.
-    pub workload: AnyWorkload,
-    /// Setting of the workload.
-    pub setting: Setting,
-    /// Faults of the run.
-    pub faults: Faults,
-    /// Fraction of operations that must succeed.
-    pub availability: Option<Availability>,
-    /// Seed of the run.
-    pub seed: u64,
-    /// Whether the delivery of messages may have hidden stale reads: requests of clients waited
-    /// behind the latency between nodes.
-    pub stale_reads_may_hide: bool,
-}
-
-impl Expectations {
-    /// Returns the requirements for the run of a plan.
-    pub fn of(plan: &Plan, availability: Option<Availability>) -> Expectations {
-        Expectations {
-            workload: plan.workload.clone(),
-            setting: plan.setting.clone(),
-            faults: plan.faults.clone(),
-            availability,
-            seed: plan.seed,
-            stale_reads_may_hide: !plan.latency.mean().is_zero()
-                && plan.delivery == Delivery::InTurn
-                && plan.workload.stale_reads_matter(),
-        }
-    }
-}
 
 /// Explains why a run shows nothing.
 const ASKED_NOTHING: &str = "Each time, faults had stopped the node or had left it without a majority \

@@ -4,11 +4,10 @@
 
 use std::collections::BTreeMap;
 
+use super::expectations::Expectations;
 use super::outages::Outages;
-use super::results::Expectations;
 use crate::history::{History, Op, OpType, Process};
-use crate::internal::SettingExt;
-use crate::internal::counted;
+use crate::internal::{SettingExt, counted};
 
 /// Minimum number of operations of a node that never gave a result.
 const LEAST: usize = 2;

@@ -30,8 +30,7 @@ use crate::drivers::node_errors::NodeErrors;
 use crate::engine::journal::Journal;
 use crate::faults::Faults;
 use crate::history::History;
-use crate::internal::AnyWorkload;
-use crate::internal::period;
+use crate::internal::{AnyWorkload, period};
 use crate::outcome::results::{Ending, Results};
 
 pub(crate) use self::lamport::FailedTurn;

@@ -15,6 +15,7 @@ use super::{ReportInput, edn_view};
 use crate::edn::Edn;
 use crate::history::{Op, Process};
 use crate::internal::period::FaultPeriod;
+use crate::internal::set_full;
 use crate::verdict::Reason;
 
 /// An option with a longer value gets a line of its own.
@@ -151,8 +152,7 @@ fn tiles(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
     for (name, q) in [("median latency", 0.5), ("p99 latency", 0.99)] {
         tiles.extend(quantile(&latencies, q).map(|latency| (name, duration(latency))));
     }
-    let stable =
-        |quantile| crate::internal::set_full::latency(&run.results.checked.workload, quantile);
+    let stable = |quantile| set_full::latency(&run.results.checked.workload, quantile);
     for (name, q) in [("median stable latency", 0.5), ("max stable latency", 1.0)] {
         tiles.extend(stable(q).map(|ms| (name, duration((ms * 1e6) as i64))));
     }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
 
+use glomer_engine::internal::version::{self, Versioned};
 use serde::{Deserialize, Serialize};
 
 use crate::edn::Edn;
@@ -15,7 +16,6 @@ use crate::outcome::results::{self, Results};
 use crate::outcome::tested::Tested;
 use crate::report::store::{self, RunDir};
 use crate::verdict::Validity;
-use glomer_engine::internal::version::{self, Versioned};
 
 /// Options that a list shows elsewhere, or that do not affect the run.
 const SHOWN_ELSEWHERE: [&str; 5] = ["workload", "program", "nodes", "clock", "nemesis"];

@@ -11,8 +11,7 @@ use crate::checker::Validity;
 use crate::drivers::node_errors::Cause;
 use crate::edn::Edn;
 use crate::faults::MessageChange;
-use crate::internal::AnyWorkload;
-use crate::internal::ReasonExt;
+use crate::internal::{AnyWorkload, ReasonExt};
 use crate::verdict::Reason;
 
 /// Maximum number of parts of the results that are shown as not valid.

@@ -191,7 +191,7 @@ impl ScheduleExt for Schedule {
         // Older versions of Glomer can read the lower versions.
         let versions = self.faults.iter().map(|fault| match &*fault.fault {
             CHOICE => 3,
-            _ if fault.effects.iter().any(NamedEffect::holds_messages) => 3,
+            HOLD | LATE_COPY => 3,
             MESSAGE => 2,
             _ => 1,
         });

@@ -1,6 +1,7 @@
 //! The challenges, with their options and targets.
 
 use super::replication::isolated_nodes;
+use crate::internal::set_full;
 use crate::outcome::tested::Tested;
 
 /// A challenge.
@@ -35,7 +36,7 @@ const fn messages(below: f64) -> ChallengeTarget {
 const fn median(below: f64) -> ChallengeTarget {
     ChallengeTarget {
         what: "median latency",
-        figure: |tested| crate::internal::set_full::latency(&tested.results.checked.workload, 0.5),
+        figure: |tested| set_full::latency(&tested.results.checked.workload, 0.5),
         below,
         unit: " ms",
     }
@@ -44,7 +45,7 @@ const fn median(below: f64) -> ChallengeTarget {
 const fn maximum(below: f64) -> ChallengeTarget {
     ChallengeTarget {
         what: "maximum latency",
-        figure: |tested| crate::internal::set_full::latency(&tested.results.checked.workload, 1.0),
+        figure: |tested| set_full::latency(&tested.results.checked.workload, 1.0),
         below,
         unit: " ms",
     }

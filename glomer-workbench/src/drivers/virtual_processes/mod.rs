@@ -20,6 +20,7 @@ use std::path::Path;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
+use glomer_engine::internal::drivers::timers::Timers;
 use memchr::memmem::Finder;
 
 use self::detect::ClockSupport;
@@ -42,7 +43,6 @@ use super::virtual_time::drive;
 use crate::engine::{Engine, Warn};
 use crate::faults::Needs;
 use crate::faults::plan::Plan;
-use glomer_engine::internal::drivers::timers::Timers;
 
 pub use self::detect::{DetectedClock, run_any, run_traced};
 pub use self::state_checks::StateUse;

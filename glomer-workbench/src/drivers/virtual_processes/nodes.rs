@@ -6,6 +6,7 @@ use std::os::fd::AsFd;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
+use glomer_engine::internal::drivers::timers::Timers;
 use glomer_runtime::sim::{Chooser, Health, Latency, node_seed};
 use memchr::memmem::Finder;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
@@ -32,7 +33,6 @@ use crate::engine::Engine;
 use crate::engine::problem::{FirstTurnFailure, NonReply, Problem, ProblemKind};
 use crate::engine::wire;
 use crate::internal::text::excerpt;
-use glomer_engine::internal::drivers::timers::Timers;
 
 /// Timeout of a turn, in real time.
 const TURN_LIMIT: Duration = Duration::from_secs(10);

@@ -13,9 +13,8 @@ use super::neighbours::NeighbourGraph;
 use crate::edn::Edn;
 use crate::engine::journal::{EventKind, Journal, NetEvent, involves_client};
 use crate::history::{History, Process};
-use crate::internal::Cast;
 use crate::internal::period::FaultPeriod;
-use crate::internal::{capital, counted, listed};
+use crate::internal::{Cast, capital, counted, listed};
 use crate::outcome::journal_body::JournalBody;
 use crate::verdict::Carried;
 

@@ -20,10 +20,7 @@ use crate::drivers::run::Run;
 use crate::edn::Edn;
 use crate::faults::{Faults, MessageChange};
 use crate::history::Process;
-use crate::internal::AnyWorkload;
-use crate::internal::ReasonExt;
-use crate::internal::SettingExt;
-use crate::internal::period;
+use crate::internal::{AnyWorkload, ReasonExt, SettingExt, period};
 use crate::verdict::{Reason, Validity, Verdict};
 use crate::workloads::Setting;
 

@@ -5,8 +5,7 @@ use std::collections::BTreeSet;
 
 use crate::drivers::run::Run;
 use crate::history::{History, Op, OpType, Process};
-use crate::internal::Cast;
-use crate::internal::capital;
+use crate::internal::{Cast, capital};
 use crate::verdict::Reason;
 
 /// The start of the error of an operation whose reply lacks a field or has a wrong one.

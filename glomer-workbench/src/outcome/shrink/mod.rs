@@ -15,8 +15,7 @@ use std::time::{Duration, Instant};
 use self::frequency::Frequency;
 use self::race::Race;
 use crate::faults::schedule::Schedule;
-use crate::internal::AnyWorkload;
-use crate::internal::ScheduleExt;
+use crate::internal::{AnyWorkload, ScheduleExt};
 
 /// Default number of turns of nodes that shrinking may take. A core needs about 30 s for them.
 pub const TURNS: u64 = 1_000_000;
