@@ -59,10 +59,6 @@ pub(crate) fn ignored_options(
             &["key-count", "max-writes-per-key"],
             &[lists, registers, "kafka"],
         ),
-        (
-            &["recovery-time"],
-            &["broadcast", "g-set", "g-counter", "pn-counter", "kafka"],
-        ),
     ] {
         ignore(
             options,
@@ -70,6 +66,12 @@ pub(crate) fn ignored_options(
             format!("on the workload {workload}"),
         );
     }
+    ignore(
+        &["recovery-time"],
+        is_other_than(&["broadcast", "g-set", "g-counter", "pn-counter", "kafka"])
+            && !(plan.calms_down || plan.requires_progress),
+        format!("on the workload {workload}"),
+    );
     let Some(schedule) = schedule else {
         return warnings;
     };

@@ -86,6 +86,17 @@ fn partitioned(test: Test) -> Test {
 }
 
 #[test]
+fn a_demand_for_progress_gives_the_recovery_time_an_effect() {
+    let test = partitioned(Test::new(LinKv::default())).rate(30.0);
+    let warns = |test: Test| {
+        let warnings = test.tolerate_unknown().run::<Proxy>().warnings().join("\n");
+        warnings.contains("has no effect on the workload lin-kv")
+    };
+    assert!(warns(test.clone()));
+    assert!(!warns(test.require_progress()));
+}
+
+#[test]
 fn a_node_that_stays_unavailable_fails_only_if_progress_is_required() {
     let test = partitioned(Test::new(LinKv::default())).rate(30.0);
     assert!(
