@@ -38,6 +38,7 @@ mod test;
 #[cfg(feature = "command")]
 pub use command::cli::Cli;
 pub use former::*;
+#[cfg(feature = "command")]
 use glomer_checkers::objects;
 pub use glomer_checkers::{checker, edn, history, verdict};
 #[cfg(not(feature = "command"))]

@@ -34,7 +34,7 @@ const USAGE: &str = "\
     glomer test [OPTIONS] --bin <PATH> [-- <ARGS>...]\n       \
     glomer test [OPTIONS] --package <NAME> [-- <ARGS>...]\n       \
     glomer test [OPTIONS] --example <NAME> [-- <ARGS>...]\n       \
-    glomer test [OPTIONS] [-- <ARGS>...]    (in a crate with one binary)\n\n\
+    glomer test [OPTIONS]  (in a crate with one binary)\n\n\
     Example: glomer test -w broadcast --bin path/to/node";
 
 /// The options of `glomer test`: those of `maelstrom test`, with the same names and defaults, and
