@@ -390,6 +390,19 @@ impl Verdict {
     pub fn warnings(&self) -> &[String] {
         &self.warnings
     }
+
+    /// Returns the results map, without the warnings, which are the same for all checkers. Replaces
+    /// each reference to an entry of the history by the whole entry.
+    #[doc(hidden)]
+    pub fn to_edn(&self, history: &History) -> Edn {
+        let mut figures = self.figures.iter();
+        let shown = |(name, value): &(String, Edn)| (name.clone(), show(value, history));
+        let mut entries: Vec<(String, Edn)> =
+            figures.by_ref().take(self.before).map(shown).collect();
+        entries.push(("valid?".to_owned(), self.validity.into()));
+        entries.extend(figures.map(shown));
+        Edn::map(entries)
+    }
 }
 
 /// The figure with the reason why a checker could not decide.
@@ -434,7 +447,7 @@ fn show(value: &Edn, history: &History) -> Edn {
 mod tests {
     use super::*;
     use crate::history::{Op, OpType, Process};
-    use crate::verdict::edits::VerdictExt;
+
     use crate::words::entry;
 
     #[test]

@@ -3,8 +3,8 @@
 use glomer_workbench::checker::{self, Availability, Validity, merge_validity};
 use glomer_workbench::edn::Edn;
 use glomer_workbench::history::History;
+use glomer_workbench::internal::Workloads;
 use glomer_workbench::internal::outcome::verdicts::check_history;
-use glomer_workbench::internal::{VerdictExt, Workloads};
 use glomer_workbench::workloads::Setting;
 
 use crate::support::{assert_has, edn, history};

@@ -9,7 +9,6 @@ use crate::history::{History, OpType};
 
 use super::{Validity, Verdict};
 use crate::verdict::Reason;
-use crate::verdict::edits::VerdictExt;
 
 #[derive(Default)]
 struct Counts {
@@ -51,8 +50,8 @@ const MAY_NEVER_SUCCEED: [&str; 2] = ["crash", "debug-topic-partitions"];
 /// The workbench checks every run with it.
 ///
 /// ```
-/// use glomer_checkers::checker::stats;
 /// use glomer_checkers::history::{History, Op, OpType, Process};
+/// use glomer_checkers::internal::stats;
 /// use glomer_checkers::verdict::Validity;
 ///
 /// let op = |kind, f| Op::new(kind, Process::Client(0), f, 7.into());

@@ -94,10 +94,6 @@ pub trait VerdictExt {
     /// Changes `invalid` to `unknown`, for a history without the final phase of its workload. Nodes
     /// have time to agree before that phase, so without it, missing values may still be in flight.
     fn without_final_phase(self) -> Verdict;
-
-    /// Returns the results map, without the warnings, which are the same for all checkers. Replaces
-    /// each [`entry`](crate::words::entry) in a figure by the whole entry of the history.
-    fn to_edn(&self, history: &History) -> Edn;
 }
 
 impl VerdictExt for Verdict {
@@ -115,15 +111,5 @@ impl VerdictExt for Verdict {
             "the run ended before the nodes had time to agree, so values that look lost may still \
              have been in flight",
         )
-    }
-
-    fn to_edn(&self, history: &History) -> Edn {
-        let mut figures = self.figures.iter();
-        let shown = |(name, value): &(String, Edn)| (name.clone(), show(value, history));
-        let mut entries: Vec<(String, Edn)> =
-            figures.by_ref().take(self.before).map(shown).collect();
-        entries.push(("valid?".to_owned(), self.validity.into()));
-        entries.extend(figures.map(shown));
-        Edn::map(entries)
     }
 }

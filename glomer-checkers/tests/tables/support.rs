@@ -2,7 +2,6 @@
 
 use glomer_checkers::edn::Edn;
 use glomer_checkers::history::{History, Op, OpType, Process};
-use glomer_checkers::internal::VerdictExt;
 use glomer_engine::internal::Workloads;
 use glomer_engine::workloads::Setting;
 

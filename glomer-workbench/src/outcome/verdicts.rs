@@ -5,7 +5,7 @@ use super::explanation::Explanation;
 use crate::checker::{Availability, availability};
 use crate::edn::Edn;
 use crate::history::History;
-use crate::internal::{AnyWorkload, VerdictExt, exceptions, stats};
+use crate::internal::{AnyWorkload, exceptions, stats};
 use crate::verdict::{Validity, Verdict, merge_validity};
 use crate::workloads::Setting;
 

@@ -9,7 +9,7 @@ use glomer_runtime::internal::warn;
 use glomer_runtime::sim::command_for;
 
 use super::screen::Screen;
-use crate::internal::{VerdictExt, without_numbers};
+use crate::internal::without_numbers;
 use crate::outcome::diagram::diagram_in_lines;
 use crate::outcome::incident::without_backtraces;
 use crate::outcome::rules::ErrorRule;

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use glomer_runtime::sim::{Delivery, Latency, ms, secs};
 use glomer_workbench::edn::Edn;
 use glomer_workbench::history::OpType;
-use glomer_workbench::internal::{AnyWorkload, VerdictExt};
+use glomer_workbench::internal::AnyWorkload;
 use glomer_workbench::workloads::{Broadcast, Setting};
 use serde_json::{Value, json};
 
