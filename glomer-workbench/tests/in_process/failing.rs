@@ -3,10 +3,9 @@
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::io::{BufRead, BufReader};
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
-use std::process::{Command, Output, Stdio};
+use std::process::{Command, Output};
 use std::thread;
 
 use glomer_runtime::prelude::*;
@@ -304,7 +303,11 @@ fn blocks() {
 }
 
 /// Runs a test until it prints a line that contains `part`, and returns the line.
+#[cfg(target_os = "linux")]
 fn line_of(test: &str, part: &str) -> String {
+    use std::io::{BufRead, BufReader};
+    use std::process::Stdio;
+
     let mut command = command(test);
     let child = command.stdout(Stdio::null()).stderr(Stdio::piped());
     let mut child = child.spawn().unwrap();

@@ -8,6 +8,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use nix::sys::signal::{Signal, kill};
+use nix::sys::wait::{WaitPidFlag, WaitStatus, waitpid};
 use nix::unistd::Pid;
 use tokio::runtime::Runtime;
 use tokio::time::timeout;
@@ -151,7 +152,13 @@ impl Running {
     }
 
     pub(crate) fn signal(&self, signal: Signal) {
-        kill(Pid::from_raw(self.id()), signal).unwrap();
+        let pid = Pid::from_raw(self.id());
+        kill(pid, signal).unwrap();
+        // Its other threads run on until the process has stopped.
+        if signal == Signal::SIGSTOP {
+            let status = waitpid(pid, Some(WaitPidFlag::WUNTRACED));
+            assert_eq!(status, Ok(WaitStatus::Stopped(pid, signal)));
+        }
     }
 
     /// Waits for the end, and returns the exit code, or `None` if a signal ended it.
