@@ -6,6 +6,7 @@ use std::process::ExitCode;
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 #[cfg(feature = "test")]
 use glomer_workbench::internal::{AnyWorkload, Workloads};
+#[cfg(feature = "test")]
 use glomer_workbench::workloads::Workload;
 use tracing::level_filters::LevelFilter;
 use tracing_subscriber::filter::Targets;
