@@ -6,6 +6,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::fmt::Write;
 use std::sync::Arc;
 
+use glomer_runtime::driver::is_client;
 use glomer_runtime::internal::{Lanes, Mark};
 use glomer_runtime::sim::Dropped;
 
@@ -60,7 +61,15 @@ fn diagram_of_events(
     run: &Run,
     explaining: &BTreeSet<u64>,
 ) -> Option<String> {
-    let all = || run.journal.since(0);
+    // Earlier replies belong to `init` and `topology`, which end at the same moment.
+    let mut requests = run.journal.since(0).filter(|event| is_client(&event.src));
+    let first: u64 = requests
+        .find(|it| it.kind == EventKind::Send)
+        .map_or(0, |it| it.id);
+    let all = || {
+        let events = run.journal.since(0);
+        events.filter(move |event| event.id >= first || !involves_client(&event.src, &event.dest))
+    };
     let mut left_out = 0;
     let events: Vec<Cow<'_, NetEvent>> = if all().nth(most).is_none() {
         all().collect()

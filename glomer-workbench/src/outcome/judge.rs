@@ -59,8 +59,13 @@ pub(crate) fn judge(
     tested.weigh_missing_results();
     tested.weigh_progress();
     tested.weigh_idle_invariants();
-    tested.weigh_errors();
-    tested.explain_problem();
+    if tested.problem_follows_from_error() {
+        tested.explain_problem();
+        tested.weigh_errors();
+    } else {
+        tested.weigh_errors();
+        tested.explain_problem();
+    }
     tested.add_caveats();
     tested.note_fault_targets();
     tested.results.update_map();

@@ -144,6 +144,16 @@ impl Tested {
             .filter(|it| it.name() != "invariant")
     }
 
+    /// Returns whether a node refused `init` or `topology` and reported an error. Its reply lacks the text of a
+    /// panic, so the error is the better reason.
+    pub(super) fn problem_follows_from_error(&self) -> bool {
+        self.run.problem.as_ref().is_some_and(|problem| {
+            let mut causes = self.run.node_errors.causes.iter();
+            matches!(problem.name(), "init-failed" | "setup-failed")
+                && causes.any(|cause| Some(&cause.node) == problem.node.as_ref())
+        })
+    }
+
     /// Returns the objections that no reason repeats.
     fn other_objections(&self) -> impl Iterator<Item = &String> {
         self.objections.iter().filter(|text| {
@@ -161,8 +171,10 @@ impl Tested {
             return format!("Why: {first} (a check of the test at {place}){rest}");
         }
         let why = match self.detailed_problem() {
-            Some(problem) => format!("Why: {}", problem.to_string().trim_end()),
-            None => self.results.why.brief(),
+            Some(problem) if !self.problem_follows_from_error() => {
+                format!("Why: {}", problem.to_string().trim_end())
+            }
+            _ => self.results.why.brief(),
         };
         let parts = self.other_objections().cloned().chain([why]);
         parts

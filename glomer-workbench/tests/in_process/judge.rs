@@ -484,3 +484,38 @@ fn a_function_that_always_fails_at_one_node_gets_a_warning() {
         &["n1 completed no `write`, while other nodes did"],
     );
 }
+
+/// A node that panics in the handler of this type.
+#[derive(Debug)]
+struct Unready(&'static str);
+
+#[handler("init")]
+fn start_unready(node: &Unready) {
+    assert!(node.0 != "init", "no disk here");
+}
+
+#[handler("topology", message = UnreadyTopology)]
+fn connect_unready(node: &Unready) {
+    assert!(node.0 != "topology", "no neighbours here");
+}
+
+#[test]
+fn a_panic_before_the_first_operation_is_the_reason() {
+    for (kind, message) in [("init", "no disk here"), ("topology", "no neighbours here")] {
+        let test = Test::new(workloads::Broadcast::default())
+            .nodes(1)
+            .seeds([0]);
+        let text = failure(test.run_programs(|_| Program::with(move |_| Unready(kind))));
+        let (_, why) = text.split_once("\nWhy: ").expect(&text);
+        let first: &str = why.split("\nAlso: ").next().unwrap_or_default();
+        assert_has(first, &["panicked", message]);
+    }
+}
+
+#[test]
+fn a_diagram_starts_with_the_first_operation() {
+    let text = failure(echo_test().always(is_closed).run::<Door>());
+    let (_, diagram) = text.split_once("     seconds ").expect(&text);
+    assert_has(diagram, &["\"echo\""]);
+    assert!(!diagram.contains("init_ok"), "{text}");
+}
