@@ -4,6 +4,7 @@
 //! Writes the table and the plot of `docs/explanation/spread.md`. Time is virtual and the seed is
 //! fixed, so the results are the same on every machine.
 
+// A test of glomer-spread checks the table with the same code, and Cargo cannot share it otherwise.
 #[path = "../glomer-spread/tests/spread/cost.rs"]
 mod cost;
 #[path = "../glomer-spread/tests/spread/support.rs"]

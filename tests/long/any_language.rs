@@ -11,6 +11,7 @@ use std::process::{Command, Output};
 use serde_json::Value;
 use tempfile::TempDir;
 
+// The bench of the languages uses this file, too.
 #[path = "languages/nodes.rs"]
 mod nodes;
 
