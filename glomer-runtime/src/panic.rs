@@ -6,6 +6,7 @@ use std::fmt;
 use std::io::{self, Write};
 use std::panic::{self, AssertUnwindSafe, PanicHookInfo};
 use std::sync::Once;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 /// The number of panics that a thread keeps. A handler may catch any number of its own.
 const KEPT: usize = 8;
@@ -19,6 +20,22 @@ thread_local! {
     static UNCAUGHT: Cell<Option<String>> = const { Cell::new(None) };
 }
 
+/// The number of threads that capture or print a backtrace.
+static TRACING: AtomicUsize = AtomicUsize::new(0);
+
+/// Returns whether any thread works on a backtrace. The standard library holds a lock meanwhile, so
+/// other threads with a panic wait.
+pub(crate) fn is_tracing() -> bool {
+    TRACING.load(Ordering::SeqCst) > 0
+}
+
+fn tracing<R>(work: impl FnOnce() -> R) -> R {
+    TRACING.fetch_add(1, Ordering::SeqCst);
+    let result = work();
+    TRACING.fetch_sub(1, Ordering::SeqCst);
+    result
+}
+
 /// A panic, as the hook sees it.
 struct Panic {
     message: String,
@@ -28,7 +45,7 @@ struct Panic {
 
 impl Panic {
     fn new(info: &PanicHookInfo<'_>) -> Self {
-        let backtrace = Backtrace::capture();
+        let backtrace = tracing(Backtrace::capture);
         Self {
             message: message(info.payload_as_str()),
             place: info.location().map(ToString::to_string).unwrap_or_default(),
@@ -41,7 +58,7 @@ impl fmt::Display for Panic {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "panicked at {}: {}", self.place, self.message)?;
         match &self.backtrace {
-            Some(backtrace) => write!(f, "\n{backtrace}"),
+            Some(backtrace) => tracing(|| write!(f, "\n{backtrace}")),
             None => Ok(()),
         }
     }

@@ -20,6 +20,7 @@ use serde::Deserialize;
 
 use crate::log::excerpt;
 use crate::macros::functions_for;
+use crate::panic;
 
 /// The interval between two checks.
 const INTERVAL: Duration = Duration::from_millis(200);
@@ -169,7 +170,8 @@ fn look(thread: &WatchedThread, seen: &mut Observation, blocked: &mut BTreeMap<S
     if !thread.is_busy.load(Ordering::Acquire) {
         return;
     }
-    let waits = thread.is_blocked();
+    // A wait for a backtrace is not the fault of a handler.
+    let waits = thread.is_blocked() && !panic::is_tracing();
     let call = locked(&thread.call);
     if call.number != seen.number {
         *seen = Observation {

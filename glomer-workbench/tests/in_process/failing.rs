@@ -9,7 +9,7 @@ use std::process::{Command, Output};
 use std::thread;
 
 use glomer_runtime::prelude::*;
-use glomer_runtime::sim::{ms, secs};
+use glomer_runtime::sim::{Cluster, ms, secs};
 use glomer_workbench::faults::{Loss, OneMessage};
 use glomer_workbench::prelude::*;
 use glomer_workbench::verdict::Carried;
@@ -353,4 +353,36 @@ fn a_handler_that_never_returns_is_reported_and_ends_the_tests() {
 fn a_blocking_handler_is_reported() {
     let line = line_of("blocks", "blocks its thread");
     assert!(line.contains(&format!("`nap` at {}:", file())), "{line}");
+}
+
+#[derive(Default)]
+struct Unsolved;
+
+#[handler("echo", reply = "echo", message = Todo)]
+fn unsolved(_: &Unsolved, echo: Value) -> Value {
+    panic!("no reply to {echo}")
+}
+
+#[test]
+#[ignore = "needs backtraces; another test runs it and checks the output"]
+fn panics_on_many_threads() {
+    thread::scope(|scope| {
+        for _ in 0..16 {
+            scope.spawn(|| {
+                let mut cluster = Cluster::<Unsolved>::new(1).tolerate_panics().start();
+                for _ in 0..20 {
+                    cluster.call("n0", Todo { echo: Value::Null }).unwrap_err();
+                }
+            });
+        }
+    });
+}
+
+/// The standard library lets only one thread at a time work on a backtrace.
+#[test]
+fn a_handler_that_panics_is_not_reported_as_blocking() {
+    let output = command("panics_on_many_threads").output().unwrap();
+    let text = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success(), "{text}");
+    assert!(!text.contains("blocks its thread"), "{text}");
 }
