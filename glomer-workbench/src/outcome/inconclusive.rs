@@ -107,7 +107,7 @@ pub(super) fn breaks_a_promise(run: &Run, workload: &Verdict) -> bool {
 
 /// Returns whether the only problem of a run is that no operation depends on another, of transactions or
 /// of logs.
-fn lacks_dependencies(workload: &Verdict) -> bool {
+pub(super) fn lacks_dependencies(workload: &Verdict) -> bool {
     let alone = Edn::list([Edn::kw("empty-transaction-graph")]);
     txn::lacks_dependencies(workload) || workload.get("bad-error-types") == Some(&alone)
 }

@@ -100,6 +100,12 @@ impl Tested {
         if is_excused {
             why.retain(|reason| !is_from(&checked.stats, reason));
         }
+        // Operations that failed cannot depend on each other, so their failure is the reason.
+        if inconclusive::lacks_dependencies(&checked.workload)
+            && checked.stats.validity() == Validity::False
+        {
+            why.retain(|reason| !is_from(&checked.workload, reason));
+        }
         // Maelstrom may reject the run that a schedule was shrunk from, or reject this run for another reason.
         if self.rules.is_shrunk || checked.stats.validity() != Validity::True && !is_excused {
             why.forget_maelstrom();

@@ -246,3 +246,17 @@ fn many_polls_have_messages_at_a_low_rate() {
     });
     test.run_with(|_| Logs::with(Flaw::Alone)).assert_valid();
 }
+
+/// The node of another workload.
+struct Stranger;
+
+#[handler("topology", message = Suggest)]
+fn suggest(_: &Stranger) {}
+
+#[test]
+fn explains_a_node_without_logs_by_its_failed_operations() {
+    let why = why_with(kafka(1), |_| Stranger);
+    assert!(why.starts_with("Why: no `"), "{why}");
+    assert!(why.contains("no `send` succeeded"), "{why}");
+    assert!(!why.contains("depends on another"), "{why}");
+}
