@@ -557,6 +557,12 @@ fn a_wrong_or_missing_option_is_answered_with_the_right_one() {
     let of_workload = |name| stderr(&place.glomer(&["test", "--bin", "node.sh", "-w", name]));
     assert!(of_workload("tickets").contains("Type `cargo glomer`"));
     assert!(!of_workload("brodcast").contains("cargo glomer"));
+    assert!(of_workload("3c").ends_with("type -w broadcast\n"));
+    for (given, right) in [("5b", "kafka"), ("raft", "own")] {
+        let printed = stderr(&place.glomer(&["new", "node", "-w", given]));
+        let hint = format!("type -w {right}\n");
+        assert!(printed.ends_with(&hint), "{printed}");
+    }
     let output = place.glomer(&["test", "--bin", "node.sh", "--time-limit", "1"]);
     let text = stderr(&output);
     assert!(

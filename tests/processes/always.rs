@@ -149,6 +149,9 @@ fn a_program_that_ends_or_is_missing_is_named() {
         assert_eq!(output.status.code(), Some(255), "{printed}");
         assert!(printed.contains(expected), "{printed}");
     }
+    fs::set_permissions(script(&place, ""), fs::Permissions::from_mode(0o644)).unwrap();
+    let printed = stderr(&place.test(&node, "--time-limit 2 --always ./check.py"));
+    assert!(printed.contains("try chmod +x ./check.py"), "{printed}");
     let (code, text) = place.glomer(&["test", "--bin", COMMAND, "--always", "check.py"]);
     assert_eq!(code, Some(255));
     assert!(text.contains("--always needs virtual time"), "{text}");

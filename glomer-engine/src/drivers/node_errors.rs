@@ -210,7 +210,8 @@ impl fmt::Display for NodeErrors {
             write!(f, "{end}{node} reported {times}: {sample}")?;
         }
         if often.len() > CAUSES_SHOWN {
-            write!(f, "\n:node-errors has {} more", often.len() - CAUSES_SHOWN)?;
+            let more = often.len() - CAUSES_SHOWN;
+            write!(f, "\nand {more} more, under :node-errors in the results")?;
         }
         Ok(())
     }

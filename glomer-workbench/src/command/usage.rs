@@ -5,6 +5,7 @@ use std::ffi::OsString;
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 
+use super::challenge;
 use super::this_program::{shell_command, this_program};
 use crate::internal::Workloads;
 
@@ -113,19 +114,34 @@ pub(super) fn with_bin(error: &clap::Error) -> Option<String> {
     ))
 }
 
-/// Says which command knows the user's own workloads, if this one has only Maelstrom's and does not
-/// know the given one.
+/// Returns a hint for an unknown workload: the workload of a challenge with that name, or how to use
+/// a workload of the user's own.
 pub(super) fn unknown_workload(error: &clap::Error, workloads: &Workloads) -> Option<String> {
-    let Some(ContextValue::String(option)) = error.get(ContextKind::InvalidArg) else {
+    let (Some(ContextValue::String(option)), Some(ContextValue::String(name))) = (
+        error.get(ContextKind::InvalidArg),
+        error.get(ContextKind::InvalidValue),
+    ) else {
         return None;
     };
-    let is_workload = option.contains("--workload") && error.kind() == ErrorKind::InvalidValue;
-    let is_typo = error.get(ContextKind::SuggestedValue).is_some();
+    if !option.contains("--workload") || error.kind() != ErrorKind::InvalidValue {
+        return None;
+    }
+    if let Some(workload) = challenge::workload_of(name) {
+        return Some(format!(
+            "\n{name} is a challenge. For its workload, type -w {workload}"
+        ));
+    }
+    if error.get(ContextKind::SuggestedValue).is_some() {
+        return None;
+    }
+    if env::args_os().nth(1).is_some_and(|word| word == "new") {
+        return Some("\nFor a protocol of your own, type -w own".to_owned());
+    }
     let known = Workloads::default();
     let has_own = workloads
         .iter()
         .any(|workload| known.get(workload.name()).is_err());
-    (is_workload && !is_typo && !has_own).then(|| {
+    (!has_own).then(|| {
         "\nA workload of your own? Type `cargo glomer` instead, in the crate that defines the workload."
             .to_owned()
     })

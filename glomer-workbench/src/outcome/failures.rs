@@ -117,7 +117,8 @@ impl fmt::Display for Failures {
             )?;
         }
         if self.kinds.len() > KINDS_SHOWN {
-            write!(f, "\n:failures has {} more", self.kinds.len() - KINDS_SHOWN)?;
+            let more = self.kinds.len() - KINDS_SHOWN;
+            write!(f, "\nand {more} more, under :failures in the results")?;
         }
         Ok(())
     }

@@ -133,6 +133,13 @@ impl CompletedChallenges {
     }
 }
 
+/// Returns the workload of the challenge with this name, such as `broadcast` for `3c`.
+pub(super) fn workload_of(name: &str) -> Option<&'static str> {
+    let challenge = CHALLENGES.iter().find(|it| it.name == name)?;
+    let mut words = challenge.options.split(' ');
+    words.find(|word| *word == "-w").and_then(|_| words.next())
+}
+
 /// A challenge that was run.
 struct ChallengeRun {
     outcome: ChallengeResult,

@@ -65,8 +65,15 @@ impl StateChecker {
     /// # Errors
     /// If it cannot be started.
     pub(super) fn start(program: &Path) -> io::Result<StateChecker> {
-        let named =
-            |error: io::Error| io::Error::other(format!("--always {}: {error}", program.display()));
+        let named = |error: io::Error| {
+            let path = program.display();
+            io::Error::other(match error.kind() {
+                io::ErrorKind::PermissionDenied => {
+                    format!("--always {path}: this is not executable; try chmod +x {path}")
+                }
+                _ => format!("--always {path}: {error}"),
+            })
+        };
         let mut command = Command::new(absolute(program)?);
         command.stdin(Stdio::piped()).stdout(Stdio::piped());
         let mut child = start(&mut command).map_err(named)?;
