@@ -6,7 +6,7 @@ pub use crate::checker::set_full::SetOnlooker;
 pub use crate::checker::stats::stats;
 pub use crate::history::excerpt::Excerpt;
 pub use crate::history::typed::cast::{Cast, TypedHistoryExt};
-pub use crate::verdict::edits::{ReasonExt, VerdictExt};
+pub use crate::verdict::internal::{ReasonExt, VerdictExt};
 pub use crate::words::*;
 
 pub mod bank {

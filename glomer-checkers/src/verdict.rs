@@ -1,6 +1,6 @@
 //! The verdict of a checker on a history.
 
-pub(crate) mod edits;
+pub(crate) mod internal;
 
 use std::fmt;
 use std::time::Duration;

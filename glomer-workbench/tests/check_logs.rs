@@ -213,8 +213,141 @@ fn an_unread_key_may_name_the_object() {
     let shelves = tables(2)
         .replace("table", "shelf")
         .replace(r#""key": "a", "#, "");
-    expect(&shelves, "", VALID, "Warning: the key `shelf` is not read");
-    expect(&shelves, "--field key=shelf", INVALID, "");
+    expect_advice(&shelves, "--field key=shelf", INVALID);
+    expect_advice(&shelves, "--field ignore=shelf", VALID);
+    // Beside a known key, three lines are too few to refuse a valid log.
+    let beside = |read| tables(read).replace("table", "shelf");
+    expect(
+        &beside(2),
+        "",
+        VALID,
+        "Warning: the key `shelf` is not read",
+    );
+    expect_advice(&beside(1), "--field key=shelf --field key=key", VALID);
+}
+
+#[test]
+fn the_values_show_whether_an_unread_key_names_the_object() {
+    // Each get follows its put. `names` returns their values under `odd`.
+    let with = |key: &str, names: &dyn Fn(u64) -> [u64; 2]| {
+        let operations = (0..20).flat_map(|value| {
+            let [put, get] = names(value);
+            [("put", put), ("get", get)]
+                .map(|(f, name)| format!(r#"{f} {key}"odd": {name}, "value": {value}"#))
+        });
+        let operations: Vec<String> = operations.collect();
+        log(&operations.iter().map(String::as_str).collect::<Vec<&str>>())
+    };
+    for (key, advice) in [
+        ("", "--field key=odd"),
+        (r#""key": "a", "#, "--field key=odd --field key=key"),
+    ] {
+        let one_leak = with(key, &|n| [n % 3, (n + u64::from(n == 15)) % 3]);
+        expect_advice(&one_leak, advice, INVALID);
+        let (any_route, terms) = (|n| [n % 3, n / 3 % 3], |n| [n / 7, (n + 1) / 7]);
+        for harmless in [with(key, &any_route), with(key, &terms)] {
+            expect(&harmless, "", VALID, "not read: odd");
+        }
+    }
+}
+
+#[test]
+fn a_flag_of_some_functions_is_not_the_outcome_of_the_others() {
+    for (f, flag) in [("get", "cached"), ("put", "sync")] {
+        let flagged = stale().replace(&format!(r#""{f}""#), &format!(r#""{f}", "{flag}": true"#));
+        expect(&flagged, "", INVALID, &format!("not read: {flag}"));
+    }
+}
+
+#[test]
+fn an_error_of_a_key_that_keeps_its_value_is_not_a_missing_value() {
+    let (put, get, error) = (
+        r#"put "value": 1"#,
+        r#"get "value": 1"#,
+        r#"get "error": "busy""#,
+    );
+    expect(
+        &log(&[put, error, get]),
+        "",
+        VALID,
+        "Warning: error \"busy\"",
+    );
+    let set = log(&[
+        r#"add "value": 1"#,
+        r#"read "error": "busy""#,
+        r#"read "value": [1]"#,
+    ]);
+    expect(&set, "", VALID, "Warning: error \"busy\"");
+    // An empty key answers so, too, or only another write brings the value back.
+    for operations in [[error, put, error, get], [put, error, put, get]] {
+        expect_advice(&log(&operations), "--word nil=busy", INVALID);
+    }
+}
+
+#[test]
+fn the_word_of_all_writes_means_success() {
+    let with = |read: u64| {
+        log(&[
+            r#"put "value": 1, "status": "stored""#,
+            r#"put "value": 2, "status": "stored""#,
+            &format!(r#"get "value": {read}, "status": "ok""#),
+        ])
+    };
+    expect(&with(2), "", VALID, "counts as success");
+    expect(&with(1), "", INVALID, "counts as success");
+    // No read shows that any write took effect.
+    let unseen = with(1).replace(r#"1, "status": "ok""#, r#"null, "status": "ok""#);
+    expect_advice(&unseen, "--word info=stored", VALID);
+}
+
+#[test]
+fn the_arguments_may_be_a_list() {
+    for (key, comma) in [(r#""a""#, ", "), ("", "")] {
+        let with = |last: &str| {
+            log(&[
+                &format!(r#"put "args": [{key}{comma}1], "result": "OK""#),
+                &format!(r#"cas "args": [{key}{comma}1, true], "result": true"#),
+                &format!(r#"get "args": [{key}], "result": true"#),
+                &format!(r#"delete "args": [{key}]"#),
+                &format!(r#"get "args": [{key}], "result": {last}"#),
+            ])
+        };
+        expect(&with("null"), "", VALID, "arguments: each list in args");
+        expect(&with("1"), "", INVALID, "read 1");
+    }
+    let other_key = log(&[
+        r#"put "args": ["a", [1, 2]]"#,
+        r#"put "args": ["b", [3, 4]]"#,
+        r#"get "args": ["a"], "result": [1, 2]"#,
+    ]);
+    expect(&other_key, "", VALID, "one object for each key");
+    let own_name = log(&[
+        r#"put "args": ["a", "a"]"#,
+        r#"get "args": "a", "result": "a""#,
+    ]);
+    expect(&own_name, "", VALID, "one object for each key");
+    let lists = log(&[r#"put "value": [1]"#, r#"get "value": [], "result": [1]"#]);
+    expect(&lists, "", VALID, "");
+}
+
+#[test]
+fn a_mutex_may_have_lock_and_unlock() {
+    expect(&log(&["lock", "lock"]), "", INVALID, "Checking as mutex");
+    let alone = log(&["Lock", "Unlock", "Lock"]).replace("ben", "anna");
+    expect(&alone, "", VALID, "Checking as mutex");
+}
+
+#[test]
+fn a_reason_has_the_unit_of_a_duration() {
+    let table = "op,value,start_s,latency_ms\nput,1,1,2\nget,3,4,5\n";
+    expect(table, "", INVALID, "ended at 4 + 5 ms");
+}
+
+#[test]
+fn equal_times_and_a_wrong_workload_are_named() {
+    let at_once = "op,value,start,end\nput,1,0,1\nput,2,0,2\nget,1,0,3\n";
+    expect(at_once, "", VALID, "all operations start at the same time");
+    expect(&stale(), "-w kafka", UNKNOWN, "`--workload lin-kv`");
 }
 
 #[test]
@@ -336,6 +469,10 @@ fn a_store_may_not_have_been_empty() {
         "--initial-value null",
         INVALID,
     );
+    // The value of a single key may be the anomaly.
+    let single = log(&[a, r#"put "key": "a", "value": 1"#]);
+    expect(&single, "", INVALID, "add `--unknown-initial-values`");
+    expect(&single, "--unknown-initial-values", VALID, "");
     let zero = log(&[r#"get "value": 0"#, r#"put "value": 1"#]);
     expect(&zero, "", UNKNOWN, "add `--initial-value '0'`");
     let changed = log(&[a, r#"get "key": "a", "value": 5"#]);

@@ -475,7 +475,7 @@ fn values_missing_after_an_aborted_run_may_be_in_flight() {
     assert_eq!(results["valid?"], "unknown");
     let warnings = results["warnings"].to_string();
     assert!(
-        warnings.contains("may still have been in flight"),
+        warnings.contains("does not show whether they lose values"),
         "{warnings}"
     );
 }

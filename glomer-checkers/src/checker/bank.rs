@@ -4,7 +4,7 @@ use crate::checker::grouped::grouped;
 use crate::edn::Edn;
 use crate::history::Excerpt;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
-use crate::verdict::edits::ReasonExt;
+use crate::verdict::internal::ReasonExt;
 use crate::verdict::{Reason, Validity, Verdict};
 use crate::words::entry;
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::final_reads;
 use crate::edn::Edn;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
-use crate::verdict::edits::ReasonExt;
+use crate::verdict::internal::ReasonExt;
 use crate::verdict::{Reason, Validity, Verdict};
 use crate::words::{counted, entry, listed};
 

@@ -7,7 +7,7 @@ use rustc_hash::FxHashMap;
 use crate::edn::Edn;
 use crate::history::Excerpt;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
-use crate::verdict::edits::ReasonExt;
+use crate::verdict::internal::ReasonExt;
 use crate::verdict::{Reason, Validity, Verdict};
 
 /// The maximum number of elements of each kind in results.

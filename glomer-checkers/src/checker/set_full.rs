@@ -22,7 +22,7 @@ use super::{Onlooker, final_reads};
 use crate::edn::Edn;
 use crate::history::Excerpt;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
-use crate::verdict::edits::ReasonExt;
+use crate::verdict::internal::ReasonExt;
 use crate::verdict::{Carried, Reason, Validity, Verdict};
 use crate::words::{entry, entry_as};
 

@@ -3,7 +3,7 @@
 use crate::edn::Edn;
 use crate::history::Excerpt;
 use crate::history::typed::{Moment, Operation, TypedHistory};
-use crate::verdict::edits::ReasonExt;
+use crate::verdict::internal::ReasonExt;
 use crate::verdict::{Reason, Verdict};
 
 /// The maximum number of duplicates in results.

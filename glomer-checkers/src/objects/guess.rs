@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use crate::edn::Edn;
 use crate::history::{History, Op, OpType, is_transaction};
 use crate::verdict::Verdict;
-use crate::verdict::edits::VerdictExt;
+use crate::verdict::internal::VerdictExt;
 use crate::words::listed;
 
 /// Adds the likely object to a verdict that is unknown because the history is of another object.

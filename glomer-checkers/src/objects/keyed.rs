@@ -6,7 +6,7 @@ use rustc_hash::FxHashMap;
 
 use crate::edn::Edn;
 use crate::history::{History, Op, OpType};
-use crate::verdict::edits::VerdictExt;
+use crate::verdict::internal::VerdictExt;
 use crate::verdict::{Validity, Verdict, merge_validity};
 
 /// Returns whether each function names keys. If only some do, such as the enqueues of messages with

@@ -1,5 +1,6 @@
 //! Append-only logs.
 
+use super::guess::is_known_function;
 use crate::checker;
 use crate::checker::kafka::{LogFunction, LogOp};
 use crate::edn::Edn;
@@ -97,6 +98,12 @@ impl NotedOp for LogsOp {
             },
             "send" => LogsOp::Send(notation.value.clone()),
             "poll" => LogsOp::Poll(notation.value.clone()),
+            other if is_known_function(other) && !["assign", "txn"].contains(&other) => {
+                return Err(crate::words::unknown(
+                    other,
+                    &["send", "poll", "assign", "txn"],
+                ));
+            }
             _ => LogsOp::Other(notation.clone()),
         })
     }

@@ -331,15 +331,14 @@ impl Object {
         }
     }
 
-    /// Returns whether a read returned a value that no operation wrote, so that the registers may not
+    /// Counts the keys of which a read returned a value that no operation wrote. Such registers may not
     /// have been empty at the start.
-    pub fn has_unwritten_reads(&self, history: &History) -> bool {
+    pub fn keys_with_unwritten_reads(&self, history: &History) -> usize {
         match self.name {
             "lin-kv" => TypedHistory::read(history)
-                .is_ok_and(|history| registers::has_unwritten_reads(&history)),
-            _ => {
-                self.has_unknown_initial_values() && !initial_values::unwritten(history).is_empty()
-            }
+                .map_or(0, |history| registers::keys_with_unwritten_reads(&history)),
+            _ if self.has_unknown_initial_values() => initial_values::unwritten(history).len(),
+            _ => 0,
         }
     }
 

@@ -11,7 +11,7 @@ use crate::words::{entry_index, listed};
 
 use super::transaction::{Event, Id, Message, Names, transactions};
 use super::{ALLOWED, UNCOMMITTED, UNDELIVERED, UNSEEN};
-use crate::verdict::edits::ReasonExt;
+use crate::verdict::internal::ReasonExt;
 
 /// The types of errors, the most important first.
 const ORDER: [&str; 18] = [

@@ -43,7 +43,7 @@ use crate::history::{Excerpt, History, OpType, Process};
 use crate::words::{counted, entry, entry_index};
 
 use super::{ConsistencyModel, Validity, Verdict};
-use crate::verdict::edits::VerdictExt;
+use crate::verdict::internal::VerdictExt;
 use clean::{Lists, MopRef, Order};
 use clean_registers::Registers;
 use sessions::Guarantee;

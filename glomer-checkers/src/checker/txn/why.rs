@@ -10,7 +10,7 @@ use crate::words::{capital, listed};
 use super::meaning::meaning;
 use super::transactions::{Entry, Mop, Transaction};
 use super::txn_history::TxnHistory;
-use crate::verdict::edits::ReasonExt;
+use crate::verdict::internal::ReasonExt;
 
 /// The anomalies, the most important first. Cycles come last, the most informative ones first.
 const ORDER: [&str; 18] = [

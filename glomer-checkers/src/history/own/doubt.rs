@@ -12,8 +12,8 @@ const SINGLES: usize = 6;
 /// What another reading can do to a verdict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Effect {
-    /// Nothing: the reader chose this reading.
-    Chosen,
+    /// Nothing: the reader chose this reading, or the file speaks against it.
+    None,
     /// It promises less, so it can only make an invalid history valid.
     Relaxes,
     /// It promises more, so it can only make a valid history invalid.
@@ -84,6 +84,14 @@ pub(in crate::history) struct Doubt {
     pub(super) readings: Vec<Reading>,
     /// Whether the guess needs a warning even if the verdict does not depend on it.
     pub(super) needs_warning: bool,
+}
+
+impl Doubt {
+    /// Returns whether another reading is worth a trial.
+    pub(super) fn is_open(&self) -> bool {
+        let mut readings = self.readings.iter();
+        readings.any(|reading| reading.effect != Effect::None)
+    }
 }
 
 impl fmt::Display for Doubt {

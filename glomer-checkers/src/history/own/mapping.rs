@@ -83,6 +83,11 @@ impl<'a> Mapping<'a> {
         self.column(field).is_some()
     }
 
+    /// Returns whether no key is a field, and the user did not say that the log lacks it.
+    pub(super) fn lacks(&self, field: Field) -> bool {
+        !self.has(field) && self.named.field(field).is_none()
+    }
+
     /// Returns a field of an entry, unless it is missing or null.
     pub(super) fn get<'e>(&self, field: Field, entry: &'e Edn) -> Option<&'e Edn> {
         self.all(field).find_map(|column| column.of(entry))
@@ -115,6 +120,13 @@ impl<'a> Mapping<'a> {
     pub(super) fn unit(&self, field: Field) -> i64 {
         let unit = self.units.iter().find(|(other, ..)| *other == field);
         unit.map_or(1, |(_, unit, _)| *unit)
+    }
+
+    /// Returns the name of the unit of a field, if the log or the user states it.
+    pub(super) fn shown_unit(&self, field: Field) -> Option<&'static str> {
+        let mut units = self.units.iter();
+        let shown = units.find(|(other, _, is_shown)| *other == field && *is_shown);
+        shown.map(|(_, unit, _)| unit_name(*unit))
     }
 
     /// Returns whether the log shows the unit of its times.
@@ -252,15 +264,9 @@ impl<'a> Mapping<'a> {
         let mut fields: Vec<&(Field, &Column)> = fields.collect();
         fields.sort_by_key(|(field, _)| *field as u8);
         some_of(fields.into_iter().map(|(field, column)| {
-            let shown = self
-                .units
-                .iter()
-                .find(|(other, _, is_shown)| other == field && *is_shown);
-            let suffix = match (field, shown, self.inner_key()) {
+            let suffix = match (field, self.shown_unit(*field), self.inner_key()) {
                 (Field::Result, _, Some(key)) => format!(".{key}"),
-                (_, Some((_, unit, _)), _) if column.times.has_numbers() => {
-                    format!(":{}", unit_name(*unit))
-                }
+                (_, Some(unit), _) if column.times.has_numbers() => format!(":{unit}"),
                 _ => String::new(),
             };
             format!("{}={}{suffix}", field.name(), column.name)
@@ -497,8 +503,13 @@ impl<'a> Mapping<'a> {
             .column(Field::Value)
             .or_else(|| self.best(Field::Value));
         values.is_some_and(|column| match word {
-            "true" | "false" => column.booleans() > 0,
-            word => column.words.contains_key(word),
+            "true" | "false" => {
+                column.booleans() > 0
+                    || ["true", "false"]
+                        .iter()
+                        .any(|it| column.items.contains(*it))
+            }
+            word => column.words.contains_key(word) || column.items.contains(word),
         })
     }
 

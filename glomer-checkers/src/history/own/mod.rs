@@ -1,7 +1,9 @@
 //! Reads people's own logs, in two steps. The first finds a mapping from a survey of the whole file.
 //! The second applies it to each entry. What the file leaves open becomes a [`Doubt`].
 
+mod arguments;
 mod doubt;
+mod evidence;
 mod mapping;
 mod names;
 mod operations;

@@ -2,6 +2,7 @@
 
 use rustc_hash::FxHashMap;
 
+use super::arguments::split_arguments;
 use super::doubt::{Doubt, option};
 use super::mapping::{Form, Mapping, TRANSFER};
 use super::names::Field;
@@ -268,7 +269,12 @@ impl<'a> Operations<'a> {
         };
         let time =
             time.ok_or_else(|| format!("has the {} {value}, which is not a time", field.name()))?;
-        Ok(Some((time, time_text(value).into_owned())))
+        let unit = self.mapping.shown_unit(field);
+        let text = match unit.filter(|_| field == Field::Duration && Time::of(value).is_some()) {
+            Some(unit) => format!("{} {unit}", time_text(value)),
+            None => time_text(value).into_owned(),
+        };
+        Ok(Some((time, text)))
     }
 
     /// Returns the start and the end of a whole operation.
@@ -321,12 +327,16 @@ impl<'a> Operations<'a> {
         if mapping.form == Form::StartsAndEnds {
             warnings.extend(self.pair()?);
         }
+        let arguments = split_arguments(&mut self.whole, mapping, |end| {
+            self.outcomes.has_result(end)
+        });
         self.settle()?;
         require_values(&self.whole, mapping, &self.unread, &self.origins)?;
         let (mut nil_words, nil_doubt) = find_nil(&mut self.whole, mapping, &self.origins);
-        let mut doubts = self
-            .outcomes
-            .doubts(!self.unread.iter().any(Unread::may_have_outcomes));
+        let mut doubts = self.outcomes.doubts(
+            &self.whole,
+            !self.unread.iter().any(Unread::may_have_outcomes),
+        );
         doubts.extend(nil_doubt);
         doubts.extend(settle_pairs(&mut self.whole, mapping));
         doubts.extend(increments(&self.whole, mapping));
@@ -337,11 +347,20 @@ impl<'a> Operations<'a> {
         doubts.extend(
             self.unread
                 .iter()
-                .filter_map(|key| key.doubt(mapping, has_locks, is_by_client)),
+                .filter_map(|key| key.doubt(&self.whole, mapping, has_locks, is_by_client)),
         );
 
         let guesses = doubts.iter().filter(|doubt| doubt.needs_warning);
         warnings.extend(guesses.take(4).map(Doubt::to_string));
+        doubts.retain(Doubt::is_open);
+        if let [first, others @ ..] = self.whole.as_slice()
+            && others.len() > 1
+            && others.iter().all(|other| other.start == first.start)
+        {
+            warnings.push(
+                "all operations start at the same time, so their times show no order".to_owned(),
+            );
+        }
         warnings.extend(self.left_out.map(|(count, first)| match count {
             1 => format!("left out {first}, which is not an operation of a client"),
             _ => format!(
@@ -354,7 +373,7 @@ impl<'a> Operations<'a> {
             );
         }
         warnings.extend(mapping.unused_words());
-        let description = self.describe(&nil_words);
+        let description = self.describe(arguments, &nil_words);
         nil_words.extend(self.outcomes.nil_words());
 
         let mut ops = match mapping.form {
@@ -433,7 +452,7 @@ impl<'a> Operations<'a> {
         Ok(())
     }
 
-    fn describe(&self, nil_words: &[Edn]) -> Vec<String> {
+    fn describe(&self, arguments: Option<String>, nil_words: &[Edn]) -> Vec<String> {
         let starts = self.whole.iter().map(|operation| &operation.invocation);
         let mut functions: FxHashMap<&str, usize> = FxHashMap::default();
         for op in starts.chain(self.halves.iter().map(|(end, _)| end)) {
@@ -444,11 +463,12 @@ impl<'a> Operations<'a> {
         let functions = functions
             .into_iter()
             .map(|(f, count)| format!("{count} {f}"));
-        let mut lines = vec![
-            format!("fields: {}", self.mapping.describe()),
+        let mut lines = vec![format!("fields: {}", self.mapping.describe())];
+        lines.extend(arguments);
+        lines.extend([
             format!("operations: {}", some_of(functions)),
             format!("outcomes: {}", self.outcomes.describe()),
-        ];
+        ]);
         if !nil_words.is_empty() {
             lines.push(format!(
                 "no value: {}",

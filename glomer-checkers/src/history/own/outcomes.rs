@@ -3,20 +3,30 @@
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::doubt::{Doubt, Effect, Reading, option};
+use super::evidence::transient_errors;
 use super::mapping::Mapping;
 use super::names::Field;
 use super::survey::Column;
-use super::words::{self, Meaning, is_blank, is_delete, is_reader, text};
+use super::words::{self, Meaning, is_blank, is_delete, is_reader, is_write, text};
 use crate::edn::Edn;
 use crate::history::entry::{Op, OpType, REFUSED};
 use crate::history::error::HistoryError;
 use crate::history::excerpt::Excerpt;
+use crate::history::order::Whole;
 use crate::history::origins::{Origins, Place};
 use crate::history::pairing::repeats_request;
 use crate::words::without_numbers;
 
 /// The number of words that the mapping shows for each outcome.
 const SHOWN: usize = 4;
+
+/// The name of an outcome in `--word`, and the case in which it is right.
+type Sense = (&'static str, &'static str);
+
+const OK: Sense = ("ok", "it means success");
+const NIL: Sense = ("nil", "the key had no value");
+const FAIL: Sense = ("fail", "the operation had no effect");
+const INFO: Sense = ("info", "the outcome is unknown");
 
 /// A word under a key, and how the operations with it ended.
 struct Signal<'a> {
@@ -68,6 +78,10 @@ pub(super) struct Outcomes<'a> {
     successes: FxHashSet<String>,
     /// The functions that count as done at least once.
     done: FxHashSet<String>,
+    /// The signals of the writes that count as done, each with its number of writes.
+    of_writes: FxHashMap<Option<u32>, usize>,
+    /// The same for the reads that returned a value.
+    of_results: FxHashMap<Option<u32>, usize>,
     /// Whether a read without a value is marked as a success.
     has_nil_success: bool,
     /// Whether any read found no value, which shows how the log says that.
@@ -90,6 +104,8 @@ impl<'a> Outcomes<'a> {
             with_results: FxHashSet::default(),
             successes: FxHashSet::default(),
             done: FxHashSet::default(),
+            of_writes: FxHashMap::default(),
+            of_results: FxHashMap::default(),
             has_nil_success: false,
             has_nil_read: false,
             endings: [0; 4],
@@ -214,6 +230,11 @@ impl<'a> Outcomes<'a> {
         }
     }
 
+    /// Returns whether the value of an end comes from the field for results.
+    pub(super) fn has_result(&self, end: &Op) -> bool {
+        self.said[end.index].has_result
+    }
+
     pub(super) fn count_without_end(&mut self) {
         self.without_end += 1;
         self.endings[Ending::Info as usize] += 1;
@@ -270,6 +291,11 @@ impl<'a> Outcomes<'a> {
             !is_guessed && end.kind == OpType::Ok && may_find_nothing(&end.f) && end.value.is_nil();
         if end.kind == OpType::Ok && !self.done.contains(&end.f) {
             self.done.insert(end.f.clone());
+        }
+        if ending == Ending::Ok && is_write(&end.f) {
+            *self.of_writes.entry(said.signal).or_default() += 1;
+        } else if ending == Ending::Ok && is_reader(&end.f) && !is_blank(&end.value) {
+            *self.of_results.entry(said.signal).or_default() += 1;
         }
         self.endings[ending as usize] += 1;
         if let Some(signal) = said.signal.map(|signal| &mut self.signals[signal as usize]) {
@@ -343,53 +369,51 @@ impl<'a> Outcomes<'a> {
 
     /// Returns the outcomes that rest on a guess.
     /// `are_complete` says that no other key may have outcomes.
-    pub(super) fn doubts(&self, are_complete: bool) -> Vec<Doubt> {
-        let guessed = self.signals.iter().filter(|signal| signal.is_guessed);
-        let doubts = guessed.filter_map(|signal| {
-            let (word, place) = (signal.word.as_str(), signal.first?);
-            let reading = |effect, name, case| Reading::new(effect, case).word(name, word);
-            let info = reading(Effect::Relaxes, "info", "the outcome is unknown");
-            let (counts_as, readings) =
-                if signal.endings[Ending::Nil as usize] > 0 && signal.meaning > Meaning::Unclear {
-                    (
-                        "a read of no value",
-                        vec![reading(Effect::Chosen, "nil", "the key had no value"), info],
-                    )
-                } else {
-                    // Without a known word for success, this word may well be that one.
-                    let is_exception = signal.meaning == Meaning::Unclear
-                        && !signal.is_result
-                        && (!self.successes.is_empty() || self.has_rival(signal));
-                    let effect = if is_exception {
-                        Effect::Tightens
-                    } else {
-                        Effect::Chosen
-                    };
-                    let fail = reading(effect, "fail", "the operation had no effect");
-                    (
-                        "success",
-                        vec![
-                            reading(Effect::Chosen, "ok", "it means success"),
-                            info,
-                            fail,
-                        ],
-                    )
-                };
-            Some(Doubt {
-                guess: format!(
-                    "{} (first in {place}) counts as {counts_as}",
-                    signal.label()
-                ),
-                readings,
-                needs_warning: !signal.is_result || signal.meaning != Meaning::Unclear,
-            })
-        });
+    pub(super) fn doubts(&self, operations: &[Whole], are_complete: bool) -> Vec<Doubt> {
+        let signals = self.signals.iter().zip(0..);
+        let guessed = signals.filter(|(signal, _)| signal.is_guessed);
+        let mut doubts: Vec<Doubt> = guessed
+            .filter_map(|(signal, number)| self.doubt_of_success(signal, number))
+            .collect();
         // If a read that found nothing may have failed, it does not show how the log says "no value".
-        let shows_nil = self.has_nil_read && are_complete;
+        if !(self.has_nil_read && are_complete) {
+            doubts.extend(self.errors_of_reads(operations));
+        }
+        doubts.extend(self.errors_of_all_writes());
         doubts
-            .chain(self.errors_of_reads().filter(|_| !shows_nil))
-            .chain(self.errors_of_all_writes())
-            .collect()
+    }
+
+    /// Returns the doubt about a word whose operations count as done.
+    fn doubt_of_success(&self, signal: &Signal<'_>, number: u32) -> Option<Doubt> {
+        if signal.endings[Ending::Nil as usize] > 0 && signal.meaning > Meaning::Unclear {
+            let readings = [(Effect::None, NIL), (Effect::Relaxes, INFO)];
+            return signal.doubt("a read of no value", &readings);
+        }
+        let is_unclear = signal.meaning == Meaning::Unclear;
+        let (info, fail) = if is_unclear && self.is_on_all_successes(number) {
+            (Effect::None, Effect::None)
+        } else if is_unclear
+            && !signal.is_result
+            && (!self.successes.is_empty() || self.has_rival(signal))
+        {
+            (Effect::Relaxes, Effect::Tightens)
+        } else {
+            // Without a known word for success, this word may well be that one.
+            (Effect::Relaxes, Effect::None)
+        };
+        Some(Doubt {
+            needs_warning: !signal.is_result || !is_unclear,
+            ..signal.doubt("success", &[(Effect::None, OK), (info, INFO), (fail, FAIL)])?
+        })
+    }
+
+    /// Returns whether reads returned values, and all of them or all writes have a signal. A single
+    /// operation shows nothing.
+    fn is_on_all_successes(&self, signal: u32) -> bool {
+        let is_on_all = |counts: &FxHashMap<Option<u32>, usize>| {
+            counts.len() == 1 && counts.get(&Some(signal)).is_some_and(|count| *count > 1)
+        };
+        is_on_all(&self.of_results) || !self.of_results.is_empty() && is_on_all(&self.of_writes)
     }
 
     /// Returns whether no read has a word, and reads share another one with the same writes. That
@@ -425,19 +449,10 @@ impl<'a> Outcomes<'a> {
             signal.functions.iter().any(never_succeeded) && self.is_unknown_error(signal)
         });
         signals.filter_map(|signal| {
-            let reading = |effect, name, case| Reading::new(effect, case).word(name, &signal.word);
-            Some(Doubt {
-                guess: format!(
-                    "{} (first in {}) counts as an unknown outcome, but then no such write succeeded",
-                    signal.label(),
-                    signal.first?
-                ),
-                readings: vec![
-                    reading(Effect::Chosen, "info", "that is right"),
-                    reading(Effect::Tightens, "ok", "it means success"),
-                ],
-                needs_warning: true,
-            })
+            signal.doubt(
+                "an unknown outcome, but then no such write succeeded",
+                &[(Effect::None, INFO), (Effect::Tightens, OK)],
+            )
         })
     }
 
@@ -449,7 +464,7 @@ impl<'a> Outcomes<'a> {
     }
 
     /// Returns the doubts about unknown errors that only reads have, because these may mean "no value".
-    fn errors_of_reads(&self) -> impl Iterator<Item = Doubt> {
+    fn errors_of_reads(&self, operations: &[Whole]) -> Vec<Doubt> {
         let is_of_write = |signal: &&Signal<'_>| {
             signal
                 .functions
@@ -458,26 +473,31 @@ impl<'a> Outcomes<'a> {
         };
         let of_writes = self.signals.iter().filter(is_of_write);
         let of_writes: FxHashSet<String> = of_writes.map(|it| without_numbers(&it.word)).collect();
-        let signals = self.signals.iter().filter(move |signal| {
+        let signals = self.signals.iter().filter(|signal| {
             signal.functions.iter().any(|f| may_find_nothing(f))
                 && !of_writes.contains(&without_numbers(&signal.word))
                 && self.is_unknown_error(signal)
         });
-        signals.filter_map(|signal| {
-            let reading = |effect, name, case| Reading::new(effect, case).word(name, &signal.word);
-            Some(Doubt {
-                guess: format!(
-                    "{} (first in {}) counts as an unknown outcome, but no write has it",
-                    signal.label(),
-                    signal.first?
-                ),
-                readings: vec![
-                    reading(Effect::Chosen, "info", "that is right"),
-                    reading(Effect::Tightens, "nil", "the key had no value"),
-                ],
-                needs_warning: true,
-            })
-        })
+        let signals: Vec<&Signal<'_>> = signals.collect();
+        if signals.is_empty() {
+            return Vec::new();
+        }
+        let transient = transient_errors(operations, |end| {
+            let signal = &self.signals[self.said[end.index].signal? as usize];
+            (end.kind == OpType::Info && may_find_nothing(&end.f))
+                .then(|| without_numbers(&signal.word))
+        });
+        let doubts = signals.into_iter().filter_map(|signal| {
+            let nil = match transient.contains(&without_numbers(&signal.word)) {
+                true => Effect::None,
+                false => Effect::Tightens,
+            };
+            signal.doubt(
+                "an unknown outcome, but no write has it",
+                &[(Effect::None, INFO), (nil, NIL)],
+            )
+        });
+        doubts.collect()
     }
 
     /// Describes how many operations have each outcome, and by which words.
@@ -510,6 +530,22 @@ impl<'a> Outcomes<'a> {
 }
 
 impl Signal<'_> {
+    /// Returns the doubt whether the word rightly counts as something.
+    fn doubt(&self, counts_as: &str, readings: &[(Effect, Sense)]) -> Option<Doubt> {
+        let readings = readings
+            .iter()
+            .map(|&(effect, (name, case))| Reading::new(effect, case).word(name, &self.word));
+        Some(Doubt {
+            guess: format!(
+                "{} (first in {}) counts as {counts_as}",
+                self.label(),
+                self.first?
+            ),
+            readings: readings.collect(),
+            needs_warning: true,
+        })
+    }
+
     fn label(&self) -> String {
         let (key, word) = (words::some_of([self.key]), &self.word);
         match word.as_str() {

@@ -1,6 +1,6 @@
 //! Surveys a whole log: which keys its entries have, and which kinds of values.
 
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::times::TimeRange;
 use super::words::{some_of, text, usual_meaning};
@@ -35,6 +35,8 @@ pub(super) struct Column {
     pub(super) words: FxHashMap<String, usize>,
     /// Whether `words` lacks some values.
     pub(super) has_more_words: bool,
+    /// The last items of lists that may also be words for outcomes.
+    pub(super) items: FxHashSet<String>,
     pub(super) times: TimeRange,
 }
 
@@ -91,6 +93,9 @@ impl Column {
             Edn::List(_) | Edn::Vector(_) | Edn::Set(_) => {
                 self.lists += 1;
                 self.transactions += usize::from(is_transaction(value));
+                let last = value.as_seq().and_then(<[Edn]>::last);
+                let last = last.filter(|last| self.items.len() < WORDS && may_be_outcome(last));
+                self.items.extend(last.and_then(text).map(String::from));
             }
             Edn::Int(_) | Edn::Float(_) if self.has_more_words => {}
             _ => self.add_word(value),
@@ -99,18 +104,25 @@ impl Column {
 
     fn add_word(&mut self, value: &Edn) {
         let Some(word) = text(value) else { return };
-        let matters = || {
-            let is_short_word = word.len() < 20 && !word.contains(|c: char| c.is_ascii_digit());
-            value.as_bool().is_some() || is_short_word && usual_meaning(&word).is_some()
-        };
         if let Some(count) = self.words.get_mut(&*word) {
             *count += 1;
-        } else if self.words.len() < WORDS || matters() {
+        } else if self.words.len() < WORDS || may_be_outcome(value) {
             self.words.insert(word.into_owned(), 1);
         } else {
             self.has_more_words = true;
         }
     }
+}
+
+/// Returns whether a value is a flag or a usual word for an outcome.
+fn may_be_outcome(value: &Edn) -> bool {
+    let is_short = |word: &&str| word.len() < 20 && !word.contains(|c: char| c.is_ascii_digit());
+    value.as_bool().is_some()
+        || value
+            .name()
+            .filter(is_short)
+            .and_then(usual_meaning)
+            .is_some()
 }
 
 /// The columns of a log.

@@ -1,8 +1,12 @@
 //! Watches the keys that no field reads, because one of them may be a field with an unusual name.
 
-use rustc_hash::{FxHashMap, FxHashSet};
+use std::hash::BuildHasher;
+use std::num::NonZeroU32;
+
+use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 
 use super::doubt::{Doubt, Effect, Reading};
+use super::evidence::Split;
 use super::mapping::{Form, Mapping};
 use super::names::{Field, among, words};
 use super::survey::Column;
@@ -11,6 +15,7 @@ use super::words::{
 };
 use crate::edn::Edn;
 use crate::history::entry::Op;
+use crate::history::order::Whole;
 
 /// The maximum number of watched keys.
 const KEYS: usize = 32;
@@ -31,6 +36,10 @@ pub(super) struct Unread<'a> {
     first_words: FxHashMap<String, String>,
     /// Whether the ends of one function differ in this key. If not, the key is part of a request.
     varies: bool,
+    /// Whether one function has ends with and without the key.
+    is_optional: bool,
+    /// A hash of the value at each origin. Empty if the values cannot be names.
+    names: Vec<Option<NonZeroU32>>,
     /// Whether a read that returned a value has the key.
     is_in_success: bool,
 }
@@ -45,6 +54,8 @@ impl<'a> Unread<'a> {
             words: Vec::new(),
             first_words: FxHashMap::default(),
             varies: false,
+            is_optional: false,
+            names: Vec::new(),
             is_in_success: false,
         });
         watched.collect()
@@ -55,6 +66,11 @@ impl<'a> Unread<'a> {
         let value = self.column.of(entry);
         let is_read = is_end && (op.f.is_empty() || is_reader(&op.f));
         if let Some(value) = value.filter(|value| value.name() != Some("")) {
+            if has_names(self.column) {
+                self.names.resize(op.index + 1, None);
+                self.names[op.index] =
+                    NonZeroU32::new(FxBuildHasher.hash_one(value) as u32 | 1 << 31);
+            }
             if self.functions.len() < KEYS && !self.functions.contains(&op.f) {
                 self.functions.insert(op.f.clone());
             }
@@ -67,7 +83,10 @@ impl<'a> Unread<'a> {
         if is_end && self.words.len() <= FEW {
             let word = value.and_then(text).unwrap_or_default();
             match self.first_words.get(&op.f) {
-                Some(first) => self.varies |= *first != word,
+                Some(first) => {
+                    self.varies |= *first != word;
+                    self.is_optional |= first.is_empty() != word.is_empty();
+                }
                 None => _ = self.first_words.insert(op.f.clone(), word.to_string()),
             }
             match self.words.iter_mut().find(|(other, ..)| *other == word) {
@@ -83,12 +102,12 @@ impl<'a> Unread<'a> {
     /// client after those of another.
     pub(super) fn doubt(
         &self,
+        operations: &[Whole],
         mapping: &Mapping<'_>,
         has_locks: bool,
         is_by_client: bool,
     ) -> Option<Doubt> {
         let name = &self.column.name;
-        let lacks = |field| !mapping.has(field) && mapping.named.field(field).is_none();
         let entries = mapping.survey.entries();
         let mut readings = self.as_outcome();
         if self.may_be_error() {
@@ -106,18 +125,11 @@ impl<'a> Unread<'a> {
                 reading.field(field.name(), key)
             })
         };
-        let object = "it names the object of an operation";
-        let mut needs_warning = false;
-        if self.names_object() && (lacks(Field::Key) || mapping.has(Field::Key)) {
-            readings = vec![adding(Field::Key, Effect::Changes, object)];
-        } else if lacks(Field::Key) && !self.is_telling() && self.may_be_name(entries, has_locks) {
-            // Any key that does not matter would split a valid history into invalid ones.
-            readings.push(adding(Field::Key, Effect::Explains, object));
-            needs_warning = !self.column.has_more_words
-                && self
-                    .functions
-                    .iter()
-                    .any(|f| is_reader(f) && f != "generate");
+        let (as_object, needs_warning) = self.as_object(operations, mapping, has_locks);
+        // An option that is not tried is still good advice.
+        if let Some(effect) = as_object.filter(|it| *it != Effect::None || !readings.is_empty()) {
+            let object = "it names the object of an operation";
+            readings.insert(0, adding(Field::Key, effect, object));
         }
         if self.may_be_amount() {
             let effect = match self.is_named("by step delta amount") {
@@ -126,7 +138,7 @@ impl<'a> Unread<'a> {
             };
             readings.push(adding(Field::Value, effect, "it is the amount"));
         }
-        if lacks(Field::Process) && self.may_be_name(entries, has_locks) {
+        if mapping.lacks(Field::Process) && self.may_be_name(entries, has_locks) {
             // Only the holder may release a lock.
             let effect = if has_locks {
                 Effect::Changes
@@ -137,18 +149,60 @@ impl<'a> Unread<'a> {
         }
         let is_time = self.column.times.count == entries
             && (self.column.has_more_words || 2 * self.column.words.len() > entries);
-        if mapping.form == Form::StartsAndEnds && lacks(Field::Time) && is_by_client && is_time {
+        if mapping.form == Form::StartsAndEnds
+            && mapping.lacks(Field::Time)
+            && is_by_client
+            && is_time
+        {
             readings.push(Reading::new(Effect::Changes, "it is the time").field("time", name));
         }
         if readings.is_empty() {
             return None;
         }
-        readings.push(Reading::new(Effect::Chosen, "it does not matter").field("ignore", name));
+        readings.push(Reading::new(Effect::None, "it does not matter").field("ignore", name));
         Some(Doubt {
             guess: format!("the key `{name}` is not read"),
             readings,
             needs_warning,
         })
+    }
+
+    /// Returns the effect of the reading in which this key names the object, if it may, and whether the
+    /// key needs a warning.
+    fn as_object(
+        &self,
+        operations: &[Whole],
+        mapping: &Mapping<'_>,
+        has_locks: bool,
+    ) -> (Option<Effect>, bool) {
+        let (column, has_key) = (self.column, mapping.has(Field::Key));
+        if !has_key && !mapping.lacks(Field::Key) {
+            return (None, false);
+        }
+        if self.names_object() {
+            return (Some(Effect::Changes), false);
+        }
+        if self.is_telling() || !self.may_be_name(mapping.survey.entries(), has_locks) {
+            return (None, false);
+        }
+        let name_of = |op: &Op| Some(self.names.get(op.index).copied()??.get());
+        // Numbers are more often attempts, sizes or terms.
+        let has_texts = column.times.count < column.count;
+        // Any key that does not matter would split a valid history into invalid ones.
+        let (effect, needs_warning) = match Split::of(operations, name_of) {
+            Split::Likely => (Effect::Changes, false),
+            Split::Open { .. } if has_texts && !has_key => (Effect::Changes, false),
+            _ if !has_key => {
+                let is_read = |f: &String| is_reader(f) && f != "generate";
+                (
+                    Effect::Explains,
+                    !column.has_more_words && self.functions.iter().any(is_read),
+                )
+            }
+            Split::Open { is_crossed } if has_texts => (Effect::Explains, is_crossed),
+            Split::Open { .. } | Split::Unlikely => (Effect::None, false),
+        };
+        (Some(effect), needs_warning)
     }
 
     pub(super) fn may_have_outcomes(&self) -> bool {
@@ -166,8 +220,7 @@ impl<'a> Unread<'a> {
     fn names_object(&self) -> bool {
         let objects = "queue lock table bucket collection namespace object resource";
         let column = self.column;
-        let has_names = column.is_plain() && column.booleans() == 0 && column.words.len() > 1;
-        has_names && self.is_named(objects)
+        has_names(column) && column.words.len() > 1 && self.is_named(objects)
     }
 
     /// Returns the value of a flag such as `committed` that says that an operation had no effect.
@@ -203,12 +256,8 @@ impl<'a> Unread<'a> {
         let column = self.column;
         // Only locks are worth checking with one operation each.
         let repeats = has_locks || column.has_more_words || column.words.len() < column.count;
-        let is_name = column.is_plain()
-            && column.booleans() == 0
-            && !column.times.has_fractions
-            && !column.times.has_stamps;
         let varies = column.words.len() > 1 || column.count < entries;
-        is_name && !self.names_server() && repeats && varies && 4 * column.count > entries
+        has_names(column) && !self.names_server() && repeats && varies && 4 * column.count > entries
     }
 
     /// Returns whether the name or the words of the key suggest an outcome.
@@ -228,11 +277,17 @@ impl<'a> Unread<'a> {
     /// Returns the readings in which some words of this key mark failures.
     fn as_outcome(&self) -> Vec<Reading> {
         let column = self.column;
-        if !column.is_plain() || !(2..=FEW).contains(&self.words.len()) {
+        // A flag that only some functions have, such as `cached`, says nothing about the others.
+        let is_of_some = !self.is_optional && column.words.contains_key("true");
+        let words = self.words.iter();
+        let words: Vec<&(String, usize, bool)> = words
+            .filter(|(word, ..)| !(is_of_some && word.is_empty()))
+            .collect();
+        if !column.is_plain() || !(2..=FEW).contains(&words.len()) {
             return Vec::new();
         }
         // Unknown words count, too, if one of them is in all reads that returned a value, and in more.
-        let mut returned = self.words.iter().filter(|(.., returned)| *returned);
+        let mut returned = words.iter().filter(|(.., returned)| *returned);
         let has_one_success = matches!(
             (returned.next(), returned.next()),
             (Some((_, 2.., _)), None)
@@ -244,25 +299,21 @@ impl<'a> Unread<'a> {
         let is_success = |(word, _, returned): &&(String, usize, bool)| {
             *returned || meaning(word) == Some(Meaning::Ok)
         };
-        let certain: Vec<&str> = self
-            .words
+        let certain: Vec<&str> = words
             .iter()
+            .copied()
             .filter(is_success)
             .map(|(word, ..)| word.as_str())
             .collect();
         let choices: Vec<Vec<&str>> = match certain.len() {
-            0 => self
-                .words
-                .iter()
-                .map(|(word, ..)| vec![word.as_str()])
-                .collect(),
-            count if count == self.words.len() => Vec::new(),
+            0 => words.iter().map(|(word, ..)| vec![word.as_str()]).collect(),
+            count if count == words.len() => Vec::new(),
             _ => vec![certain],
         };
         let readings = choices.into_iter().map(|successes| {
             let reading =
                 Reading::new(Effect::Explains, "it is the outcome").field("outcome", &column.name);
-            self.words.iter().fold(reading, |reading, (word, ..)| {
+            words.iter().fold(reading, |reading, (word, ..)| {
                 match successes.contains(&word.as_str()) {
                     true if word.is_empty() => reading,
                     false if meaning(word) == Some(Meaning::Nil) => reading,
@@ -273,6 +324,13 @@ impl<'a> Unread<'a> {
         });
         readings.collect()
     }
+}
+
+/// Returns whether the values of a column are of a kind that names have.
+fn has_names(column: &Column) -> bool {
+    let times = &column.times;
+    let has_flags = column.words.contains_key("true") || column.words.contains_key("false");
+    column.is_plain() && !has_flags && !times.has_fractions && !times.has_stamps
 }
 
 fn meaning(word: &str) -> Option<Meaning> {

@@ -203,9 +203,8 @@ pub(super) fn find_nil(
         if meaning_of_part(&word) == Some(Meaning::Info) && mapping.has(Field::Result) {
             readings = vec![Reading::new(Effect::Relaxes, "it is an error").word("info", &word)];
         }
-        readings.push(
-            Reading::new(Effect::Chosen, "only null stands for no value").word("nil", "null"),
-        );
+        readings
+            .push(Reading::new(Effect::None, "only null stands for no value").word("nil", "null"));
         let (value, place) = (Excerpt(&end.value), origins.place(end.index));
         Some(Doubt {
             guess: format!("{value} in {place} counts as a value, although no operation wrote it"),
@@ -265,7 +264,7 @@ pub(super) fn increments(operations: &[Whole], mapping: &Mapping<'_>) -> Option<
     Some(Doubt {
         guess: format!("`{name}` counts as the amount of each `{}`", first.f),
         readings: vec![
-            Reading::new(Effect::Chosen, "that is right").field("value", name),
+            Reading::new(Effect::None, "that is right").field("value", name),
             Reading::new(Effect::Explains, "it is the result")
                 .field("result", name)
                 .field("value", ""),
@@ -282,7 +281,9 @@ pub(super) fn settle_pairs(operations: &mut [Whole], mapping: &Mapping<'_>) -> O
         let starts = operations.iter().map(|operation| &operation.invocation);
         starts.filter(|start| is_write(&start.f) && !start.value.is_nil())
     };
+    // Lists of arguments have given up their keys by now.
     if mapping.has(Field::Key)
+        || writes().any(|start| start.key().is_some())
         || mapping.has_keys_in_values()
         || !writes().any(|start| is_pair(&start.value))
     {
@@ -312,7 +313,7 @@ pub(super) fn settle_pairs(operations: &mut [Whole], mapping: &Mapping<'_>) -> O
     (!operations.iter().any(shows_key)).then(|| Doubt {
         guess: format!("each pair in `{name}` counts as a key and its value"),
         readings: vec![
-            Reading::new(Effect::Chosen, "that is right").field("key", name),
+            Reading::new(Effect::None, "that is right").field("key", name),
             Reading::new(Effect::Changes, "one register holds the pairs").field("key", ""),
         ],
         needs_warning: true,

@@ -159,6 +159,8 @@ impl Named {
             "r" => "read".to_owned(),
             "w" => "write".to_owned(),
             "compareandset" | "compareandswap" | "compareexchange" => "cas".to_owned(),
+            "lock" => "acquire".to_owned(),
+            "unlock" => "release".to_owned(),
             _ => name,
         })
     }

@@ -1,6 +1,6 @@
 //! Typed histories of a run, which know the node of each client.
 
-use super::*;
+use super::{Operation, TypedHistory};
 
 /// The assignment of processes to nodes, as in Jepsen: process `p` is thread `p mod t`, and thread
 /// `t` uses node `t mod n`.

@@ -50,13 +50,18 @@ pub(in crate::objects) fn foreign_registers(
     }
 }
 
-/// Returns whether a read returned a value that no operation wrote to its register or computed.
-pub(in crate::objects) fn has_unwritten_reads(history: &TypedHistory<Op, KeyedOutput>) -> bool {
+/// Counts the keys of which a read returned a value that no operation wrote to that key or computed.
+pub(in crate::objects) fn keys_with_unwritten_reads(
+    history: &TypedHistory<Op, KeyedOutput>,
+) -> usize {
     let mut functions = history.iter().map(|operation| &operation.op.f);
+    if functions.any(|f| matches!(f, Function::Append(_) | Function::Add(_))) {
+        return 0;
+    }
     let converted = with_texts_as_written(history, &Edn::Nil);
     let history = converted.as_ref().map_or(history, |(history, _)| history);
-    !functions.any(|f| matches!(f, Function::Append(_) | Function::Add(_)))
-        && unwritten(history).any(|value| value.name() != Some(""))
+    let reads = unwritten(history).filter(|(_, value)| value.name() != Some(""));
+    reads.map(|(key, _)| key).collect::<FxHashSet<&Edn>>().len()
 }
 
 /// Checks that each key is linearizable. `initial` is the first value of each register.
@@ -76,12 +81,13 @@ fn linearizable_registers(history: &TypedHistory<Op, KeyedOutput>, initial: &Edn
     let explains = |value: &Edn| registers_from(history, value, "").validity() == Validity::True;
     match unwritten(history)
         .next()
+        .map(|(_, value)| value)
         .filter(|value| *initial != unknown() && explains(value))
     {
         Some(value) => {
             let hint = format!(" If registers begin with it, add `--initial-value '{value}'`.");
             let verdict = registers_from(history, initial, &hint);
-            match is_blank(&value) {
+            match is_blank(value) {
                 true => verdict.undecided(),
                 false => verdict,
             }
@@ -100,8 +106,8 @@ fn is_blank(value: &Edn) -> bool {
     }
 }
 
-/// Returns the values that reads returned although no operation wrote them.
-fn unwritten(history: &TypedHistory<Op, KeyedOutput>) -> impl Iterator<Item = Edn> {
+/// Returns the key and the value of each read whose value no operation wrote.
+fn unwritten(history: &TypedHistory<Op, KeyedOutput>) -> impl Iterator<Item = (&Edn, &Edn)> {
     let mut written = FxHashSet::default();
     for operation in history {
         if let Function::Write(value) | Function::Cas(_, value) = &operation.op.f {
@@ -113,6 +119,6 @@ fn unwritten(history: &TypedHistory<Op, KeyedOutput>) -> impl Iterator<Item = Ed
         let is_read = matches!(operation.op.f, Function::Read | Function::Get);
         let is_unwritten =
             is_read && !read.is_nil() && !written.contains(&(&operation.op.key, read));
-        is_unwritten.then(|| read.clone())
+        is_unwritten.then_some((&operation.op.key, read))
     })
 }

@@ -9,7 +9,7 @@ mod sums;
 mod texts;
 
 pub use check::registers;
-pub(super) use foreign::{foreign_registers, has_unwritten_reads};
+pub(super) use foreign::{foreign_registers, keys_with_unwritten_reads};
 pub use keys::with_key;
 #[allow(deprecated)]
 pub use operation::Answer;

@@ -190,7 +190,8 @@ impl<'a> Checker<'a> {
     }
 
     /// Confirms that the verdict depends neither on a guess of the reader nor on the assumption that
-    /// the store was empty. Returns a hint if Jepsen's notation implies that assumption.
+    /// the store was empty. Returns a hint if the file gives too little reason to doubt that assumption:
+    /// Jepsen's notation implies it, and the odd value of a single key may well be the anomaly.
     ///
     /// # Errors
     /// If the verdict depends on a guess. The message names the options that settle the guess.
@@ -204,12 +205,9 @@ impl<'a> Checker<'a> {
         recording.confirm(validity, |other| self.check(other).workload.validity())?;
         // The checker of transactions only warns of a value that nobody wrote.
         let is_suspect = validity == Validity::False || !checked.workload.warnings().is_empty();
-        let has_unwritten_reads = is_suspect
-            && !given.is_run
-            && self
-                .object()
-                .is_some_and(|it| it.has_unwritten_reads(history));
-        if !has_unwritten_reads {
+        let object = self.object().filter(|_| is_suspect && !given.is_run);
+        let keys = object.map_or(0, |object| object.keys_with_unwritten_reads(history));
+        if keys == 0 {
             return Ok(None);
         }
         if validity == Validity::False && recording.is_cut() {
@@ -224,12 +222,12 @@ impl<'a> Checker<'a> {
         other.requirements.expected.unknown_initial_values = true;
         let not_empty = |history: &History| other.check(history).workload.validity();
         match (validity, not_empty(history)) {
-            (Validity::False, Validity::True) if !self.is_own_log => Ok(Some(format!(
-                "{UNWRITTEN}. If the store was not empty at the start, add {NOT_EMPTY}"
-            ))),
+            (Validity::False, Validity::True) if !self.is_own_log || keys == 1 => Ok(Some(
+                format!("{UNWRITTEN}. If the store was not empty at the start, add {NOT_EMPTY}"),
+            )),
             (Validity::False, Validity::True) => Err(format!(
-                "{GUESS}\n  {UNWRITTEN}. Add {NOT_EMPTY} if the store was not empty at the start, or \
-                 `--initial-value null` if it was."
+                "{GUESS}\n  reads of {keys} keys returned values that no operation wrote to them. Add \
+                 {NOT_EMPTY} if the store was not empty at the start, or `--initial-value null` if it was."
             )),
             (Validity::True, Validity::False) => Err(format!(
                 "{GUESS}\n  {UNWRITTEN}. Add {NOT_EMPTY}, because the store was not empty at the start."

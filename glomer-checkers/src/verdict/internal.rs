@@ -1,6 +1,7 @@
-//! Changes of reasons and verdicts that only the crates of Glomer make.
+//! The methods of reasons and verdicts that only the crates of Glomer call.
 
-use super::*;
+use super::{Carried, ERROR, Line, Reason, Validity, Verdict};
+use crate::edn::Edn;
 
 /// The methods of [`Reason`] that are not part of the API.
 pub trait ReasonExt {
@@ -108,8 +109,8 @@ impl VerdictExt for Verdict {
         }
         self.validity = Validity::Unknown;
         self.warn(
-            "the run ended before the nodes had time to agree, so values that look lost may still \
-             have been in flight",
+            "the run ended before the nodes had time to agree, so it does not show whether they lose \
+             values",
         )
     }
 }
