@@ -619,7 +619,7 @@ fn no_form_of_a_log_changes_its_verdict() {
     // A reader that refuses everything would pass so far.
     let (refused, all) = counts[1];
     assert!(
-        2 * refused < all,
+        5 * refused < 2 * all,
         "{refused} of {all} usual forms were refused"
     );
 }

@@ -338,6 +338,15 @@ fn a_mutex_may_have_lock_and_unlock() {
 }
 
 #[test]
+fn a_table_may_have_flattened_maps() {
+    let table = |read: u64| {
+        format!("input.op,input.value,output.value,start,end\nput,1,,1,2\nget,,{read},3,4\n")
+    };
+    expect(&table(1), "", VALID, "result=output.value");
+    expect(&table(2), "", INVALID, "read 2");
+}
+
+#[test]
 fn a_reason_has_the_unit_of_a_duration() {
     let table = "op,value,start_s,latency_ms\nput,1,1,2\nget,3,4,5\n";
     expect(table, "", INVALID, "ended at 4 + 5 ms");

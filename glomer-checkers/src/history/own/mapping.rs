@@ -378,7 +378,11 @@ impl<'a> Mapping<'a> {
     fn candidates(&self, field: Field) -> Vec<&'a Column> {
         let ranked = self.columns.iter().filter_map(|column| {
             let is_free = !self.is_used(column) && self.may_hold(field, column);
-            Some((field.rank(column.key()).filter(|_| is_free)?, *column))
+            // A table has no column `output` around `output.value`.
+            let is_inner = field == Field::Result && INNER.contains(&column.key());
+            let key = column.flattened_from().filter(|_| is_inner);
+            let rank = field.rank(column.key()).or_else(|| field.rank(key?));
+            Some((rank.filter(|_| is_free)?, *column))
         });
         let mut ranked: Vec<(usize, &Column)> = ranked.collect();
         ranked.sort_by_key(|(rank, _)| *rank);

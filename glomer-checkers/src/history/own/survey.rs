@@ -60,6 +60,11 @@ impl Column {
         self.name.rsplit('.').skip(1)
     }
 
+    /// Returns the key of the map around the values, if a table has flattened that map.
+    pub(super) fn flattened_from(&self) -> Option<&str> {
+        self.outer_keys().next().filter(|_| self.path.len() == 1)
+    }
+
     pub(super) fn is_within(&self, outer: &Column) -> bool {
         self.path.len() > outer.path.len() && self.path.starts_with(&outer.path)
     }

@@ -129,7 +129,7 @@ impl<'a> Unread<'a> {
         // An option that is not tried is still good advice.
         if let Some(effect) = as_object.filter(|it| *it != Effect::None || !readings.is_empty()) {
             let object = "it names the object of an operation";
-            readings.insert(0, adding(Field::Key, effect, object));
+            readings.push(adding(Field::Key, effect, object));
         }
         if self.may_be_amount() {
             let effect = match self.is_named("by step delta amount") {
@@ -200,7 +200,8 @@ impl<'a> Unread<'a> {
                 )
             }
             Split::Open { is_crossed } if has_texts => (Effect::Explains, is_crossed),
-            Split::Open { .. } | Split::Unlikely => (Effect::None, false),
+            Split::Open { .. } => (Effect::None, false),
+            Split::Unlikely => return (None, false),
         };
         (Some(effect), needs_warning)
     }
