@@ -252,6 +252,19 @@ fn the_values_show_whether_an_unread_key_names_the_object() {
 }
 
 #[test]
+fn only_two_unread_keys_together_may_explain_a_log() {
+    let table = "op,shelf,value,rc,start,end\n\
+        put,a,1,0,1,2\nput,b,2,0,3,4\nget,a,1,0,5,6\nput,b,3,5,7,8\nget,b,2,0,9,10\n";
+    let (key, outcome) = (
+        "--field key=shelf",
+        "--field outcome=rc --word ok=0 --word info=5",
+    );
+    expect(table, "", REFUSED, key);
+    expect(table, key, REFUSED, outcome);
+    expect(table, &format!("{key} {outcome}"), VALID, "");
+}
+
+#[test]
 fn a_flag_of_some_functions_is_not_the_outcome_of_the_others() {
     for (f, flag) in [("get", "cached"), ("put", "sync")] {
         let flagged = stale().replace(&format!(r#""{f}""#), &format!(r#""{f}", "{flag}": true"#));
@@ -335,6 +348,14 @@ fn a_mutex_may_have_lock_and_unlock() {
     expect(&log(&["lock", "lock"]), "", INVALID, "Checking as mutex");
     let alone = log(&["Lock", "Unlock", "Lock"]).replace("ben", "anna");
     expect(&alone, "", VALID, "Checking as mutex");
+    // Neither the routes of requests nor their identifiers name locks.
+    for (count, routes) in [(2, 2), (40, 3)] {
+        let operations: Vec<String> = (0..count)
+            .map(|n| format!(r#"{} "via": "r{}""#, ["lock", "unlock"][n % 2], n % routes))
+            .collect();
+        let routed = log(&operations.iter().map(String::as_str).collect::<Vec<&str>>());
+        expect(&routed.replace("ben", "anna"), "", VALID, "not read: via");
+    }
 }
 
 #[test]

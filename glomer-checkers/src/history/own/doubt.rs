@@ -159,5 +159,13 @@ pub(in crate::history) fn trials(doubts: &[Doubt], is_invalid: bool) -> Vec<Tria
                 .map(|other| Trial([&[*other], monotone.as_slice()].concat())),
         );
     }
+    // A log with one unusual name often has another, and only both together may explain it.
+    let firsts = &others[..others.len().min(SINGLES)];
+    for (position, one) in firsts.iter().enumerate().filter(|_| is_invalid) {
+        let partners = firsts[..position]
+            .iter()
+            .filter(|other| !std::ptr::eq(other.0, one.0));
+        trials.extend(partners.map(|other| Trial([&[*other, *one], monotone.as_slice()].concat())));
+    }
     trials
 }

@@ -135,10 +135,14 @@ fn crossings(named: &[(&Whole, u32)]) -> (usize, usize) {
             writers.extend([((key, Some(value)), name), ((key, None), name)]);
             values.insert((key, name), value);
         } else if let Some(end) = success(operation).filter(|_| is_reader(f) || f == "release") {
+            let own = values.get(&(key, name)).filter(|_| is_reader(f));
+            if own.is_none() && is_reader(f) && end.value.is_nil() {
+                continue;
+            }
             // No write has the result of a set or a counter, so the latest write stands in.
             let latest = || writers.get(&(key, None)).filter(|_| !is_blank(&end.value));
             if let Some(writer) = writers.get(&(key, Some(&end.value))).or_else(latest) {
-                let is_own = *writer == name || values.get(&(key, name)) == Some(&&end.value);
+                let is_own = *writer == name || own == Some(&&end.value);
                 (reads, crossed) = (reads + 1, crossed + usize::from(!is_own));
             }
         }

@@ -186,8 +186,8 @@ impl<'a> Unread<'a> {
             return (None, false);
         }
         let name_of = |op: &Op| Some(self.names.get(op.index).copied()??.get());
-        // Numbers are more often attempts, sizes or terms.
-        let has_texts = column.times.count < column.count;
+        // Numbers are more often attempts or terms, and texts that never repeat identify requests.
+        let has_texts = column.times.count < column.count && column.words.len() < column.count;
         // Any key that does not matter would split a valid history into invalid ones.
         let (effect, needs_warning) = match Split::of(operations, name_of) {
             Split::Likely => (Effect::Changes, false),
