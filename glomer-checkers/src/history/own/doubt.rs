@@ -12,8 +12,8 @@ const SINGLES: usize = 6;
 /// What another reading can do to a verdict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Effect {
-    /// Nothing: the reader chose this reading.
-    Chosen,
+    /// Nothing: the reader chose this reading, or the file speaks against it.
+    None,
     /// It promises less, so it can only make an invalid history valid.
     Relaxes,
     /// It promises more, so it can only make a valid history invalid.
@@ -86,6 +86,14 @@ pub(in crate::history) struct Doubt {
     pub(super) needs_warning: bool,
 }
 
+impl Doubt {
+    /// Returns whether another reading is worth a trial.
+    pub(super) fn is_open(&self) -> bool {
+        let mut readings = self.readings.iter();
+        readings.any(|reading| reading.effect != Effect::None)
+    }
+}
+
 impl fmt::Display for Doubt {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let readings: Vec<String> = self.readings.iter().map(Reading::to_string).collect();
@@ -150,6 +158,14 @@ pub(in crate::history) fn trials(doubts: &[Doubt], is_invalid: bool) -> Vec<Tria
                 .iter()
                 .map(|other| Trial([&[*other], monotone.as_slice()].concat())),
         );
+    }
+    // A log with one unusual name often has another, and only both together may explain it.
+    let firsts = &others[..others.len().min(SINGLES)];
+    for (position, one) in firsts.iter().enumerate().filter(|_| is_invalid) {
+        let partners = firsts[..position]
+            .iter()
+            .filter(|other| !std::ptr::eq(other.0, one.0));
+        trials.extend(partners.map(|other| Trial([&[*other, *one], monotone.as_slice()].concat())));
     }
     trials
 }
