@@ -79,7 +79,8 @@ fn a_failure_prints_its_seed_its_trace_and_its_command() {
     let (output, text) = run_failing_test(None);
     assert!(!output.status.success());
     let expected = "seed 24 fails, and none before it; to run it alone:\n    \
-                GLOMER_SEED=24 cargo test -p glomer-runtime-tests sim_check::fails_on_purpose\n";
+                GLOMER_SEED=24 cargo test -p glomer-runtime-tests sim_check::fails_on_purpose \
+                -- --include-ignored\n";
     assert!(text.contains(expected), "{text}");
     assert!(text.contains("twice 24 is 48, which is bad"), "{text}");
     assert_eq!(text.matches("which is bad").count(), 1, "{text}");

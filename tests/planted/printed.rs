@@ -20,7 +20,7 @@ pub(crate) fn assert_command_of_test_passes(name: &str, tests: Tests) {
     let failure = panic::catch_unwind(AssertUnwindSafe(|| tests.assert_valid())).unwrap_err();
     let failure = failure.downcast::<String>().unwrap();
     let printed = line_after(&failure, "To repeat this run:");
-    let cargo = "cargo test -p glomer-tests";
+    let cargo = "cargo test -p glomer-tests --test planted-mistakes";
     assert!(printed.contains(cargo), "{name}: {printed}");
     let mut shell = Command::new("sh");
     shell.args(["-c", &printed.replace(cargo, r#""$0" --nocapture"#)]);

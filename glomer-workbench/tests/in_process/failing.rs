@@ -210,7 +210,7 @@ fn a_failure_ends_with_its_explanation_and_a_command_that_repeats_it() {
     let cargo = place.path().join("cargo");
     let program = std::env::current_exe().unwrap();
     let script = format!(
-        "#!/bin/sh\n[ \"$1 $2 $3\" = \"test -p glomer-workbench\" ] && shift 3 && exec {:?} \"$@\" --ignored\n",
+        "#!/bin/sh\n[ \"$1 $2 $3 $5\" = \"test -p glomer-workbench --\" ] && exec {:?} \"$4\" \"$6\"\n",
         program.display()
     );
     fs::write(&cargo, script).unwrap();
