@@ -286,7 +286,7 @@ fn every_new_crate_has_the_profile_that_the_manual_shows() {
 #[test]
 fn in_a_workspace_the_profile_is_printed_for_the_root() {
     let place = tempfile::tempdir().unwrap();
-    let root = "[workspace]\nresolver = \"3\"\nmembers = []\n";
+    let root = "[workspace]\nresolver = \"3\"\nmembers = []\n[profile.dev]\ndebug = 0\n";
     fs::write(place.path().join("Cargo.toml"), root).unwrap();
     let advice = stderr(&glomer(place.path(), &["new", "node"]));
     assert!(advice.contains("[profile.dev]\nopt-level"), "{advice}");

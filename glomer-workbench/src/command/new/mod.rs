@@ -164,7 +164,7 @@ pub fn run(args: &Args) -> io::Result<ExitCode> {
     let workspace = enclosing_workspace(&manifest)?;
     match &workspace {
         None => text.push_str(PROFILE),
-        Some(root) if fs::read_to_string(root)?.contains("[profile.dev") => {}
+        Some(root) if optimises_tests(&fs::read_to_string(root)?) => {}
         Some(root) => print_error(&format_args!(
             "Cargo reads profiles only from the root of a workspace. For fast tests, add this to \
              {}:\n{PROFILE}",
@@ -323,6 +323,12 @@ opt-level = 2
 debug = false
 debug-assertions = false
 "#;
+
+/// Returns whether a manifest sets a level of optimisation for tests.
+fn optimises_tests(manifest: &str) -> bool {
+    let mut profiles = manifest.split("[profile.").skip(1);
+    profiles.any(|it| (it.starts_with("dev") || it.starts_with("test")) && it.contains("opt-level"))
+}
 
 fn readme(name: &str, [test, run, serve]: &[String; 3]) -> String {
     format!(
