@@ -429,14 +429,18 @@ fn an_interrupted_search_reports_its_findings_and_all_nodes_end() {
     let lose = "if not received[1:]: held.add(-1)\n        else: ";
     let changes = Watched::changes(&place, lose);
     let node = place.node(&changes.each_ref().map(|(from, to)| (*from, to.as_str())));
-    let run = spawn(&mut place.command(
-        &node,
-        "--rate 20 --time-limit 2 --runs 60 --jobs 2 --seed 1",
-    ));
-    let pid = run.id();
+    let temporary = tempfile::tempdir().unwrap();
+    let options = "--rate 20 --time-limit 2 --runs 60 --jobs 2 --seed 1";
+    let run = spawn(
+        place
+            .command(&node, options)
+            .env("TMPDIR", temporary.path()),
+    );
+    let temporary_files = || std::fs::read_dir(temporary.path()).unwrap().count();
     // Each seed fails and runs twice. At least six of eight runs have ended, and at most two seeds
     // wait for their second run.
     nodes.connect(8 * 6);
+    assert!(temporary_files() > 0);
     let output = interrupt(run);
     assert!(nodes.have_ended());
     let printed = stderr(&output);
@@ -449,10 +453,7 @@ fn an_interrupted_search_reports_its_findings_and_all_nodes_end() {
     let table = printed.split("smallest seed").nth(1).expect("a table");
     assert!(table.contains(" is lost"), "{printed}");
     assert_eq!(stdout(&output), "The run could not be completed.\n");
-    for job in 0..2 {
-        let logs = std::env::temp_dir().join(format!("glomer-{pid}-{job}"));
-        assert!(!logs.exists(), "{}", logs.display());
-    }
+    assert_eq!(temporary_files(), 0);
 }
 
 #[test]

@@ -225,7 +225,7 @@ mod tests {
     }
 
     #[test]
-    fn a_fault_begins_at_once_and_then_ends_and_begins_virtual_processes() {
+    fn a_fault_begins_at_once_and_then_ends_and_begins_by_turns() {
         let strikes = strikes(Partition, 1, 200);
         assert_eq!(strikes[0].0, Duration::ZERO);
         for (n, (_, f, _)) in strikes.iter().enumerate() {
