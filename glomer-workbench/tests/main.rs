@@ -7,6 +7,7 @@ mod checkers_recorded;
 mod cli;
 mod cli_terminal;
 mod in_process;
+mod released_types;
 mod report;
 mod run_engine;
 mod search;

@@ -11,14 +11,14 @@ const RECONNECTED: &str = r#"{"type":"reconnected"}"#;
 impl Engine {
     /// Opens the connections that can open now.
     pub(super) fn reconnect(&mut self, now: Duration) {
-        if self.plan.links == LinkKind::Unordered {
+        if self.plan.setting.links == LinkKind::Unordered {
             return;
         }
         // A node that still starts would refuse the first messages.
         let pairs = self
             .network
             .reconnect(|node| !self.unready.contains(&node.index()));
-        if self.plan.links != LinkKind::Tcp {
+        if self.plan.setting.links != LinkKind::Tcp {
             return;
         }
         // If the loss applied to these messages, connections could break and open without end in one moment.

@@ -201,7 +201,7 @@ impl Engine {
         let seeds = Rng::seeded(plan.seed);
         let mut network = Network::new(plan.latency, seeds.fork());
         network.set_delivery(plan.delivery);
-        if plan.links != LinkKind::Unordered {
+        if plan.setting.links != LinkKind::Unordered {
             network.use_connections();
         }
         for node in &plan.setting.nodes {

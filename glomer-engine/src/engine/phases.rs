@@ -178,7 +178,7 @@ impl Engine {
                 elapsed: now - start,
                 rng: &self.final_rng,
             };
-            let step = match self.plan.requires_progress {
+            let step = match self.plan.setting.requires_progress {
                 true => progress::probe(&mut *self.workload, &self.plan, &self.history, &cx),
                 false => self.workload.final_step(cx),
             };

@@ -22,7 +22,7 @@ const PAUSE: Duration = Duration::from_secs(1);
 impl Engine {
     /// Returns whether the nodes recover on a calm network.
     pub(super) fn calms_down(&self) -> bool {
-        self.plan.calms_down || self.plan.requires_progress
+        self.plan.setting.calms_down || self.plan.setting.requires_progress
     }
 
     /// Ends the loss, the copies and the long latencies that last the whole run, if the plan asks for it.
@@ -37,7 +37,7 @@ impl Engine {
 
     /// Makes a run that calms down wait at the end of the recovery time, until the driver has looked at the nodes.
     pub(crate) fn wait_after_recovery(&mut self) {
-        self.waits_after_recovery = self.plan.calms_down;
+        self.waits_after_recovery = self.plan.setting.calms_down;
     }
 
     /// Returns whether the run waits at the end of the recovery time, and lets it continue.

@@ -15,8 +15,8 @@ impl Plan {
         let scheduled = self.schedule.iter().flat_map(|schedule| schedule.choices());
         let scheduled = scheduled.map(|(name, value)| (name.to_owned(), value.to_owned()));
         Chooser {
-            seed: (self.draws_choices && self.schedule.is_none()).then_some(self.seed),
-            values: scheduled.chain(self.choices.clone()).collect(),
+            seed: (self.setting.draws_choices && self.schedule.is_none()).then_some(self.seed),
+            values: scheduled.chain(self.setting.choices.clone()).collect(),
         }
     }
 }

@@ -13,7 +13,6 @@ mod hold;
 mod kill;
 mod late_copy;
 pub(crate) mod limits;
-mod link_kind;
 mod loss;
 mod lying_disk;
 mod message;
@@ -39,6 +38,7 @@ use std::sync::Arc;
 #[doc(inline)]
 pub use glomer_runtime::sim::{ChangedFate, MessageChange};
 
+pub use crate::workloads::link_kind::LinkKind;
 pub use aimed::Aimed;
 pub use duplicate::Duplicate;
 pub use effect::{Effect, Needs};
@@ -46,7 +46,6 @@ pub use failing_disk::FailingDisk;
 pub use hold::Hold;
 pub use kill::Kill;
 pub use late_copy::LateCopy;
-pub use link_kind::LinkKind;
 pub use loss::Loss;
 pub use lying_disk::LyingDisk;
 pub(crate) use nemesis::{Nemesis, NemesisOp};

@@ -1,7 +1,6 @@
 //! The plan of a run, and the trait of its faults.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,18 +9,18 @@ use glomer_runtime::Rng;
 use glomer_runtime::sim::{Delivery, Host, Latency};
 
 use super::effect::{Effect, Needs};
-use super::link_kind::LinkKind;
 use super::schedule::Schedule;
 use super::target::Target;
 use crate::edn::Edn;
 use crate::workloads::{AnyWorkload, Setting, Workload};
 
 /// The plan of a run: workload, nodes, network and faults.
+// Programs may name all fields, so a new setting belongs into `Setting`.
 #[derive(Clone, Debug)]
 pub struct Plan {
     /// The workload.
     pub workload: AnyWorkload,
-    /// Nodes, threads and sizes.
+    /// Nodes, their links and options, threads and sizes.
     pub setting: Setting,
     /// Random seed of the run.
     pub seed: u64,
@@ -33,8 +32,6 @@ pub struct Plan {
     pub latency: Latency,
     /// How messages wait for their latency to pass.
     pub delivery: Delivery,
-    /// What the links between nodes guarantee.
-    pub links: LinkKind,
     /// Latency of writes on the disks of nodes in this process.
     pub disk_latency: Latency,
     /// Faults to inject.
@@ -53,18 +50,8 @@ pub struct Plan {
     pub p_duplicate: Option<f64>,
     /// Time that nodes have to recover from faults before the final operations.
     pub recovery_time: Duration,
-    /// Whether the run ends all faults and lets the nodes recover on a calm network, also if the workload
-    /// has no final phase.
-    pub calms_down: bool,
-    /// Whether each node must complete the [probes](Workload::probe) of the workload after it has recovered
-    /// on a calm network.
-    pub requires_progress: bool,
     /// Operations and faults to replay instead of random ones; see [`Schedule::plan`].
     pub schedule: Option<Arc<Schedule>>,
-    /// Values of the nodes' [options](glomer_runtime::Context::choose), as `Debug` prints them.
-    pub choices: BTreeMap<String, String>,
-    /// Whether the seed draws the other options of the nodes. Otherwise they have their first values.
-    pub draws_choices: bool,
     /// Whether to log each message that is sent.
     pub log_net_send: bool,
     /// Whether to log each message that is received.
@@ -132,7 +119,6 @@ impl Plan {
             time_limit: Duration::from_secs(60),
             latency: Latency::default(),
             delivery: Delivery::InTurn,
-            links: LinkKind::Unordered,
             disk_latency: Latency::exponential(Duration::from_millis(1)),
             faults: Faults::none(),
             nemesis_interval: Duration::from_secs(10),
@@ -140,11 +126,7 @@ impl Plan {
             p_loss: None,
             p_duplicate: None,
             recovery_time: Duration::from_secs(10),
-            calms_down: false,
-            requires_progress: false,
             schedule: None,
-            choices: BTreeMap::new(),
-            draws_choices: false,
             log_net_send: false,
             log_net_recv: false,
             history_limits: HistoryLimits::default(),
@@ -158,13 +140,13 @@ impl Plan {
     /// If the workload has no probes, or a node has no client.
     pub fn check_progress(&self) -> Result<(), String> {
         let (workload, nodes) = (&self.workload, self.setting.nodes.len());
-        if self.requires_progress && !workload.has_probes(&self.setting) {
+        if self.setting.requires_progress && !workload.has_probes(&self.setting) {
             return Err(format!(
                 "{workload} cannot require progress; that needs lin-kv, transactions, or a workload with \
                  `probe` and without a final phase"
             ));
         }
-        if self.requires_progress && self.setting.concurrency < nodes {
+        if self.setting.requires_progress && self.setting.concurrency < nodes {
             return Err(format!(
                 "progress needs a client for each node; raise the concurrency to {nodes}"
             ));

@@ -105,6 +105,7 @@ mod g_set;
 mod kafka;
 pub(crate) mod known;
 mod lin_kv;
+pub(crate) mod link_kind;
 pub(crate) mod received;
 mod reply_form;
 pub(crate) mod request_error;
@@ -116,12 +117,14 @@ mod txn;
 mod unique_ids;
 mod unique_numbers;
 
+use std::collections::BTreeMap;
 use std::fmt::{self, Debug};
 use std::future::Future;
 use std::time::Duration;
 
 use glomer_runtime::{Error, Rng};
 
+use self::link_kind::LinkKind;
 use crate::checker::{Availability, ConsistencyModel, Onlooker};
 use crate::edn::Edn;
 use crate::history::typed::{Operation, TypedHistory};
@@ -308,7 +311,7 @@ pub trait Workload: Clone + Send + Sync + Sized + 'static {
     const MARKS_FINAL: bool = true;
 }
 
-/// The nodes, clients and sizes of a run, as far as a workload may depend on them.
+/// The nodes, clients and sizes of a run, and the other settings that a workload may depend on.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Setting {
@@ -328,6 +331,18 @@ pub struct Setting {
     pub max_writes_per_key: u64,
     /// Consistency models that transactions must satisfy, all of them.
     pub consistency_models: Vec<ConsistencyModel>,
+    /// What the links between nodes guarantee.
+    pub links: LinkKind,
+    /// Whether the run ends all faults and lets the nodes recover on a calm network, also if the workload
+    /// has no final phase.
+    pub calms_down: bool,
+    /// Whether each node must complete the [probes](Workload::probe) of the workload after it has recovered
+    /// on a calm network.
+    pub requires_progress: bool,
+    /// Values of the nodes' [options](glomer_runtime::Context::choose), as `Debug` prints them.
+    pub choices: BTreeMap<String, String>,
+    /// Whether the seed draws the other options of the nodes. Otherwise they have their first values.
+    pub draws_choices: bool,
 }
 
 impl Setting {
@@ -343,6 +358,11 @@ impl Setting {
             max_txn_length: 4,
             max_writes_per_key: 16,
             consistency_models: vec![ConsistencyModel::STRICT_SERIALIZABLE],
+            links: LinkKind::Unordered,
+            calms_down: false,
+            requires_progress: false,
+            choices: BTreeMap::new(),
+            draws_choices: false,
         }
     }
 }

@@ -252,7 +252,7 @@ impl CheckedRun {
         for (name, chosen) in &self.run.choices {
             if self.plan.chooser().seed.is_some()
                 && !chosen.is_first
-                && !self.plan.choices.contains_key(name)
+                && !self.plan.setting.choices.contains_key(name)
             {
                 arguments.add("--choose", format!("{name}={}", chosen.value));
             }

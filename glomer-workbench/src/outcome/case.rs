@@ -66,8 +66,8 @@ impl Case<'_> {
             };
             add("delivery", delivery.to_owned());
         }
-        if plan.links != LinkKind::Unordered {
-            add("links", plan.links.to_string());
+        if plan.setting.links != LinkKind::Unordered {
+            add("links", plan.setting.links.to_string());
         }
         if let Some(most) = self.turn_latency {
             add("clock", "virtual".to_owned());
@@ -175,8 +175,8 @@ impl Case<'_> {
                 Some("Delivery::InTurn".to_owned()),
             );
         }
-        if plan.links != LinkKind::Unordered {
-            let name = plan.links.to_string();
+        if plan.setting.links != LinkKind::Unordered {
+            let name = plan.setting.links.to_string();
             add("links", name.clone(), Some(parsed(&name)));
         }
         if let Some(most) = self.turn_latency {
@@ -206,7 +206,7 @@ impl Case<'_> {
                 Some(duration(time)),
             );
         }
-        if plan.requires_progress {
+        if plan.setting.requires_progress {
             add("require-progress", "true".to_owned(), Some(String::new()));
         }
         for (name, p, fault) in [

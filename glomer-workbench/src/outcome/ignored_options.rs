@@ -69,7 +69,7 @@ pub(crate) fn ignored_options(
     ignore(
         &["recovery-time"],
         is_other_than(&["broadcast", "g-set", "g-counter", "pn-counter", "kafka"])
-            && !(plan.calms_down || plan.requires_progress),
+            && !(plan.setting.calms_down || plan.setting.requires_progress),
         format!("on the workload {workload}"),
     );
     let Some(schedule) = schedule else {

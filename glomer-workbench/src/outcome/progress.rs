@@ -33,7 +33,7 @@ impl Tested {
 
     /// Returns the failure of the nodes whose last probes did not succeed.
     fn stuck_nodes(&self) -> Option<(FailureKind, Reason)> {
-        if !self.plan.requires_progress {
+        if !self.plan.setting.requires_progress {
             return None;
         }
         let cast = self.plan.setting.cast();

@@ -9,6 +9,7 @@ impl Test {
     /// Default: each seed draws one of the option's values.
     pub fn choose(mut self, name: &str, value: impl Debug) -> Test {
         self.plan
+            .setting
             .choices
             .insert(name.to_owned(), format!("{value:?}"));
         self

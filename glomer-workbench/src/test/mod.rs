@@ -129,12 +129,11 @@ type RunCheck = Arc<dyn Fn(&Tested) + Send + Sync>;
 impl Test {
     /// Creates a test of this workload with 100 seeds, from 0 upwards.
     pub fn new(workload: impl Workload) -> Test {
+        let mut plan = Plan::new(workload, 5);
+        plan.delivery = Delivery::OnTime;
+        plan.setting.draws_choices = true;
         Test {
-            plan: Plan {
-                draws_choices: true,
-                delivery: Delivery::OnTime,
-                ..Plan::new(workload, 5)
-            },
+            plan,
             given: Vec::new(),
             availability: None,
             turn_latency: None,

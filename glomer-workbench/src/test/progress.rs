@@ -15,7 +15,7 @@ impl Test {
     /// [probes](crate::workloads::Workload::probe) of the workload before 10 of them have failed.
     /// `lin-kv` and the workloads of transactions have probes. With other workloads, the test fails.
     pub fn require_progress(mut self) -> Test {
-        self.plan.requires_progress = true;
+        self.plan.setting.requires_progress = true;
         self
     }
 
@@ -50,7 +50,7 @@ impl Test {
         check: impl Fn(&BTreeMap<&str, &S>) + Send + Sync + 'static,
     ) -> Test {
         let check = Arc::new(check);
-        self.plan.calms_down = true;
+        self.plan.setting.calms_down = true;
         self.invariants.push(Arc::new(move || {
             let check = Arc::clone(&check);
             Invariant::eventually(move |states: &BTreeMap<&str, &S>| check(states))

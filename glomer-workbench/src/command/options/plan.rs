@@ -181,6 +181,10 @@ impl TestOptions {
         setting.max_txn_length = self.max_txn_length;
         setting.max_writes_per_key = self.max_writes_per_key;
         setting.consistency_models = self.consistency_models.clone();
+        setting.links = self.links;
+        setting.requires_progress = self.require_progress;
+        setting.choices = self.choose.iter().cloned().collect();
+        setting.draws_choices = self.is_search || self.swarm;
         setting
     }
 
@@ -261,17 +265,13 @@ impl TestOptions {
                 DeliveryOrder::InTurn => sim::Delivery::InTurn,
                 DeliveryOrder::OnTime => sim::Delivery::OnTime,
             },
-            links: self.links,
             faults: self.nemesis.iter().cloned().collect(),
             nemesis_interval: seconds(self.nemesis_interval),
             keeps_majority: self.nemesis_targets == NemesisTargets::Minority,
             p_loss: self.p_loss,
             p_duplicate: self.p_duplicate,
             recovery_time: seconds(self.recovery_time),
-            requires_progress: self.require_progress,
             schedule: None,
-            choices: self.choose.iter().cloned().collect(),
-            draws_choices: self.is_search || self.swarm,
             log_net_send: self.log_net_send,
             log_net_recv: self.log_net_recv,
             ..plan
