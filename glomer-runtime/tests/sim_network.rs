@@ -388,3 +388,16 @@ fn other_participants_and_their_messages_do_not_affect_a_link() {
 fn a_probability_above_1_is_rejected() {
     network(Latency::default(), 0).0.set_loss(30.0);
 }
+
+#[test]
+fn no_late_copy_passes_a_link_that_holds_its_message() {
+    let (mut net, nodes) = network(Latency::constant(ms(1)), 2);
+    net.set_late_copy(ms(0), 1.0);
+    net.send(ms(0), nodes[0], nodes[1], 1);
+    net.hold_link(nodes[0], nodes[1]);
+    net.send(ms(0), nodes[0], nodes[1], 2);
+    net.set_late_copy(ms(0), 0.0);
+    assert_eq!(messages(&drain(&mut net, secs(1)), Fate::Delivered), [1, 1]);
+    net.release_links(secs(1));
+    assert_eq!(messages(&drain(&mut net, secs(2)), Fate::Delivered), [2]);
+}

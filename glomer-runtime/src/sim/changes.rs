@@ -217,20 +217,33 @@ impl<T> Changes<T> {
         })
     }
 
-    /// Applies the change to an arriving message. Returns `None` if the change delays the message.
-    pub(super) fn apply(&mut self, now: Duration, mut passage: Passage<T>) -> Option<Passage<T>> {
+    /// Applies the change to an arriving message. Returns `None` if the message is delayed: by its change, or
+    /// until `earliest`.
+    pub(super) fn apply(
+        &mut self,
+        now: Duration,
+        mut passage: Passage<T>,
+        mut earliest: Option<Duration>,
+    ) -> Option<Passage<T>> {
         match self.in_flight.remove(&passage.id) {
             None => {}
             Some(ChangedFate::Drop) => passage.fate = Fate::Dropped(Dropped::Loss),
             // The receiver is down.
             Some(ChangedFate::Deliver) if passage.fate == Fate::Dropped(Dropped::Down) => {}
             Some(ChangedFate::Deliver) => passage.fate = Fate::Delivered,
-            Some(ChangedFate::Delay(by)) => {
-                self.delayed.insert((now + by, passage.id), passage);
-                return None;
-            }
+            Some(ChangedFate::Delay(by)) => earliest = earliest.max(Some(now + by)),
         }
-        Some(passage)
+        let Some(due) = earliest else {
+            return Some(passage);
+        };
+        self.delayed.insert((due, passage.id), passage);
+        None
+    }
+
+    /// Returns when the last of the selected delayed messages arrives.
+    pub(super) fn last_due(&self, selects: impl Fn(&Passage<T>) -> bool) -> Option<Duration> {
+        let last = self.delayed.iter().rfind(|(_, passage)| selects(passage));
+        last.map(|((due, _), _)| *due)
     }
 
     /// Returns the number of delayed messages.

@@ -479,11 +479,23 @@ impl<T> Network<T> {
     /// their due times, and then in the order of sending. Call this until it returns `None`.
     pub fn poll(&mut self, now: Duration) -> Option<Passage<T>> {
         while let Some(passage) = self.next_passage(now) {
-            if let Some(changed) = self.changes.apply(now, passage) {
+            let earliest = self.delay_in_front_of(&passage);
+            if let Some(changed) = self.changes.apply(now, passage, earliest) {
                 return Some(self.pass_connection(changed));
             }
         }
-        self.changes.poll(now)
+        let delayed = self.changes.poll(now)?;
+        Some(self.pass_connection(delayed))
+    }
+
+    /// Returns when the last delayed message arrives that is in front of this one on a connection.
+    fn delay_in_front_of(&self, passage: &Passage<T>) -> Option<Duration> {
+        let (connections, link) = (self.connections.as_ref()?, (passage.src, passage.dest));
+        self.changes.last_due(|delayed| {
+            (delayed.src, delayed.dest) == link
+                && self.is_between_servers(link.0, link.1)
+                && connections.carries(link.0, link.1, delayed.id)
+        })
     }
 
     /// Returns the next message that is due, without its change.
@@ -846,7 +858,9 @@ impl<T: Clone> Network<T> {
         if how == Handling::Hold && is_connected {
             self.holds.hold((src, dest));
         }
-        if !lost && !is_connected && self.gets_late_copy(src, dest) {
+        // The copy of a held message would pass the hold, and arrive before the message.
+        let is_held = how == Handling::Hold || self.holds.of_link((src, dest)).is_some();
+        if !lost && !is_connected && !is_held && self.gets_late_copy(src, dest) {
             let copy = InFlight {
                 message: flight.message.clone(),
                 ..flight

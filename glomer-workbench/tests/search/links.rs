@@ -12,7 +12,7 @@ use glomer_workbench::faults::{
 };
 use serde_json::Value;
 
-use super::echoes;
+use super::{echoes, failure};
 
 /// Sends numbered messages to its peers for five seconds.
 #[derive(Default)]
@@ -189,6 +189,30 @@ fn ordered_links_neither_reorder_nor_copy() {
     test.links(LinkKind::Ordered)
         .run::<Counting>()
         .assert_valid();
+}
+
+#[test]
+fn a_delayed_message_keeps_its_place_on_an_ordered_link() {
+    let calm = counting().seeds([0]).shrink(secs(0));
+    let schedule = Schedule {
+        workload: "echo".to_owned(),
+        nodes: ["n0", "n1", "n2"].map(str::to_owned).into(),
+        concurrency: 3,
+        time_limit: secs(5),
+        ..Schedule::default()
+    };
+    let test = calm
+        .schedule(schedule.with_message(&"delay:n0:n1:3:1.5".parse().unwrap()))
+        .eventually(|states: &BTreeMap<&str, &Counting>| {
+            assert_received(states, &[1]);
+            assert!(states["n1"].slowest > ms(1_500));
+            assert!(states["n0"].slowest < ms(100));
+            assert!(states["n1"].received["n0"].is_sorted(), "out of order");
+        });
+    let text = failure(test.clone().run::<Counting>());
+    assert!(text.contains("out of order"), "{text}");
+    let tests = test.links(LinkKind::Ordered).run::<Counting>();
+    tests.assert_valid();
 }
 
 #[test]
