@@ -87,6 +87,8 @@ fn a_passing_search_warns_of_random_numbers_of_the_system() {
         "{text}"
     );
     assert!(text.contains("`thread_rng`"), "{text}");
+    let closing = "Valid, but seed 0 may not repeat its run.";
+    assert!(text.contains(closing), "{text}");
 }
 
 #[test]

@@ -52,7 +52,7 @@ impl Context {
     /// Names a case that a search must reach at least once, and says whether this call reaches it.
     ///
     /// A `Test` and a search of `glomer test` in virtual time count the runs that reached each case.
-    /// They fail if no run reached it. Elsewhere, the call does nothing.
+    /// They fail if no run reached it. Elsewhere, also in a `Cluster`, the call does nothing.
     ///
     /// A search knows only the cases whose calls ran. If the call is in code that may never run, also
     /// call it with `false` in the `init` handler.

@@ -37,7 +37,7 @@ impl<S: fmt::Debug> fmt::Debug for Turn<'_, S> {
 
 impl<S: 'static> Turn<'_, S> {
     /// Names a case that a search must reach at least once, like
-    /// [`Context::sometimes`](crate::Context::sometimes).
+    /// [`Context::sometimes`](crate::Context::sometimes). In a `Cluster`, the call does nothing.
     pub fn sometimes(&self, case: &'static str, is_reached: bool) {
         self.host.cases.note(case, is_reached);
     }

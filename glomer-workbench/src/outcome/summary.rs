@@ -45,6 +45,8 @@ pub(crate) struct Summary {
     warnings: BTreeMap<String, Repeated>,
     /// What the valid runs would hide, by its common part.
     caveats: BTreeMap<String, Repeated>,
+    /// The smallest seed of a search that may not repeat its run.
+    unrepeatable: Option<u64>,
 }
 
 /// The runs that are inconclusive for the same reason.
@@ -119,6 +121,9 @@ impl Summary {
         let warnings = tested.results.warnings.iter().cloned().chain(errors);
         count(&mut self.warnings, seed, warnings);
         count(&mut self.caveats, seed, tested.caveats.iter().cloned());
+        if tested.rules.role == Role::Search && tested.run.timing.unrepeatable().is_some() {
+            self.unrepeatable = Some(self.unrepeatable.unwrap_or(seed).min(seed));
+        }
     }
 
     fn add_inconclusive(&mut self, tested: &Tested, why: Inconclusive) {
@@ -330,7 +335,9 @@ impl Summary {
         }
         let Some(Repeated { runs, seed, text }) = by_frequency(&self.caveats).first().copied()
         else {
-            return self.idle_faults().next().map(idle);
+            let unrepeatable = |seed| format!("seed {seed} may not repeat its run");
+            let idle = self.idle_faults().next().map(idle);
+            return idle.or(self.unrepeatable.map(unrepeatable));
         };
         // The warning has the details.
         let text = text.split("; ").next().unwrap_or_default();
