@@ -4,6 +4,7 @@
 mod frequency;
 mod race;
 pub(crate) mod replays;
+mod stretch;
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -12,8 +13,11 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use glomer_runtime::Rng;
+
 use self::frequency::Frequency;
 use self::race::Race;
+use self::stretch::{draw_stretch, without_stretch};
 use crate::faults::schedule::Schedule;
 use crate::internal::{AnyWorkload, ScheduleExt};
 
@@ -23,6 +27,12 @@ pub const TURNS: u64 = 1_000_000;
 const TIME_LIMIT: Duration = Duration::from_secs(300);
 /// Number of seeds with which a smaller schedule must pass before it counts as passing.
 const REDRAWS: usize = 8;
+/// A failure is rare unless two of this many other seeds show it with the same schedule.
+const OTHER_SEEDS: usize = 6;
+/// Number of runs without fewer operations or faults, after which the search for stretches of time ends.
+const STRETCH_RUNS: u64 = 1_000;
+/// Number of operations and faults that is too small to be worth the search for stretches of time.
+const FEW_PARTS: usize = 6;
 /// Time for which a smaller run continues after its last operation or fault.
 const REMAINING_TIME: Duration = Duration::from_millis(1);
 
@@ -87,7 +97,7 @@ pub struct Limits {
 }
 
 /// Shrinks a failing schedule. It leaves out operations, faults, clients, nodes, and the time after
-/// the last of them. The end of faults, the recovery time and the final phase stay, since correct
+/// the last of them. For a rare failure, it also leaves out stretches of time. The end of faults, the recovery time and the final phase stay, since correct
 /// nodes fail without them.
 ///
 /// `attempt` runs a schedule; its first argument is the number of the thread. `explaining` has
@@ -105,6 +115,8 @@ pub fn shrink<T: Send>(
     let mut shrinker = Shrinker {
         smallest: schedule.clone(),
         outcome: None,
+        workload,
+        keeps_seed: false,
         attempt,
         is_interrupted: || is_interrupted() || began.elapsed() >= TIME_LIMIT,
         limits,
@@ -115,39 +127,17 @@ pub fn shrink<T: Send>(
         let alone = schedule.with_operations(explaining);
         shrinker.fails(&alone);
     }
-    shrinker.end_early();
-    let without_operations =
-        |schedule: &Schedule, removed| schedule.without_operations(removed, workload);
-    // First large parts of either kind, since each run without them is faster.
-    for parts in [2, 8] {
-        shrinker.leave_out_parts(parts, |it| it.faults.len(), Schedule::without_faults);
-        shrinker.leave_out_parts(parts, |it| it.operations.len(), without_operations);
-    }
-    loop {
-        let before = shrinker.smallest.clone();
-        shrinker.leave_out(|schedule| schedule.faults.len(), Schedule::without_faults);
-        shrinker.leave_out(
-            |schedule| schedule.used_threads().len(),
-            Schedule::without_threads,
-        );
-        shrinker.leave_out(|schedule| schedule.operations.len(), without_operations);
-        shrinker.leave_out_nodes();
-        let end = shrinker.smallest.last() + REMAINING_TIME;
-        if end < shrinker.smallest.time_limit {
-            let shorter = Schedule {
-                time_limit: end,
-                ..shrinker.smallest.clone()
-            };
-            shrinker.fails(&shorter);
-        }
-        let stays = Schedule {
-            seed: before.seed,
-            ..shrinker.smallest.clone()
-        };
-        if stays == before || shrinker.is_over {
-            break;
+    if shrinker.is_rare() {
+        shrinker.shrink_rare_failure();
+    } else {
+        shrinker.end_early();
+        // First large parts of either kind, since each run without them is faster.
+        for parts in [2, 8] {
+            shrinker.leave_out_faults(parts);
+            shrinker.leave_out_operations(parts);
         }
     }
+    shrinker.leave_out_all();
     Some(Shrunk {
         schedule: shrinker.smallest,
         outcome: shrinker.outcome?,
@@ -160,10 +150,13 @@ pub fn shrink<T: Send>(
     })
 }
 
-struct Shrinker<T, A, I> {
+struct Shrinker<'a, T, A, I> {
     /// The smallest failing schedule so far, and the result of its run.
     smallest: Schedule,
     outcome: Option<T>,
+    workload: &'a AnyWorkload,
+    /// Whether a smaller schedule gets one run, instead of one for each of [`REDRAWS`] seeds.
+    keeps_seed: bool,
     attempt: A,
     is_interrupted: I,
     /// The remaining limits.
@@ -172,12 +165,87 @@ struct Shrinker<T, A, I> {
     runs: u64,
 }
 
-impl<T, A, I> Shrinker<T, A, I>
+impl<T, A, I> Shrinker<'_, T, A, I>
 where
     T: Send,
     A: Fn(usize, &Schedule) -> Tried<T> + Sync,
     I: Fn() -> bool + Sync,
 {
+    /// Returns whether the failure needs luck with the seed, such as rare latencies.
+    fn is_rare(&mut self) -> bool {
+        let whole = self.smallest.clone();
+        let other = |place| (place < OTHER_SEEDS).then(|| redrawn(whole.clone(), place + 1));
+        let Some((first, ..)) = self.race(other) else {
+            return true;
+        };
+        self.race(|place| other(first + 1 + place)).is_none()
+    }
+
+    /// Shrinks a failure that other seeds hardly show, so runs with them would use up the limit.
+    ///
+    /// With the same seed, a run stays the same up to the first removed part, and often similar after it.
+    /// When no part can be left out, a run without a stretch of time may fail, and need other parts.
+    fn shrink_rare_failure(&mut self) {
+        self.keeps_seed = true;
+        let parts = |schedule: &Schedule| schedule.operations.len() + schedule.faults.len();
+        let (mut fewest, mut last_run) = (usize::MAX, 0);
+        loop {
+            self.cut_end();
+            self.leave_out_all();
+            if parts(&self.smallest) < fewest {
+                (fewest, last_run) = (parts(&self.smallest), self.runs + STRETCH_RUNS);
+            }
+            if fewest <= FEW_PARTS || !self.leave_out_stretch(last_run) {
+                break;
+            }
+        }
+        self.keeps_seed = false;
+    }
+
+    /// Leaves out a random stretch of time. Tries until the search has had `last_run` runs.
+    fn leave_out_stretch(&mut self, last_run: u64) -> bool {
+        let (whole, workload, runs) = (self.smallest.clone(), self.workload, self.runs);
+        let found = self.first(|place| {
+            let run = Some(runs + place as u64).filter(|run| *run < last_run)?;
+            let rng = Rng::named(run, &["stretch"]);
+            let stretch = draw_stretch(whole.time_limit, &rng);
+            let shorter = without_stretch(&whole, stretch, workload);
+            // With this seed, the failure may need the start of the run, which decides who leads.
+            Some(redrawn(
+                shorter,
+                if rng.chance(0.25) { run as usize } else { 0 },
+            ))
+        });
+        found.is_some()
+    }
+
+    /// Leaves out faults, clients, operations, nodes and the time after them, until no more can be left out.
+    fn leave_out_all(&mut self) {
+        loop {
+            let before = self.smallest.clone();
+            self.leave_out_faults(usize::MAX);
+            let threads = |schedule: &Schedule| schedule.used_threads().len();
+            self.leave_out(usize::MAX, threads, Schedule::without_threads);
+            self.leave_out_operations(usize::MAX);
+            self.leave_out_nodes();
+            let end = self.smallest.last() + REMAINING_TIME;
+            if end < self.smallest.time_limit {
+                let shorter = Schedule {
+                    time_limit: end,
+                    ..self.smallest.clone()
+                };
+                self.fails(&shorter);
+            }
+            let stays = Schedule {
+                seed: before.seed,
+                ..self.smallest.clone()
+            };
+            if stays == before || self.is_over {
+                return;
+            }
+        }
+    }
+
     /// Runs a smaller schedule. If it fails, it becomes the smallest so far.
     fn fails(&mut self, candidate: &Schedule) -> bool {
         let one = |place| (place == 0).then(|| candidate.clone());
@@ -185,9 +253,22 @@ where
     }
 
     /// Runs several schedules and returns the index of the first that fails, which becomes the
-    /// smallest so far. The runs are parallel, but the result is the same as for one run after the
-    /// other.
+    /// smallest so far.
     fn first(&mut self, candidate: impl Fn(usize) -> Option<Schedule> + Sync) -> Option<usize> {
+        let seeds = if self.keeps_seed { 1 } else { REDRAWS };
+        let (place, schedule, outcome) =
+            self.race(|place| Some(redrawn(candidate(place / seeds)?, place % seeds)))?;
+        self.smallest = schedule;
+        self.outcome = Some(outcome);
+        Some(place / seeds)
+    }
+
+    /// Runs each schedule once, and returns the first that fails, with its index and its result. The runs are
+    /// parallel, but the result is the same as for one run after the other.
+    fn race(
+        &mut self,
+        candidate: impl Fn(usize) -> Option<Schedule> + Sync,
+    ) -> Option<(usize, Schedule, T)> {
         if self.is_over {
             return None;
         }
@@ -197,16 +278,14 @@ where
             loop {
                 // This line holds the lock only while it takes the next run.
                 let next = locked(&race).next();
-                let schedule = next.and_then(|place| candidate(place / REDRAWS));
-                let (Some(place), Some(mut schedule)) = (next, schedule) else {
+                let schedule = next.and_then(&candidate);
+                let (Some(place), Some(schedule)) = (next, schedule) else {
                     return;
                 };
                 if is_interrupted() {
                     locked(&race).is_interrupted = true;
                     return;
                 }
-                let redraw = (place % REDRAWS) as u64;
-                schedule.seed = schedule.seed.wrapping_add(redraw);
                 let Tried { turns, outcome } = attempt(thread, &schedule);
                 let found = outcome.map(|outcome| (place, schedule, outcome));
                 locked(&race).end(place, turns, found);
@@ -226,24 +305,22 @@ where
         self.runs += runs;
         self.limits.turns = left;
         self.is_over = left == 0 || found.is_none() && (self.is_interrupted)();
-        let (place, schedule, outcome) = found?;
-        self.smallest = schedule;
-        self.outcome = Some(outcome);
-        Some(place / REDRAWS)
+        found
     }
 
-    /// Leaves out as many parts as possible: first all, then halves, quarters and so on, down to
-    /// single parts.
+    fn leave_out_faults(&mut self, parts: usize) {
+        self.leave_out(parts, |it| it.faults.len(), Schedule::without_faults);
+    }
+
+    fn leave_out_operations(&mut self, parts: usize) {
+        let workload = self.workload;
+        let without = |it: &Schedule, removed| it.without_operations(removed, workload);
+        self.leave_out(parts, |it| it.operations.len(), without);
+    }
+
+    /// Leaves out as many parts as possible: first all, then halves, quarters and so on, down to this number
+    /// of parts.
     fn leave_out(
-        &mut self,
-        count: impl Fn(&Schedule) -> usize,
-        without: impl Fn(&Schedule, Range<usize>) -> Schedule + Sync,
-    ) {
-        self.leave_out_parts(usize::MAX, count, without);
-    }
-
-    /// Does the same with at most this number of parts.
-    fn leave_out_parts(
         &mut self,
         parts: usize,
         count: impl Fn(&Schedule) -> usize,
@@ -256,9 +333,17 @@ where
             loop {
                 let whole = self.smallest.clone();
                 let all = count(&whole);
+                // With the same seed, late parts go first, since the run before them stays the same.
+                let is_backwards = self.keeps_seed;
                 let found = self.first(|place| {
-                    let begin = from + place * size;
-                    (begin < all).then(|| without(&whole, begin..(begin + size).min(all)))
+                    let begin = Some(from + place * size).filter(|begin| *begin < all)?;
+                    let end = (begin + size).min(all);
+                    let removed = if is_backwards {
+                        all - end..all - begin
+                    } else {
+                        begin..end
+                    };
+                    Some(without(&whole, removed))
                 });
                 let Some(place) = found else { break };
                 from += place * size;
@@ -280,6 +365,15 @@ where
         });
     }
 
+    /// Leaves out the end of the run by bisection, which needs the same seed for each run.
+    fn cut_end(&mut self) {
+        let length = self.smallest.time_limit;
+        for part in [2, 4, 8, 16, 32] {
+            let end = self.smallest.time_limit - length / part;
+            self.fails(&self.smallest.until(end));
+        }
+    }
+
     /// Leaves out as many nodes as possible, starting with the last.
     fn leave_out_nodes(&mut self) {
         let mut untried = self.smallest.nodes.len();
@@ -296,6 +390,12 @@ where
             untried -= place + 1;
         }
     }
+}
+
+/// Returns a schedule with a later seed.
+fn redrawn(mut schedule: Schedule, later_by: usize) -> Schedule {
+    schedule.seed = schedule.seed.wrapping_add(later_by as u64);
+    schedule
 }
 
 fn locked<T>(race: &Mutex<Race<T>>) -> MutexGuard<'_, Race<T>> {
@@ -503,6 +603,53 @@ mod tests {
     }
 
     #[test]
+    fn a_rare_failure_shrinks_without_the_cost_of_other_seeds() {
+        let needed = [17, 120, 230, 300];
+        let limits = Limits {
+            turns: 15_000,
+            ..LIMITS
+        };
+        let shrunk = shrunk_within(limits, |schedule| {
+            schedule.seed == 1 && needed.iter().all(|value| has(schedule, *value))
+        });
+        let shrunk = shrunk.unwrap();
+        assert_eq!(shrunk.schedule.size(), "4 operations, 0 faults");
+        assert!(shrunk.is_smallest);
+    }
+
+    #[test]
+    fn a_rare_failure_moves_to_the_start_of_the_run_with_any_number_of_threads() {
+        // The operation needs one before it in each second, as if they decided the fates of its messages.
+        let fails = |schedule: &Schedule| {
+            let mut operations = schedule.operations.iter().enumerate();
+            schedule.seed == 1
+                && operations
+                    .any(|(before, op)| op.value == Edn::Int(40) && op.at <= second(before as u64))
+        };
+        let [alone, parallel] = [1, 4].map(|threads| {
+            let shrunk = shrunk_within(Limits { threads, ..LIMITS }, fails).unwrap();
+            (shrunk.schedule, shrunk.runs)
+        });
+        assert!(alone.0.operations.len() <= FEW_PARTS, "{}", alone.0.size());
+        assert_eq!(alone, parallel);
+    }
+
+    #[test]
+    fn a_stretch_takes_its_operations_and_faults_with_it_and_shortens_others() {
+        let workload = AnyWorkload::new(Broadcast::default());
+        let shorter = without_stretch(&schedule(), second(12)..second(33), &workload);
+        assert_eq!(shorter.time_limit, second(479));
+        let next = &shorter.operations[12];
+        assert_eq!((next.at, &next.value), (second(12), &Edn::Int(33)));
+        let faults = shorter.faults[..4].iter();
+        let times = faults.map(|it| (it.begin.as_secs(), it.end.unwrap().as_secs()));
+        assert_eq!(
+            Vec::from_iter(times),
+            [(0, 5), (10, 12), (12, 14), (19, 24)]
+        );
+    }
+
+    #[test]
     fn shrinking_finds_nothing_without_removable_parts_or_time() {
         let whole = schedule();
         assert!(shrunk(|schedule| *schedule == whole).is_none());
@@ -529,7 +676,7 @@ mod tests {
             found.map(|found| (found.schedule, found.runs, found.is_smallest))
         };
         let mut sizes = BTreeSet::new();
-        for turns in [2_000, 4_000, 5_000, 6_000, TURNS] {
+        for turns in [2_000, 4_000, 6_000, 7_000, TURNS] {
             let alone = within(turns, 1);
             assert_eq!(alone, within(turns, 4), "{turns} turns");
             let Some((schedule, _, is_smallest)) = alone else {
@@ -559,6 +706,8 @@ mod tests {
         assert_eq!(shrunk.unwrap().schedule.operations.len(), 1);
         let mut sizes = tried.into_inner().unwrap();
         sizes.dedup();
+        // The whole schedule shows that the failure is not rare.
+        assert_eq!(sizes.remove(0), (400, 14));
         let early: Vec<usize> = sizes[..7]
             .iter()
             .map(|(operations, _)| *operations)
