@@ -1,0 +1,172 @@
+//! The findings in omnipaxos, without Glomer.
+
+use omnipaxos::messages::Message;
+use omnipaxos::messages::sequence_paxos::{PaxosMessage, PaxosMsg};
+use omnipaxos::storage::{Entry, Snapshot};
+use omnipaxos::util::LogEntry;
+use omnipaxos::{ClusterConfig, OmniPaxos, ServerConfig};
+use omnipaxos_storage::memory_storage::MemoryStorage;
+use serde::{Deserialize, Serialize};
+
+/// An entry, or a snapshot of entries.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Text<const SNAPSHOTS: bool>(String);
+
+impl<const SNAPSHOTS: bool> Entry for Text<SNAPSHOTS> {
+    type Snapshot = Self;
+}
+
+impl<const SNAPSHOTS: bool> Snapshot<Self> for Text<SNAPSHOTS> {
+    fn create(entries: &[Self]) -> Self {
+        Text(entries.iter().map(|it| it.0.as_str()).collect())
+    }
+
+    fn merge(&mut self, delta: Self) {
+        self.0 += &delta.0;
+    }
+
+    fn use_snapshots() -> bool {
+        SNAPSHOTS
+    }
+}
+
+type Node<const SNAPSHOTS: bool> = OmniPaxos<Text<SNAPSHOTS>, MemoryStorage<Text<SNAPSHOTS>>>;
+
+/// The nodes 1, 2 and 3.
+struct Cluster<const SNAPSHOTS: bool>([Node<SNAPSHOTS>; 3]);
+
+impl<const SNAPSHOTS: bool> Cluster<SNAPSHOTS> {
+    /// Returns a cluster whose leader is node 3.
+    fn new() -> Self {
+        let mut cluster = Cluster([1, 2, 3].map(|pid| {
+            let members = ClusterConfig {
+                configuration_id: 1,
+                nodes: vec![1, 2, 3],
+                flexible_quorum: None,
+            };
+            let server = ServerConfig {
+                pid,
+                election_tick_timeout: 5,
+                ..ServerConfig::default()
+            };
+            let node = members.build_for_server(server, MemoryStorage::default());
+            node.unwrap()
+        }));
+        cluster.run(|_| true);
+        assert_eq!(cluster.node(1).get_current_leader(), Some((3, true)));
+        cluster
+    }
+
+    fn node(&mut self, pid: u64) -> &mut Node<SNAPSHOTS> {
+        &mut self.0[pid as usize - 1]
+    }
+
+    fn append(&mut self, pid: u64, text: &str) {
+        self.node(pid).append(Text(text.to_owned())).unwrap();
+    }
+
+    /// Delivers in order the messages that pass, until none is left. Returns the others.
+    fn deliver(
+        &mut self,
+        passes: impl Fn(&Message<Text<SNAPSHOTS>>) -> bool,
+    ) -> Vec<Message<Text<SNAPSHOTS>>> {
+        let mut others = Vec::new();
+        loop {
+            let mut messages = Vec::new();
+            for node in &mut self.0 {
+                node.take_outgoing_messages(&mut messages);
+            }
+            if messages.is_empty() {
+                return others;
+            }
+            for message in messages {
+                match passes(&message) {
+                    true => self.node(message.get_receiver()).handle_incoming(message),
+                    false => others.push(message),
+                }
+            }
+        }
+    }
+
+    /// Lets ten election timeouts pass, and drops the messages that do not pass.
+    fn run(&mut self, passes: impl Fn(&Message<Text<SNAPSHOTS>>) -> bool) {
+        for _ in 0..50 {
+            self.0.iter_mut().for_each(Node::tick);
+            self.deliver(&passes);
+        }
+    }
+
+    /// Returns the decided entries of a node, joined.
+    fn decided(&mut self, pid: u64) -> String {
+        let entries = self.node(pid).read_decided_suffix(0).unwrap_or_default();
+        let texts = entries.into_iter().map(|entry| match entry {
+            LogEntry::Decided(text) => text.0,
+            LogEntry::Snapshotted(entry) => entry.snapshot.0,
+            other => panic!("not decided: {other:?}"),
+        });
+        texts.collect()
+    }
+}
+
+fn avoids<T: Entry>(pid: u64, message: &Message<T>) -> bool {
+    message.get_sender() != pid && message.get_receiver() != pid
+}
+
+fn paxos<T: Entry>(message: &Message<T>) -> Option<&PaxosMsg<T>> {
+    match message {
+        Message::SequencePaxos(PaxosMessage { msg, .. }) => Some(msg),
+        Message::BLE(_) => None,
+    }
+}
+
+/// Cuts node 1 off for one of three entries. Returns the decided entries of the nodes 1 and 3.
+fn catch_up<const SNAPSHOTS: bool>() -> [String; 2] {
+    let mut cluster = Cluster::<SNAPSHOTS>::new();
+    cluster.append(3, "a");
+    cluster.deliver(|_| true);
+    cluster.append(3, "b");
+    cluster.deliver(|message| avoids(1, message));
+    cluster.append(3, "c");
+    cluster.run(|_| true);
+    assert_eq!(cluster.node(1).get_decided_idx(), 3);
+    [1, 3].map(|pid| cluster.decided(pid))
+}
+
+#[test]
+fn lost_entries() {
+    assert_eq!(catch_up::<true>(), ["bc", "abc"]);
+    assert_eq!(catch_up::<false>(), ["abc", "abc"]);
+}
+
+/// Node 1 reconnects to its leader three times. The first `AcceptSync` arrives during the third time, or
+/// never. Returns the decided entries of the nodes 1 and 3.
+fn reconnect(arrives_late: bool) -> [String; 2] {
+    let mut cluster = Cluster::<false>::new();
+    let is_sync = |it: &Message<_>| matches!(paxos(it), Some(PaxosMsg::AcceptSync(_)));
+    cluster.node(1).reconnected(3);
+    let late = cluster.deliver(|it| !is_sync(it)).remove(0);
+    cluster.node(1).reconnected(3);
+    cluster.deliver(|_| true);
+
+    // Node 3 decides "a" with the vote of node 1, which does not learn of the decision.
+    cluster.append(3, "a");
+    cluster.deliver(|it| avoids(2, it) && !matches!(paxos(it), Some(PaxosMsg::Decide(_))));
+
+    cluster.node(1).reconnected(3);
+    cluster.deliver(|it| !is_sync(it));
+    if arrives_late {
+        cluster.node(1).handle_incoming(late);
+    }
+
+    // The nodes 1 and 2 go on without node 3.
+    cluster.run(|it| avoids(3, it));
+    cluster.append(1, "b");
+    cluster.run(|it| avoids(3, it));
+    [1, 3].map(|pid| cluster.decided(pid))
+}
+
+#[test]
+fn two_values() {
+    assert_eq!(reconnect(true), ["b", "a"]);
+    assert_eq!(reconnect(false), ["ab", "a"]);
+}

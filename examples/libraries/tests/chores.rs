@@ -1,0 +1,43 @@
+//! Operations beside those of `lin-kv`.
+
+use glomer_workbench::prelude::*;
+use glomer_workbench::workloads::{Extended, LinKv};
+use libraries::front::{Compact, Lead};
+
+/// Returns `lin-kv` in which one operation in twenty is a chore.
+pub(crate) fn lin_kv_with_chores() -> impl Workload {
+    Extended::new(LinKv::default(), Chores, 0.05)
+}
+
+#[derive(Clone)]
+struct Chores;
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+enum Chore {
+    Compact,
+    Lead,
+}
+
+impl Workload for Chores {
+    const NAME: &'static str = "lin-kv-with-chores";
+    const ABOUT: &'static str = "Registers whose nodes compact their logs and take the lead";
+    type Op = Chore;
+    type Output = ();
+    type Session = ();
+
+    fn next(&mut self, cx: &mut OpContext<'_, Self>) -> Option<Chore> {
+        cx.rng.choose(&[Chore::Compact, Chore::Lead]).cloned()
+    }
+
+    async fn perform(_: &mut (), client: &Client, chore: &Chore) -> Result<(), Error> {
+        match chore {
+            Chore::Compact => client.call(Compact {}).await,
+            Chore::Lead => client.call(Lead {}).await,
+        }
+    }
+
+    /// Chores promise nothing. They must not disturb the registers.
+    fn check(&self, _: &TypedHistory<Chore, ()>) -> Verdict {
+        Verdict::new(true)
+    }
+}
