@@ -65,7 +65,7 @@ fn a_stored_schedule_keeps_its_option() {
 #[test]
 fn the_command_requires_progress_and_explains_its_lack_again() {
     let place = Place::new();
-    let (code, text) = test(&place, "-w lin-kv --rate 0 --seed 0 --require-progress");
+    let (code, text) = test(&place, "-w lin-kv --require-progress --rate 0 --seed 0");
     let expected = "Why: n0 and n1 made no progress after the faults ended";
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains(expected), "{text}");

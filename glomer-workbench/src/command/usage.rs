@@ -53,10 +53,15 @@ pub(super) fn move_node_arguments(
     else {
         return Vec::new();
     };
-    let needs_value = |word: &str| {
+    let needs_value = |word: &str, next: Option<String>| {
+        // An option such as `--traced` may lack its value.
+        let is_before_option = next.is_some_and(|next| next.starts_with('-'));
+        let is_optional =
+            |arg: &clap::Arg| arg.get_num_args().is_some_and(|it| it.min_values() == 0);
         let mut options = test
             .get_arguments()
-            .filter(|arg| arg.get_action().takes_values());
+            .filter(|arg| arg.get_action().takes_values())
+            .filter(|arg| !(is_before_option && is_optional(arg)));
         options.any(|arg| match word.strip_prefix("--") {
             Some(long) => {
                 arg.get_long() == Some(long)
@@ -71,7 +76,7 @@ pub(super) fn move_node_arguments(
     let (mut place, mut bare) = (2, Vec::new());
     while let Some(word) = words.get(place).map(text).filter(|word| word != "--") {
         match word.starts_with('-') {
-            true => place += 1 + usize::from(needs_value(&word)),
+            true => place += 1 + usize::from(needs_value(&word, words.get(place + 1).map(text))),
             false => bare.push(words.remove(place)),
         }
     }
