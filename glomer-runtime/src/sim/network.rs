@@ -846,7 +846,9 @@ impl<T: Clone> Network<T> {
         if how == Handling::Hold && is_connected {
             self.holds.hold((src, dest));
         }
-        if !lost && !is_connected && self.gets_late_copy(src, dest) {
+        // The copy of a held message would pass the hold, and arrive before the message.
+        let is_held = how == Handling::Hold || self.holds.of_link((src, dest)).is_some();
+        if !lost && !is_connected && !is_held && self.gets_late_copy(src, dest) {
             let copy = InFlight {
                 message: flight.message.clone(),
                 ..flight
