@@ -7,7 +7,8 @@ use glomer_runtime::sim::Host;
 
 use super::grudge::Grudge;
 use super::plan::Plan;
-use super::{Effect, Fault, Kill, Needs, Partition, Pause, Strike};
+use super::schedule::HOLD_ONE;
+use super::{Effect, Fault, Hold, Kill, Needs, Partition, Pause, Strike};
 use crate::edn::Edn;
 
 /// A fault that strikes a node because of its state, such as the leader. It needs a `Test`.
@@ -40,6 +41,7 @@ enum Harm {
     Kill,
     Pause,
     Isolate,
+    Hold,
 }
 
 impl Aimed {
@@ -65,6 +67,15 @@ impl Aimed {
         has_role: impl Fn(&S) -> bool + Send + Sync + 'static,
     ) -> Aimed {
         Aimed::new(format!("isolate-{role}"), Harm::Isolate, has_role)
+    }
+
+    /// Returns the fault `hold-ROLE`, which holds all messages from and to a node that has the role, and
+    /// delivers them when the fault ends.
+    pub fn hold<S: 'static>(
+        role: &str,
+        has_role: impl Fn(&S) -> bool + Send + Sync + 'static,
+    ) -> Aimed {
+        Aimed::new(format!("hold-{role}"), Harm::Hold, has_role)
     }
 
     fn new<S: 'static>(
@@ -113,6 +124,7 @@ impl Fault for Aimed {
             Harm::Kill => Kill.end(plan),
             Harm::Pause => Pause.end(plan),
             Harm::Isolate => Partition.end(plan),
+            Harm::Hold => Hold.end(plan),
         }
     }
 
@@ -129,9 +141,14 @@ impl Fault for Aimed {
             Harm::Kill => Effect::Kill(node),
             Harm::Pause => Effect::Pause(node),
             Harm::Isolate => Effect::Partition(isolation(node, plan.setting.nodes.len())),
+            Harm::Hold => Effect::Hold(isolation(node, plan.setting.nodes.len())),
+        };
+        let target = match self.harm {
+            Harm::Hold => HOLD_ONE,
+            _ => "one",
         };
         Strike {
-            value: Edn::kw("one"),
+            value: Edn::kw(target),
             effects: vec![effect],
             done: None,
         }

@@ -73,6 +73,8 @@ pub(super) const MESSAGE: &str = "message";
 
 /// The faults whose effects keep messages until the fault ends.
 pub(super) const HOLD: &str = "hold";
+/// The target of an aimed fault whose links hold their messages. The user chooses the name of that fault.
+pub(super) const HOLD_ONE: &str = "hold-one";
 pub(super) const LATE_COPY: &str = "late-copy";
 
 /// The indices of nodes by their names.
@@ -440,6 +442,11 @@ fn write_lines(items: &[impl Serialize], output: &mut impl Write) -> io::Result<
 }
 
 impl PlannedFault {
+    /// Returns whether the links of this fault's partition hold their messages.
+    fn holds(&self) -> bool {
+        self.fault == HOLD || self.value == Edn::kw(HOLD_ONE)
+    }
+
     /// Returns the effects with the numbers of nodes.
     ///
     /// # Errors
@@ -447,7 +454,7 @@ impl PlannedFault {
     pub(super) fn effects(&self, nodes: &NodeIndices<'_>) -> Result<Vec<Effect>, String> {
         let effects = self.effects.iter().map(|effect| {
             Ok(match (self.fault.as_str(), effect.effect(nodes)?) {
-                (HOLD, Effect::Partition(grudge)) => Effect::Hold(grudge),
+                (_, Effect::Partition(grudge)) if self.holds() => Effect::Hold(grudge),
                 (LATE_COPY, Effect::Duplicate(p)) => Effect::LateCopy(p),
                 (_, effect) => effect,
             })

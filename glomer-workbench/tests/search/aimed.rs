@@ -49,6 +49,7 @@ fn an_aimed_fault_strikes_the_node_that_has_the_role_at_that_time() {
         Aimed::kill("leader", leads),
         Aimed::pause("leader", leads),
         Aimed::isolate("leader", leads),
+        Aimed::hold("leader", leads),
     ] {
         let test = echoes().seeds(0..2).time_limit(secs(4));
         let tests = (test.nemesis(fault).nemesis_interval(ms(200)))

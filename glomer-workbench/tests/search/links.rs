@@ -8,7 +8,7 @@ use glomer_runtime::sim::{Latency, Turn, ms, secs};
 use glomer_workbench::Test;
 use glomer_workbench::faults::schedule::Schedule;
 use glomer_workbench::faults::{
-    Duplicate, Hold, Kill, LateCopy, LinkKind, Loss, OneMessage, OneWayPartition, Partition,
+    Aimed, Duplicate, Hold, Kill, LateCopy, LinkKind, Loss, OneMessage, OneWayPartition, Partition,
 };
 use serde_json::Value;
 
@@ -122,13 +122,16 @@ fn a_schedule_replays_holds_and_late_copies() {
     for test in [
         prompt.clone().nemesis(Hold),
         prompt.clone().nemesis(LateCopy),
+        prompt
+            .clone()
+            .nemesis(Aimed::hold("node", |_: &Counting| true)),
     ] {
-        let tests = test.run::<Counting>();
+        let tests = test.clone().run::<Counting>();
         let json = tests.smallest().unwrap().schedule.to_json().unwrap();
         assert!(json.contains(r#""version": 3"#), "{json}");
         let smallest = Schedule::from_json(&json).unwrap();
         assert_eq!(smallest.size(), "0 operations, 1 fault");
-        let replay = prompt.clone().seeds([smallest.seed]).schedule(smallest);
+        let replay = test.seeds([smallest.seed]).schedule(smallest);
         assert!(
             replay
                 .shrink(secs(0))

@@ -191,7 +191,8 @@ impl ScheduleExt for Schedule {
         // Older versions of Glomer can read the lower versions.
         let versions = self.faults.iter().map(|fault| match &*fault.fault {
             CHOICE => 3,
-            HOLD | LATE_COPY => 3,
+            LATE_COPY => 3,
+            _ if fault.holds() => 3,
             MESSAGE => 2,
             _ => 1,
         });

@@ -467,7 +467,10 @@ impl<'a> Messages<'a> {
                 .find(|(_, fault)| fault.covers(when) && of(fault))
         };
         // A hold names links, too, but drops nothing.
-        let is_cut = |fault: &FaultPeriod<'_>| fault.kind != "hold" && fault.cuts(src, node);
+        let is_cut = |fault: &FaultPeriod<'_>| {
+            let how = fault.detail.and_then(|it| it.as_seq()?.first()?.name());
+            how != Some("held") && fault.cuts(src, node)
+        };
         match why {
             Dropped::Partition => match active_fault(&is_cut, *time) {
                 Some((place, fault)) => (place, format!("{} dropped {{}}", fault.words())),
