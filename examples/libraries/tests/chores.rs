@@ -4,9 +4,9 @@ use glomer_workbench::prelude::*;
 use glomer_workbench::workloads::{Extended, LinKv};
 use libraries::front::{Compact, Lead};
 
-/// Returns `lin-kv` in which one operation in twenty is a chore.
+/// Returns `lin-kv` in which one operation in 25 is a chore.
 pub(crate) fn lin_kv_with_chores() -> impl Workload {
-    Extended::new(LinKv::default(), Chores, 0.05)
+    Extended::new(LinKv::default(), Chores, 0.04)
 }
 
 #[derive(Clone)]
@@ -26,7 +26,11 @@ impl Workload for Chores {
     type Session = ();
 
     fn next(&mut self, cx: &mut OpContext<'_, Self>) -> Option<Chore> {
-        cx.rng.choose(&[Chore::Compact, Chore::Lead]).cloned()
+        Some(if cx.rng.chance(0.75) {
+            Chore::Compact
+        } else {
+            Chore::Lead
+        })
     }
 
     async fn perform(_: &mut (), client: &Client, chore: &Chore) -> Result<(), Error> {

@@ -1,27 +1,175 @@
-//! Each finding with its search and its control.
+//! The findings in omnipaxos and raft. Each has a search that must find it, and a control that must pass.
 
+use std::ops::Range;
+use std::time::Duration;
+
+use glomer_runtime::sim::{ms, secs};
 use glomer_workbench::faults::LinkKind;
+use glomer_workbench::{Test, Tests};
 use libraries::{on_omnipaxos, on_raft};
 
 use crate::searches;
 
+/// Maximum number of runs of a search.
+pub(crate) const MOST_RUNS: u64 = 1_000;
+
+/// Minimum number of runs of a control.
+pub(crate) const CONTROL_RUNS: u64 = 20;
+
+pub(crate) struct Finding {
+    search: Test,
+    run: fn(Test) -> Tests,
+    /// Words of the explanation that tell this failure from all others.
+    symptom: &'static str,
+    /// The one change with which the search passes.
+    control: fn(Test) -> Test,
+}
+
+impl Finding {
+    pub(crate) fn lost_entries() -> Finding {
+        Finding {
+            search: searches::omnipaxos_with_partitions(),
+            run: Test::run::<on_omnipaxos::Node>,
+            symptom: "decided entries",
+            control: |search| search.choose("snapshots", false),
+        }
+    }
+
+    pub(crate) fn two_values() -> Finding {
+        Finding {
+            // With snapshots, the search would end at the lost entries.
+            search: searches::omnipaxos_with_old_messages().choose("snapshots", false),
+            run: Test::run::<on_omnipaxos::Node>,
+            symptom: "two commands are decided at index",
+            control: |search| search.links(LinkKind::Tcp),
+        }
+    }
+
+    pub(crate) fn stuck_node() -> Finding {
+        let search = searches::omnipaxos_with_restarts().choose("snapshots", false);
+        Finding {
+            // The next election frees the node, so only the last faults of a run count.
+            search: search.time_limit(secs(5)).nemesis_interval(ms(500)),
+            run: Test::run::<on_omnipaxos::Node>,
+            symptom: "is alone with the highest ballot",
+            control: |search| search.choose("campaigns_after_restart", true),
+        }
+    }
+
+    pub(crate) fn pre_vote_panic() -> Finding {
+        Finding {
+            search: searches::raft_with_restarts().links(LinkKind::Ordered),
+            run: Test::run::<on_raft::Node>,
+            symptom: "term should be set when sending MsgRequestPreVoteResponse",
+            control: |search| search.choose("priorities", false),
+        }
+    }
+
+    pub(crate) fn stale_read() -> Finding {
+        Finding {
+            // With priorities, the search would end at the panic.
+            search: searches::raft_with_old_messages().choose("priorities", false),
+            run: Test::run::<on_raft::Node>,
+            symptom: "no order of operations explains read",
+            control: |search| search.links(LinkKind::Ordered),
+        }
+    }
+
+    /// Sets an option that the seeds would draw.
+    fn choose(self, option: &str, value: bool) -> Finding {
+        let search = self.search.choose(option, value);
+        Finding { search, ..self }
+    }
+
+    /// Returns the first seed that fails, and panics if its failure is another one.
+    pub(crate) fn first_seed(&self, seeds: Range<u64>) -> Option<u64> {
+        let tests = (self.run)(self.search.clone().seeds(seeds).shrink(Duration::ZERO));
+        let failed = tests.refused()?;
+        let reason = failed.reasons().next().map(ToString::to_string);
+        assert!(
+            reason.is_some_and(|it| it.contains(self.symptom)),
+            "seed {} has another failure: {failed}",
+            failed.seed
+        );
+        Some(failed.seed)
+    }
+
+    /// Checks that the search finds the failure, and that the control passes with the same seeds.
+    fn confirm(self) {
+        let seed = self.first_seed(0..MOST_RUNS).expect("no run failed");
+        println!("seed {seed} fails");
+        let control = (self.control)(self.search).seeds(0..CONTROL_RUNS.max(seed + 1));
+        (self.run)(control).assert_valid();
+    }
+
+    /// Fails as the test of a user would, with the smallest run.
+    fn fail(self) {
+        (self.run)(self.search.seeds(0..MOST_RUNS)).assert_valid();
+    }
+}
+
+/// These two options save three quarters of the runs.
+fn likely_stale_read() -> Finding {
+    let finding = Finding::stale_read().choose("read_index", true);
+    finding.choose("check_quorum", false)
+}
+
 #[test]
-#[should_panic(expected = "entries are decided, but the node has")]
 fn lost_entries() {
-    let search = searches::omnipaxos();
-    search.run::<on_omnipaxos::Node>().assert_valid();
+    Finding::lost_entries().confirm();
 }
 
 #[test]
-#[should_panic(expected = "two commands are decided at index")]
 fn two_values() {
-    let search = searches::omnipaxos().choose("snapshots", false);
-    let search = search.links(LinkKind::Unordered).seeds(0..1_000);
-    search.run::<on_omnipaxos::Node>().assert_valid();
+    Finding::two_values().confirm();
 }
 
 #[test]
-#[should_panic(expected = "term should be set when sending")]
+fn stuck_node() {
+    Finding::stuck_node().confirm();
+}
+
+#[test]
 fn pre_vote_panic() {
-    searches::raft().run::<on_raft::Node>().assert_valid();
+    Finding::pre_vote_panic().confirm();
+}
+
+#[test]
+fn stale_read() {
+    likely_stale_read().confirm();
+}
+
+/// These tests fail on purpose.
+mod smallest {
+    use super::{Finding, likely_stale_read};
+
+    #[test]
+    #[ignore = "fails with the smallest run"]
+    fn lost_entries() {
+        Finding::lost_entries().fail();
+    }
+
+    #[test]
+    #[ignore = "fails with the smallest run"]
+    fn two_values() {
+        Finding::two_values().fail();
+    }
+
+    #[test]
+    #[ignore = "fails with the smallest run"]
+    fn stuck_node() {
+        Finding::stuck_node().fail();
+    }
+
+    #[test]
+    #[ignore = "fails with the smallest run"]
+    fn pre_vote_panic() {
+        Finding::pre_vote_panic().fail();
+    }
+
+    #[test]
+    #[ignore = "fails with the smallest run"]
+    fn stale_read() {
+        likely_stale_read().fail();
+    }
 }

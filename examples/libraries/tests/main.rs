@@ -1,6 +1,9 @@
-//! Searches for the findings of `docs/findings.md`, their controls, and reproductions without Glomer.
+//! The findings of `docs/findings.md`: their searches and controls, and reproductions without Glomer.
 
 mod alone;
 mod chores;
+mod figures;
 mod findings;
+mod invariants;
+mod openraft;
 mod searches;

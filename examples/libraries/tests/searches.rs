@@ -1,65 +1,59 @@
-//! One search for each library in this process, with its faults and invariants.
+//! The searches of the two libraries that run in this process.
 
-use std::collections::BTreeMap;
-
-use glomer_runtime::sim::{Turn, secs};
+use glomer_runtime::sim::{Latency, Turn, ms, secs};
 use glomer_workbench::Test;
-use glomer_workbench::faults::*;
-use libraries::front::Front;
+use glomer_workbench::faults::{Aimed, LateCopy, LinkKind, Partition};
 use libraries::{on_omnipaxos, on_raft};
 
 use crate::chores::lin_kv_with_chores;
+use crate::invariants::{no_lost_entries, one_leader, one_log, shared_ballot};
 
+/// Latency and faults leave time for an election and some writes. With those that seeds draw, up to a third
+/// of the runs show nothing.
 fn three_nodes() -> Test {
     Test::new(lin_kv_with_chores())
         .nodes(3)
         .time_limit(secs(20))
+        .latency(Latency::exponential(ms(40)))
+        .nemesis_interval(secs(3))
 }
 
-pub(crate) fn omnipaxos() -> Test {
-    let leader = Aimed::isolate("leader", on_omnipaxos::Node::leads);
+fn omnipaxos() -> Test {
     three_nodes()
-        .nemesis((Partition, Kill, Hold, LateCopy, leader))
         .always(no_lost_entries)
         .always(|log, turn: &Turn<'_, on_omnipaxos::Node>| one_log(log, &turn.state.front))
 }
 
-pub(crate) fn raft() -> Test {
-    let leader = Aimed::isolate("leader", |it: &on_raft::Node| it.leading_term().is_some());
+fn raft() -> Test {
     three_nodes()
-        .nemesis((Partition, Kill, Hold, LateCopy, leader))
         .always(one_leader)
         .always(|log, turn: &Turn<'_, on_raft::Node>| one_log(log, &turn.state.front))
 }
 
-/// A node has each entry that it calls decided.
-fn no_lost_entries(_: &mut (), turn: &Turn<'_, on_omnipaxos::Node>) {
-    let (decided, kept) = (turn.state.decided(), turn.state.front.log().len());
-    assert!(
-        kept == decided,
-        "{decided} entries are decided, but the node has {kept}"
-    );
+fn raft_leads(node: &on_raft::Node) -> bool {
+    node.leading_term().is_some()
 }
 
-/// All nodes apply the same commands in the same order, also after restarts.
-fn one_log(longest: &mut Vec<u64>, front: &Front) {
-    let ids = front.ids();
-    if let Some(new) = ids.strip_prefix(longest.as_slice()) {
-        longest.extend(new);
-    } else if !longest.starts_with(ids) {
-        let common = ids.iter().zip(longest).take_while(|(a, b)| a == b);
-        panic!("two commands are decided at index {}", common.count());
-    }
+pub(crate) fn omnipaxos_with_partitions() -> Test {
+    omnipaxos().links(LinkKind::Tcp).nemesis(Partition)
 }
 
-/// No term has two leaders.
-fn one_leader(leaders: &mut BTreeMap<u64, String>, turn: &Turn<'_, on_raft::Node>) {
-    if let Some(term) = turn.state.leading_term() {
-        turn.sometimes(
-            "the leader changed",
-            !leaders.is_empty() && !leaders.contains_key(&term),
-        );
-        let first = leaders.entry(term).or_insert_with(|| turn.node.to_owned());
-        assert_eq!(first, turn.node, "two leaders in term {term}");
-    }
+pub(crate) fn omnipaxos_with_old_messages() -> Test {
+    omnipaxos().nemesis((Partition, LateCopy))
+}
+
+pub(crate) fn omnipaxos_with_restarts() -> Test {
+    omnipaxos()
+        .links(LinkKind::Tcp)
+        .nemesis((Partition, Aimed::kill("leader", on_omnipaxos::Node::leads)))
+        .eventually(shared_ballot)
+        .require_progress()
+}
+
+pub(crate) fn raft_with_restarts() -> Test {
+    raft().nemesis((Partition, LateCopy, Aimed::kill("leader", raft_leads)))
+}
+
+pub(crate) fn raft_with_old_messages() -> Test {
+    raft().nemesis((Aimed::hold("leader", raft_leads), LateCopy))
 }

@@ -8,6 +8,7 @@ use std::fmt;
 
 use glomer_runtime::Foreign;
 use glomer_runtime::prelude::*;
+use omnipaxos::ballot_leader_election::Ballot;
 use omnipaxos::messages::Message as Wire;
 use omnipaxos::storage::{Entry, Snapshot};
 use omnipaxos::util::LogEntry;
@@ -65,10 +66,15 @@ impl Node {
         self.applied
     }
 
-    /// Returns whether the node regards itself as the leader.
+    /// Returns whether the node has promised a ballot of its own.
     pub fn leads(&self) -> bool {
         let leads = |paxos: &OmniPaxos<_, _>| paxos.get_promise().pid == paxos.get_pid();
         self.paxos.as_ref().is_some_and(leads)
+    }
+
+    /// Returns the highest ballot that the node has promised.
+    pub fn promise(&self) -> Option<Ballot> {
+        self.paxos.as_ref().map(OmniPaxos::get_promise)
     }
 
     fn paxos(&mut self) -> &mut OmniPaxos<Command, DiskStorage> {
@@ -79,7 +85,7 @@ impl Node {
 impl fmt::Debug for Node {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Node")
-            .field("leads", &self.leads())
+            .field("promise", &self.promise().map(|it| (it.n, it.pid)))
             .field("decided", &self.applied)
             .field("last", &self.front.log().last().map(|it| it.op))
             .finish()
@@ -106,6 +112,10 @@ fn init(node: &mut Node, cx: &Context) {
     };
     let paxos = cluster.build_for_server(server, DiskStorage(cx.clone()));
     node.paxos = Some(paxos.expect("the configuration is valid"));
+    // Works around the finding "stuck node": the others may never have seen the ballot of this node.
+    if cx.choose("campaigns_after_restart", [false, true]) && node.leads() {
+        node.paxos().try_become_leader();
+    }
 }
 
 #[handler("paxos", from = nodes)]

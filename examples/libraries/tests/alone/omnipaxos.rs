@@ -2,7 +2,7 @@
 
 use omnipaxos::messages::Message;
 use omnipaxos::messages::sequence_paxos::{PaxosMessage, PaxosMsg};
-use omnipaxos::storage::{Entry, Snapshot};
+use omnipaxos::storage::{Entry, Snapshot, Storage};
 use omnipaxos::util::LogEntry;
 use omnipaxos::{ClusterConfig, OmniPaxos, ServerConfig};
 use omnipaxos_storage::memory_storage::MemoryStorage;
@@ -32,26 +32,28 @@ impl<const SNAPSHOTS: bool> Snapshot<Self> for Text<SNAPSHOTS> {
 
 type Node<const SNAPSHOTS: bool> = OmniPaxos<Text<SNAPSHOTS>, MemoryStorage<Text<SNAPSHOTS>>>;
 
+fn start<T: Entry>(pid: u64, storage: MemoryStorage<T>) -> OmniPaxos<T, MemoryStorage<T>> {
+    let members = ClusterConfig {
+        configuration_id: 1,
+        nodes: vec![1, 2, 3],
+        flexible_quorum: None,
+    };
+    let server = ServerConfig {
+        pid,
+        election_tick_timeout: 5,
+        resend_message_tick_timeout: 10,
+        ..ServerConfig::default()
+    };
+    members.build_for_server(server, storage).unwrap()
+}
+
 /// The nodes 1, 2 and 3.
 struct Cluster<const SNAPSHOTS: bool>([Node<SNAPSHOTS>; 3]);
 
 impl<const SNAPSHOTS: bool> Cluster<SNAPSHOTS> {
     /// Returns a cluster whose leader is node 3.
     fn new() -> Self {
-        let mut cluster = Cluster([1, 2, 3].map(|pid| {
-            let members = ClusterConfig {
-                configuration_id: 1,
-                nodes: vec![1, 2, 3],
-                flexible_quorum: None,
-            };
-            let server = ServerConfig {
-                pid,
-                election_tick_timeout: 5,
-                ..ServerConfig::default()
-            };
-            let node = members.build_for_server(server, MemoryStorage::default());
-            node.unwrap()
-        }));
+        let mut cluster = Cluster([1, 2, 3].map(|pid| start(pid, MemoryStorage::default())));
         cluster.run(|_| true);
         assert_eq!(cluster.node(1).get_current_leader(), Some((3, true)));
         cluster
@@ -169,4 +171,42 @@ fn reconnect(arrives_late: bool) -> [String; 2] {
 fn two_values() {
     assert_eq!(reconnect(true), ["b", "a"]);
     assert_eq!(reconnect(false), ["ab", "a"]);
+}
+
+/// Node 1 takes over from an unreachable leader, and restarts before its `Prepare` leaves. Then all links work
+/// for 1,000 election timeouts. Returns the decided entries of the nodes 1 and 3.
+fn restart_after_takeover(campaigns: bool) -> [String; 2] {
+    let mut cluster = Cluster::<false>::new();
+    let accepted = cluster.node(1).get_promise();
+    // Node 2 notices first that the leader is gone.
+    for _ in 0..10 {
+        cluster.node(2).tick();
+        cluster.deliver(|it| avoids(3, it));
+    }
+    while cluster.node(1).get_promise().pid != 1 {
+        cluster.deliver(|it| avoids(3, it));
+        cluster.node(1).tick();
+    }
+
+    // The log is empty, so the storage has only these two ballots.
+    let mut storage = MemoryStorage::default();
+    storage.set_accepted_round(accepted).unwrap();
+    storage.set_promise(cluster.node(1).get_promise()).unwrap();
+    *cluster.node(1) = start(1, storage);
+    if campaigns {
+        cluster.node(1).try_become_leader();
+    }
+
+    cluster.run(|_| true);
+    cluster.append(3, "a");
+    for _ in 0..100 {
+        cluster.run(|_| true);
+    }
+    [1, 3].map(|pid| cluster.decided(pid))
+}
+
+#[test]
+fn stuck_node() {
+    assert_eq!(restart_after_takeover(false), ["", "a"]);
+    assert_eq!(restart_after_takeover(true), ["a", "a"]);
 }

@@ -1,0 +1,96 @@
+//! The tables of `docs/findings.md`.
+
+use std::ops::Range;
+
+use glomer_workbench::faults::LinkKind;
+use glomer_workbench::verdict::Validity;
+use glomer_workbench::{Test, Tests};
+use libraries::{on_omnipaxos, on_raft};
+
+use crate::findings::{Finding, MOST_RUNS};
+use crate::{openraft, searches};
+
+/// Number of searches for each finding. No two of them share a seed.
+const SEARCHES: u64 = 15;
+
+const CORRECT_SEEDS: Range<u64> = 0..1_000;
+
+#[test]
+#[ignore = "takes minutes"]
+fn runs_until_each_finding() {
+    println!("| finding | median | fewest | most |\n| --- | --- | --- | --- |");
+    for (name, finding) in [
+        ("omnipaxos: lost entries", Finding::lost_entries()),
+        ("omnipaxos: two values", Finding::two_values()),
+        ("omnipaxos: stuck node", Finding::stuck_node()),
+        ("raft: panic", Finding::pre_vote_panic()),
+        ("raft: stale read", Finding::stale_read()),
+    ] {
+        print_row(name, |seeds| finding.first_seed(seeds));
+    }
+    print_row("openraft: stale read", openraft::first_seed);
+}
+
+fn print_row(name: &str, first_seed: impl Fn(Range<u64>) -> Option<u64>) {
+    let runs_from = |start| match first_seed(start..start + MOST_RUNS) {
+        Some(seed) => seed - start + 1,
+        None => u64::MAX,
+    };
+    let mut runs: Vec<u64> = (0..SEARCHES).map(|it| runs_from(it * MOST_RUNS)).collect();
+    runs.sort_unstable();
+    let [median, fewest, most] = [runs.len() / 2, 0, runs.len() - 1].map(|at| match runs[at] {
+        u64::MAX => format!("over {MOST_RUNS}"),
+        count => count.to_string(),
+    });
+    println!("| {name} | {median} | {fewest} | {most} |");
+}
+
+/// Checks that all runs pass with progress, and that few of them show nothing.
+fn assert_correct(search: Test, run: fn(Test) -> Tests) {
+    let tests = run(search.require_progress().seeds(CORRECT_SEEDS));
+    let unknown = tests.count(Validity::Unknown);
+    tests.assert_valid();
+    assert_at_most_a_tenth(unknown);
+}
+
+fn assert_at_most_a_tenth(unknown: usize) {
+    let runs = CORRECT_SEEDS.count();
+    println!("{unknown} of {runs} runs show nothing");
+    assert!(unknown <= runs / 10);
+}
+
+#[test]
+#[ignore = "takes minutes"]
+fn correct_omnipaxos() {
+    let search = searches::omnipaxos_with_restarts()
+        .choose("snapshots", false)
+        .choose("campaigns_after_restart", true);
+    assert_correct(search, Test::run::<on_omnipaxos::Node>);
+}
+
+#[test]
+#[ignore = "takes minutes"]
+fn correct_raft_with_reads_in_the_log() {
+    let search = searches::raft_with_restarts()
+        .choose("priorities", false)
+        .choose("read_index", false);
+    assert_correct(search, Test::run::<on_raft::Node>);
+}
+
+#[test]
+#[ignore = "takes minutes"]
+fn correct_raft_on_ordered_links() {
+    let search = searches::raft_with_restarts()
+        .choose("priorities", false)
+        .choose("read_index", true)
+        .links(LinkKind::Ordered);
+    assert_correct(search, Test::run::<on_raft::Node>);
+}
+
+#[test]
+#[ignore = "takes minutes"]
+fn correct_openraft() {
+    let options = "--nemesis partition,kill --nemesis-targets minority --nemesis-interval 3 \
+        --latency 40 --rate 10 --time-limit 15 --require-progress --recovery-time 2";
+    assert_at_most_a_tenth(openraft::assert_valid(CORRECT_SEEDS, options));
+}
