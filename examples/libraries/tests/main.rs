@@ -1,0 +1,9 @@
+//! The findings of `docs/findings.md`: their searches and controls, and reproductions without Glomer.
+
+mod alone;
+mod chores;
+mod figures;
+mod findings;
+mod invariants;
+mod openraft;
+mod searches;

@@ -1,0 +1,59 @@
+//! The searches of the two libraries that run in this process.
+
+use glomer_runtime::sim::{Latency, Turn, ms, secs};
+use glomer_workbench::Test;
+use glomer_workbench::faults::{Aimed, LateCopy, LinkKind, Partition};
+use libraries::{on_omnipaxos, on_raft};
+
+use crate::chores::lin_kv_with_chores;
+use crate::invariants::{no_lost_entries, one_leader, one_log, shared_ballot};
+
+/// Latency and faults leave time for an election and some writes. With those that seeds draw, up to a third
+/// of the runs show nothing.
+fn three_nodes() -> Test {
+    Test::new(lin_kv_with_chores())
+        .nodes(3)
+        .time_limit(secs(20))
+        .latency(Latency::exponential(ms(40)))
+        .nemesis_interval(secs(3))
+}
+
+fn omnipaxos() -> Test {
+    three_nodes()
+        .always(no_lost_entries)
+        .always(|log, turn: &Turn<'_, on_omnipaxos::Node>| one_log(log, &turn.state.front))
+}
+
+fn raft() -> Test {
+    three_nodes()
+        .always(one_leader)
+        .always(|log, turn: &Turn<'_, on_raft::Node>| one_log(log, &turn.state.front))
+}
+
+fn raft_leads(node: &on_raft::Node) -> bool {
+    node.leading_term().is_some()
+}
+
+pub(crate) fn omnipaxos_with_partitions() -> Test {
+    omnipaxos().links(LinkKind::Tcp).nemesis(Partition)
+}
+
+pub(crate) fn omnipaxos_with_old_messages() -> Test {
+    omnipaxos().nemesis((Partition, LateCopy))
+}
+
+pub(crate) fn omnipaxos_with_restarts() -> Test {
+    omnipaxos()
+        .links(LinkKind::Tcp)
+        .nemesis((Partition, Aimed::kill("leader", on_omnipaxos::Node::leads)))
+        .eventually(shared_ballot)
+        .require_progress()
+}
+
+pub(crate) fn raft_with_restarts() -> Test {
+    raft().nemesis((Partition, LateCopy, Aimed::kill("leader", raft_leads)))
+}
+
+pub(crate) fn raft_with_old_messages() -> Test {
+    raft().nemesis((Aimed::hold("leader", raft_leads), LateCopy))
+}
