@@ -19,7 +19,7 @@ use self::frequency::Frequency;
 use self::race::Race;
 use self::stretch::{draw_stretch, without_stretch};
 use crate::faults::schedule::Schedule;
-use crate::internal::{AnyWorkload, ScheduleExt};
+use crate::internal::{AnyWorkload, ScheduleExt, counted};
 
 /// Default number of turns of nodes that shrinking may take. A core needs about 30 s for them.
 pub const TURNS: u64 = 1_000_000;
@@ -61,12 +61,12 @@ pub struct Shrunk<T> {
 /// Shows the size before and after: `412 operations, 14 faults → 3 operations, 1 fault`.
 impl<T> fmt::Display for Shrunk<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (runs, seconds) = (self.runs, self.took.as_secs_f64());
+        let (runs, seconds) = (counted(self.runs as usize, "run"), self.took.as_secs_f64());
         write!(f, "{} → {} (", self.before, self.schedule.size())?;
         if self.is_remembered {
             f.write_str("found by an earlier run of this test")?;
         } else {
-            write!(f, "{runs} runs in {seconds:.1} s")?;
+            write!(f, "{runs} in {seconds:.1} s")?;
         }
         if !self.is_smallest {
             f.write_str("; the search reached its limit")?;
