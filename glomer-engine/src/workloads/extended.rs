@@ -19,6 +19,9 @@ use crate::verdict::Verdict;
 /// The key that marks the added operations in histories and schedules.
 const ADDED: &str = "added";
 
+/// The prefix of the marks of a workload that is itself extended, once for each workload around it.
+const INNER: &str = "inner-";
+
 /// A workload whose clients also perform the operations of a second one, such as "compact" or "transfer the
 /// lead". These are in the history and the schedule, so shrinking can remove them.
 ///
@@ -302,21 +305,41 @@ fn is_added(extra: &[(String, Edn)]) -> bool {
     extra.iter().any(|(key, _)| key == ADDED)
 }
 
+fn is_mark(key: &str) -> bool {
+    key.trim_start_matches(INNER) == ADDED
+}
+
+/// Returns the keys of an operation as the first or the second workload wrote them.
+fn inner_keys(extra: &[(String, Edn)]) -> Vec<(String, Edn)> {
+    let inner = extra.iter().filter(|(key, _)| key != ADDED);
+    let unwrap = |(key, value): &(String, Edn)| {
+        let unwrapped = key.strip_prefix(INNER).filter(|_| is_mark(key));
+        (unwrapped.unwrap_or(key).to_owned(), value.clone())
+    };
+    inner.map(unwrap).collect()
+}
+
 impl<W: NotedOp, A: NotedOp> NotedOp for Either<W, A> {
     fn note(&self) -> Result<Notation, String> {
-        match self {
+        let mut notation = match self {
             Either::Base(op) => op.note(),
-            Either::Added(op) => op.note().map(|mut notation| {
-                notation.extra.push((ADDED.to_owned(), true.into()));
-                notation
-            }),
+            Either::Added(op) => op.note(),
+        }?;
+        for (key, _) in notation.extra.iter_mut().filter(|(key, _)| is_mark(key)) {
+            key.insert_str(0, INNER);
         }
+        if self.added().is_some() {
+            notation.extra.push((ADDED.to_owned(), true.into()));
+        }
+        Ok(notation)
     }
 
     fn read(notation: &Notation) -> Result<Self, String> {
+        let mut inner = notation.clone();
+        inner.extra = inner_keys(&notation.extra);
         match is_added(&notation.extra) {
-            true => A::read(notation).map(Either::Added),
-            false => W::read(notation).map(Either::Base),
+            true => A::read(&inner).map(Either::Added),
+            false => W::read(&inner).map(Either::Base),
         }
     }
 
@@ -347,9 +370,11 @@ impl<W: NotedOutput, A: NotedOutput> NotedOutput for Either<W, A> {
     }
 
     fn told(completion: &Entry) -> Result<Option<Self>, String> {
+        let mut inner = completion.clone();
+        inner.extra = inner_keys(&completion.extra);
         Ok(match is_added(&completion.extra) {
-            true => A::told(completion)?.map(Either::Added),
-            false => W::told(completion)?.map(Either::Base),
+            true => A::told(&inner)?.map(Either::Added),
+            false => W::told(&inner)?.map(Either::Base),
         })
     }
 }

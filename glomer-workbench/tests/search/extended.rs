@@ -8,7 +8,7 @@ use glomer_workbench::Test;
 use glomer_workbench::history::typed::TypedHistory;
 use glomer_workbench::internal::AnyWorkload;
 use glomer_workbench::verdict::{Reason, Validity, Verdict};
-use glomer_workbench::workloads::{Client, Extended, LinKv, OpContext, Setting, Workload};
+use glomer_workbench::workloads::{self, Client, Extended, LinKv, OpContext, Setting, Workload};
 use serde::{Deserialize, Serialize};
 
 use super::failure;
@@ -45,6 +45,11 @@ fn compact(store: &mut Store) -> usize {
         store.values.clear();
     }
     store.values.len()
+}
+
+#[handler("echo", reply = "echo")]
+fn echo(_: &Store, echo: String) -> String {
+    echo
 }
 
 /// Compacts the store, which must have at most this number of keys.
@@ -117,4 +122,17 @@ fn both_workloads_check_their_operations_also_in_a_recorded_history() {
 
     let text = failure(compacting(0).run::<Store>());
     assert!(text.contains("too many keys"), "{text}");
+}
+
+#[test]
+fn a_failure_of_a_workload_that_is_extended_twice_shrinks() {
+    let twice = Extended::new(workload(100), workloads::Echo, 0.1);
+    let test = Test::new(twice).nodes(1).rate(30.0).time_limit(secs(3));
+    let tests = test.seeds(0..3).run_with(|_| Store {
+        loses_values: true,
+        ..Store::default()
+    });
+    let operations = &tests.smallest().unwrap().schedule.operations;
+    assert!(operations.len() < 10, "{operations:?}");
+    assert!(operations.iter().any(|op| op.f == "compact"));
 }
