@@ -8,11 +8,13 @@ use crate::faults::{Duplicate, Fault, Loss, OneWayPartition, Partition, Slow, Wi
 use crate::internal::{ScheduleExt, counted};
 
 /// Options that a failure may depend on, and that a replay does not take from its schedule.
-const CONDITIONS: [&str; 8] = [
+const CONDITIONS: [&str; 10] = [
     "latency",
+    "links",
     "p-loss",
     "p-duplicate",
     "recovery-time",
+    "require-progress",
     "topology",
     "consistency-models",
     "availability",
@@ -192,9 +194,17 @@ fn had_fault(schedule: &Schedule, fault: &str) -> bool {
 
 /// Returns the recorded value of one of the [`CONDITIONS`], unless a replay does not need it.
 fn condition<'s>(schedule: &'s Schedule, option: &str) -> Option<&'s str> {
-    let value = schedule.recorded(&format!("--{option}"))?;
+    let name = format!("--{option}");
+    let value = schedule.recorded(&name);
+    if option == "require-progress" {
+        // The option needs no value, so the next word may be another option, or missing.
+        let is_given = value.is_some() || schedule.arguments.contains(&name);
+        return (is_given && value != Some("false")).then_some("true");
+    }
+    let value = value?;
     let is_needless = match option {
         "latency" => value == "0",
+        "links" => value == "unordered",
         // The faults of the schedule have their probabilities.
         "p-loss" => had_fault(schedule, Loss.name()),
         "p-duplicate" => had_fault(schedule, Duplicate.name()),

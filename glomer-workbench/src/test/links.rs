@@ -9,6 +9,7 @@ impl Test {
     ///
     /// If a test fails and passes with [`LinkKind::Ordered`], its failure needs reordering, copies or gaps.
     pub fn links(mut self, links: LinkKind) -> Test {
+        self.given.push("links");
         self.plan.setting.links = links;
         self
     }

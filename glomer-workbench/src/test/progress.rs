@@ -15,6 +15,7 @@ impl Test {
     /// [probes](crate::workloads::Workload::probe) of the workload before 10 of them have failed.
     /// `lin-kv` and the workloads of transactions have probes. With other workloads, the test fails.
     pub fn require_progress(mut self) -> Test {
+        self.given.push("require-progress");
         self.plan.setting.requires_progress = true;
         self
     }

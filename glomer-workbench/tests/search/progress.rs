@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Latency, ms, secs};
 use glomer_workbench::Test;
-use glomer_workbench::faults::Partition;
+use glomer_workbench::faults::{LinkKind, Partition};
 use glomer_workbench::workloads::{LinKv, TxnListAppend};
 use serde_json::{Value, json};
 
@@ -123,6 +123,30 @@ fn a_node_that_stays_unavailable_fails_only_if_progress_is_required() {
     );
 
     test.require_progress().run::<Proxy>().assert_valid();
+}
+
+#[test]
+fn a_replay_warns_if_it_lacks_the_links_or_the_progress_of_its_schedule() {
+    let test = Test::new(LinKv::default()).nodes(1).rate(30.0);
+    let test = test.time_limit(secs(1)).seeds([0]).tolerate_unknown();
+    let tests = test.judge(|_| panic!("keep the run")).shrink(secs(0));
+    let tests = tests.run::<Proxy>();
+    let mut schedule = tests.refused().unwrap().run.schedule.clone();
+    schedule.arguments = ["--links", "tcp", "--require-progress"]
+        .map(String::from)
+        .into();
+    let replay = Test::new(LinKv::default()).schedule(schedule);
+
+    let warnings = replay.clone().run::<Proxy>().warnings().join("\n");
+    assert!(warnings.contains("without `links`"), "{warnings}");
+    assert!(
+        warnings.contains("without `require_progress`"),
+        "{warnings}"
+    );
+
+    let replay = replay.links(LinkKind::Tcp).require_progress();
+    let warnings = replay.run::<Proxy>().warnings().join("\n");
+    assert!(!warnings.contains("was recorded with"), "{warnings}");
 }
 
 fn all_follow(states: &BTreeMap<&str, &Proxy>) {
