@@ -135,11 +135,20 @@ impl Test {
 
     /// Tries all runs, and returns the first that fails.
     pub(super) fn explore(mut self, deviations: usize, program: &Programs<'_>) -> Tests {
-        let warnings = self.unused_settings();
+        let mut warnings = self.unused_settings();
         self.plan.faults = Faults::none();
         let seed = self.seeds.iter().flatten().next().copied().unwrap_or(0);
         let plan = self.plan_of(seed);
-        let requests = self.run_plan(plan.clone(), program, None).run.schedule;
+        let first = self.run_plan(plan.clone(), program, None).run;
+        let choices = first.choices.iter();
+        let drawn = choices.filter(|(name, _)| !plan.setting.choices.contains_key(*name));
+        warnings.extend(drawn.map(|(name, chosen)| {
+            format!(
+                "`exhaustive` tries only `{name}` = {}; run the test once for each value, with `choose`",
+                chosen.value
+            )
+        }));
+        let requests = first.schedule;
         let (mut count, summary) = (BTreeMap::new(), Mutex::new(Summary::default()));
         let mut level = vec![Vec::new()];
         let mut refused = None;

@@ -84,3 +84,12 @@ fn a_wrong_name_or_value_of_an_option_is_reported() {
     let text = failure(honest.choose("lies", 7).shrink(ms(0)).run::<Configured>());
     assert!(text.contains("`lies` = 7 has no effect"), "{text}");
 }
+
+#[test]
+fn an_exhaustive_search_names_the_values_that_it_drew() {
+    let test = Test::new(workloads::Echo).exhaustive(0);
+    let tests = test.choose("lies", false).run::<Configured>();
+    let warnings = tests.warnings().join("\n");
+    assert!(warnings.contains("tries only `batch` = "), "{warnings}");
+    assert!(!warnings.contains("`lies`"), "{warnings}");
+}
