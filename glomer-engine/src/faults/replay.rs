@@ -115,9 +115,11 @@ impl ScheduleStrikes for Schedule {
             let name = planned.fault.as_str();
             let fault = match plan.faults.named(name) {
                 Some(fault) => fault.clone(),
-                None => {
-                    replayed(name).map_err(|error| invalid(format!("fault {name:?} {error}")))?
-                }
+                None => replayed(name).map_err(|error| {
+                    invalid(format!(
+                        "fault {name:?} {error}; pass an aimed fault, or one of your own, to `Test::nemesis`"
+                    ))
+                })?,
             };
             let strike = Strike {
                 value: planned.value.clone(),

@@ -37,6 +37,8 @@ pub(crate) struct FaultUse {
     pub(crate) began: Option<u64>,
     /// Whether the fault met something that it can affect.
     pub(crate) struck: bool,
+    /// Whether the fault needs a node that meets a condition.
+    pub(crate) is_aimed: bool,
 }
 
 impl FaultUse {
@@ -46,8 +48,8 @@ impl FaultUse {
             "partition" | "one-way-partition" | "loss" | "p-loss" => {
                 "it dropped no message between nodes"
             }
-            "duplicate" | "p-duplicate" => "no message between nodes arrived twice",
-            "slow" => "it met no message between nodes",
+            "duplicate" | "p-duplicate" | "late-copy" => "no message between nodes arrived twice",
+            "slow" | "hold" => "it met no message between nodes",
             "wipe" => "it needs at least two nodes",
             "failing-disk" | "slow-disk" | "disk-latency" => "it met no write to a disk",
             "lying-disk" => {
@@ -93,6 +95,7 @@ impl Evidence {
                 name: "disk-latency".to_owned(),
                 began: None,
                 struck: any(&|disk| disk.syncs > 0),
+                is_aimed: false,
             });
         }
     }
@@ -112,6 +115,7 @@ fn faults(run: &Run, plan: &Plan) -> Vec<FaultUse> {
             name: fault.name().to_owned(),
             began: Some(own().count() as u64),
             struck: own().take(periods_to_see).any(|period| struck(run, period)),
+            is_aimed: fault.is_aimed(),
         });
     }
     for (name, p, fault) in [
@@ -129,6 +133,7 @@ fn faults(run: &Run, plan: &Plan) -> Vec<FaultUse> {
                 name: name.to_owned(),
                 began: None,
                 struck: struck(run, &whole_run),
+                is_aimed: false,
             });
         }
     }

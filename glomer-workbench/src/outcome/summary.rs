@@ -257,6 +257,9 @@ impl Summary {
     /// Returns the warnings about the search as a whole: many runs showed nothing, or a fault did nothing.
     pub(crate) fn warnings(&self) -> Vec<String> {
         let idle = self.idle_faults().map(|fault| match fault.began {
+            Some(0) if fault.is_aimed => {
+                idle(fault) + "; check that a node has its state type and meets its condition, or raise the time limit"
+            }
             Some(0) => idle(fault) + "; raise the time limit, or lower the nemesis interval",
             _ => format!("{}, because {}", idle(fault), fault.why_idle()),
         });
