@@ -46,7 +46,7 @@ impl Choices {
         let mut made = self.made.borrow_mut();
         let earlier = made.get(name).map(|chosen| &chosen.value);
         let index = match (earlier.or(self.chooser.values.get(name)), self.chooser.seed) {
-            (Some(value), _) => values.iter().position(|it| it == value).ok_or_else(|| {
+            (Some(value), _) => position(values, value).ok_or_else(|| {
                 format!(
                     "the option `{name}` has the value {value} in this run, but `choose` offers only {}",
                     values.join(", ")
@@ -66,4 +66,10 @@ impl Choices {
     pub(crate) fn made(&self) -> BTreeMap<String, Chosen> {
         self.made.borrow().clone()
     }
+}
+
+/// Returns the index of a value. A string may lack its quotes, because a shell removes them.
+fn position(values: &[String], value: &str) -> Option<usize> {
+    let find = |text: &str| values.iter().position(|it| it == text);
+    find(value).or_else(|| find(&format!("{value:?}")))
 }

@@ -93,3 +93,18 @@ fn an_exhaustive_search_names_the_values_that_it_drew() {
     assert!(warnings.contains("tries only `batch` = "), "{warnings}");
     assert!(!warnings.contains("`lies`"), "{warnings}");
 }
+
+#[derive(Default)]
+struct Named;
+
+#[handler("echo", reply = "echo", message = NamedEcho)]
+fn echo_by_mode(_: &Named, cx: &Context, echo: Value) -> Value {
+    assert_eq!(cx.choose("mode", ["slow", "fast"]), "fast");
+    echo
+}
+
+#[test]
+fn a_string_needs_no_quotes() {
+    let test = echoes().choose("mode", format_args!("fast"));
+    test.run::<Named>().assert_valid();
+}
