@@ -84,3 +84,27 @@ fn a_wrong_name_or_value_of_an_option_is_reported() {
     let text = failure(honest.choose("lies", 7).shrink(ms(0)).run::<Configured>());
     assert!(text.contains("`lies` = 7 has no effect"), "{text}");
 }
+
+#[test]
+fn an_exhaustive_search_names_the_values_that_it_drew() {
+    let test = Test::new(workloads::Echo).exhaustive(0);
+    let tests = test.choose("lies", false).run::<Configured>();
+    let warnings = tests.warnings().join("\n");
+    assert!(warnings.contains("tries only `batch` = "), "{warnings}");
+    assert!(!warnings.contains("`lies`"), "{warnings}");
+}
+
+#[derive(Default)]
+struct Named;
+
+#[handler("echo", reply = "echo", message = NamedEcho)]
+fn echo_by_mode(_: &Named, cx: &Context, echo: Value) -> Value {
+    assert_eq!(cx.choose("mode", ["slow", "fast"]), "fast");
+    echo
+}
+
+#[test]
+fn a_string_needs_no_quotes() {
+    let test = echoes().choose("mode", format_args!("fast"));
+    test.run::<Named>().assert_valid();
+}
