@@ -125,3 +125,11 @@ fn the_limit_of_shrinking_is_an_option() {
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains("the search reached its limit"), "{text}");
 }
+
+#[test]
+fn the_last_line_names_an_option_that_no_node_offered() {
+    let (code, text) = test(&Place::new(), "--seed 0 --runs 2 --choose lise=true");
+    assert_eq!(code, Some(0), "{text}");
+    let last = "Valid, but no node offered the option `lise`";
+    assert!(text.contains(last), "{text}");
+}

@@ -14,7 +14,7 @@ use crate::checker::Availability;
 use crate::edn::Edn;
 use crate::history::typed::{Operation, Outcome, TypedHistory};
 use crate::history::{History, Op as Entry};
-use crate::verdict::Verdict;
+use crate::verdict::{Validity, Verdict};
 
 /// The key that marks the added operations in histories and schedules.
 const ADDED: &str = "added";
@@ -270,9 +270,15 @@ impl<W: Workload, A: Workload> Workload for Extended<W, A> {
         let base = self
             .base
             .check(&self.history_of(history, |it| part(it, Either::base, Either::base)));
-        let added = self
-            .added
-            .check(&self.history_of(history, |it| part(it, Either::added, Either::added)));
+        let of_added = self.history_of(history, |it| part(it, Either::added, Either::added));
+        let mut added = self.added.check(&of_added);
+        // A failure needs no such warning, and shrinking removes operations on purpose.
+        if base.validity() == Validity::True && of_added.iter().next().is_none() {
+            added = added.warn(format!(
+                "{} had no operation; raise its share, or let its `next` return one",
+                A::NAME
+            ));
+        }
         let (worse, other) = match added.validity() > base.validity() {
             true => (added, base),
             false => (base, added),

@@ -227,6 +227,11 @@ impl Tested {
         }
         self.results.warnings.extend_from_slice(&caveats);
         self.caveats.extend(caveats);
+        // The run has its own warning for these.
+        let given = self.plan.setting.choices.keys();
+        let unused = given.filter(|name| !self.run.choices.contains_key(*name));
+        self.caveats
+            .extend(unused.map(|name| format!("no node offered the option `{name}`")));
     }
 }
 

@@ -136,3 +136,13 @@ fn a_failure_of_a_workload_that_is_extended_twice_shrinks() {
     assert!(operations.len() < 10, "{operations:?}");
     assert!(operations.iter().any(|op| op.f == "compact"));
 }
+
+#[test]
+fn a_second_workload_without_operations_gets_a_warning() {
+    let rare = Extended::new(LinKv::default(), workloads::Echo, 1e-9);
+    let test = Test::new(rare).nodes(1).rate(30.0).time_limit(secs(3));
+    let warnings = test.seeds(0..2).run::<Store>().warnings().join("\n");
+    assert!(warnings.contains("echo had no operation"), "{warnings}");
+    let warnings = compacting(100).run::<Store>().warnings().join("\n");
+    assert!(!warnings.contains("had no operation"), "{warnings}");
+}

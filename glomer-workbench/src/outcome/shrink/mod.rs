@@ -69,7 +69,9 @@ impl<T> fmt::Display for Shrunk<T> {
             write!(f, "{runs} in {seconds:.1} s")?;
         }
         if !self.is_smallest {
-            f.write_str("; the search reached its limit")?;
+            f.write_str(
+                "; the search reached its limit, which `Test::shrink` or --shrink-limit sets",
+            )?;
         }
         f.write_str(")")?;
         self.frequency
