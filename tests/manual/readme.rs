@@ -128,12 +128,13 @@ fn commands(text: &str) -> Vec<DocumentedCommand> {
 }
 
 /// Commands that this test does not check, and where or by whom they are run.
-const RUN_ELSEWHERE: [(&str, &str); 15] = [
+const RUN_ELSEWHERE: [(&str, &str); 16] = [
     ("cd ../", "tests/long/new creates such crates"),
     (
         "cargo install --locked --path ../glomer/glomer-workbench ",
         "the command of the README, from another folder",
     ),
+    ("cargo add ", "by hand; examples/libraries has these crates"),
     ("go build ", "tests/long/any_language.rs runs it"),
     ("chmod ", "makes a file executable"),
     (

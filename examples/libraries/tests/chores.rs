@@ -4,9 +4,9 @@ use glomer_workbench::prelude::*;
 use glomer_workbench::workloads::{Extended, LinKv};
 use libraries::front::{Compact, Lead};
 
-/// Returns `lin-kv` in which one operation in 25 is a chore.
-pub(crate) fn lin_kv_with_chores() -> impl Workload {
-    Extended::new(LinKv::default(), Chores, 0.04)
+/// Returns `lin-kv` in which this share of the operations are chores.
+pub(crate) fn lin_kv_with_chores(share: f64) -> impl Workload {
+    Extended::new(LinKv::default(), Chores, share)
 }
 
 #[derive(Clone)]

@@ -15,20 +15,55 @@ const SEARCHES: u64 = 15;
 
 const CORRECT_SEEDS: Range<u64> = 0..1_000;
 
-#[test]
-#[ignore = "takes minutes"]
-fn runs_until_each_finding() {
-    println!("| finding | median | fewest | most |\n| --- | --- | --- | --- |");
-    for (name, finding) in [
-        ("omnipaxos: lost entries", Finding::lost_entries()),
-        ("omnipaxos: two values", Finding::two_values()),
-        ("omnipaxos: stuck node", Finding::stuck_node()),
-        ("raft: panic", Finding::pre_vote_panic()),
-        ("raft: stale read", Finding::stale_read()),
-    ] {
-        print_row(name, |seeds| finding.first_seed(seeds));
+/// Each test prints a row of the table.
+mod runs_until {
+    use super::{Finding, openraft, print_row};
+
+    #[test]
+    #[ignore = "takes minutes"]
+    fn lost_entries() {
+        print_row("omnipaxos: lost entries", |seeds| {
+            Finding::lost_entries().first_seed(seeds)
+        });
     }
-    print_row("openraft: stale read", openraft::first_seed);
+
+    #[test]
+    #[ignore = "takes minutes"]
+    fn two_values() {
+        print_row("omnipaxos: two values", |seeds| {
+            Finding::two_values().first_seed(seeds)
+        });
+    }
+
+    #[test]
+    #[ignore = "takes minutes"]
+    fn stuck_node() {
+        print_row("omnipaxos: stuck node", |seeds| {
+            Finding::stuck_node().first_seed(seeds)
+        });
+    }
+
+    #[test]
+    #[ignore = "takes minutes"]
+    fn pre_vote_panic() {
+        print_row("raft: panic", |seeds| {
+            Finding::pre_vote_panic().first_seed(seeds)
+        });
+    }
+
+    #[test]
+    #[ignore = "takes minutes"]
+    fn stale_read() {
+        print_row("raft: stale read", |seeds| {
+            Finding::stale_read().first_seed(seeds)
+        });
+    }
+
+    #[test]
+    #[ignore = "takes minutes"]
+    fn stale_read_after_restart() {
+        print_row("openraft: stale read", openraft::first_seed);
+    }
 }
 
 fn print_row(name: &str, first_seed: impl Fn(Range<u64>) -> Option<u64>) {
@@ -42,7 +77,7 @@ fn print_row(name: &str, first_seed: impl Fn(Range<u64>) -> Option<u64>) {
         u64::MAX => format!("over {MOST_RUNS}"),
         count => count.to_string(),
     });
-    println!("| {name} | {median} | {fewest} | {most} |");
+    println!("{name:<24} median {median}, fewest {fewest}, most {most}");
 }
 
 /// Checks that all runs pass with progress, and that few of them show nothing.
@@ -62,7 +97,7 @@ fn assert_at_most_a_tenth(unknown: usize) {
 #[test]
 #[ignore = "takes minutes"]
 fn correct_omnipaxos() {
-    let search = searches::omnipaxos_with_restarts()
+    let search = searches::omnipaxos_with_restarts(searches::CHORES)
         .choose("snapshots", false)
         .choose("campaigns_after_restart", true);
     assert_correct(search, Test::run::<on_omnipaxos::Node>);

@@ -46,7 +46,8 @@ impl Finding {
     }
 
     pub(crate) fn stuck_node() -> Finding {
-        let search = searches::omnipaxos_with_restarts().choose("snapshots", false);
+        // The failure needs a new ballot just before a kill, so nodes ask for the lead more often.
+        let search = searches::omnipaxos_with_restarts(0.5).choose("snapshots", false);
         Finding {
             // The next election frees the node, so only the last faults of a run count.
             search: search.time_limit(secs(5)).nemesis_interval(ms(500)),
@@ -139,15 +140,9 @@ fn stale_read() {
     likely_stale_read().confirm();
 }
 
-/// These tests fail on purpose.
+/// These tests fail on purpose. `how_to` has the smallest run of the lost entries.
 mod smallest {
     use super::{Finding, likely_stale_read};
-
-    #[test]
-    #[ignore = "fails with the smallest run"]
-    fn lost_entries() {
-        Finding::lost_entries().fail();
-    }
 
     #[test]
     #[ignore = "fails with the smallest run"]

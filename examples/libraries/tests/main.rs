@@ -4,6 +4,7 @@ mod alone;
 mod chores;
 mod figures;
 mod findings;
+mod how_to;
 mod invariants;
 mod openraft;
 mod searches;

@@ -17,7 +17,7 @@ const QUICK_RESTARTS: &str = "--nemesis kill --nemesis-interval 0.8 --latency 10
 /// Runs seeds until one fails.
 fn search(seeds: Range<u64>, options: &str) -> Output {
     let folder = tempfile::tempdir().unwrap();
-    Command::new(env!("CARGO_BIN_EXE_workbench"))
+    Command::new(env!("CARGO_BIN_EXE_libraries-workbench"))
         .args(SEARCH.split_whitespace())
         .args(["--bin", env!("CARGO_BIN_EXE_openraft-node")])
         .args(["--seed", &seeds.start.to_string()])

@@ -8,24 +8,27 @@ use libraries::{on_omnipaxos, on_raft};
 use crate::chores::lin_kv_with_chores;
 use crate::invariants::{no_lost_entries, one_leader, one_log, shared_ballot};
 
+/// The usual share of chores among the operations.
+pub(crate) const CHORES: f64 = 0.04;
+
 /// Latency and faults leave time for an election and some writes. With those that seeds draw, up to a third
 /// of the runs show nothing.
-fn three_nodes() -> Test {
-    Test::new(lin_kv_with_chores())
+fn three_nodes(chores: f64) -> Test {
+    Test::new(lin_kv_with_chores(chores))
         .nodes(3)
         .time_limit(secs(20))
         .latency(Latency::exponential(ms(40)))
         .nemesis_interval(secs(3))
 }
 
-fn omnipaxos() -> Test {
-    three_nodes()
+fn omnipaxos(chores: f64) -> Test {
+    three_nodes(chores)
         .always(no_lost_entries)
         .always(|log, turn: &Turn<'_, on_omnipaxos::Node>| one_log(log, &turn.state.front))
 }
 
 fn raft() -> Test {
-    three_nodes()
+    three_nodes(CHORES)
         .always(one_leader)
         .always(|log, turn: &Turn<'_, on_raft::Node>| one_log(log, &turn.state.front))
 }
@@ -35,15 +38,15 @@ fn raft_leads(node: &on_raft::Node) -> bool {
 }
 
 pub(crate) fn omnipaxos_with_partitions() -> Test {
-    omnipaxos().links(LinkKind::Tcp).nemesis(Partition)
+    omnipaxos(CHORES).links(LinkKind::Tcp).nemesis(Partition)
 }
 
 pub(crate) fn omnipaxos_with_old_messages() -> Test {
-    omnipaxos().nemesis((Partition, LateCopy))
+    omnipaxos(CHORES).nemesis((Partition, LateCopy))
 }
 
-pub(crate) fn omnipaxos_with_restarts() -> Test {
-    omnipaxos()
+pub(crate) fn omnipaxos_with_restarts(chores: f64) -> Test {
+    omnipaxos(chores)
         .links(LinkKind::Tcp)
         .nemesis((Partition, Aimed::kill("leader", on_omnipaxos::Node::leads)))
         .eventually(shared_ballot)
