@@ -33,7 +33,8 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - run: rustup toolchain install stable --profile minimal
-      - run: cargo check --locked --workspace --all-targets
+      # The crate raft brings no `protoc` for Apple processors.
+      - run: cargo check --locked --workspace --exclude libraries --all-targets
       - run: cargo test --locked
       - run: cargo glomer challenge all --clock virtual
   arm:
