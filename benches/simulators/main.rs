@@ -1,7 +1,7 @@
 //! Compares the processor time of a simulated message in Glomer, madsim and turmoil:
 //!
 //! ```text
-//! RUSTFLAGS="--cfg madsim" cargo bench --manifest-path benches/Cargo.toml --bench simulators
+//! RUSTFLAGS=--cfg=madsim cargo bench --manifest-path benches/Cargo.toml --bench simulators
 //! ```
 //!
 //! Each simulator runs the same cluster, which `chat.rs` describes. Each has a program of its own,

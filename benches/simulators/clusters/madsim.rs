@@ -5,7 +5,7 @@ mod chat;
 
 #[cfg(not(madsim))]
 fn main() {
-    panic!("madsim simulates only if it is built with RUSTFLAGS=\"--cfg madsim\"");
+    panic!("madsim simulates only if it is built with RUSTFLAGS=--cfg=madsim");
 }
 
 #[cfg(madsim)]
