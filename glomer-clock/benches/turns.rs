@@ -26,7 +26,7 @@ fn main() -> Result<()> {
     } else {
         10
     };
-    let go = env::temp_dir().join(format!("glomer-clock-echo-{}", std::process::id()));
+    let go = Path::new(env!("CARGO_TARGET_TMPDIR")).join("echo-in-go");
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("benches/echo.go");
     let built = Command::new("go")
         .args(["build", "-o"])
@@ -53,7 +53,6 @@ fn main() -> Result<()> {
         let (virtual_time, real_time) = (in_turns(command(), turns)?, as_it_is(command(), turns)?);
         println!("| {name} | {virtual_time:.1?} | {real_time:.1?} |");
     }
-    let _ = std::fs::remove_file(go);
     Ok(())
 }
 

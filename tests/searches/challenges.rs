@@ -1,22 +1,19 @@
 //! The nodes of this repository pass every challenge in virtual time, with its official options
 //! and targets.
 
-use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Command, Stdio};
 
 const COMMAND: &str = env!("CARGO_BIN_EXE_workbench");
 const BROADCAST: &str = env!("CARGO_BIN_EXE_broadcast-node");
+const SOLUTION: &str = env!("CARGO_BIN_EXE_solution");
 
-fn example(name: &str) -> PathBuf {
-    glomer_tests::example("challenges", name)
-}
-
-fn assert_passes(challenge: &str, program: &Path) {
+/// `program` is the path of a node, and what follows it on the command line.
+fn assert_passes(challenge: &str, program: &[&str]) {
     let place = tempfile::tempdir().unwrap();
     let output = Command::new(COMMAND)
         .args(["challenge", challenge, "--clock", "virtual", "--seed", "1"])
         .arg("--bin")
-        .arg(program)
+        .args(program)
         .current_dir(place.path())
         .output()
         .unwrap();
@@ -31,7 +28,11 @@ fn assert_passes(challenge: &str, program: &Path) {
 
 #[test]
 fn a_solution_does_not_warn_of_the_other_nodes_of_its_library() {
-    let mut node = glomer_tests::Process::start(example("unique_ids"), &[]);
+    let mut node = glomer_tests::Process::spawn(
+        Command::new(SOLUTION)
+            .arg("unique_ids")
+            .stderr(Stdio::piped()),
+    );
     node.init();
     node.receive_type("init_ok");
     let (_, _, stderr) = node.finish();
@@ -40,52 +41,52 @@ fn a_solution_does_not_warn_of_the_other_nodes_of_its_library() {
 
 #[test]
 fn echo() {
-    assert_passes("1", &example("echo"));
+    assert_passes("1", &[SOLUTION, "--", "echo"]);
 }
 
 #[test]
 fn unique_ids() {
-    assert_passes("2", &example("unique_ids"));
+    assert_passes("2", &[SOLUTION, "--", "unique_ids"]);
 }
 
 #[test]
 fn broadcast_with_its_targets_for_messages_and_latency() {
     for challenge in ["3a", "3b", "3c", "3d", "3e"] {
-        assert_passes(challenge, BROADCAST.as_ref());
+        assert_passes(challenge, &[BROADCAST]);
     }
 }
 
 #[test]
 fn counter() {
-    assert_passes("4", &example("g_counter"));
+    assert_passes("4", &[SOLUTION, "--", "g_counter"]);
 }
 
 #[test]
 fn logs_on_one_node() {
-    assert_passes("5a", &example("kafka_single"));
+    assert_passes("5a", &[SOLUTION, "--", "kafka_single"]);
 }
 
 #[test]
 fn logs_on_several_nodes() {
-    assert_passes("5b", &example("kafka"));
+    assert_passes("5b", &[SOLUTION, "--", "kafka"]);
 }
 
 #[test]
 fn efficient_logs() {
-    assert_passes("5c", &example("kafka_efficient"));
+    assert_passes("5c", &[SOLUTION, "--", "kafka_efficient"]);
 }
 
 #[test]
 fn transactions_on_one_node() {
-    assert_passes("6a", &example("txn_rw_register"));
+    assert_passes("6a", &[SOLUTION, "--", "txn_rw_register"]);
 }
 
 #[test]
 fn read_uncommitted_transactions() {
-    assert_passes("6b", &example("txn_rw_register"));
+    assert_passes("6b", &[SOLUTION, "--", "txn_rw_register"]);
 }
 
 #[test]
 fn read_committed_transactions() {
-    assert_passes("6c", &example("txn_rw_register"));
+    assert_passes("6c", &[SOLUTION, "--", "txn_rw_register"]);
 }

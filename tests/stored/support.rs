@@ -68,10 +68,11 @@ pub(super) fn with(
             disks: &disks,
         });
     }
-    let program = match name {
-        "broadcast-node" => env!("CARGO_BIN_EXE_broadcast-node").into(),
-        "planted" => env!("CARGO_BIN_EXE_planted").into(),
-        _ => glomer_tests::example(package, name),
+    let (program, args): (PathBuf, &[&str]) = match (package, name) {
+        ("", "broadcast-node") => (env!("CARGO_BIN_EXE_broadcast-node").into(), args),
+        ("", "planted") => (env!("CARGO_BIN_EXE_planted").into(), args),
+        ("challenges", _) => (env!("CARGO_BIN_EXE_solution").into(), &[name]),
+        _ => (glomer_tests::example(package, name), args),
     };
     let folder = tempfile::tempdir().unwrap();
     copy(&disks, folder.path());

@@ -20,7 +20,7 @@ pub fn built() -> PathBuf {
     test.parent().and_then(Path::parent).unwrap().to_owned()
 }
 
-/// Returns the path of an example program. `cargo test` builds all examples.
+/// Returns the path of an example of another package, and builds the example if it is missing.
 ///
 /// # Panics
 /// If the program does not exist and cannot be built.

@@ -65,6 +65,7 @@ pub enum Durability {
 /// }
 ///
 /// # let path = std::env::temp_dir().join(format!("glomer-store-{}", std::process::id()));
+/// # std::fs::create_dir(&path)?;
 /// # let lines = [
 /// #     r#"{"src":"c1","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}}"#,
 /// #     r#"{"src":"c1","dest":"n1","body":{"type":"write","msg_id":2,"value":7}}"#,

@@ -29,23 +29,21 @@ fn main() -> Result<()> {
     let measures = env::args().any(|argument| argument == "--bench");
     println!("| node | runs a minute | times real time | processor time a run | turns a run |");
     println!("| --- | ---: | ---: | ---: | ---: |");
-    for (index, node) in nodes::NODES.iter().enumerate() {
-        let name = format!("glomer-languages-{}-{index}", std::process::id());
-        let folder = env::temp_dir().join(name);
-        fs::create_dir_all(&folder)?;
-        match node.build(&folder) {
+    for node in nodes::NODES {
+        let place = tempfile::tempdir()?;
+        let folder: &Path = place.path();
+        match node.build(folder) {
             Ok(program) => {
                 // The first run may fill caches.
-                let mut figures = run(&program, 1, &folder)?;
+                let mut figures = run(&program, 1, folder)?;
                 if measures {
                     let runs = MEASURED.as_secs_f64() / figures.took.as_secs_f64();
-                    figures = run(&program, runs.ceil() as u32, &folder)?;
+                    figures = run(&program, runs.ceil() as u32, folder)?;
                 }
                 figures.print(node.language);
             }
             Err(error) => eprintln!("{}: skipped, {error}", node.language),
         }
-        fs::remove_dir_all(folder)?;
     }
     Ok(())
 }
