@@ -263,7 +263,8 @@ impl Test {
             &replays.whole.run.schedule,
             replays.whole.failure_kinds.first()?,
         );
-        let cache = SearchCache::of_test(self.plan.workload.name(), whole, kind.words());
+        let workload: &str = self.plan.workload.name();
+        let cache = SearchCache::of_test(workload, whole, kind.words(), self.shrink_turns);
         if let Some(cached) = cache.as_ref().and_then(SearchCache::get)
             && let Ok(Some(found)) = replays.remembered(cached.schedule?, cached.is_smallest)
         {

@@ -35,7 +35,7 @@ pub(super) fn place_of_test(folder: &str) -> Option<PathBuf> {
 /// The file with the smallest run of a test, and the failure that the run must have.
 pub(crate) struct SearchCache {
     file: PathBuf,
-    /// Hash of the failure and the whole schedule.
+    /// Hash of the failure, the whole schedule and the limit of the search.
     failure: u64,
 }
 
@@ -51,12 +51,17 @@ pub(crate) struct CachedSearch {
 
 impl SearchCache {
     /// Returns the cache of the test on this thread, for a run of the schedule `whole` with this
-    /// failure. Returns `None` for a program that `cargo test` did not build.
-    pub(crate) fn of_test(workload: &str, whole: &Schedule, failure: &str) -> Option<SearchCache> {
+    /// failure, and a search of so many `turns`. Returns `None` for a program that `cargo test` did not build.
+    pub(crate) fn of_test(
+        workload: &str,
+        whole: &Schedule,
+        failure: &str,
+        turns: u64,
+    ) -> Option<SearchCache> {
         let mut file = place_of_test(FOLDER)?.into_os_string();
         file.push(format!(".{workload}.json"));
         let mut hasher = DefaultHasher::new();
-        (whole.to_json().ok()?, failure).hash(&mut hasher);
+        (whole.to_json().ok()?, failure, turns).hash(&mut hasher);
         Some(SearchCache {
             file: file.into(),
             failure: hasher.finish(),

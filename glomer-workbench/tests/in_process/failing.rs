@@ -166,6 +166,17 @@ fn the_explanation_follows_the_lost_message() {
     }
 }
 
+#[test]
+fn a_higher_limit_shrinks_again_although_the_test_has_an_earlier_result() {
+    let test: Test = Test::new(Queue::default()).nodes(3).rate(20.0);
+    let test: Test = test.time_limit(secs(20)).nemesis(Loss);
+    let [hurried, patient] = [ms(1), secs(30)].map(|limit| {
+        let tests = test.clone().shrink(limit).run::<Jobs>();
+        tests.smallest().is_some_and(|found| found.is_smallest)
+    });
+    assert_eq!((hurried, patient), (false, true));
+}
+
 /// Returns a command that runs an ignored test of this program.
 fn command(test: &str) -> Command {
     let mut command = Command::new(std::env::current_exe().unwrap());
