@@ -45,6 +45,7 @@ impl FaultUse {
     /// Returns why a fault that began did not strike.
     pub(super) fn why_idle(&self) -> &'static str {
         match &*self.name {
+            _ if self.is_aimed => "it met no message between its node and the others",
             "partition" | "one-way-partition" | "loss" | "p-loss" => {
                 "it dropped no message between nodes"
             }

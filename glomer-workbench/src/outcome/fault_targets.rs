@@ -1,12 +1,15 @@
 //! Whether faults found their targets: nodes with some state, or messages.
 
 use std::collections::HashSet;
+use std::ops::Range;
+
+use glomer_runtime::sim::Dropped;
 
 use super::tested::Tested;
 use crate::drivers::run::Run;
 use crate::engine::foreign_kind;
 use crate::engine::journal::{EventKind, involves_client};
-use crate::faults::schedule::PlannedFault;
+use crate::faults::schedule::{NamedEffect, PlannedFault};
 use crate::faults::{Fault, Hold, LateCopy};
 use crate::internal::period::{FaultPeriod, periods};
 
@@ -22,8 +25,10 @@ impl Tested {
                 .named(&used.name)
                 .is_some_and(|it| it.is_aimed())
             {
-                let began = planned.filter(|it| !it.effects.is_empty()).count();
-                (used.began, used.struck) = (Some(began as u64), began > 0);
+                let began: Vec<&PlannedFault> =
+                    planned.filter(|it| !it.effects.is_empty()).collect();
+                used.began = Some(began.len() as u64);
+                used.struck = began.iter().any(|it| harms_its_node(&self.run, it));
             } else if !used.struck {
                 used.struck = planned.any(|it| meets_a_foreign_message(&self.run, it).is_some());
             }
@@ -40,6 +45,28 @@ impl Tested {
             }
         }
     }
+}
+
+/// Returns whether an aimed fault did something. A fault of links needs a message on one of them.
+fn harms_its_node(run: &Run, fault: &PlannedFault) -> bool {
+    let [NamedEffect::Partition(cut)] = &fault.effects[..] else {
+        return true;
+    };
+    let harmed: EventKind = match fault.fault.starts_with("hold-") {
+        true => EventKind::Send,
+        false => EventKind::Drop(Dropped::Partition),
+    };
+    let is_cut = |src: &str, dest: &str| cut.get(dest).is_some_and(|from| from.contains(src));
+    let (events, during) = (run.journal.events(), time_of(fault));
+    run.journal.total() > events.len() as u64
+        || events
+            .iter()
+            .any(|it| it.kind == harmed && during.contains(&it.time) && is_cut(&it.src, &it.dest))
+}
+
+/// Returns the time of a fault, in ns.
+fn time_of(fault: &PlannedFault) -> Range<i64> {
+    fault.begin.as_nanos() as i64..fault.end.map_or(i64::MAX, |end| end.as_nanos() as i64)
 }
 
 fn holds_a_message(run: &Run, hold: &FaultPeriod<'_>) -> bool {
@@ -63,8 +90,7 @@ fn meets_a_foreign_message(run: &Run, fault: &PlannedFault) -> Option<()> {
         return None;
     };
     let (src, dest, kind) = (src.name()?, dest.name()?, kind.name()?);
-    let during =
-        fault.begin.as_nanos() as i64..fault.end.map_or(i64::MAX, |end| end.as_nanos() as i64);
+    let during = time_of(fault);
     let sent = run
         .journal
         .events()

@@ -12,12 +12,20 @@ use super::echoes;
 #[derive(Default)]
 struct Member {
     leads: bool,
+    /// Whether the node sends no messages to other nodes.
+    is_quiet: bool,
 }
 
 #[every("10ms")]
 fn elect(member: &mut Member, cx: &Context) {
     member.leads = cx.node_id() == if cx.now() < secs(2) { "n1" } else { "n2" };
+    if member.leads && !member.is_quiet {
+        cx.peers().for_each(|peer| cx.send(peer, Beat {}));
+    }
 }
+
+#[handler("beat")]
+fn beat(_: &Member) {}
 
 #[handler("echo", reply = "echo")]
 fn echo(_: &Member, echo: Value) -> Value {
@@ -92,4 +100,23 @@ fn an_aimed_fault_without_a_target_gets_a_warning() {
         warnings.contains("the fault `kill-learner` never began; check that a node has its state"),
         "{warnings}"
     );
+}
+
+#[test]
+fn an_aimed_fault_of_links_without_messages_gets_a_warning() {
+    for (fault, name) in [
+        (Aimed::isolate("leader", leads), "isolate-leader"),
+        (Aimed::hold("leader", leads), "hold-leader"),
+    ] {
+        let test = echoes().nemesis(fault).nemesis_interval(ms(200));
+        let tests = test.run_with(|_| Member {
+            is_quiet: true,
+            ..Member::default()
+        });
+        let warnings: String = tests.warnings().join("\n");
+        let expected: String =
+            format!("`{name}` had no effect, because it met no message between its node");
+        assert!(warnings.contains(&expected), "{warnings}");
+        assert!(!tests.evidence().contains(name), "{}", tests.evidence());
+    }
 }
