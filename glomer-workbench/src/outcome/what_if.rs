@@ -3,6 +3,7 @@
 use super::journal_body::JournalBody;
 use super::results::Results;
 use crate::drivers::run::Run;
+use crate::engine::foreign_kind;
 use crate::engine::journal::{EventKind, NetEvent, involves_client};
 use crate::faults::{ChangedFate, MessageChange};
 use crate::history::OpType;
@@ -83,7 +84,9 @@ pub(crate) fn changes(run: &Run) -> Vec<SavingChange> {
             .find(|event| event.id == id && event.kind != EventKind::Send)
     };
     let change = |(event, number): &(&NetEvent, u64), fate, outcome| {
-        let kind = JournalBody::parse(&event.body).kind;
+        let kind =
+            foreign_kind(&event.body).unwrap_or_else(|| JournalBody::parse(&event.body).kind);
+        let kind = kind.replace(char::is_control, " ");
         let at = event.time as f64 / 1e9;
         SavingChange {
             change: MessageChange::new(&event.src, &event.dest, *number, fate),

@@ -15,6 +15,7 @@ struct Library {
     round: u8,
     /// The number of received appends and heartbeats.
     received: [u8; 2],
+    has_echoed: bool,
 }
 
 #[every("200ms")]
@@ -38,7 +39,8 @@ fn wire(node: &mut Library, message: Foreign<Vec<u8>>) {
 }
 
 #[handler("echo", reply = "echo")]
-fn echo(_: &Library, echo: Value) -> Value {
+fn echo(node: &mut Library, echo: Value) -> Value {
+    node.has_echoed = true;
     echo
 }
 
@@ -87,4 +89,19 @@ fn a_failure_shows_the_description_instead_of_the_bytes() {
         text.contains(r#"from n0, lost: Append of "round" 1"#),
         "{text}"
     );
+}
+
+#[test]
+fn the_message_that_would_save_a_run_is_named_by_its_kind() {
+    let lost = OneMessage::dropped("Append").between("n0", "n1");
+    let test: Test = echoes().latency(Latency::constant(ms(5))).nemesis(lost);
+    // Without an operation, the saved run would show nothing.
+    let test: Test =
+        test.nemesis_interval(secs(1))
+            .always(|_: &mut (), turn: &Turn<'_, Library>| {
+                let [appends, heartbeats] = turn.state.received;
+                assert!(heartbeats <= appends || !turn.state.has_echoed);
+            });
+    let text: String = failure(test.run::<Library>());
+    assert!(text.contains("With the Append of "), "{text}");
 }
