@@ -9,7 +9,7 @@ use std::fs;
 use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use glomer_runtime::sim::{Latency, Program, ms, secs};
 use glomer_workbench::Test;
@@ -40,7 +40,6 @@ fn search_finds(
     operations: usize,
     faults: usize,
 ) -> Schedule {
-    let began = Instant::now();
     // Enough time to finish shrinking on any machine, so that the result is always the same.
     let searched = test.clone().shrink(secs(600)).seeds(0..seeds);
     let tests = searched.run_programs(node(name, false));
@@ -54,7 +53,7 @@ fn search_finds(
         smallest.before,
         schedule.size(),
     );
-    println!("{row} {:.1} s |", began.elapsed().as_secs_f64());
+    println!("{row}");
     assert!(schedule.operations.len() <= operations, "{schedule:#?}");
     assert!(schedule.faults.len() <= faults, "{schedule:#?}");
     assert_fixed_node_passes(name, &test, schedule);
@@ -71,7 +70,6 @@ fn search_finds(
 /// Searches 1000 seeds for a mistake with `glomer test`.
 fn command_finds(name: &str, options: &str) {
     let place = tempfile::tempdir().unwrap();
-    let began = Instant::now();
     let common = "--clock virtual --until-failure --runs 1000 --seed 0 --jobs 1 --quiet --bin";
     let output = Command::new(env!("CARGO_BIN_EXE_workbench"))
         .arg("test")
@@ -89,7 +87,7 @@ fn command_finds(name: &str, options: &str) {
     });
     let (seeds, size) = (found.seed + 1, found.size());
     let row = format!("| `{name}` | {seeds} | {size} → {} |", smallest.size());
-    println!("{row} {:.1} s |", began.elapsed().as_secs_f64());
+    println!("{row}");
     assert!(smallest.operations.len() <= 10 && smallest.faults.len() <= 3);
     assert!(
         PAGE.contains(&row),
