@@ -105,7 +105,8 @@ impl Finding {
 
     /// Fails as the test of a user would, with the smallest run.
     fn fail(self) {
-        (self.run)(self.search.seeds(0..MOST_RUNS)).assert_valid();
+        let search: Test = self.search.seeds(0..MOST_RUNS).shrink(secs(60));
+        (self.run)(search).assert_valid();
     }
 }
 
