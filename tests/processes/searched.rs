@@ -93,6 +93,29 @@ fn a_passing_search_warns_of_random_numbers_of_the_system() {
 
 #[test]
 #[cfg(target_os = "linux")]
+fn a_log_that_an_early_end_cut_off_is_not_a_difference() {
+    let printed = |log: &str| -> String {
+        let place = Place::new();
+        let node = place.0.path().join("node.sh");
+        let refusal =
+            r#"{"src":"n0","dest":"c0","body":{"type":"error","code":13,"in_reply_to":1}}"#;
+        let script =
+            format!("read -r init\necho >>$0.starts\n{log} >&2\necho '{refusal}'\nread -r rest\n");
+        std::fs::write(&node, script).unwrap();
+        let words = "test -w echo --clock virtual --node-count 1 --no-shrink --bin /bin/sh --";
+        let words: Vec<&str> = words.split(' ').chain(node.to_str()).collect();
+        place.glomer(&words).1
+    };
+    // Each start writes one line more than the one before it.
+    let longer: String = printed("cat $0.starts");
+    assert!(longer.contains("instead of init_ok"), "{longer}");
+    assert!(!longer.contains("not deterministic"), "{longer}");
+    let other: String = printed("wc -l $0.starts");
+    assert!(other.contains("not deterministic"), "{other}");
+}
+
+#[test]
+#[cfg(target_os = "linux")]
 fn a_traced_node_repeats_with_random_numbers_of_the_system() {
     let (code, text) = test(&Place::new(), "--seed 0 --runs 2 --traced -- random");
     assert_eq!(code, Some(0), "{text}");

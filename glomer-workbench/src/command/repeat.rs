@@ -42,8 +42,10 @@ impl RunSetup<'_> {
             return fs::remove_dir_all(again);
         }
         let nodes = node_names(&attempt.plan)?;
+        // An early end kills nodes while they may still write.
+        let are_cut: bool = second.problem.is_some();
         let found = difference::between(&attempt.run, &second)
-            .or_else(|| difference::between_logs(&nodes, logs, &again));
+            .or_else(|| difference::between_logs(&nodes, logs, &again, are_cut));
         fs::remove_dir_all(again)?;
         if let Some(difference) = found
             && let Timing::Virtual { unrepeatable, .. } = &mut attempt.run.timing

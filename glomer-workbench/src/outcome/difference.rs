@@ -75,11 +75,21 @@ fn describe(event: &NetEvent) -> String {
     format!("{kind:?} of {src} → {dest} #{id} at {seconds:.6} s: {body}").to_lowercase()
 }
 
-/// Describes the first difference between the standard error of nodes in two runs.
-pub fn between_logs(nodes: &[NodeName], first: &Path, second: &Path) -> Option<String> {
+/// Describes the first difference between the standard error of nodes in two runs. With `are_cut`, a log may end
+/// anywhere, so only the common length counts.
+pub fn between_logs(
+    nodes: &[NodeName],
+    first: &Path,
+    second: &Path,
+    are_cut: bool,
+) -> Option<String> {
     nodes.iter().find_map(|node| {
-        let [first, second] = [first, second].map(|logs| {
-            let bytes = fs::read(node.file(logs, "log")).unwrap_or_default();
+        let logs = [first, second].map(|logs| fs::read(node.file(logs, "log")).unwrap_or_default());
+        let common: usize = logs[0].len().min(logs[1].len());
+        let [first, second] = logs.map(|mut bytes| {
+            if are_cut {
+                bytes.truncate(common);
+            }
             String::from_utf8_lossy(&bytes).into_owned()
         });
         first_difference(
