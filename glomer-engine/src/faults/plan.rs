@@ -315,7 +315,12 @@ impl Faults {
         let chosen: Faults = all.iter().cloned().collect();
         for fault in all {
             let shown = format!("{fault:?}");
-            if chosen.iter().all(|it| format!("{it:?}") != shown) {
+            // `Debug` does not show the condition of an aimed fault.
+            let is_same = |it: &Arc<dyn Fault>| match fault.is_aimed() {
+                true => Arc::ptr_eq(it, fault),
+                false => format!("{it:?}") == shown,
+            };
+            if !chosen.0.iter().any(is_same) {
                 glomer_runtime::internal::warn(&format!(
                     "{shown} has no effect, because a run has only one fault with the name `{}`; test it \
                      on its own",

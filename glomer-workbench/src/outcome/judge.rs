@@ -179,8 +179,11 @@ impl Tested {
 
     fn weigh_errors(&mut self) {
         let (errors, rule) = (&self.run.node_errors, self.rules.errors);
-        if errors.total() == 0 || rule == ErrorRule::Tolerate {
+        if errors.total() == 0 {
             return;
+        }
+        if rule == ErrorRule::Tolerate {
+            return self.warn_of_ended_nodes();
         }
         // Compare the causes alone: another run may have them on other nodes and in other numbers.
         let causes = errors.causes.iter().map(|it| FailureKind::new(&it.cause));
@@ -206,6 +209,19 @@ impl Tested {
             if is_alone { first } else { "nodes" },
             counted(errors.total() as usize, "error")
         ));
+    }
+
+    /// Warns of nodes that a tolerated panic ended, because later checks do not see them.
+    fn warn_of_ended_nodes(&mut self) {
+        let logs = self.run.node_errors.others.iter();
+        let ended = logs.filter(|log| log.tail.iter().any(|line| line.contains("`end_on_panic`")));
+        self.results.warnings.extend(ended.map(|log| {
+            format!(
+                "{} ended after a panic, as `end_on_panic` demands; it stays down unless a fault restarts it, \
+                 and checks of states skip it",
+                log.node
+            )
+        }));
     }
 
     /// Makes the problem that ended the run its first reason.
@@ -235,4 +251,4 @@ impl Tested {
     }
 }
 
-const NO_OPERATION: &str = "clients performed no operation, so the run shows nothing";
+pub(super) const NO_OPERATION: &str = "clients performed no operation, so the run shows nothing";

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::failure_kind::FailureKind;
 use super::inconclusive::breaks_a_promise;
+use super::judge::NO_OPERATION;
 use super::tested::Tested;
 use crate::drivers::run::Unsettled;
 use crate::history::{Op, OpType, Process};
@@ -26,6 +27,8 @@ impl Tested {
                 self.results.why.lead(reason);
                 self.failure_kinds.insert(0, kind);
             }
+            // The run shows this failure, also without operations.
+            self.results.why.retain(|it| it.headline() != NO_OPERATION);
             self.results.validity = Validity::False;
             self.inconclusive = None;
         }

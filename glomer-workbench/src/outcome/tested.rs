@@ -94,8 +94,9 @@ impl Tested {
             .checked_states
             .iter()
             .filter_map(|it| it.as_ref().err());
+        // After a failed check of `eventually`, the later ones do not run.
         idle.next()
-            .filter(|_| self.run.problem.is_none())
+            .filter(|_| self.run.problem.is_none() && self.run.unsettled.is_none())
             .map(String::as_str)
     }
 

@@ -361,7 +361,8 @@ impl Test {
     }
 
     /// Accepts runs in which a node reported an error: a handler panicked, or a reply could not be
-    /// written. The node continues in any case, as under Maelstrom.
+    /// written. The node continues in any case, as under Maelstrom, unless it called
+    /// [`end_on_panic`](glomer_runtime::Context::end_on_panic). Then it stays down, and the test warns.
     pub fn tolerate_panics(mut self) -> Test {
         self.tolerate_panics = true;
         self

@@ -26,6 +26,9 @@ impl Test {
     /// `check` gets the states of the running nodes by their names, and panics if something is wrong. If no
     /// node has the state type `S`, the test fails.
     ///
+    /// Shrinking keeps all nodes for this check, but may shorten the run. So the check must not depend on the
+    /// time limit.
+    ///
     /// ```
     /// use std::collections::BTreeMap;
     /// # use glomer_runtime::prelude::*;

@@ -10,7 +10,7 @@ use std::thread;
 
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Cluster, ms, secs};
-use glomer_workbench::faults::{Loss, OneMessage};
+use glomer_workbench::faults::{Aimed, Loss, OneMessage};
 use glomer_workbench::prelude::*;
 use glomer_workbench::verdict::Carried;
 use glomer_workbench::{Test, workloads};
@@ -250,7 +250,15 @@ fn a_failure_ends_with_its_explanation_and_a_command_that_repeats_it() {
 #[test]
 #[ignore = "fails on purpose; another test runs it and checks the output"]
 fn objects_at_length() {
-    let faults = (OneMessage::dropped("done"), OneMessage::dropped("beat"));
+    let [idle, busy] = [true, false].map(|is_idle: bool| {
+        Aimed::pause("worker", move |jobs: &Jobs| jobs.done.is_empty() == is_idle)
+    });
+    let faults = (
+        OneMessage::dropped("done"),
+        OneMessage::dropped("beat"),
+        idle,
+        busy,
+    );
     let test = Test::new(Queue::default())
         .nodes(1)
         .time_limit(secs(1))
@@ -268,6 +276,8 @@ fn a_failed_check_prints_one_panic_and_its_seed_prints_all_of_it() {
     let warnings = String::from_utf8(output.stderr).unwrap();
     let second = "has no effect, because a run has only one fault with the name `drop-message`";
     assert!(warnings.contains(second), "{warnings}");
+    let aimed: usize = warnings.matches("with the name `pause-worker`").count();
+    assert_eq!(aimed, 1, "{warnings}");
     let text = printed(
         &command("objects_at_length")
             .env("GLOMER_SEED", "0")

@@ -69,6 +69,15 @@ fn the_smallest_run_keeps_only_the_option_that_the_failure_needs() {
 }
 
 #[test]
+fn the_smallest_run_keeps_an_option_that_the_test_sets() {
+    let tests = echoes().choose("lies", true).run::<Configured>();
+    let smallest: Schedule = tests.smallest().unwrap().schedule.clone();
+    assert_eq!(smallest.size(), "1 operation, 0 faults, lies = true");
+    let replay: Test = Test::new(workloads::Echo).schedule(smallest);
+    assert!(replay.run::<Configured>().refused().is_some());
+}
+
+#[test]
 fn a_wrong_name_or_value_of_an_option_is_reported() {
     let honest = echoes().choose("lies", false).seeds([0]);
     let warnings = honest

@@ -171,6 +171,55 @@ fn states_are_checked_after_the_recovery_on_a_calm_network() {
 }
 
 #[test]
+fn the_smallest_run_of_a_check_that_counts_nodes_passes_with_correct_nodes() {
+    let test: Test = partitioned(echoes()).eventually(|states: &BTreeMap<&str, &Proxy>| {
+        let working = states.values().filter(|proxy| !proxy.has_given_up);
+        assert!(working.count() == 3, "too few nodes work");
+    });
+    let tests = test.clone().run_with(giving_up);
+    let smallest = tests.smallest().unwrap().schedule.clone();
+    assert_eq!(smallest.size(), "0 operations, 1 fault");
+    let text: String = failure(tests);
+    assert!(!text.contains("performed no operation"), "{text}");
+    test.schedule(smallest).run::<Proxy>().assert_valid();
+}
+
+#[test]
+fn a_failed_check_does_not_blame_the_type_of_the_next_one() {
+    let test: Test = partitioned(echoes()).shrink(secs(0));
+    let test: Test = test.eventually(all_follow).eventually(all_follow);
+    let text: String = failure(test.run_with(giving_up));
+    assert!(text.contains(" lags behind "), "{text}");
+    assert!(!text.contains("checked no state"), "{text}");
+}
+
+#[derive(Default)]
+struct Fragile;
+
+#[every("1s")]
+fn give_way(_: &Fragile, cx: &Context) {
+    cx.end_on_panic();
+    assert!(cx.node_id() != "n1" || cx.now() < secs(1), "a bug");
+}
+
+#[handler("echo", reply = "echo", message = FragileEcho)]
+fn fragile_echo(_: &Fragile, echo: Value) -> Value {
+    echo
+}
+
+#[test]
+fn a_node_that_a_tolerated_panic_ended_gets_a_warning() {
+    let test: Test = echoes().tolerate_panics().seeds(0..2);
+    let test: Test =
+        test.eventually(|states: &BTreeMap<&str, &Fragile>| assert_eq!(states.len(), 2));
+    let tests = test.run::<Fragile>();
+    let warnings: String = tests.warnings().join("\n");
+    assert!(warnings.contains("n1 ended after a panic"), "{warnings}");
+    assert!(!warnings.contains("n0 ended"), "{warnings}");
+    tests.assert_valid();
+}
+
+#[test]
 fn a_demand_that_cannot_be_checked_fails() {
     let text = failure(
         echoes()

@@ -23,6 +23,9 @@ pub trait ScheduleExt {
     /// Returns the schedule without these faults.
     fn without_faults(&self, removed: Range<usize>) -> Schedule;
 
+    /// Returns the schedule with the values that the nodes' options have in another one.
+    fn with_choices_of(&self, other: &Schedule) -> Schedule;
+
     /// Returns the threads that have operations.
     fn used_threads(&self) -> Vec<usize>;
 
@@ -100,6 +103,15 @@ impl ScheduleExt for Schedule {
         let mut smaller = self.clone();
         smaller.faults.drain(removed);
         smaller
+    }
+
+    fn with_choices_of(&self, other: &Schedule) -> Schedule {
+        let choices = other.faults.iter().filter(|it| it.fault == CHOICE);
+        let faults = self.faults.iter().filter(|it| it.fault != CHOICE);
+        Schedule {
+            faults: choices.chain(faults).cloned().collect(),
+            ..self.clone()
+        }
     }
 
     fn used_threads(&self) -> Vec<usize> {

@@ -8,6 +8,7 @@ use std::time::Instant;
 use super::{Limits, Shrunk, Tried, frequency, shrink};
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
+use crate::internal::ScheduleExt;
 use crate::outcome::results::Ending;
 use crate::outcome::tested::Tested;
 use crate::outcome::what_if::{SavingChange, saving_change, silences_operations};
@@ -76,6 +77,8 @@ impl Replays<'_> {
         let Some(mut found) = found else {
             return Ok(None);
         };
+        // The run keeps the options that the user set, although the search removed them from its schedule.
+        found.schedule = found.schedule.with_choices_of(&found.outcome.run.schedule);
         let for_page = || self.failing(&found.schedule, Purpose::Page);
         if self.runs_differ() {
             let Some((outcome, frequency)) = frequency::count(for_page)? else {
@@ -131,6 +134,11 @@ impl Replays<'_> {
 
     /// Returns the number of turns of a replay, and the replay if it fails in the same way.
     fn failing(&self, schedule: &Schedule, purpose: Purpose) -> io::Result<(u64, Option<Tested>)> {
+        // A check of `eventually` may count the nodes, so correct nodes may fail it in a smaller cluster.
+        let whole = &self.whole.run;
+        if whole.unsettled.is_some() && schedule.nodes != whole.schedule.nodes {
+            return Ok((0, None));
+        }
         let Some(mut tested) = self.replay(schedule.clone(), purpose)? else {
             return Ok((0, None));
         };
