@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::support::{
-    Output, PLAIN, Running, Server, TestClient, carrier, carriers, example, until,
+    Output, PLAIN, Running, Server, TestClient, carrier, carriers, example, solution, until,
 };
 
 const NODES: [&str; 3] = ["n1", "n2", "n3"];
@@ -105,8 +105,8 @@ fn a_node_that_stores_its_values_in_seq_kv_survives_kills() {
     let url = server.url();
     let services = Running::start(&["services", "--server", &url, "--cluster", "test"]);
     services.prints("the services of the cluster test run");
-    let node = example("challenge-node");
-    let _nodes = carriers(&server, &NODES, &[node.to_str().unwrap(), "g_counter"]);
+    let node = solution("g_counter");
+    let _nodes = carriers(&server, &NODES, &[node.to_str().unwrap()]);
     // The run deletes the values of earlier runs.
     let client = TestClient::new(&server);
     client.call("lin-kv", &json!({"type": "write", "key": "x", "value": 1}));
@@ -184,16 +184,12 @@ fn the_challenges_are_valid_over_nats() {
         let url = server.url();
         let services = Running::start(&["services", "--server", &url, "--cluster", "test"]);
         services.prints("the services of the cluster test run");
-        let node = example(if workload == "broadcast" {
-            name
-        } else {
-            "challenge-node"
-        });
+        let node = example(name);
         // Each node gets a disk of its own.
         let disks = TempDir::new().unwrap();
         let start = |id: &&str| {
             let disk = format!("GLOMER_DISK={}", disks.path().join(id).display());
-            let program = ["env", &disk, node.to_str().unwrap(), name];
+            let program = ["env", &disk, node.to_str().unwrap()];
             carrier(&server, id, &NODES.join(","), &[], &program)
         };
         let nodes: Vec<Running> = NODES.iter().map(start).collect();

@@ -53,6 +53,17 @@ pub(crate) fn example(name: &str) -> PathBuf {
     program
 }
 
+/// Returns the path of a program of the package `challenges`, and builds it if it is missing.
+pub(crate) fn solution(name: &str) -> PathBuf {
+    let folder = Path::new(env!("CARGO_BIN_EXE_glomer-nats")).with_file_name("examples");
+    if !folder.join(name).exists() {
+        let mut build = std::process::Command::new(env!("CARGO"));
+        build.args(["build", "--package", "challenges", "--example", name]);
+        assert!(build.status().unwrap().success());
+    }
+    example(name)
+}
+
 impl Output {
     /// Runs the command to its end.
     pub(crate) fn of(args: &[&str]) -> Self {
