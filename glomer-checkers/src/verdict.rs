@@ -201,11 +201,15 @@ impl Reason {
     }
 
     /// Returns the text that groups runs that fail in the same way: the one given to
-    /// [`of_kind`](Reason::of_kind), or the headline with all numbers replaced by `#`.
+    /// [`of_kind`](Reason::of_kind), or the headline with all numbers replaced by `#`. A leading name
+    /// of an anomaly, such as `G1a`, stays.
     pub fn kind(&self) -> String {
-        match self.kind {
-            Some(kind) => kind.to_owned(),
-            None => without_numbers(&self.headline),
+        match (self.kind, self.headline.split_once(": ")) {
+            (Some(kind), _) => kind.to_owned(),
+            (None, Some((name, rest))) if name.starts_with('G') && !name.contains(' ') => {
+                format!("{name}: {}", without_numbers(rest))
+            }
+            (None, _) => without_numbers(&self.headline),
         }
     }
 
@@ -449,6 +453,12 @@ mod tests {
     use crate::history::{Op, OpType, Process};
 
     use crate::words::entry;
+
+    #[test]
+    fn a_kind_keeps_the_name_of_an_anomaly() {
+        assert_eq!(Reason::new("G1a: T2 saw 3").kind(), "G1a: T# saw #");
+        assert_eq!(Reason::new("key 1: T2 saw 3").kind(), "key #: T# saw #");
+    }
 
     #[test]
     fn figures_stand_where_they_were_put_and_show_entries_whole() {

@@ -346,7 +346,7 @@ fn why<Op, Output>(
         if read < nearest { "low" } else { "high" },
     );
     let sum: i128 = added.iter().map(|(_, delta)| delta).sum();
-    let mut right = format!("{}. Their sum is {sum}.", acknowledged(added.len()));
+    let mut right = acknowledged(added.len(), sum);
     if let ([(lowest, _), ..], [.., (_, highest)]) = (acceptable, acceptable)
         && lowest < highest
     {
@@ -417,7 +417,19 @@ fn come_to<Op, Output>(
     let all: Vec<&str> = sums.keys().copied().collect();
     let of_nodes = |nodes: &[&str]| {
         let text = format!("the sum of all additions by {}", listed(nodes));
-        Some((text, Vec::new()))
+        let mut cited: Vec<usize> = added()
+            .filter(|(it, _)| {
+                history
+                    .node(it.process)
+                    .is_some_and(|node| nodes.contains(&node))
+            })
+            .map(|(it, _)| it.invoked.index)
+            .collect();
+        // Many additions would crowd the read out of the diagram.
+        if cited.len() > MAX_NAMED {
+            cited.clear();
+        }
+        Some((text, cited))
     };
     if !all.is_empty() && sums.values().sum::<i128>() == wanted {
         return of_nodes(&all);
@@ -433,7 +445,7 @@ fn come_to<Op, Output>(
         let which = if same.len() == 1 {
             "the only addition"
         } else {
-            "each addition"
+            "one of the additions"
         };
         let text = format!("{which} of {wanted}, by {}", listed(&named));
         let operations = same.iter().map(|(operation, _)| operation.invoked.index);
@@ -451,10 +463,10 @@ fn come_to<Op, Output>(
     of_nodes(&nodes)
 }
 
-fn acknowledged(additions: usize) -> String {
+fn acknowledged(additions: usize, sum: i128) -> String {
     match additions {
-        1 => "1 addition was acknowledged".to_owned(),
-        count => format!("{count} additions were acknowledged"),
+        1 => format!("1 addition was acknowledged. It adds {sum}."),
+        count => format!("{count} additions were acknowledged. Their sum is {sum}."),
     }
 }
 

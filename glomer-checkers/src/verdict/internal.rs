@@ -5,7 +5,7 @@ use crate::edn::Edn;
 
 /// The methods of [`Reason`] that are not part of the API.
 pub trait ReasonExt {
-    /// Adds a last line, which does not belong to the evidence.
+    /// Adds a line after the evidence. A line about Maelstrom stays the last, so it can still be removed.
     #[must_use]
     fn conclude(self, sentence: &str) -> Reason;
 
@@ -34,9 +34,10 @@ pub trait ReasonExt {
 
 impl ReasonExt for Reason {
     fn conclude(mut self, sentence: &str) -> Reason {
+        let is_accepted: bool = std::mem::take(&mut self.is_accepted_by_maelstrom);
         self.lines = self.lines().into_iter().map(Line::Said).collect();
         self.others = None;
-        self.is_accepted_by_maelstrom = false;
+        self.is_accepted_by_maelstrom = is_accepted;
         self.lines.push(Line::Said(sentence.to_owned()));
         self
     }

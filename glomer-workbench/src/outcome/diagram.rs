@@ -118,7 +118,7 @@ fn described(value: &Edn) -> String {
         Edn::Map(entries) => entries,
         _ => match value.as_seq() {
             Some([_, Edn::Map(entries)]) => entries,
-            _ => return value.name().map_or(value.to_string(), str::to_owned),
+            _ => return plain(value),
         },
     };
     let is_held = value.as_seq().and_then(|it| it.first()?.name()) == Some("held");
@@ -135,10 +135,15 @@ fn described(value: &Edn) -> String {
                 let others: Vec<&str> = others.iter().filter_map(Edn::name).collect();
                 format!("{node} {verb} messages from {}", listed(&others))
             }
-            None => format!("{node} {}", state.name().unwrap_or_default()),
+            None => format!("{node} {}", plain(state)),
         }
     });
     parts.collect::<Vec<_>>().join("; ")
+}
+
+/// Returns a name without its colon or quotes, and any other value as EDN.
+fn plain(value: &Edn) -> String {
+    value.name().map_or(value.to_string(), str::to_owned)
 }
 
 /// Returns these messages and all their consequences between nodes.
@@ -365,4 +370,14 @@ fn shortened(text: &str) -> String {
         short.push('…');
     }
     short
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_fault_is_described_with_its_number() {
+        assert_eq!(described(&Edn::map([("factor", 10.into())])), "factor 10");
+    }
 }

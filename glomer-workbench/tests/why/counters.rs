@@ -37,6 +37,19 @@ Why: the sum of n0 is 3 too high.
     );
 }
 
+#[test]
+fn the_smallest_run_cites_the_addition_that_a_node_lacks() {
+    let tests = g_counter().seeds([2]).run::<Isolated>();
+    let why = &tests.smallest().unwrap().outcome.results.why;
+    let text: String = why.brief();
+    assert!(
+        text.contains("1 addition was acknowledged. It adds "),
+        "{text}"
+    );
+    assert!(text.contains("the sum of all additions by n"), "{text}");
+    assert_eq!(why.reasons()[0].operations().len(), 2, "{text}");
+}
+
 /// Sends each addition to its peers once, without retries and without detecting duplicates.
 #[derive(Default)]
 struct Unreliable {
@@ -88,7 +101,7 @@ fn explains_an_addition_that_counted_twice() {
 Why: the sum of n0 is 1 too high.
   n0 returned 449 at 15.001 s (operation 56).
   12 additions were acknowledged. Their sum is 448.
-  The difference is each addition of 1, by n1 at 2.606 s (operation 28), n0 at 3.289 s (operation 34) and n1 at 4.900 s (operation 52). It may have been counted twice.
+  The difference is one of the additions of 1, by n1 at 2.606 s (operation 28), n0 at 3.289 s (operation 34) and n1 at 4.900 s (operation 52). It may have been counted twice.
   Another read is wrong, too.");
 }
 
