@@ -356,6 +356,25 @@ fn a_seed_draws_the_same_run_in_a_test_and_in_a_search() {
 }
 
 #[test]
+fn a_search_names_the_faults_that_copy_or_delay_messages() {
+    let node: &str = env!("CARGO_BIN_EXE_flood");
+    for (fault, struck) in [
+        ("duplicate", "messages duplicated"),
+        ("late-copy", "messages duplicated"),
+        ("slow", "messages delayed"),
+        ("hold", "messages delayed"),
+    ] {
+        let options: String = format!(
+            "test -w broadcast --node-count 3 --time-limit 5 --rate 10 --latency 5 --nemesis {fault} \
+             --nemesis-interval 1 --clock virtual --no-shrink --seed 1 --runs 2"
+        );
+        let arguments: Vec<&str> = options.split_whitespace().chain(["--bin", node]).collect();
+        let (_, text) = Place::new().glomer(&arguments);
+        assert_has(&text, &[&format!("Faults struck: {struck}\n")]);
+    }
+}
+
+#[test]
 fn late_replies_do_not_count_as_faults() {
     let options = "test -w echo --node-count 1 --time-limit 20 --clock virtual --seed 1 --runs 2";
     let (_, text) = glomer(&Place::new(), options, "replies late");

@@ -16,6 +16,18 @@ const SEEDS_SHOWN: usize = 5;
 /// Maximum number of kinds of warnings that are shown.
 const WARNINGS_SHOWN: usize = 5;
 
+/// The faults whose messages [`Hits`] does not count, by their effect.
+const UNCOUNTED: [(&str, &[&str]); 2] = [
+    (
+        "messages duplicated",
+        &["duplicate", "p-duplicate", "late-copy"],
+    ),
+    (
+        "messages delayed",
+        &["slow", "hold", "delay-message", "hold-message"],
+    ),
+];
+
 /// The results of all seeds.
 pub(super) struct SearchSummary {
     total: Option<u64>,
@@ -60,6 +72,18 @@ impl SearchSummary {
         self.unrepeatable.extend(unrepeatable);
     }
 
+    /// Lists what the faults struck in all runs.
+    fn struck(&self) -> String {
+        let uncounted = UNCOUNTED
+            .iter()
+            .filter(|(_, faults)| self.runs.was_struck_by(faults));
+        let mut effects: Vec<String> = uncounted.map(|(it, _)| (*it).to_owned()).collect();
+        if effects.is_empty() || self.hits != Hits::default() {
+            effects.insert(0, self.hits.to_string());
+        }
+        effects.join(", ")
+    }
+
     fn per_second(&self) -> f64 {
         self.runs.total() as f64 / self.began.elapsed().as_secs_f64()
     }
@@ -92,7 +116,7 @@ impl fmt::Display for SearchSummary {
             self.runs,
             self.per_second()
         )?;
-        write!(f, "Faults struck: {}", self.hits)?;
+        write!(f, "Faults struck: {}", self.struck())?;
         if self.runs.ending() == Ending::Valid {
             write!(f, "\n{}", self.runs.evidence())?;
         }

@@ -254,6 +254,13 @@ impl Summary {
         line + &self.coverage.evidence()
     }
 
+    /// Returns whether one of the faults with these names struck.
+    #[cfg(feature = "command")]
+    pub(crate) fn was_struck_by(&self, names: &[&str]) -> bool {
+        let mut faults = names.iter().filter_map(|name| self.faults.get(*name));
+        faults.any(|fault| fault.struck)
+    }
+
     /// Returns the warnings about the search as a whole: many runs showed nothing, or a fault did nothing.
     pub(crate) fn warnings(&self) -> Vec<String> {
         let idle = self.idle_faults().map(|fault| match fault.began {
