@@ -8,7 +8,7 @@ use glomer_runtime::sim::Dropped;
 use super::tested::Tested;
 use crate::drivers::run::Run;
 use crate::engine::foreign_kind;
-use crate::engine::journal::{EventKind, involves_client};
+use crate::engine::journal::EventKind;
 use crate::faults::schedule::{NamedEffect, PlannedFault};
 use crate::faults::{Fault, Hold, LateCopy};
 use crate::internal::period::{FaultPeriod, periods};
@@ -76,11 +76,16 @@ fn holds_a_message(run: &Run, hold: &FaultPeriod<'_>) -> bool {
     })
 }
 
+/// Returns whether a message between nodes arrived twice. Those of services get no late copies.
 fn has_a_copy(run: &Run) -> bool {
+    let nodes: HashSet<&str> = run.schedule.nodes.iter().map(String::as_str).collect();
     let mut arrived = HashSet::new();
     let mut events = run.journal.events().iter();
     events.any(|it| {
-        it.kind == EventKind::Recv && !involves_client(&it.src, &it.dest) && !arrived.insert(it.id)
+        it.kind == EventKind::Recv
+            && nodes.contains(&*it.src)
+            && nodes.contains(&*it.dest)
+            && !arrived.insert(it.id)
     })
 }
 

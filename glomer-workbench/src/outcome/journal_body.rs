@@ -26,6 +26,12 @@ impl JournalBody {
         };
         Self { kind, fields }
     }
+
+    /// Returns the value of a field other than `type`.
+    pub(crate) fn field(&self, name: &str) -> Option<&Edn> {
+        let mut fields = self.fields.iter();
+        fields.find_map(|(other, value)| (other == name).then_some(value))
+    }
 }
 
 /// Reads the fields of an object into a list. After an error, the list has the fields before it.

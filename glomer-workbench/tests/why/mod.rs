@@ -1,6 +1,7 @@
 //! The complete explanations of invalid runs, with an incorrect node for each workload.
 
 mod answers;
+mod copies;
 mod counters;
 mod logs;
 mod registers;

@@ -91,9 +91,7 @@ impl<'a> Messages<'a> {
             .filter(|event| is_request(event) && event.body.contains("topology"));
         // Clients send the topology before everything else.
         let neighbours = topologies.next().and_then(|event| {
-            let body = JournalBody::parse(&event.body);
-            let (_, topology) = body.fields.iter().find(|(name, _)| name == "topology")?;
-            NeighbourGraph::of(topology)
+            NeighbourGraph::of(JournalBody::parse(&event.body).field("topology")?)
         });
         let mut messages = Messages {
             journal,

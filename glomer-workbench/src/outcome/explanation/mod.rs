@@ -3,24 +3,27 @@
 //! Checkers return [`Reason`]s, which refer to operations. For a run, the journal adds what
 //! happened to the messages that carried a missing value.
 
+mod copied_requests;
 pub(crate) mod fields;
 mod messages;
 mod neighbours;
 mod replies;
 mod stale_reads;
+mod store_calls;
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::fmt::{self, Write};
 
+use self::copied_requests::{CopiedRequest, Handling};
 use self::fields::ValueFields;
 use self::messages::Messages;
 use self::stale_reads::StaleRead;
 use crate::drivers::run::Run;
 use crate::edn::Edn;
 use crate::faults::{Faults, MessageChange};
-use crate::history::Process;
-use crate::internal::{AnyWorkload, ReasonExt, SettingExt, period};
+use crate::history::{OpType, Process};
+use crate::internal::{AnyWorkload, Cast, ReasonExt, SettingExt, period};
 use crate::verdict::{Reason, Validity, Verdict};
 use crate::workloads::Setting;
 
@@ -28,6 +31,8 @@ use crate::workloads::Setting;
 const LINES: usize = 8;
 /// Maximum number of reasons.
 const MOST: usize = 50;
+/// In a run with at most this many operations, as after shrinking, each of them may cause the failure.
+const FEW_OPERATIONS: usize = 10;
 
 /// The reasons why a run or a history is not valid, the most important first.
 ///
@@ -101,6 +106,7 @@ impl Explanation {
             reason.mark(of_operations);
         }
         why.add_stale_read(run, setting);
+        why.add_copied_request(run, &cast);
         why
     }
 
@@ -154,6 +160,31 @@ impl Explanation {
         let stale = StaleRead::find(&run.journal, node, read.time..=end.time)?;
         first.mark([stale.message]);
         self.explain(&stale.describe(node));
+        Some(())
+    }
+
+    /// Names a request that a service handled twice, if it belongs to an operation of the first reason.
+    fn add_copied_request(&mut self, run: &Run, cast: &Cast) -> Option<()> {
+        let first = self.reasons.first_mut()?;
+        let invocations = || {
+            let ops = run.history.0.iter().enumerate();
+            ops.filter(|(_, op)| op.kind == OpType::Invoke)
+        };
+        let is_small: bool = invocations().nth(FEW_OPERATIONS).is_none();
+        let suspects: Vec<Handling<'_>> = invocations()
+            .filter(|(_, op)| is_small || first.operations().contains(&op.index))
+            .filter_map(|(place, begun)| {
+                let Process::Client(process) = begun.process else {
+                    return None;
+                };
+                let mut later = run.history.0[place + 1..].iter();
+                let ended = later.find(|op| op.process == begun.process)?;
+                Some((cast.node(process)?, begun.time..=ended.time))
+            })
+            .collect();
+        let copied = CopiedRequest::find(&run.journal, &suspects)?;
+        first.mark([copied.message()]);
+        self.explain(&copied.describe());
         Some(())
     }
 
@@ -282,6 +313,20 @@ mod tests {
                 assert!(count(&lines) <= LINES, "{}", why(&lines).brief());
             }
         }
+    }
+
+    #[test]
+    fn the_line_about_maelstrom_can_be_removed_after_another_sentence() {
+        let mut why = Explanation::default();
+        why.insert(0, Reason::new("a sum is wrong").accepted_by_maelstrom());
+        why.explain("A read was stale.");
+        let text: &str = "Why: a sum is wrong.\n  A read was stale.";
+        assert_eq!(
+            why.brief(),
+            format!("{text}\n  Maelstrom would accept this.")
+        );
+        why.forget_maelstrom();
+        assert_eq!(why.brief(), text);
     }
 
     #[test]

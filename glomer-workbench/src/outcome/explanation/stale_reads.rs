@@ -2,12 +2,11 @@
 
 use std::collections::HashMap;
 use std::ops::RangeInclusive;
-use std::sync::Arc;
 
+use super::store_calls::store_calls;
 use crate::edn::Edn;
-use crate::engine::journal::{EventKind, Journal};
+use crate::engine::journal::Journal;
 use crate::internal::Excerpt;
-use crate::outcome::journal_body::JournalBody;
 
 const SERVICE: &str = "seq-kv";
 /// The code of the error `key-does-not-exist`.
@@ -55,39 +54,26 @@ impl Versions {
 impl StaleRead {
     /// Returns the first stale read of a node in this time, unless the node then got a newer value.
     pub(super) fn find(journal: &Journal, node: &str, time: RangeInclusive<i64>) -> Option<Self> {
-        let mut requests: HashMap<(Arc<str>, Edn), JournalBody> = HashMap::new();
         let mut keys: HashMap<Edn, Versions> = HashMap::new();
         let mut stale: Vec<StaleRead> = Vec::new();
-        for event in journal.all().take_while(|event| event.time <= *time.end()) {
-            if event.kind == EventKind::Recv && &*event.dest == SERVICE {
-                let request = JournalBody::parse(&event.body);
-                let id = field(&request, "msg_id").cloned().unwrap_or_default();
-                requests.insert((event.src.clone(), id), request);
-            }
-            if event.kind != EventKind::Send || &*event.src != SERVICE {
-                continue;
-            }
-            let reply = JournalBody::parse(&event.body);
-            let id = field(&reply, "in_reply_to").cloned().unwrap_or_default();
-            let Some(request) = requests.remove(&(event.dest.clone(), id)) else {
-                continue;
-            };
-            let Some(key) = field(&request, "key") else {
+        for call in store_calls(journal, &[SERVICE], *time.end()) {
+            let (request, reply, event) = (call.request, call.reply, call.replied);
+            let Some(key) = request.field("key") else {
                 continue;
             };
             let versions = keys.entry(key.clone()).or_default();
-            let is_missing = field(&reply, "code") == Some(&Edn::Int(MISSING));
+            let is_missing = reply.field("code") == Some(&Edn::Int(MISSING));
             match (&*request.kind, &*reply.kind) {
-                (_, "write_ok") => match field(&request, "value") {
+                (_, "write_ok") => match request.field("value") {
                     Some(value) => versions.write(value),
                     None => versions.set(None),
                 },
-                (_, "cas_ok") if field(&request, "from") != field(&request, "to") => {
-                    versions.set(field(&request, "to").cloned());
+                (_, "cas_ok") if request.field("from") != request.field("to") => {
+                    versions.set(request.field("to").cloned());
                 }
                 ("read", _) if &*event.dest == node && time.contains(&event.time) => {
                     stale.retain(|earlier| earlier.key != *key);
-                    let returned = field(&reply, "value");
+                    let returned = reply.field("value");
                     if let Some(latest) = &versions.latest
                         && returned.map_or(is_missing, |returned| returned != latest)
                     {
@@ -121,9 +107,4 @@ impl StaleRead {
             Excerpt(&self.latest)
         )
     }
-}
-
-fn field<'b>(body: &'b JournalBody, name: &str) -> Option<&'b Edn> {
-    let mut fields = body.fields.iter();
-    fields.find_map(|(other, value)| (other == name).then_some(value))
 }
