@@ -171,7 +171,12 @@ fn a_counter_that_loses_concurrent_adds() {
         .time_limit(secs(10));
     let smallest = search_finds("counter-loses-adds", test.clone(), 1_000, 10, 3);
     let options = "--latency 5 --latency-dist exponential --delivery on-time";
-    printed::assert_replays_of_command_pass("counter-loses-adds", &test, &smallest, options);
+    printed::assert_replays_of_command_pass(
+        "counter-loses-adds",
+        &test,
+        &printed::lengthened(&smallest),
+        options,
+    );
 }
 
 #[test]
@@ -187,7 +192,12 @@ fn a_lock_with_two_holders() {
         .tolerate_unknown();
     let smallest = search_finds("lock-has-two-holders", test.clone(), 1_000, 10, 3);
     let options = "--latency 5 --latency-dist exponential --delivery on-time";
-    printed::assert_replays_of_command_pass("lock-has-two-holders", &test, &smallest, options);
+    printed::assert_replays_of_command_pass(
+        "lock-has-two-holders",
+        &test,
+        &printed::lengthened(&smallest),
+        options,
+    );
 }
 
 #[test]
@@ -305,7 +315,12 @@ mod rare {
     fn search_finds_stored_run((name, test, stored): Rare, options: &str) {
         let schedule = search_finds(name, test.clone(), 50_000, 10, 8);
         let options = format!("{options} --latency-dist exponential --delivery on-time");
-        printed::assert_replays_of_command_pass(name, &test, &schedule, &options);
+        printed::assert_replays_of_command_pass(
+            name,
+            &test,
+            &printed::lengthened(&schedule),
+            &options,
+        );
         let found = schedule.to_json().unwrap();
         assert_eq!(
             found, stored,

@@ -32,6 +32,14 @@ pub(crate) fn assert_command_of_test_passes(name: &str, tests: Tests) {
     );
 }
 
+/// Returns a smallest schedule with one more second. The command prints both replays only for a run that
+/// it has made smaller.
+pub(crate) fn lengthened(smallest: &Schedule) -> Schedule {
+    let mut schedule: Schedule = smallest.clone();
+    schedule.time_limit += secs(1);
+    schedule
+}
+
 /// Lets `glomer test` fail with a schedule and shrink it. Checks that the printed command and the printed
 /// test line have the first failure, and that the correct node passes both. `options` are the settings
 /// of `test` that the schedule lacks.
@@ -41,9 +49,6 @@ pub(crate) fn assert_replays_of_command_pass(
     schedule: &Schedule,
     options: &str,
 ) {
-    // The command prints both replays only for a run that it has made smaller.
-    let mut schedule = schedule.clone();
-    schedule.time_limit += secs(1);
     let place = tempfile::tempdir().unwrap();
     fs::write(place.path().join("run.json"), schedule.to_json().unwrap()).unwrap();
     let mut command = Command::new(env!("CARGO_BIN_EXE_workbench"));
@@ -65,7 +70,7 @@ pub(crate) fn assert_replays_of_command_pass(
     // The command prints no test line for the workload of another crate.
     if schedule.workload != "locks" {
         let printed = line_after(&text, "To repeat it in `cargo test`:");
-        let first = kind_of_failure(name, test.clone().schedule(schedule));
+        let first = kind_of_failure(name, test.clone().schedule(schedule.clone()));
         assert_eq!(kind_of_failure(name, parse(printed)), first, "{printed}");
         parse(printed).run_programs(node(name, true)).assert_valid();
     }
@@ -106,6 +111,9 @@ fn parse(line: &str) -> Test {
         }
         Some(("turn_latency", code)) => test.turn_latency(duration(code)),
         Some(("recovery_time", code)) => test.recovery_time(duration(code)),
+        Some(("disk_latency", "Latency::constant(ms(0))")) => {
+            test.disk_latency(Latency::constant(ms(0)))
+        }
         _ => panic!("unknown call {call} in {line}"),
     });
     test.schedule_file(serde_json::from_str::<String>(file).unwrap())

@@ -206,7 +206,17 @@ fn replays_of_command_pass(planted: &Planted, seeds: u64) -> bool {
         return false;
     };
     let options = smallest.schedule.arguments.join(" ");
-    printed::assert_replays_of_command_pass(planted.name, &test, &smallest.schedule, &options);
+    let longer = printed::lengthened(&smallest.schedule);
+    let replay = test.clone().schedule(longer.clone()).shrink(Duration::ZERO);
+    // A failure that depends on the time of the final reads needs the whole run.
+    let schedule = match replay
+        .run_programs(node(planted.name, false))
+        .count(Validity::False)
+    {
+        0 => &tests.refused().unwrap().run.schedule,
+        _ => &longer,
+    };
+    printed::assert_replays_of_command_pass(planted.name, &test, schedule, &options);
     true
 }
 

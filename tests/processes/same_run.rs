@@ -79,7 +79,7 @@ fn the_printed_line_replays_a_run_of_the_command() {
     let line = format!(
         "Test::new(workloads::Broadcast::default()).latency(Latency::constant(ms(50)))\
          .delivery(Delivery::InTurn).turn_latency(Duration::from_secs_f64(0.002))\
-         .recovery_time(Duration::from_secs_f64(1.0))\
+         .recovery_time(Duration::from_secs_f64(1.0)).disk_latency(Latency::constant(ms(0)))\
          .schedule_file({file:?}).run::<State>().assert_valid();"
     );
     assert!(text.contains(&line), "{line}\n{text}");
@@ -88,6 +88,7 @@ fn the_printed_line_replays_a_run_of_the_command() {
         .delivery(Delivery::InTurn)
         .turn_latency(Duration::from_secs_f64(0.002))
         .recovery_time(Duration::from_secs_f64(1.0))
+        .disk_latency(Latency::constant(ms(0)))
         .schedule_file(file)
         .run::<State>();
     let reason = tests.refused().unwrap().reasons().next().unwrap();

@@ -108,6 +108,8 @@ impl Case<'_> {
 
     /// Returns the line of Rust that replays a schedule, for a node with the state type `State`. Returns
     /// `None` for a workload of another crate.
+    ///
+    /// The disks of processes take no virtual time, so those of the test must not either.
     pub(crate) fn as_test(&self, schedule: &Path) -> Option<String> {
         let workload = match self.plan.workload.name() {
             "echo" => "Echo",
@@ -125,7 +127,8 @@ impl Case<'_> {
         let call = |it: Condition| Some(format!(".{}({})", it.name.replace('-', "_"), it.code?));
         let calls: String = self.conditions().into_iter().filter_map(call).collect();
         Some(format!(
-            "Test::new(workloads::{workload}){calls}.schedule_file({schedule:?}).run::<State>().assert_valid();"
+            "Test::new(workloads::{workload}){calls}.disk_latency(Latency::constant(ms(0)))\
+             .schedule_file({schedule:?}).run::<State>().assert_valid();"
         ))
     }
 
