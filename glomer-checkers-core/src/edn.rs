@@ -8,13 +8,12 @@
 pub(crate) mod json;
 mod plain_json;
 mod print;
-mod read;
+pub(crate) mod read;
 
 use std::cmp::Ordering;
 use std::hash::{Hash, Hasher};
 
 pub use read::EdnError;
-pub(crate) use read::Items;
 
 /// An EDN value.
 ///

@@ -2,8 +2,10 @@
 //! version.
 
 pub use crate::checker::exceptions::exceptions;
+pub use crate::checker::order::search::each_search;
 pub use crate::checker::set_full::SetOnlooker;
 pub use crate::checker::stats::stats;
+pub use crate::edn::read::Items;
 pub use crate::history::excerpt::Excerpt;
 pub use crate::history::typed::cast::{Cast, TypedHistoryExt};
 pub use crate::verdict::internal::{ReasonExt, VerdictExt};
@@ -15,6 +17,11 @@ pub mod bank {
 
 pub mod counter {
     pub use crate::checker::counter::*;
+}
+
+pub mod entries {
+    pub use crate::history::entry::{CLIENT, KEY, REFUSED, is_transaction};
+    pub use crate::history::parsers::Parsers;
 }
 
 pub mod kafka {

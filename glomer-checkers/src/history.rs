@@ -7,27 +7,31 @@
 mod clock;
 mod collect;
 mod entry;
-mod error;
 mod etcd;
-pub(crate) mod excerpt;
 mod log;
-pub mod notation;
 mod order;
 mod origins;
-mod outermost;
 mod own;
 mod pairing;
 mod reader;
-mod recorded;
 mod recording;
 mod source;
 mod table;
-pub mod typed;
 
-pub use self::entry::{Op, OpType, Process};
-pub(crate) use self::entry::{REFUSED, is_transaction};
-pub use self::error::HistoryError;
-pub(crate) use self::excerpt::Excerpt;
+#[doc(hidden)]
+pub use glomer_checkers_core::history::{History, HistoryError, Op, OpType, Process};
+#[doc(inline)]
+pub use glomer_checkers_core::history::{notation, typed};
+
 pub use self::reader::Reader;
-pub use self::recorded::History;
 pub use self::recording::Recording;
+
+mod error {
+    pub(super) use super::HistoryError;
+}
+mod excerpt {
+    pub(super) use crate::internal::Excerpt;
+}
+mod recorded {
+    pub(super) use super::History;
+}

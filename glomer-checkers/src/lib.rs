@@ -41,12 +41,10 @@
 //! | [`edn`] | EDN, the notation of Clojure |
 //! | [`input`] | files as people have them |
 
-pub mod checker;
-pub mod edn;
 pub mod history;
-pub mod input;
+
 #[doc(hidden)]
-pub mod internal;
-pub mod objects;
-pub mod verdict;
-mod words;
+pub use glomer_checkers_core::internal;
+#[doc(inline)]
+pub use glomer_checkers_core::{checker, edn, input, objects, verdict};
+use internal as words;

@@ -1,12 +1,16 @@
 //! Tests of the checkers, of the histories that they read, and of the notation of these.
 
+mod clean_transactions;
 mod edn;
 mod history;
 mod input;
 mod log_forms;
 mod logs;
+mod notation;
 mod objects;
 mod order;
 mod queue;
+mod searches_agree;
 mod sessions;
 mod tables;
+mod verdict;

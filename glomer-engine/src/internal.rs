@@ -1,7 +1,7 @@
 //! The items that the other crates of Glomer use. They are not part of the API, and may change in any
 //! version.
 
-pub use glomer_checkers::internal::*;
+pub use glomer_checkers_core::internal::*;
 pub use glomer_runtime::internal::*;
 
 pub use crate::faults::nemesis::separates;

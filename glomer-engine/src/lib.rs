@@ -1,7 +1,7 @@
 //! The runs behind the `glomer` command and its `Test`: what clients ask, which faults strike, and
 //! how nodes, services and clients meet on a simulated network.
 //!
-//! Use [`glomer-workbench`](https://docs.rs/glomer-workbench), which offers the [`workloads`] and the
+//! Use [`glomer-test`](https://docs.rs/glomer-test), which offers the [`workloads`] and the
 //! [`faults`](mod@faults) under its own name. All other public items serve Glomer's own commands and
 //! may change with any version.
 
@@ -15,4 +15,4 @@ pub mod internal;
 mod version;
 pub mod workloads;
 
-use glomer_checkers::{checker, edn, history, objects, verdict};
+use glomer_checkers_core::{checker, edn, history, objects, verdict};

@@ -1,8 +1,5 @@
 //! Former names of modules and functions, so that programs written for them still build.
 
-use crate::outcome::verdicts::Verdicts;
-use crate::verdict::Verdict;
-
 /// Former name of [`workloads`](crate::workloads).
 #[doc(hidden)]
 #[deprecated(note = "renamed to `workloads`")]
@@ -57,11 +54,3 @@ pub use crate::outcome::{explanation as why, failures, results, shrink, verdicts
 #[doc(hidden)]
 #[cfg(feature = "command")]
 pub use crate::report::store;
-
-impl Verdicts {
-    /// Former name of [`by_importance`](Verdicts::by_importance).
-    #[deprecated(note = "renamed to `by_importance`")]
-    pub fn most_telling(&self) -> [(&'static str, &Verdict); 4] {
-        self.by_importance()
-    }
-}

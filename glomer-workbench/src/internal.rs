@@ -1,7 +1,7 @@
 //! The items that the other crates of Glomer use. They are not part of the API, and may change in any
 //! version.
 
-pub use glomer_engine::internal::*;
+pub use glomer_test::internal::*;
 
 #[cfg(feature = "command")]
 pub mod command {
@@ -11,10 +11,6 @@ pub mod command {
 #[cfg(feature = "command")]
 pub mod drivers {
     pub use crate::drivers::*;
-}
-
-pub mod outcome {
-    pub use crate::outcome::*;
 }
 
 #[cfg(feature = "command")]

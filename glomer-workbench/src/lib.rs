@@ -30,47 +30,27 @@ mod former;
 pub mod guide {}
 #[doc(hidden)]
 pub mod internal;
-mod outcome;
 #[cfg(feature = "command")]
 mod report;
-mod test;
 
 #[cfg(feature = "command")]
 pub use command::cli::Cli;
 pub use former::*;
+pub use glomer_checkers::history;
 #[cfg(feature = "command")]
-use glomer_checkers::objects;
-pub use glomer_checkers::{checker, edn, history, verdict};
-#[cfg(not(feature = "command"))]
-use glomer_engine::internal::drivers;
-use glomer_engine::internal::engine;
+use glomer_test::internal::engine;
+use glomer_test::internal::outcome;
 #[doc(inline)]
-pub use glomer_engine::{faults, workloads};
-pub use outcome::shrink::Shrunk;
-pub use outcome::tested::Tested;
-pub use test::{Test, Tests};
+pub use glomer_test::{
+    Shrunk, Test, Tested, Tests, checker, edn, faults, objects, verdict, workloads,
+};
 
 /// The items that a file with a workload of your own needs.
 ///
 /// `Message` and `Error` come from the runtime, `Serialize` and `Deserialize` from serde.
 pub mod prelude {
+    pub use glomer_test::prelude::*;
+
     #[cfg(feature = "command")]
     pub use crate::Cli;
-    pub use crate::checker::{
-        ConsistencyModel, CounterOp, Effect, ListOp, Model, RegisterOp, SetOp, counter,
-        linearizable, list_append, rw_register, sequentially_consistent, set_full, unique,
-    };
-    #[allow(deprecated)]
-    #[doc(hidden)]
-    pub use crate::history::typed::History;
-    pub use crate::history::typed::{Operation, Outcome, TypedHistory};
-    pub use crate::verdict::{Reason, Validity, Verdict};
-    pub use crate::workloads::{
-        Client, Errors, FinalContext, FinalStep, OpContext, Setting, Workload,
-    };
-    #[allow(deprecated, reason = "programs may use the former names")]
-    #[doc(hidden)]
-    pub use crate::workloads::{FinalTurn, Turn};
-    pub use glomer_runtime::{Error, Message};
-    pub use serde::{Deserialize, Serialize};
 }

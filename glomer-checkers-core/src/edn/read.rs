@@ -70,14 +70,16 @@ impl Edn {
 }
 
 /// Iterates over the values of a text, or over the items of its only vector or list.
-pub(crate) struct Items<'a> {
+#[allow(missing_debug_implementations, reason = "internal")]
+pub struct Items<'a> {
     reader: Reader<'a>,
     /// The start of the vector or list, and its closing delimiter.
     within: Option<(usize, char)>,
 }
 
 impl<'a> Items<'a> {
-    pub(crate) fn of(text: &'a str) -> Self {
+    /// Starts at the first value of a text.
+    pub fn of(text: &'a str) -> Self {
         let mut reader = Reader::new(text);
         reader.skip_blank();
         let within = match reader.peek() {
@@ -92,7 +94,7 @@ impl<'a> Items<'a> {
     }
 
     /// Returns the position of the next value in the text, in bytes.
-    pub(crate) fn position(&mut self) -> usize {
+    pub fn position(&mut self) -> usize {
         self.reader.skip_blank();
         self.reader.at
     }

@@ -2,15 +2,16 @@
 
 use std::fmt;
 
-use super::clock::Clock;
-use super::excerpt::Excerpt;
 use crate::edn::Edn;
 
 /// The name under which an entry has the key of its object.
-pub(super) const KEY: &str = "key";
+pub const KEY: &str = "key";
+
+/// The key of an entry that names the client of its process, if they differ.
+pub const CLIENT: &str = "client";
 
 /// The name of the error of a `cas` that returned `false`, because the register had another value.
-pub(crate) const REFUSED: &str = "returned-false";
+pub const REFUSED: &str = "returned-false";
 
 /// The type of a history entry.
 #[doc(hidden)]
@@ -37,7 +38,7 @@ impl OpType {
         }
     }
 
-    pub(super) fn from_name(name: &str) -> Option<Self> {
+    pub fn from_name(name: &str) -> Option<Self> {
         [Self::Invoke, Self::Ok, Self::Fail, Self::Info]
             .into_iter()
             .find(|kind| kind.name() == name)
@@ -135,7 +136,7 @@ impl Op {
     }
 
     /// Returns the key that the entry has beside its value, if any.
-    pub(crate) fn key(&self) -> Option<&Edn> {
+    pub fn key(&self) -> Option<&Edn> {
         let mut extra = self.extra.iter();
         extra.find_map(|(name, key)| (name == KEY).then_some(key))
     }
@@ -145,129 +146,15 @@ impl Op {
         Edn::Tagged("jepsen.history.Op".to_owned(), Box::new(self.to_edn()))
     }
 
-    /// Reads an operation from its map, and returns which fields the map has.
-    ///
-    /// Defaults: `default_index` for a missing `:index`, and 0 for a missing `:time`.
-    pub(super) fn from_edn(
-        map: Edn,
-        default_index: usize,
-        clock: &mut Clock,
-    ) -> Result<(Self, Found), String> {
-        let map = match map {
-            Edn::Tagged(_, map) => *map,
-            map => map,
-        };
-        let Edn::Map(entries) = &map else {
-            return Err(format!(
-                "expected an operation map, found {}",
-                Excerpt(&map)
-            ));
-        };
-        let mut op = Self::new(OpType::Invoke, Process::Client(0), "", Edn::Nil);
-        op.index = default_index;
-        let (mut kind, mut found, mut f) = (None, Found::default(), None);
-        for (key, value) in entries {
-            let wrong =
-                |expected| format!("{key} of {} is {value}, expected {expected}", Excerpt(&map));
-            match key_name(key)? {
-                "index" | "time" if value.is_nil() => {}
-                "index" => {
-                    found.index = true;
-                    op.index = whole(value)
-                        .and_then(|index| usize::try_from(index).ok())
-                        .ok_or_else(|| wrong("a number from 0"))?;
-                }
-                "time" => {
-                    found.time = true;
-                    op.time = clock.read(value).ok_or_else(|| wrong("a time"))?;
-                }
-                "type" => {
-                    kind = Some(
-                        plain_name(value)
-                            .and_then(OpType::from_name)
-                            .ok_or_else(|| wrong(":invoke, :ok, :fail or :info"))?,
-                    );
-                }
-                "process" if !value.is_nil() => {
-                    found.process = true;
-                    op.process = match (whole(value), plain_name(value)) {
-                        (Some(number @ 0..), _) => Process::Client(number.unsigned_abs()),
-                        (None, Some("nemesis")) => Process::Nemesis,
-                        (None, Some(name)) => {
-                            found.client = Some(name.to_owned());
-                            Process::Client(0)
-                        }
-                        _ => return Err(wrong("a number from 0 or a name")),
-                    };
-                }
-                "f" if !value.is_nil() => {
-                    f = Some(
-                        plain_name(value)
-                            .ok_or_else(|| wrong("a keyword"))?
-                            .to_owned(),
-                    );
-                }
-                _ => {}
-            }
-        }
-        let missing = |key| format!("{} has no {key}", Excerpt(&map));
-        op.kind = kind.ok_or_else(|| missing(":type"))?;
-        let is_transaction = || map.get("value").is_some_and(is_transaction);
-        op.f = match f {
-            Some(f) => f,
-            // Elle ignores `:f`, and its examples omit it.
-            None if is_transaction() => "txn".to_owned(),
-            None => return Err(missing(":f")),
-        };
-        if let Edn::Map(entries) = map {
-            for (key, value) in entries {
-                match key_name(&key)? {
-                    "index" | "time" | "type" | "process" | "f" => {}
-                    "value" => op.value = value,
-                    "error" => op.error = (!value.is_nil()).then_some(value),
-                    "final?" => op.is_final = value.as_bool() == Some(true),
-                    other => op.extra.push((other.to_owned(), value)),
-                }
-            }
-        }
-        Ok((op, found))
+    /// Returns the name of the client that the process belongs to, if it has one.
+    pub fn client(&self) -> Option<&Edn> {
+        let mut extra = self.extra.iter();
+        extra.find_map(|(name, client)| (name == CLIENT).then_some(client))
     }
-}
-
-/// The fields that an entry has.
-#[derive(Debug, Default)]
-pub(super) struct Found {
-    pub(super) process: bool,
-    pub(super) index: bool,
-    pub(super) time: bool,
-    /// The process, if it has a name and not a number.
-    pub(super) client: Option<String>,
-}
-
-fn key_name(key: &Edn) -> Result<&str, String> {
-    plain_name(key).ok_or_else(|| format!("the key {key} is not a keyword"))
-}
-
-/// Reads an integer. Some JSON writers quote it or add a decimal point.
-fn whole(value: &Edn) -> Option<i64> {
-    match value {
-        Edn::Int(number) => Some(*number),
-        Edn::Float(number) if number.fract() == 0.0 && number.abs() < 9.0e15 => {
-            Some(*number as i64)
-        }
-        Edn::String(text) => text.parse().ok(),
-        _ => None,
-    }
-}
-
-/// Returns a name, without the leading colon that some JSON writers keep.
-pub(super) fn plain_name(value: &Edn) -> Option<&str> {
-    let name = value.name()?;
-    Some(name.strip_prefix(':').unwrap_or(name))
 }
 
 /// Returns whether a value is a list of micro-operations: `[[:append 1 2] [:r 1 nil]]`.
-pub(crate) fn is_transaction(value: &Edn) -> bool {
+pub fn is_transaction(value: &Edn) -> bool {
     let is_micro_operation = |mop: &Edn| match mop.as_seq() {
         Some([f, _, _]) => f.name().is_some(),
         _ => false,

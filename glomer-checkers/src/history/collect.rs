@@ -54,7 +54,7 @@ impl Collector {
         let position = self.ops.len();
         let wrong = |message| HistoryError::Op { position, message };
         let next = self.ops.last().map_or(0, |op| op.index + 1);
-        let (mut op, found) = Op::from_edn(map, next, &mut self.clock).map_err(wrong)?;
+        let (mut op, found) = super::entry::read(map, next, &mut self.clock).map_err(wrong)?;
         if op.index < next {
             let index = op.index;
             return Err(wrong(format!("index {index} after index {}", next - 1)));

@@ -7,7 +7,7 @@
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::entry::{Op, OpType, Process};
-use crate::edn::Edn;
+pub(super) use crate::internal::entries::CLIENT;
 
 /// An operation with the times or positions of its start and end.
 pub(super) struct Whole {
@@ -104,17 +104,6 @@ pub(super) fn in_order(mut operations: Vec<Whole>, others: Vec<(i64, Op)>) -> Ve
     }
     ops.extend(others.map(|(_, other)| other));
     ops
-}
-
-/// The key of an entry that names the client of its process, if they differ.
-pub(super) const CLIENT: &str = "client";
-
-impl Op {
-    /// Returns the name of the client that the process belongs to, if it has one.
-    pub(crate) fn client(&self) -> Option<&Edn> {
-        let mut extra = self.extra.iter();
-        extra.find_map(|(name, client)| (name == CLIENT).then_some(client))
-    }
 }
 
 /// Returns the clients that have several requests at once. `operations` are in the order of their

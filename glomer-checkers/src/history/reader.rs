@@ -3,7 +3,6 @@
 use std::fmt;
 use std::io;
 use std::path::Path;
-use std::str::FromStr;
 
 use super::collect::Collector;
 use super::entry::{OpType, is_transaction, plain_name};
@@ -16,6 +15,7 @@ use super::source::Source;
 use super::{etcd, log};
 use crate::edn::Edn;
 use crate::input;
+use crate::internal::entries::Parsers;
 
 /// The maximum number of lines before the first operation of a log of Jepsen.
 const LOG_HEAD: usize = 10_000;
@@ -110,61 +110,22 @@ impl Reader {
     }
 }
 
-impl History {
-    /// Reads the history in a file or a folder. [`input`](crate::input) lists the supported files.
-    /// For a log with a notation of its own, use [`Reader`], which also returns its guesses.
-    ///
-    /// # Errors
-    /// Returns an error if the path has no readable history. The message names the file and says
-    /// what to do.
-    pub fn open(path: impl AsRef<Path>) -> io::Result<Self> {
-        read_file(path.as_ref(), str::parse)
-    }
-
-    /// Reads a `history.edn`: a sequence of operation maps, or one vector or list of them.
-    ///
-    /// # Errors
-    /// Returns an error in these cases:
-    ///
-    /// - the text is not EDN
-    /// - an entry is not an operation
-    /// - indices repeat or decrease
-    /// - a process completes an operation that it did not invoke
-    /// - a process invokes an operation while another one of it is in flight
-    pub fn from_edn(text: &str) -> Result<Self, HistoryError> {
-        history_of(&Source::edn(text))
-    }
-
-    /// Reads a `history.jsonl`: a sequence of JSON objects, or one array of them. Also reads the
-    /// operations that etcd's robustness tests keep, of one client or several.
-    ///
-    /// # Errors
-    /// Returns an error in the same cases as [`History::from_edn`].
-    pub fn from_jsonl(text: &str) -> Result<Self, HistoryError> {
-        history_of(&Source::json(text))
-    }
-
-    /// Reads the operations in a log of Jepsen: lines such as `0 :invoke :read nil`, separated by
-    /// tabs. Skips all other lines.
-    ///
-    /// # Errors
-    /// Returns an error in the same cases as [`History::from_edn`], and if no line has an
-    /// operation.
-    pub fn from_log(text: &str) -> Result<Self, HistoryError> {
-        Ok(jepsen_log(text)?.history)
+inventory::submit! {
+    Parsers {
+        file: |path| read_file(path, parse),
+        text: parse,
+        edn: |text| history_of(&Source::edn(text)),
+        jsonl: |text| history_of(&Source::json(text)),
+        log: |text| Ok(jepsen_log(text)?.history),
     }
 }
 
 /// Reads EDN, JSON (if the first key is a string), a table, or a log of Jepsen.
-impl FromStr for History {
-    type Err = HistoryError;
-
-    fn from_str(text: &str) -> Result<Self, HistoryError> {
-        let source = Source::of(text).strict();
-        match is_jepsens_log(&source, text) {
-            true => History::from_log(text),
-            false => history_of(&source),
-        }
+fn parse(text: &str) -> Result<History, HistoryError> {
+    let source = Source::of(text).strict();
+    match is_jepsens_log(&source, text) {
+        true => Ok(jepsen_log(text)?.history),
+        false => history_of(&source),
     }
 }
 

@@ -8,7 +8,8 @@ use serde_json::value::RawValue;
 use super::error::HistoryError;
 use super::origins::Place;
 use super::table::Table;
-use crate::edn::{Edn, Items};
+use crate::edn::Edn;
+use crate::internal::Items;
 
 /// A text with entries.
 pub(super) struct Source<'a> {

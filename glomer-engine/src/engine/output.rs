@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use glomer_runtime::sim::{Health, Latency};
 
-use glomer_checkers::internal::counted;
+use glomer_checkers_core::internal::counted;
 
 /// An action for the driver. A number stands for a node.
 #[derive(Debug)]

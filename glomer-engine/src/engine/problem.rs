@@ -4,7 +4,7 @@ use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use glomer_checkers::internal::without_numbers;
+use glomer_checkers_core::internal::without_numbers;
 
 use super::wire::LineError;
 use crate::edn::Edn;

@@ -17,7 +17,7 @@ use crate::edn::Edn;
 /// no effect that time. A schedule names the node, so a replay strikes it whatever its state.
 ///
 /// ```
-/// use glomer_workbench::faults::{Aimed, Fault};
+/// use glomer_test::faults::{Aimed, Fault};
 ///
 /// struct Raft {
 ///     leads: bool,

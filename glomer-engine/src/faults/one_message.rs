@@ -18,7 +18,7 @@ const HOLD: &str = "hold-next";
 ///
 /// ```
 /// use glomer_runtime::sim::ms;
-/// use glomer_workbench::faults::OneMessage;
+/// use glomer_test::faults::OneMessage;
 ///
 /// let lost = OneMessage::dropped("append").between("n0", "n1");
 /// let late = OneMessage::delayed("vote", ms(800));

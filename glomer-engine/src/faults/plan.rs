@@ -159,9 +159,9 @@ impl Plan {
 ///
 /// ```
 /// use glomer_runtime::Rng;
-/// use glomer_workbench::edn::Edn;
-/// use glomer_workbench::faults::{Effect, Fault, Kill, Strike};
-/// use glomer_workbench::faults::plan::Plan;
+/// use glomer_test::edn::Edn;
+/// use glomer_test::faults::{Effect, Fault, Kill, Strike};
+/// use glomer_test::faults::plan::Plan;
 ///
 /// /// The first node pauses again and again.
 /// #[derive(Debug)]
@@ -185,7 +185,7 @@ impl Plan {
 ///     }
 /// }
 ///
-/// # use glomer_workbench::workloads::LinKv;
+/// # use glomer_test::workloads::LinKv;
 /// let mut plan = Plan::new(LinKv::default(), 3);
 /// plan.faults = (LeaderPauses, Kill).into();
 /// ```

@@ -48,7 +48,7 @@ use std::io::{self, Write};
 use std::ops::Range;
 use std::time::Duration;
 
-use glomer_checkers::internal::counted;
+use glomer_checkers_core::internal::counted;
 use glomer_runtime::sim::{Health, Latency};
 use serde::{Deserialize, Serialize};
 

@@ -6,7 +6,7 @@ use std::io;
 use std::path::Path;
 use std::time::Duration;
 
-use glomer_checkers::input::read_within;
+use glomer_checkers_core::input::read_within;
 use glomer_runtime::driver::NodeName;
 use serde::de::Error as _;
 use serde_json::value::RawValue;

@@ -1,6 +1,6 @@
 //! The operations of counters and grow-only sets: add an element, and read the whole value.
 
-use glomer_checkers::internal::objects::AddOrRead;
+use glomer_checkers_core::internal::objects::AddOrRead;
 use glomer_runtime::Error;
 use serde_json::json;
 

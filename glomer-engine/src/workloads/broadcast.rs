@@ -1,7 +1,7 @@
 //! `broadcast`: every value must reach every node.
 
-use glomer_checkers::internal::objects::BroadcastOp as Op;
-use glomer_checkers::internal::{SetOnlooker, objects, set_full};
+use glomer_checkers_core::internal::objects::BroadcastOp as Op;
+use glomer_checkers_core::internal::{SetOnlooker, objects, set_full};
 use glomer_runtime::Error;
 use serde_json::json;
 

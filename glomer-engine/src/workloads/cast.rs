@@ -1,6 +1,6 @@
 //! The node of each client, for checkers.
 
-use glomer_checkers::internal::Cast;
+use glomer_checkers_core::internal::Cast;
 
 use super::Setting;
 

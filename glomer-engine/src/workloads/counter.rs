@@ -1,7 +1,7 @@
 //! `g-counter` and `pn-counter`: counters whose final value must be the same on all nodes.
 
-use glomer_checkers::internal::objects;
-use glomer_checkers::internal::objects::AddOrRead;
+use glomer_checkers_core::internal::objects;
+use glomer_checkers_core::internal::objects::AddOrRead;
 use glomer_runtime::{Error, Rng};
 
 use super::add_or_read::{errors, perform};
@@ -75,7 +75,7 @@ macro_rules! counter {
             }
 
             fn meaning(name: &str) -> Option<&'static str> {
-                glomer_checkers::internal::counter::meaning(name)
+                glomer_checkers_core::internal::counter::meaning(name)
             }
         }
     };

@@ -1,6 +1,6 @@
 //! `echo`: nodes send back the values that they receive.
 
-use glomer_checkers::internal::{Excerpt, ReasonExt};
+use glomer_checkers_core::internal::{Excerpt, ReasonExt};
 use glomer_runtime::Error;
 use serde_json::json;
 
@@ -30,7 +30,7 @@ impl NotedOp for EchoOp {
     fn read(notation: &Notation) -> Result<EchoOp, String> {
         match notation.f.as_str() {
             "echo" => Ok(EchoOp(notation.value.clone())),
-            other => Err(glomer_checkers::internal::unknown(other, &["echo"])),
+            other => Err(glomer_checkers_core::internal::unknown(other, &["echo"])),
         }
     }
 }

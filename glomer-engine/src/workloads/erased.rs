@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use glomer_checkers::internal::{TypedHistoryExt, objects};
+use glomer_checkers_core::internal::{TypedHistoryExt, objects};
 
 use super::cast::SettingExt;
 use super::run::{TypedRun, WorkloadRun};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use glomer_checkers::internal::{Cast, TypedHistoryExt};
+use glomer_checkers_core::internal::{Cast, TypedHistoryExt};
 use glomer_runtime::{Error, Rng};
 
 use super::cast::SettingExt;
@@ -29,8 +29,8 @@ const INNER: &str = "inner-";
 /// Threads, timeout, final phase and probes are those of the first.
 ///
 /// ```
-/// use glomer_workbench::prelude::*;
-/// use glomer_workbench::workloads::{Extended, LinKv};
+/// use glomer_test::prelude::*;
+/// use glomer_test::workloads::{Extended, LinKv};
 ///
 /// #[derive(Clone, Debug, Serialize, Deserialize)]
 /// struct Compact {}
@@ -64,7 +64,7 @@ const INNER: &str = "inner-";
 /// }
 ///
 /// // One operation in twenty is a compaction.
-/// let test = glomer_workbench::Test::new(Extended::new(LinKv::default(), Compactions, 0.05));
+/// let test = glomer_test::Test::new(Extended::new(LinKv::default(), Compactions, 0.05));
 /// ```
 #[derive(Clone, Debug)]
 pub struct Extended<W, A> {

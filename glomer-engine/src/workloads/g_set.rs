@@ -1,7 +1,7 @@
 //! `g-set`: a set that only grows.
 
-use glomer_checkers::internal::objects::AddOrRead;
-use glomer_checkers::internal::{SetOnlooker, objects, set_full};
+use glomer_checkers_core::internal::objects::AddOrRead;
+use glomer_checkers_core::internal::{SetOnlooker, objects, set_full};
 use glomer_runtime::Error;
 
 use super::add_or_read::{errors, perform};

@@ -14,8 +14,8 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
-use glomer_checkers::internal::objects;
-use glomer_checkers::internal::objects::{LogsOp as Op, LogsOutput as Output};
+use glomer_checkers_core::internal::objects;
+use glomer_checkers_core::internal::objects::{LogsOp as Op, LogsOutput as Output};
 use glomer_runtime::{Error, Rng};
 use serde_json::json;
 
@@ -244,7 +244,7 @@ impl Workload for Kafka {
     }
 
     fn meaning(name: &str) -> Option<&'static str> {
-        glomer_checkers::internal::kafka::meaning(name)
+        glomer_checkers_core::internal::kafka::meaning(name)
     }
 }
 

@@ -4,7 +4,7 @@
 //! nodes may reply late, but they must never return the same number twice:
 //!
 //! ```
-//! use glomer_workbench::prelude::*;
+//! use glomer_test::prelude::*;
 //!
 //! /// The messages that a node's handlers take. `#[handler]` makes such types.
 //! #[derive(Serialize)]

@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::time::Duration;
 
-use glomer_checkers::internal::TypedHistoryExt;
+use glomer_checkers_core::internal::TypedHistoryExt;
 use glomer_runtime::Rng;
 
 use super::cast::SettingExt;

@@ -6,8 +6,7 @@ use std::collections::BTreeMap;
 pub type Neighbours = BTreeMap<String, Vec<String>>;
 
 /// The shape in which the nodes are arranged.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[cfg_attr(feature = "command", derive(clap::ValueEnum))]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
 #[non_exhaustive]
 pub enum Topology {
     /// A line, in which each node has the one before and the one after it as neighbours.

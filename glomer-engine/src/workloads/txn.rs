@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use glomer_checkers::internal::objects::{NotedMop, Txn};
+use glomer_checkers_core::internal::objects::{NotedMop, Txn};
 use glomer_runtime::{Error, Rng};
 use serde_json::json;
 
@@ -209,7 +209,7 @@ macro_rules! transactions {
             }
 
             fn meaning(name: &str) -> Option<&'static str> {
-                glomer_checkers::internal::txn::meaning(name)
+                glomer_checkers_core::internal::txn::meaning(name)
             }
 
             fn depends_on(setting: &Setting) -> Vec<(&'static str, String)> {

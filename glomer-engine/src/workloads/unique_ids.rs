@@ -1,7 +1,7 @@
 //! `unique-ids`: nodes generate identifiers, and no two operations may get the same one.
 
-use glomer_checkers::internal::objects;
-use glomer_checkers::internal::objects::Generate;
+use glomer_checkers_core::internal::objects;
+use glomer_checkers_core::internal::objects::Generate;
 use glomer_runtime::Error;
 use serde_json::json;
 

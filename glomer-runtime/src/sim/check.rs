@@ -144,7 +144,7 @@ fn program_to_name() -> Option<String> {
 }
 
 /// Returns a text as one word of a shell, unless the text is empty.
-fn quoted(text: &str) -> String {
+pub fn quoted(text: &str) -> String {
     let is_plain = |c: char| c.is_alphanumeric() || "_-.,:/@+".contains(c);
     match text.chars().all(is_plain) {
         true => text.to_owned(),

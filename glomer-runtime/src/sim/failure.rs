@@ -1,7 +1,6 @@
-//! Lets another crate report a cluster whose test fails, such as the workbench with its page.
+//! Lets another crate report a cluster whose test fails, such as `glomer-test`, which stores its run.
 
 use std::panic::{self, AssertUnwindSafe};
-use std::path::PathBuf;
 use std::time::Duration;
 
 use super::history::Operation;
@@ -35,9 +34,9 @@ pub struct FailedCluster<'a> {
     pub panic: Option<String>,
 }
 
-/// A function that reports a failed cluster. It returns the path of the report, if it wrote one.
+/// A function that reports a failed cluster. It returns the line that leads to the report, if it has one.
 #[derive(Debug)]
-pub struct FailureReport(pub fn(&FailedCluster<'_>) -> Option<PathBuf>);
+pub struct FailureReport(pub fn(&FailedCluster<'_>) -> Option<String>);
 
 inventory::collect!(FailureReport);
 
@@ -53,8 +52,8 @@ pub(super) fn is_reported() -> bool {
 /// that another panic must not leave this function.
 pub(super) fn report(failed: &FailedCluster<'_>) {
     for FailureReport(report) in inventory::iter::<FailureReport> {
-        if let Ok(Some(path)) = panic::catch_unwind(AssertUnwindSafe(|| report(failed))) {
-            eprintln!("Report: {}", path.display());
+        if let Ok(Some(line)) = panic::catch_unwind(AssertUnwindSafe(|| report(failed))) {
+            eprintln!("{line}");
         }
     }
 }

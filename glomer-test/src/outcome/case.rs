@@ -13,18 +13,20 @@ use crate::faults::plan::Plan;
 use crate::faults::{self, Duplicate, Fault, LinkKind, Loss, Slow};
 
 /// All settings of a run.
-#[derive(Clone, Copy)]
-pub(crate) struct Case<'a> {
-    pub(crate) plan: &'a Plan,
+#[derive(Clone, Copy, Debug)]
+pub struct Case<'a> {
+    /// The plan of the run.
+    pub plan: &'a Plan,
     /// Maximum delay before a node handles a message; `None` in real time.
-    pub(crate) turn_latency: Option<Duration>,
+    pub turn_latency: Option<Duration>,
     /// Fraction of operations that must succeed.
-    pub(crate) availability: Option<Availability>,
+    pub availability: Option<Availability>,
 }
 
 impl Tested {
     /// Returns the settings of the run.
-    pub(crate) fn case(&self) -> Case<'_> {
+    #[doc(hidden)]
+    pub fn case(&self) -> Case<'_> {
         Case {
             plan: &self.plan,
             turn_latency: match self.run.timing {
@@ -48,7 +50,7 @@ struct Condition {
 
 impl Case<'_> {
     /// Returns the names and values for the page.
-    pub(crate) fn described(&self) -> Vec<(String, String)> {
+    pub fn described(&self) -> Vec<(String, String)> {
         let plan = self.plan;
         let mut shown: Vec<(String, String)> = Vec::new();
         let mut add = |name: &str, value: String| shown.push((name.to_owned(), value));
@@ -101,7 +103,7 @@ impl Case<'_> {
     }
 
     /// Returns the settings that a schedule lacks, by the names of their options, with exact values.
-    pub(crate) fn settings(&self) -> impl Iterator<Item = (String, String)> {
+    pub fn settings(&self) -> impl Iterator<Item = (String, String)> {
         let conditions = self.conditions().into_iter();
         conditions.map(|it| (it.name.to_owned(), it.value))
     }
@@ -110,7 +112,7 @@ impl Case<'_> {
     /// `None` for a workload of another crate.
     ///
     /// The disks of processes take no virtual time, so those of the test must not either.
-    pub(crate) fn as_test(&self, schedule: &Path) -> Option<String> {
+    pub fn as_test(&self, schedule: &Path) -> Option<String> {
         let workload = match self.plan.workload.name() {
             "echo" => "Echo",
             "unique-ids" => "UniqueIds",

@@ -12,7 +12,7 @@ use crate::engine::problem::Problem;
 use crate::internal::text::excerpt;
 
 /// The usual reasons why a seed does not repeat its run, and the way out.
-pub(crate) const CAUSES: &str = "look for random numbers of the system (`thread_rng`, `rand::rng`, \
+pub const CAUSES: &str = "look for random numbers of the system (`thread_rng`, `rand::rng`, \
     `getrandom`), clocks, threads, and iteration over a HashMap or HashSet. If a library has them, run the \
     node with `glomer test --clock virtual --traced`";
 

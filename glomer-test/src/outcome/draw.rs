@@ -16,11 +16,11 @@ const MOST_PER_NODE: usize = 10;
 
 /// The settings that a seed drew, as options of the command without their dashes, and their values.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Drawn(pub(crate) Vec<(&'static str, String)>);
+pub struct Drawn(pub Vec<(&'static str, String)>);
 
 impl Drawn {
     /// Describes the settings that people look for: `latency 17 ms`, `5 clients`.
-    pub(crate) fn described(&self) -> Vec<String> {
+    pub fn described(&self) -> Vec<String> {
         let value = |option: &str| Some(&self.0.iter().find(|(name, _)| *name == option)?.1);
         let interval = value("nemesis-interval").map(|interval| format!(" every {interval} s"));
         let parts = [
@@ -35,7 +35,7 @@ impl Drawn {
 
 /// Returns the plan of a seed: it draws each setting that the user did not give. `is_given` takes the name
 /// of an option of the command without its dashes.
-pub(crate) fn draw(case: &Plan, is_given: impl Fn(&str) -> bool, seed: u64) -> (Plan, Drawn) {
+pub fn draw(case: &Plan, is_given: impl Fn(&str) -> bool, seed: u64) -> (Plan, Drawn) {
     let settings = SearchSettings::of(seed, case.time_limit);
     let mut plan = Plan {
         seed,
@@ -89,7 +89,7 @@ pub(crate) fn draw(case: &Plan, is_given: impl Fn(&str) -> bool, seed: u64) -> (
 
 /// Sets the smallest number of clients with which the workload can run, at least `least` for each node.
 /// Leaves the setting unchanged if no number fits.
-pub(crate) fn fit_clients(workload: &AnyWorkload, setting: &mut Setting, least: usize) {
+pub fn fit_clients(workload: &AnyWorkload, setting: &mut Setting, least: usize) {
     let before = setting.concurrency;
     for count in least..=MOST_PER_NODE {
         setting.concurrency = count * setting.nodes.len();

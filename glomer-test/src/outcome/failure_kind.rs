@@ -8,7 +8,7 @@ use crate::verdict::{Reason, Validity};
 
 /// A kind of failure, which can be compared with the failures of another run.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct FailureKind {
+pub struct FailureKind {
     /// Words that are the same for all failures of this kind.
     words: String,
     /// Whether all nodes were dead at the same time during the failure. They then lose all data in
@@ -53,7 +53,7 @@ impl FailureKind {
     }
 
     /// Returns the words that are the same for all failures of this kind.
-    pub(crate) fn words(&self) -> &str {
+    pub fn words(&self) -> &str {
         &self.words
     }
 

@@ -10,7 +10,7 @@ use crate::drivers::run::{Incident, Run, Unsettled};
 /// The rules of a run, and what its driver saw.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct Findings {
+pub struct Findings {
     rules: Rules,
     checked_states: Vec<Result<u64, String>>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -43,7 +43,7 @@ impl Findings {
     }
 
     /// Puts the findings back into a run that was read, and returns its rules.
-    pub(crate) fn restore(self, run: &mut Run) -> Rules {
+    pub fn restore(self, run: &mut Run) -> Rules {
         run.checked_states = self.checked_states;
         run.unsettled = self.unsettled;
         run.violation = self.violation;

@@ -24,7 +24,7 @@ const CONDITIONS: [&str; 10] = [
 /// Returns a warning for each given option that the plan ignores. With a `schedule`, the plan is still
 /// that of the options alone. `is_given` takes the name of an option of the command without its dashes,
 /// and `shown` writes such a name as the user did.
-pub(crate) fn ignored_options(
+pub fn ignored_options(
     plan: &Plan,
     schedule: Option<&Schedule>,
     is_given: impl Fn(&str) -> bool,

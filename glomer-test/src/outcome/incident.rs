@@ -115,7 +115,7 @@ fn seconds(nanos: i64) -> String {
 }
 
 /// Removes the backtraces from the errors of nodes, since each has hundreds of lines.
-pub(crate) fn without_backtraces(errors: &str) -> String {
+pub fn without_backtraces(errors: &str) -> String {
     let is_frame = |line: &&str| {
         let words = line.trim_start();
         let number = words.trim_start_matches(|c: char| c.is_ascii_digit());
@@ -127,7 +127,6 @@ pub(crate) fn without_backtraces(errors: &str) -> String {
 }
 
 /// Returns the turn that the first reason of a run is about, if the reason is about a turn.
-#[cfg(feature = "command")]
 pub(crate) fn explained_by(run: &Run, first: &Reason) -> Option<Incident> {
     let error = || first_error(run).filter(|_| of_errors(run).headline() == first.headline());
     run.violation.clone().or_else(error)

@@ -8,14 +8,17 @@ use serde_json::value::RawValue;
 use crate::edn::Edn;
 
 /// The body of a message, as far as the journal has it.
-pub(crate) struct JournalBody {
-    pub(crate) kind: String,
+#[derive(Debug)]
+pub struct JournalBody {
+    /// The type of the message.
+    pub kind: String,
     /// The other fields, in their original order.
     pub(crate) fields: Vec<(String, Edn)>,
 }
 
 impl JournalBody {
-    pub(crate) fn parse(json: &str) -> Self {
+    /// Reads a body, which may be cut off.
+    pub fn parse(json: &str) -> Self {
         let mut fields = Vec::new();
         // An error marks the place at which the body was cut off.
         let _ = FieldReader(&mut fields).deserialize(&mut serde_json::Deserializer::from_str(json));

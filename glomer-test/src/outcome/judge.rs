@@ -24,12 +24,7 @@ use crate::internal::{VerdictExt, counted};
 use crate::verdict::{Reason, Validity, Verdict};
 
 /// Judges the run of a plan. `availability` is the fraction of operations that must succeed.
-pub(crate) fn judge(
-    plan: Plan,
-    run: Run,
-    availability: Option<Availability>,
-    rules: Rules,
-) -> Tested {
+pub fn judge(plan: Plan, run: Run, availability: Option<Availability>, rules: Rules) -> Tested {
     let expected = Expectations::of(&plan, availability);
     let results = check_run(&run, &expected);
     let inconclusive = Inconclusive::of(

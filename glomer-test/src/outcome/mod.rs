@@ -12,33 +12,31 @@
 //!    its verdict.
 //! 5. The summary has the verdict on all runs of a search, and its evidence.
 
-#[cfg(feature = "command")]
-pub(crate) mod case;
+pub mod case;
 mod coverage;
 pub mod diagram;
 pub mod difference;
-pub(crate) mod draw;
+pub mod draw;
 mod evidence;
 mod expectations;
 pub mod explanation;
-pub(crate) mod failure_kind;
+pub mod failure_kind;
 pub mod failures;
 mod fault_targets;
-#[cfg(feature = "command")]
-pub(crate) mod findings;
-pub(crate) mod ignored_options;
-pub(crate) mod incident;
+pub mod findings;
+pub mod ignored_options;
+pub mod incident;
 mod inconclusive;
-pub(crate) mod journal_body;
-pub(crate) mod judge;
+pub mod journal_body;
+pub mod judge;
 mod outages;
 mod progress;
 pub mod results;
-pub(crate) mod rules;
+pub mod rules;
 pub mod shrink;
 mod silent_nodes;
-pub(crate) mod summary;
-pub(crate) mod tested;
+pub mod summary;
+pub mod tested;
 pub mod verdicts;
-pub(crate) mod what_if;
-pub(crate) mod wrap;
+pub mod what_if;
+pub mod wrap;

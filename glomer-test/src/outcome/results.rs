@@ -17,18 +17,15 @@ use crate::engine::problem::Problem;
 use crate::history::OpType;
 use crate::internal::{VerdictExt, without_numbers};
 use crate::verdict::{Reason, Validity, Verdict, merge_validity};
-#[cfg(feature = "command")]
 use glomer_engine::internal::version::{self, Versioned};
 
 /// Exit code for wrong usage, and for runs that could not be completed.
 pub const FAILURE: u8 = 255;
 
 /// Name of the file with the results as JSON.
-#[cfg(feature = "command")]
-pub(crate) const FILE: &str = "results.json";
+pub const FILE: &str = "results.json";
 
 /// Version of that file's format.
-#[cfg(feature = "command")]
 const VERSION: u64 = 1;
 
 /// Explains why a run shows nothing.
@@ -72,7 +69,8 @@ impl Results {
     }
 
     /// Writes the warnings, the explanation and the verdict to the end of the map.
-    pub(crate) fn update_map(&mut self) {
+    #[doc(hidden)]
+    pub fn update_map(&mut self) {
         let warnings = Edn::vector(self.warnings.iter().map(String::as_str));
         let last = [
             (WARNINGS, (!self.warnings.is_empty()).then_some(warnings)),
@@ -96,8 +94,8 @@ impl Results {
     }
 
     /// Writes the figures of the run's clock to the map again.
-    #[cfg(feature = "command")]
-    pub(crate) fn set_timing(&mut self, of_run: &Timing) {
+    #[doc(hidden)]
+    pub fn set_timing(&mut self, of_run: &Timing) {
         let (key, figures) = timing(of_run);
         self.map.insert(key, figures);
     }
@@ -119,7 +117,6 @@ impl Results {
 ///
 /// # Errors
 /// If a number has no form in JSON.
-#[cfg(feature = "command")]
 pub(crate) fn json(map: &Edn) -> serde_json::Result<String> {
     serde_json::to_string_pretty(&Versioned {
         version: VERSION,
@@ -131,8 +128,7 @@ pub(crate) fn json(map: &Edn) -> serde_json::Result<String> {
 ///
 /// # Errors
 /// If the content is not JSON, or a newer version of Glomer wrote it in a newer format.
-#[cfg(feature = "command")]
-pub(crate) fn validity(json: &str) -> serde_json::Result<Option<Validity>> {
+pub fn validity(json: &str) -> serde_json::Result<Option<Validity>> {
     version::check(json, VERSION)?;
     Ok(Validity::of(&Edn::from_json(json)?))
 }

@@ -7,17 +7,19 @@ use serde::{Deserialize, Serialize};
 /// The rules by which a run is judged. The default is that of a single run of `glomer test`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct Rules {
-    pub(crate) role: Role,
-    pub(crate) errors: ErrorRule,
+pub struct Rules {
+    /// The purpose of the run.
+    pub role: Role,
+    /// Whether errors of nodes fail the run.
+    pub errors: ErrorRule,
     /// Whether the run was shrunk from one that Maelstrom may reject.
-    pub(crate) is_shrunk: bool,
+    pub is_shrunk: bool,
 }
 
 /// The purpose of a run, which decides what it means if the run shows nothing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Role {
+pub enum Role {
     /// The run has Maelstrom's settings, and keeps Maelstrom's verdict.
     #[default]
     Alone,
@@ -30,7 +32,7 @@ pub(crate) enum Role {
 /// The meaning of an error that a node reports, such as a panic.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum ErrorRule {
+pub enum ErrorRule {
     /// The verdict stays, as under Maelstrom, and names the error.
     #[default]
     Warn,

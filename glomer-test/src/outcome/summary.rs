@@ -25,7 +25,7 @@ const MOST_WARNINGS: usize = 1_000;
 
 /// The judgements of all runs of a search.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Summary {
+pub struct Summary {
     endings: [u64; 4],
     /// The worst ending of the runs that are not inconclusive.
     worst: Option<Ending>,
@@ -70,24 +70,24 @@ struct Repeated {
 
 /// The reason why a search fails although none of its runs did.
 #[derive(Clone, Debug)]
-pub(crate) struct Finding {
-    pub(crate) text: String,
+pub struct Finding {
+    /// The finding, as the end of a sentence.
+    pub text: String,
     /// The seed of a run that shows it.
-    pub(crate) seed: u64,
+    pub seed: u64,
     ending: Ending,
 }
 
 impl Summary {
     /// Returns the summary of a single run.
-    #[cfg(feature = "command")]
-    pub(crate) fn of(tested: &Tested) -> Summary {
+    pub fn of(tested: &Tested) -> Summary {
         let mut summary = Summary::default();
         summary.add(tested);
         summary
     }
 
     /// Adds a run.
-    pub(crate) fn add(&mut self, tested: &Tested) {
+    pub fn add(&mut self, tested: &Tested) {
         let (seed, ending, evidence) = (tested.seed, tested.ending(), &tested.evidence);
         self.endings[ending as usize] += 1;
         match tested.inconclusive.filter(|_| ending != Ending::Valid) {
@@ -152,7 +152,7 @@ impl Summary {
     }
 
     /// Returns the number of runs.
-    pub(crate) fn total(&self) -> u64 {
+    pub fn total(&self) -> u64 {
         self.endings.iter().sum()
     }
 
@@ -168,7 +168,7 @@ impl Summary {
 
     /// Returns why the search fails although none of its runs did: a function succeeded in no run, or no
     /// run showed anything.
-    pub(crate) fn finding(&self) -> Option<Finding> {
+    pub fn finding(&self) -> Option<Finding> {
         if self.worst > Some(Ending::Valid) {
             return None;
         }
@@ -200,8 +200,7 @@ impl Summary {
     }
 
     /// Returns the verdict on all runs.
-    #[cfg_attr(not(feature = "command"), allow(dead_code))]
-    pub(crate) fn ending(&self) -> Ending {
+    pub fn ending(&self) -> Ending {
         let finding = self.finding().map(|finding| finding.ending);
         let finding = finding.or(self.unreached().map(|_| Ending::Unknown));
         finding.or(self.worst).unwrap_or(Ending::Valid)
@@ -213,13 +212,13 @@ impl Summary {
     }
 
     /// Names the cases that fail the search, because no run reached them and no run failed.
-    pub(crate) fn unreached(&self) -> Option<String> {
+    pub fn unreached(&self) -> Option<String> {
         let fails = self.must_reach_cases() && self.worst <= Some(Ending::Valid);
         self.coverage.unreached().filter(|_| fails)
     }
 
     /// Returns one line that says what the runs examined.
-    pub(crate) fn evidence(&self) -> String {
+    pub fn evidence(&self) -> String {
         let mut line = format!(
             "{}: {}",
             amount(self.total(), "run"),
@@ -255,14 +254,13 @@ impl Summary {
     }
 
     /// Returns whether one of the faults with these names struck.
-    #[cfg(feature = "command")]
-    pub(crate) fn was_struck_by(&self, names: &[&str]) -> bool {
+    pub fn was_struck_by(&self, names: &[&str]) -> bool {
         let mut faults = names.iter().filter_map(|name| self.faults.get(*name));
         faults.any(|fault| fault.struck)
     }
 
     /// Returns the warnings about the search as a whole: many runs showed nothing, or a fault did nothing.
-    pub(crate) fn warnings(&self) -> Vec<String> {
+    pub fn warnings(&self) -> Vec<String> {
         let idle = self.idle_faults().map(|fault| match fault.began {
             Some(0) if fault.is_aimed => {
                 idle(fault) + "; check that a node has its state type and meets its condition, or raise the time limit"
@@ -318,7 +316,7 @@ impl Summary {
     }
 
     /// Returns the warnings of the single runs, the most frequent first, each with the number of its runs.
-    pub(crate) fn warnings_of_runs(&self) -> Vec<String> {
+    pub fn warnings_of_runs(&self) -> Vec<String> {
         let line = |Repeated { runs, seed, text }: &Repeated| {
             format!(
                 "in {}, first with seed {seed}: {text}",
@@ -334,8 +332,7 @@ impl Summary {
     }
 
     /// Returns what the verdict would hide if it is valid.
-    #[cfg(feature = "command")]
-    pub(crate) fn caveat(&self) -> Option<String> {
+    pub fn caveat(&self) -> Option<String> {
         if self.many_inconclusive().is_some() {
             return Some(format!(
                 "{} of {} runs showed nothing",
@@ -358,7 +355,7 @@ impl Summary {
     }
 
     /// Shows the number of runs with each ending.
-    pub(crate) fn counts(&self) -> String {
+    pub fn counts(&self) -> String {
         let [valid, unknown, invalid, broken] = self.endings;
         format!("{valid} valid, {invalid} invalid, {unknown} unknown, {broken} not completed")
     }

@@ -33,7 +33,8 @@ pub struct Tested {
     /// Other problems of the run, in sentences.
     pub objections: Vec<String>,
     /// Kinds of failures, the most important first, for the comparison with other runs.
-    pub(crate) failure_kinds: Vec<FailureKind>,
+    #[doc(hidden)]
+    pub failure_kinds: Vec<FailureKind>,
     /// The rules by which the run was judged.
     pub(crate) rules: Rules,
     /// Why the run shows nothing, if the rules excuse that.
@@ -47,7 +48,9 @@ pub struct Tested {
     /// The logs and states of nodes in this process, if the run gets a page.
     pub(crate) records: Option<NodeRecords>,
     // Tests may catch the panic of `assert_valid`.
-    pub(crate) plan: AssertUnwindSafe<Plan>,
+    /// The plan of the run.
+    #[doc(hidden)]
+    pub plan: AssertUnwindSafe<Plan>,
     pub(crate) expected: AssertUnwindSafe<Expectations>,
 }
 
@@ -101,18 +104,21 @@ impl Tested {
     }
 
     /// Returns whether the run is neither valid nor excused.
-    pub(crate) fn has_failed(&self) -> bool {
+    #[doc(hidden)]
+    pub fn has_failed(&self) -> bool {
         self.ending() != Ending::Valid && self.inconclusive.is_none()
     }
 
-    pub(crate) fn ending(&self) -> Ending {
+    /// Returns how the run ended.
+    #[doc(hidden)]
+    pub fn ending(&self) -> Ending {
         Ending::of(self.run.problem.as_ref(), self.validity())
     }
 
     /// Describes the most important failure of the run. Runs that fail in the same way have the
     /// same text.
-    #[cfg(feature = "command")]
-    pub(crate) fn main_failure(&self) -> String {
+    #[doc(hidden)]
+    pub fn main_failure(&self) -> String {
         if let Some(problem) = &self.run.problem {
             return problem.name().to_owned();
         }
@@ -127,8 +133,8 @@ impl Tested {
     }
 
     /// Describes the problems that the reasons do not explain in full, if the run has any.
-    #[cfg(feature = "command")]
-    pub(crate) fn problems(&self) -> Option<String> {
+    #[doc(hidden)]
+    pub fn problems(&self) -> Option<String> {
         let problem = self.detailed_problem().map(ToString::to_string);
         let all: Vec<String> = problem
             .into_iter()
@@ -138,7 +144,8 @@ impl Tested {
     }
 
     /// Returns the problem that ended the run, unless its reason says all about it.
-    pub(crate) fn detailed_problem(&self) -> Option<&Problem> {
+    #[doc(hidden)]
+    pub fn detailed_problem(&self) -> Option<&Problem> {
         self.run
             .problem
             .as_ref()
@@ -164,7 +171,8 @@ impl Tested {
     }
 
     /// Explains why the run is not valid, in the lines of a terminal. Empty for a valid run.
-    pub(crate) fn why(&self) -> String {
+    #[doc(hidden)]
+    pub fn why(&self) -> String {
         // The reasons of such a run can only say that it shows nothing, as any small run does.
         if let Some(place) = &self.failed_check {
             let all = self.objections.join("\n");
@@ -185,13 +193,16 @@ impl Tested {
     }
 
     /// Adds a problem, after which the verdict is at best this validity.
-    pub(crate) fn object(&mut self, validity: Validity, text: String) {
+    #[doc(hidden)]
+    pub fn object(&mut self, validity: Validity, text: String) {
         self.objections.push(text);
         self.inconclusive = None;
         self.set_validity(merge_validity([self.validity(), validity]));
     }
 
-    pub(crate) fn set_validity(&mut self, validity: Validity) {
+    /// Replaces the verdict.
+    #[doc(hidden)]
+    pub fn set_validity(&mut self, validity: Validity) {
         self.results.validity = validity;
         self.results.map.insert("valid?", validity.into());
     }

@@ -95,7 +95,7 @@ pub fn with_verdict(
 }
 
 /// The key of the explanation in the results.
-pub(crate) const WHY: &str = "why";
+pub const WHY: &str = "why";
 
 /// The key of the warnings in the results.
-pub(crate) const WARNINGS: &str = "warnings";
+pub const WARNINGS: &str = "warnings";

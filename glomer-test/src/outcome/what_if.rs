@@ -7,28 +7,29 @@ use crate::engine::foreign_kind;
 use crate::engine::journal::{EventKind, NetEvent, involves_client};
 use crate::faults::{ChangedFate, MessageChange};
 use crate::history::OpType;
+use crate::internal::quoted;
 
 /// Maximum number of messages whose other fate is tried.
 const MOST_TRIED: usize = 50;
 
 /// A change to a message after which a run is valid, and the sentence that says so.
-pub(crate) struct SavingChange {
-    pub(crate) change: MessageChange,
+#[derive(Debug)]
+pub struct SavingChange {
+    /// The change.
+    pub change: MessageChange,
     pub(crate) sentence: String,
 }
 
 impl SavingChange {
     /// Adds the option that tries the change, for a run of the command.
-    #[cfg(feature = "command")]
-    pub(crate) fn with_option(mut self) -> SavingChange {
-        let change = self.change.to_string();
-        let word = shlex::try_quote(&change).expect("the name of a node has no NUL");
+    pub fn with_option(mut self) -> SavingChange {
+        let word = quoted(&self.change.to_string());
         self.sentence += &format!(" Try it: --what-if {word}");
         self
     }
 
     /// Adds the change to the explanation of a run.
-    pub(crate) fn explain(self, results: &mut Results) {
+    pub fn explain(self, results: &mut Results) {
         results.explain(&self.sentence);
         results.why.remedy = Some(self.change);
     }
@@ -65,7 +66,7 @@ pub(crate) fn silences_operations(before: &Run, after: &Run) -> bool {
 }
 
 /// Returns changes to single messages between nodes.
-pub(crate) fn changes(run: &Run) -> Vec<SavingChange> {
+pub fn changes(run: &Run) -> Vec<SavingChange> {
     let nodes = &run.schedule.nodes;
     let is_node = |name: &str| nodes.iter().any(|node| node == name);
     let events = run.journal.events();

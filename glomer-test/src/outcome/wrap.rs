@@ -1,10 +1,10 @@
 //! Breaks text into lines of a terminal.
 
 /// Width of text that is not for a certain terminal.
-pub(crate) const WIDTH: usize = 80;
+pub const WIDTH: usize = 80;
 
 /// Returns the number of columns that text takes in a terminal. Escape sequences for colors take none.
-pub(crate) fn columns(text: &str) -> usize {
+pub fn columns(text: &str) -> usize {
     let mut parts = text.split('\u{1b}');
     let first = parts.next().unwrap_or_default();
     let others = parts.map(|part| part.split_once('m').map_or("", |(_, rest)| rest));
@@ -13,7 +13,7 @@ pub(crate) fn columns(text: &str) -> usize {
 
 /// Breaks text into lines of at most `width` columns, behind these characters. What has none of them
 /// stays whole, and may be wider.
-pub(crate) fn wrap<'t>(text: &'t str, width: usize, behind: &[char]) -> Vec<&'t str> {
+pub fn wrap<'t>(text: &'t str, width: usize, behind: &[char]) -> Vec<&'t str> {
     let mut lines = Vec::new();
     let (mut start, mut end) = (0, 0);
     for word in text.split_inclusive(behind) {

@@ -20,15 +20,15 @@ use glomer_runtime::sim::Dropped;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
+use super::folder;
+use super::journal_loader::JournalLoader;
 use super::node_output::NodeOutput;
-use super::store;
-use crate::drivers::journal_loader::JournalLoader;
 use crate::edn::Edn;
 use crate::engine::journal::{EventKind, Journal, NetEvent, TimerEvent};
 use crate::internal::period::FaultPeriod;
 
 /// Name of the file.
-pub(crate) const FILE: &str = "events.jsonl.gz";
+pub const FILE: &str = "events.jsonl.gz";
 /// Version of its format, which the first line states.
 const VERSION: u64 = 1;
 
@@ -81,7 +81,8 @@ struct Line<'a> {
 type InFlight = HashMap<u64, [Arc<str>; 3]>;
 
 /// A [`FaultPeriod`] that owns its data.
-pub(crate) struct StoredFault {
+#[derive(Debug)]
+pub struct StoredFault {
     kind: String,
     start: i64,
     stop: Option<i64>,
@@ -89,7 +90,8 @@ pub(crate) struct StoredFault {
 }
 
 impl StoredFault {
-    pub(crate) fn period(&self) -> FaultPeriod<'_> {
+    /// Returns the period of the fault.
+    pub fn period(&self) -> FaultPeriod<'_> {
         FaultPeriod {
             kind: &self.kind,
             start: self.start,
@@ -103,7 +105,7 @@ impl StoredFault {
 ///
 /// # Errors
 /// If the file cannot be written, or the messages or logs cannot be read.
-pub(crate) fn write(
+pub fn write(
     dir: &Path,
     journal: &Journal,
     faults: &[FaultPeriod<'_>],
@@ -111,7 +113,7 @@ pub(crate) fn write(
     logs: &Path,
 ) -> io::Result<()> {
     let nodes = NodeName::of_test(nodes).map_err(|(_, error)| io::Error::other(error))?;
-    store::write_with(&dir.join(FILE), |file| {
+    folder::write_with(&dir.join(FILE), |file| {
         let mut out = BufWriter::new(GzEncoder::new(file, Compression::fast()));
         writeln!(out, r#"{{"version":{VERSION}}}"#)?;
         let mut in_flight = InFlight::new();
@@ -211,9 +213,9 @@ fn write_node(out: &mut impl Write, node: &NodeName, output: &NodeOutput) -> io:
 ///
 /// # Errors
 /// If the file is missing, cut, damaged or of a newer version. The error names the file.
-pub(crate) fn read(dir: &Path, logs: &Path) -> io::Result<(Journal, Vec<StoredFault>)> {
-    if !store::has_file(dir, FILE)? {
-        return Err(store::missing(dir, FILE));
+pub fn read(dir: &Path, logs: &Path) -> io::Result<(Journal, Vec<StoredFault>)> {
+    if !folder::has_file(dir, FILE)? {
+        return Err(folder::missing(dir, FILE));
     }
     let path = dir.join(FILE);
     let reader = Reader {
@@ -225,7 +227,7 @@ pub(crate) fn read(dir: &Path, logs: &Path) -> io::Result<(Journal, Vec<StoredFa
         logs,
     };
     let read = File::open(&path).and_then(|file| reader.read(BufReader::new(GzDecoder::new(file))));
-    read.map_err(store::named(&path))
+    read.map_err(folder::named(&path))
 }
 
 struct Reader<'a> {

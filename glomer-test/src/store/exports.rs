@@ -5,52 +5,57 @@ use std::io::{self, Write};
 use std::path::Path;
 
 use super::events;
-use super::store::{RunDir, SCHEDULE};
-use crate::drivers::spool;
+use super::folder::{self, NODE_LOGS, SCHEDULE};
 use crate::edn::Edn;
 use crate::history::{History, Op};
 use crate::internal::ScheduleExt;
 use crate::outcome::results::{self, Ending};
 use crate::outcome::tested::Tested;
 
+/// The files with the whole history of a run.
+pub const HISTORIES: [&str; 2] = ["history.edn", "history.jsonl"];
+
 /// The files of a run to which its page links.
-pub(crate) const FILES: [&str; 5] = [
+pub const FILES: [&str; 5] = [
     "results.edn",
     results::FILE,
-    spool::FILES[0],
-    spool::FILES[1],
+    HISTORIES[0],
+    HISTORIES[1],
     SCHEDULE,
 ];
 
 /// Name of Maelstrom's log. Scripts read the results and the closing line at its end.
-pub(crate) const JEPSEN_LOG: &str = "jepsen.log";
+pub const JEPSEN_LOG: &str = "jepsen.log";
 
 /// Returns those of [`FILES`] that `dir` has.
-pub(crate) fn files_in(dir: &Path) -> Vec<String> {
+pub fn files_in(dir: &Path) -> Vec<String> {
     let files = FILES.into_iter().filter(|name| dir.join(name).exists());
     files.map(str::to_owned).collect()
 }
 
 impl Tested {
-    /// Writes these files to `dir`, which has the logs. The schedule gets the `arguments` of the command
+    /// Writes the files of the run to `dir`, which has the logs. The schedule gets the `arguments` of the command
     /// that replays it.
     ///
     /// # Errors
     /// If a file cannot be written.
-    pub(crate) fn export(&self, dir: &RunDir, arguments: &[String]) -> io::Result<()> {
+    #[doc(hidden)]
+    pub fn export(&self, dir: &Path, arguments: &[String]) -> io::Result<()> {
         let run = &self.run;
         write_results(dir, &self.results.map, self.ending())?;
-        dir.write_with(SCHEDULE, |file| run.schedule.write_json(arguments, file))?;
-        let spooled = spool::FILES.map(|name| dir.logs().join(name));
+        folder::write_with(&dir.join(SCHEDULE), |file| {
+            run.schedule.write_json(arguments, file)
+        })?;
+        let spooled = HISTORIES.map(|name| dir.join(NODE_LOGS).join(name));
         if spooled.iter().all(|file| file.exists()) {
-            for (file, name) in spooled.iter().zip(spool::FILES) {
-                fs::rename(file, dir.path().join(name))?;
+            for (file, name) in spooled.iter().zip(HISTORIES) {
+                fs::rename(file, dir.join(name))?;
             }
         } else {
             write_history(dir, &run.history)?;
         }
         let (faults, nodes) = (self.fault_periods(), &self.plan.setting.nodes);
-        events::write(dir.path(), &run.journal, &faults, nodes, &dir.logs())
+        events::write(dir, &run.journal, &faults, nodes, &dir.join(NODE_LOGS))
     }
 }
 
@@ -58,26 +63,29 @@ impl Tested {
 ///
 /// # Errors
 /// If a file cannot be written.
-pub(crate) fn write_results(dir: &RunDir, map: &Edn, ending: Ending) -> io::Result<()> {
+pub fn write_results(dir: &Path, map: &Edn, ending: Ending) -> io::Result<()> {
     let text = map.pretty(Edn::RESULTS_WIDTH);
-    dir.write("results.edn", &text)?;
-    dir.write(results::FILE, &results::json(map)?)?;
+    folder::write(&dir.join("results.edn"), &text)?;
+    folder::write(&dir.join(results::FILE), &results::json(map)?)?;
     let closing = ending.closing_line();
-    dir.write(JEPSEN_LOG, &format!("{}\n\n\n{closing}\n", text.trim_end()))
+    folder::write(
+        &dir.join(JEPSEN_LOG),
+        &format!("{}\n\n\n{closing}\n", text.trim_end()),
+    )
 }
 
 /// Writes a history as EDN and as JSON.
 ///
 /// # Errors
 /// If a file cannot be written.
-pub(crate) fn write_history(dir: &RunDir, history: &History) -> io::Result<()> {
-    let [edn, jsonl] = spool::FILES;
+pub fn write_history(dir: &Path, history: &History) -> io::Result<()> {
+    let [edn, jsonl] = HISTORIES;
     let mut entries = history.0.iter().map(Op::to_edn);
-    dir.write_with(edn, |file| {
+    folder::write_with(&dir.join(edn), |file| {
         entries.try_for_each(|entry| writeln!(file, "{entry}"))
     })?;
     let mut entries = history.0.iter().map(Op::to_edn);
-    dir.write_with(jsonl, |file| {
+    folder::write_with(&dir.join(jsonl), |file| {
         entries.try_for_each(|entry| {
             serde_json::to_writer(&mut *file, &entry)?;
             writeln!(file)

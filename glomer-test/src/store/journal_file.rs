@@ -30,10 +30,10 @@ const KINDS: [EventKind; 5] = [
 
 /// A file with network events, to which a run adds.
 #[derive(Debug)]
-pub(super) struct JournalFile {
+pub struct JournalFile {
     file: File,
     /// Size of the file in bytes.
-    pub(super) bytes: u64,
+    pub bytes: u64,
     numbers: HashMap<Arc<str>, u32>,
     /// The names of senders and receivers, by their numbers in the file.
     names: Vec<Arc<str>>,
@@ -46,7 +46,7 @@ pub(super) struct JournalFile {
 
 impl JournalFile {
     /// Creates the file in this folder.
-    pub(super) fn create(folder: &Path) -> io::Result<JournalFile> {
+    pub fn create(folder: &Path) -> io::Result<JournalFile> {
         let path = folder.join("messages");
         let mut options = File::options();
         let options = options.read(true).write(true).create_new(true);
@@ -65,7 +65,7 @@ impl JournalFile {
 
     /// Adds events, which are not older than the last one. After an error, the file has none of
     /// them.
-    pub(super) fn add(&mut self, events: &[NetEvent]) -> io::Result<()> {
+    pub fn add(&mut self, events: &[NetEvent]) -> io::Result<()> {
         let (mut bytes, mut places) = (Vec::new(), Vec::new());
         for (place, event) in events.iter().enumerate() {
             if (self.count + place).is_multiple_of(STRIDE) {

@@ -9,9 +9,9 @@ use std::path::Path;
 
 use glomer_runtime::driver::NodeName;
 
-use super::store;
-use crate::drivers::logs::{LOG, TIMES};
+use super::folder;
 use crate::drivers::states;
+use crate::store::logs::{LOG, TIMES};
 
 /// Maximum size of a log that becomes events, in bytes. A larger log stays in its file alone.
 const MOST_LOG_BYTES: u64 = 4 << 20;
@@ -25,7 +25,7 @@ pub(super) type StateChange = (i64, usize, usize, String);
 
 /// The log and the states of a node.
 #[derive(Debug, Default)]
-pub(crate) struct NodeOutput {
+pub struct NodeOutput {
     /// Lines of standard error with their line breaks, and their times in ns if these are known.
     pub(super) lines: Vec<(Option<i64>, String)>,
     pub(super) states: Vec<StateChange>,
@@ -38,25 +38,25 @@ impl NodeOutput {
     ///
     /// # Errors
     /// If a file is damaged, of a newer version, or outside of `dir`. The error names the file.
-    pub(crate) fn read(dir: &Path, folder: &Path, node: &NodeName) -> io::Result<NodeOutput> {
+    pub fn read(dir: &Path, folder: &Path, node: &NodeName) -> io::Result<NodeOutput> {
         let mut output = NodeOutput::default();
         let log = node.file(folder, LOG);
-        if store::has_file(dir, &log)? && dir.join(&log).metadata()?.len() <= MOST_LOG_BYTES {
+        if folder::has_file(dir, &log)? && dir.join(&log).metadata()?.len() <= MOST_LOG_BYTES {
             let log = dir.join(log);
-            let text = fs::read(&log).map_err(store::named(&log))?;
-            let times = store::read(dir, node.file(folder, TIMES))?;
+            let text = fs::read(&log).map_err(folder::named(&log))?;
+            let times = folder::read(dir, node.file(folder, TIMES))?;
             output.lines = timed_lines(&text, &times.unwrap_or_default());
         }
         let file = node.file(folder, states::FILE);
-        if let Some(script) = store::read(dir, &file)? {
-            let named = |why: String| store::named(&dir.join(&file))(io::Error::other(why));
+        if let Some(script) = folder::read(dir, &file)? {
+            let named = |why: String| folder::named(&dir.join(&file))(io::Error::other(why));
             (output.states, output.states_end) = parse_states(&script).map_err(named)?;
         }
         Ok(output)
     }
 
     /// Gives the last lines of the log these times, unless the lines have times.
-    pub(crate) fn add_times(&mut self, times: &[i64]) {
+    pub fn add_times(&mut self, times: &[i64]) {
         if self.lines.iter().all(|(time, _)| time.is_none()) {
             for (line, time) in self.lines.iter_mut().rev().zip(times.iter().rev()) {
                 line.0 = Some(*time);
@@ -68,7 +68,7 @@ impl NodeOutput {
     ///
     /// # Errors
     /// If a file cannot be written.
-    pub(crate) fn write(&self, folder: &Path, node: &NodeName) -> io::Result<()> {
+    pub fn write(&self, folder: &Path, node: &NodeName) -> io::Result<()> {
         let (mut log, mut times) = (String::new(), Vec::new());
         for (time, line) in &self.lines {
             log += line;
@@ -77,16 +77,16 @@ impl NodeOutput {
             }
         }
         if !log.is_empty() {
-            store::write(&node.file(folder, LOG), &log)?;
+            folder::write(&node.file(folder, LOG), &log)?;
         }
         if !times.is_empty() {
-            store::write_with(&node.file(folder, TIMES), |file| file.write_all(&times))?;
+            folder::write_with(&node.file(folder, TIMES), |file| file.write_all(&times))?;
         }
         if !self.states.is_empty() {
             let arguments = (node.as_str(), &self.states, self.states_end, STATES_VERSION);
             let list = serde_json::to_string(&arguments)?;
             let call = format!("states({})", &list[1..list.len() - 1]);
-            store::write(&node.file(folder, states::FILE), &call)?;
+            folder::write(&node.file(folder, states::FILE), &call)?;
         }
         Ok(())
     }

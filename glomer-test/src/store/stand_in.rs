@@ -12,7 +12,7 @@ use crate::verdict::Verdict;
 use crate::workloads::{Client, Notation, NotedOp, OpContext, Workload};
 
 /// Returns a workload with this name that has no operations, and this verdict on every history.
-pub(crate) fn workload(name: &str, verdict: Verdict) -> AnyWorkload {
+pub fn workload(name: &str, verdict: Verdict) -> AnyWorkload {
     // The name of a workload lives as long as the program, so keep each only once.
     static NAMES: Mutex<BTreeSet<&str>> = Mutex::new(BTreeSet::new());
     let mut names = NAMES.lock().unwrap_or_else(PoisonError::into_inner);

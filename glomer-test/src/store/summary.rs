@@ -8,13 +8,13 @@ use std::path::Path;
 use glomer_engine::internal::version::{self, Versioned};
 use serde::{Deserialize, Serialize};
 
+use super::folder;
 use crate::edn::Edn;
 use crate::engine::journal::MissingReply;
 use crate::history::History;
 use crate::outcome::findings::Findings;
 use crate::outcome::results::{self, Results};
 use crate::outcome::tested::Tested;
-use crate::report::store::{self, RunDir};
 use crate::verdict::Validity;
 
 /// Options that a list shows elsewhere, or that do not affect the run.
@@ -22,92 +22,93 @@ const SHOWN_ELSEWHERE: [&str; 5] = ["workload", "program", "nodes", "clock", "ne
 
 /// The summary of a run.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct RunSummary {
+pub struct RunSummary {
     /// Verdict of the run.
-    pub(crate) verdict: Option<String>,
+    pub verdict: Option<String>,
     /// The main reason why the run is not valid, in a sentence.
-    pub(crate) reason: Option<String>,
+    pub reason: Option<String>,
     /// Number of nodes.
-    pub(crate) nodes: Option<usize>,
+    pub nodes: Option<usize>,
     /// The given options, with their values.
-    pub(crate) options: Vec<(String, String)>,
+    pub options: Vec<(String, String)>,
     /// Names of the faults.
-    pub(crate) faults: Vec<String>,
+    pub faults: Vec<String>,
     /// `real` or `virtual`.
-    pub(crate) clock: Option<String>,
+    pub clock: Option<String>,
     /// Random seed of the run.
-    pub(crate) seed: Option<u64>,
+    pub seed: Option<u64>,
     /// Duration of the run in seconds, by its own clock.
-    pub(crate) seconds: Option<f64>,
+    pub seconds: Option<f64>,
     /// Whether the run ended before its final operations. Earlier versions did not store it.
     #[serde(default)]
-    pub(crate) lacks_final_phase: Option<bool>,
+    pub lacks_final_phase: Option<bool>,
     /// A change to a message with which the run would have been valid, as for `--what-if`. Earlier
     /// versions did not store it.
     #[serde(default)]
-    pub(crate) remedy: Option<String>,
+    pub remedy: Option<String>,
     /// Requests to which nodes wrote something other than a reply.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) missing_replies: Vec<MissingReply>,
+    pub missing_replies: Vec<MissingReply>,
     /// Problems that a test found beside its checkers.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) objections: Vec<String>,
+    pub objections: Vec<String>,
     /// What the judge needs beside the history. Earlier versions did not store it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) findings: Option<Findings>,
+    pub findings: Option<Findings>,
     /// The command that repeats the run of a test.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) test_command: Option<String>,
+    pub test_command: Option<String>,
     /// Version of the Glomer that stored the run. Earlier versions stored neither it nor the fields
     /// below, and no file of [events](super::events).
     #[serde(default)]
-    pub(crate) glomer: Option<String>,
+    pub glomer: Option<String>,
     /// Name of the workload.
     #[serde(default)]
-    pub(crate) workload: Option<String>,
+    pub workload: Option<String>,
     /// What a replay needs besides the schedule. `None` for a run that has no schedule and cannot be
     /// checked again, such as that of a `Cluster`.
     #[serde(default)]
-    pub(crate) case: Option<StoredCase>,
+    pub case: Option<StoredCase>,
     /// Names of the nodes.
     #[serde(default)]
-    pub(crate) node_names: Vec<String>,
+    pub node_names: Vec<String>,
     /// Number of entries in the history, which shows whether its file is whole.
     #[serde(default)]
-    pub(crate) entries: Option<usize>,
+    pub entries: Option<usize>,
     /// Warnings of the run.
     #[serde(default)]
-    pub(crate) warnings: Vec<String>,
+    pub warnings: Vec<String>,
     /// For each reason of the results, the numbers of the messages that it refers to.
     #[serde(default)]
-    pub(crate) marked: Vec<Vec<u64>>,
+    pub marked: Vec<Vec<u64>>,
     /// Why the original of a run with changed messages differs from the run that was stored earlier.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) comparison_warning: Option<String>,
+    pub comparison_warning: Option<String>,
 }
 
 /// The settings and the programs of a run.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct StoredCase {
+pub struct StoredCase {
     /// Exact values by the names of their options, such as `"latency": "0.3"`. Other options have
     /// their defaults.
-    pub(crate) settings: BTreeMap<String, String>,
+    pub settings: BTreeMap<String, String>,
     /// The program of the nodes, under `bin`, `package` or `example`. Empty for a test.
-    pub(crate) program: BTreeMap<String, String>,
+    pub program: BTreeMap<String, String>,
     /// Arguments of that program.
-    pub(crate) args: Vec<String>,
+    pub args: Vec<String>,
     /// The program of `--always`.
-    pub(crate) always: Option<String>,
+    pub always: Option<String>,
     /// The changes of `--what-if`.
-    pub(crate) what_if: Vec<String>,
+    pub what_if: Vec<String>,
 }
 
 impl RunSummary {
-    pub(crate) const FILE: &str = "run.json";
+    /// Name of the file.
+    pub const FILE: &str = "run.json";
     const VERSION: u64 = 1;
 
     /// Returns the summary of a run. `given` has the options that a list may show.
-    pub(crate) fn of(tested: &Tested, mut given: Vec<(String, String)>) -> RunSummary {
+    pub fn of(tested: &Tested, mut given: Vec<(String, String)>) -> RunSummary {
         let (run, results, case) = (&tested.run, &tested.results, tested.case());
         let nodes = &case.plan.setting.nodes;
         given.retain(|(name, _)| !SHOWN_ELSEWHERE.contains(&name.as_str()));
@@ -131,7 +132,7 @@ impl RunSummary {
     }
 
     /// Returns the summary of a run without a schedule.
-    pub(crate) fn of_results(
+    pub fn of_results(
         workload: &str,
         nodes: &[String],
         history: &History,
@@ -161,7 +162,7 @@ impl RunSummary {
     }
 
     /// Returns the summary of a run that has not ended.
-    pub(crate) fn running() -> RunSummary {
+    pub fn running() -> RunSummary {
         RunSummary {
             verdict: Some("running".to_owned()),
             ..RunSummary::default()
@@ -172,20 +173,20 @@ impl RunSummary {
     ///
     /// # Errors
     /// If the file cannot be written.
-    pub(crate) fn write(&self, dir: &RunDir) -> io::Result<()> {
+    pub fn write(&self, dir: &Path) -> io::Result<()> {
         let versioned = Versioned {
             version: Self::VERSION,
             object: self,
         };
         let json = serde_json::to_string_pretty(&versioned).map_err(io::Error::other)?;
-        dir.write(Self::FILE, &json)
+        folder::write(&dir.join(Self::FILE), &json)
     }
 
     /// Reads `run.json` in `dir`. Returns `None` if it does not exist.
     ///
     /// # Errors
     /// If the file is damaged or of a newer version. The error names the file.
-    pub(crate) fn open(dir: &Path) -> io::Result<Option<RunSummary>> {
+    pub fn open(dir: &Path) -> io::Result<Option<RunSummary>> {
         parse_file(dir, Self::FILE, |json| {
             version::check(json, Self::VERSION)?;
             serde_json::from_str(json)
@@ -194,7 +195,7 @@ impl RunSummary {
 
     /// Reads the summary of the run in `dir` for a list. If `run.json` cannot be read, the verdict
     /// comes from the results, and the reason has the error.
-    pub(crate) fn read(dir: &Path) -> RunSummary {
+    pub fn read(dir: &Path) -> RunSummary {
         let error = match RunSummary::open(dir) {
             Ok(Some(summary)) => return summary,
             Ok(None) => None,
@@ -217,7 +218,7 @@ impl RunSummary {
 ///
 /// # Errors
 /// If the file is damaged or of a newer version. The error names the file.
-pub(crate) fn stored_verdict(dir: &Path) -> io::Result<Option<Validity>> {
+pub fn stored_verdict(dir: &Path) -> io::Result<Option<Validity>> {
     if let Some(verdict) = parse_file(dir, results::FILE, results::validity)? {
         return Ok(verdict);
     }
@@ -229,13 +230,13 @@ pub(crate) fn stored_verdict(dir: &Path) -> io::Result<Option<Validity>> {
 ///
 /// # Errors
 /// If it cannot be read or parsed. The error names the file.
-pub(crate) fn parse_file<T, E: std::fmt::Display>(
+pub fn parse_file<T, E: std::fmt::Display>(
     dir: &Path,
     file: &str,
     parse: impl Fn(&str) -> Result<T, E>,
 ) -> io::Result<Option<T>> {
-    let named = |error: E| store::named(&dir.join(file))(io::Error::other(error.to_string()));
-    let text = store::read(dir, file)?;
+    let named = |error: E| folder::named(&dir.join(file))(io::Error::other(error.to_string()));
+    let text = folder::read(dir, file)?;
     text.map(|text| parse(&text).map_err(named)).transpose()
 }
 

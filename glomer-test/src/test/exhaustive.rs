@@ -48,7 +48,7 @@ impl Test {
     /// ```
     /// # use std::collections::BTreeSet;
     /// # use glomer_runtime::prelude::*;
-    /// use glomer_workbench::{Test, workloads};
+    /// use glomer_test::{Test, workloads};
     /// # #[derive(Debug, Default)]
     /// # struct Shared { elements: BTreeSet<u64> }
     /// # #[handler("init")]

@@ -1,18 +1,16 @@
 //! Tests of nodes in this process, for `cargo test`.
 
 mod choices;
-#[cfg(feature = "command")]
-mod cluster_page;
 mod exhaustive;
 mod links;
-#[cfg(feature = "command")]
-mod page;
 mod progress;
 mod repeat;
 mod results;
 mod run;
 mod screen;
 mod search_cache;
+mod stored_cluster;
+pub(crate) mod stored_run;
 
 use std::fmt;
 use std::path::Path;
@@ -51,8 +49,8 @@ const SHRINK_LIMIT: Duration = Duration::from_secs(30);
 ///
 /// ```
 /// use glomer_runtime::prelude::*;
-/// use glomer_workbench::faults::{Loss, Partition};
-/// use glomer_workbench::{Test, workloads};
+/// use glomer_test::faults::{Loss, Partition};
+/// use glomer_test::{Test, workloads};
 /// use std::time::Duration;
 ///
 /// #[derive(Default)]
@@ -82,9 +80,8 @@ const SHRINK_LIMIT: Duration = Duration::from_secs(30);
 ///
 /// If a run fails, the test reports the smallest failing seed and shrinks its run to the smallest
 /// one that fails in the same way. The message ends with the reason of the failure and the command
-/// that repeats the run. It fits 40 lines; that command prints what was cut. With the feature `command`, on
-/// by default, the test also writes the page of the run.
-/// The target folder keeps the smallest run for the next time. The
+/// that repeats the run. It fits 40 lines; that command prints what was cut. The test stores the run in the
+/// target folder, where `glomer explain` shows it, and keeps the smallest run for the next time. The
 /// environment variable `GLOMER_SHRINK=0` turns shrinking off.
 #[derive(Clone)]
 #[must_use = "a test does nothing before `run`"]
@@ -394,7 +391,7 @@ impl Test {
     /// use std::collections::BTreeMap;
     /// # use glomer_runtime::prelude::*;
     /// use glomer_runtime::sim::Turn;
-    /// use glomer_workbench::{Test, workloads};
+    /// use glomer_test::{Test, workloads};
     /// # #[derive(Default)]
     /// # struct Raft { term: u64 }
     /// # impl Raft { fn leads(&self) -> bool { false } }

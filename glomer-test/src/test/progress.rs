@@ -32,7 +32,7 @@ impl Test {
     /// ```
     /// use std::collections::BTreeMap;
     /// # use glomer_runtime::prelude::*;
-    /// use glomer_workbench::{Test, workloads};
+    /// use glomer_test::{Test, workloads};
     /// # #[derive(Default)]
     /// # struct Raft { leads: bool }
     /// # #[handler("init")]

@@ -9,6 +9,7 @@ use glomer_runtime::internal::warn;
 use glomer_runtime::sim::command_for;
 
 use super::screen::Screen;
+use super::stored_run;
 use crate::internal::without_numbers;
 use crate::outcome::diagram::diagram_in_lines;
 use crate::outcome::incident::without_backtraces;
@@ -161,12 +162,10 @@ impl Tests {
         let warnings = warnings.filter(|warning| kinds.insert(without_numbers(warning)));
         let warnings: String = warnings.map(|it| format!("Warning: {it}\n")).collect();
         text += &screen.cut(&warnings, WARNING_LINES);
-        #[cfg(feature = "command")]
-        if let Some(page) = super::page::write(tested, self.smallest()) {
-            let _ = writeln!(text, "Report: {}", page.display());
+        if let Some(line) = stored_run::store(|dir| stored_run::write(dir, tested, self.smallest()))
+        {
+            let _ = writeln!(text, "{line}");
         }
-        #[cfg(not(feature = "command"))]
-        text.push_str("For a report, run: cargo test --features glomer-workbench/command\n");
         let shown = self.smallest().map_or(tested, |it| &it.outcome);
         if let Some(smallest) = &self.smallest {
             let _ = writeln!(

@@ -304,7 +304,6 @@ impl Test {
             Some(_) => Vec::new(),
             None => self.changes.clone(),
         };
-        let states = states.filter(|_| cfg!(feature = "command"));
         let mut records = states.and_then(|_| NodeRecords::new(&plan.setting.nodes));
         let recorded = records.as_mut().zip(states);
         let (mut run, disks) = in_process::run_with_disks(

@@ -138,15 +138,15 @@ fn write(
     // A reader never sees a part of the data.
     let next = RunDir::within(dir.join(NEXT))?;
     let (run, nodes) = (&tested.run, &tested.plan.setting.nodes);
-    exports::write_results(&next, &tested.results.map, tested.ending())?;
-    exports::write_history(&next, &run.history)?;
+    exports::write_results(next.path(), &tested.results.map, tested.ending())?;
+    exports::write_history(next.path(), &run.history)?;
     let (faults, logs) = (tested.fault_periods(), dir.join(store::NODE_LOGS));
     events::write(next.path(), &run.journal, &faults, nodes, &logs)?;
     let summary = RunSummary {
         case: None,
         ..RunSummary::of(&tested, tested.case().described())
     };
-    summary.write(&next)?;
+    summary.write(next.path())?;
     let live = dir.join(LIVE);
     if live.exists() {
         fs::remove_dir_all(&live)?;

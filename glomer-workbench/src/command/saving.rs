@@ -329,9 +329,15 @@ impl CheckedRun {
             let flag = format!("--{name}");
             arguments.names().any(|given| given.starts_with(&flag))
         });
-        self.export(dir, &self.stored_arguments(arguments))?;
-        self.summary(given).write(dir)?;
-        self.write_report(dir.path(), &self.fault_periods(), &options, replay)?;
+        self.export(dir.path(), &self.stored_arguments(arguments))?;
+        self.summary(given).write(dir.path())?;
+        self.write_report(
+            report::write_with_faults,
+            dir.path(),
+            &self.fault_periods(),
+            &options,
+            replay,
+        )?;
         page_cache::keep(dir.path());
         let original = self.original.as_ref();
         original

@@ -46,8 +46,13 @@ impl PageOf<'_> {
             Some(faults) => faults.iter().map(|fault| fault.period()).collect(),
             None => run.attempt.fault_periods(),
         };
-        run.attempt
-            .write_report(self.into, &faults, &run.options, &run.replay)?;
+        run.attempt.write_report(
+            report::write_with_faults,
+            self.into,
+            &faults,
+            &run.options,
+            &run.replay,
+        )?;
         Ok(run)
     }
 

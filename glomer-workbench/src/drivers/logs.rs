@@ -6,9 +6,10 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use glomer_runtime::driver::NodeName;
+use glomer_test::internal::store::logs::times_text;
+pub use glomer_test::internal::store::logs::{LOG, TIMES, write_records};
 
 use super::node_errors::NodeErrors;
-use super::node_records::NodeRecords;
 use super::stderr::{Follower, last_lines};
 use crate::engine::problem::Problem;
 
@@ -28,11 +29,6 @@ struct LogTimes {
     marks: Vec<(Duration, u64)>,
 }
 
-/// Extension of a log.
-pub const LOG: &str = "log";
-/// Extension of the file beside a log that has the times of its lines. Each of its lines has a
-/// time, in ns since the first operation was due, and the length of the log at that time.
-pub const TIMES: &str = "times";
 /// Maximum number of times that are kept for a log.
 const MOST_MARKS: usize = 100_000;
 
@@ -119,27 +115,4 @@ impl NodeLogs {
             problem.log = Some(path.display().to_string());
         }
     }
-}
-
-/// Returns the content of a file with [`TIMES`].
-pub(super) fn times_text(marks: &[(Duration, u64)], origin: Duration) -> String {
-    let line = |(time, length): &(Duration, u64)| {
-        let since = time.as_nanos() as i128 - origin.as_nanos() as i128;
-        format!("{since} {length}\n")
-    };
-    marks.iter().map(line).collect()
-}
-
-/// Writes the records of nodes in this process as the same files as for nodes that are processes.
-/// Times are measured from `origin`.
-///
-/// # Errors
-/// If a file cannot be written.
-pub fn write_records(records: &NodeRecords, folder: &Path, origin: Duration) -> io::Result<()> {
-    fs::create_dir_all(folder)?;
-    for (name, (text, marks)) in records.states.names.iter().zip(records.logs()) {
-        fs::write(name.file(folder, LOG), text)?;
-        fs::write(name.file(folder, TIMES), times_text(marks, origin))?;
-    }
-    records.states.write(folder, origin)
 }

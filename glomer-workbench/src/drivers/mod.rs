@@ -4,8 +4,6 @@
 
 mod alarm;
 pub mod disks;
-mod journal_file;
-pub(crate) mod journal_loader;
 pub mod logs;
 mod nodes;
 mod open_files;

@@ -4,13 +4,12 @@ use std::fs::File;
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 
-use super::journal_file::JournalFile;
+pub use glomer_test::internal::store::exports::HISTORIES as FILES;
+use glomer_test::internal::store::journal_file::JournalFile;
+
 use crate::engine::Engine;
 use crate::engine::problem::Problem;
 use crate::faults::plan::{JournalLimits, Plan};
-
-/// Files with the whole history of a run.
-pub const FILES: [&str; 2] = ["history.edn", "history.jsonl"];
 
 /// Size of the messages that go to their file at once.
 const BATCH: usize = 4 << 20;

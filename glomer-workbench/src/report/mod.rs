@@ -3,77 +3,36 @@
 
 pub mod compare;
 mod edn_view;
-pub(crate) mod events;
-pub(crate) mod exports;
 mod lamport;
 mod latency;
 mod legend;
-pub(crate) mod node_output;
-mod of_run;
 mod operations;
 mod page;
 mod playback;
 mod plot;
 mod rate;
 mod screen;
-pub(crate) mod stand_in;
 pub mod store;
 pub mod stored;
-pub(crate) mod summary;
 mod text;
 mod why;
 
 use std::io;
 use std::path::Path;
 
-use crate::drivers::node_errors::NodeErrors;
-use crate::engine::journal::Journal;
-use crate::faults::Faults;
-use crate::history::History;
-use crate::internal::{AnyWorkload, period};
-use crate::outcome::results::{Ending, Results};
+pub(crate) use glomer_test::internal::store::page_input::FailedTurn;
+use glomer_test::internal::store::page_input::PageWriter;
+pub use glomer_test::internal::store::page_input::ReportInput;
+pub(crate) use glomer_test::internal::store::{events, exports, node_output, stand_in, summary};
 
-pub(crate) use self::lamport::FailedTurn;
-pub(crate) use self::of_run::logs_of;
 pub(crate) use self::text::address;
+use crate::internal::period;
+
+// A failing test of a program that has this module also gets its page.
+inventory::submit! { PageWriter { write: write_with_faults, link_smallest } }
 
 /// Styles of all pages.
 pub(crate) const STYLE: &str = include_str!("page.css");
-
-/// The input of a report.
-#[derive(Clone, Copy, Debug)]
-pub struct ReportInput<'a> {
-    /// The workload, which explains its figures.
-    pub workload: &'a AnyWorkload,
-    /// The options of the run as names and values, such as `("node-count", "5")`, in their order on
-    /// the page.
-    pub options: &'a [(String, String)],
-    /// Random seed of the run.
-    pub seed: u64,
-    /// The whole command that repeats the run.
-    pub replay: &'a str,
-    /// The problem that ended the run early, if any, in several lines.
-    pub problem: Option<&'a str>,
-    /// Operations of clients and of the nemesis.
-    pub history: &'a History,
-    /// Faults of the run. Their periods follow from the operations of the nemesis.
-    pub nemesis: &'a Faults,
-    /// Messages on the network.
-    pub journal: &'a Journal,
-    /// Results of the run, with the explanation of the verdict.
-    pub results: &'a Results,
-    /// Errors that nodes reported.
-    pub node_errors: &'a NodeErrors,
-    /// The reason why the run cannot be repeated, if it is known.
-    pub unrepeatable: Option<&'a str>,
-    /// How the run ended.
-    pub ending: Ending,
-    /// Names of the nodes, each with the path of its log within the report's directory: `("n0",
-    /// "node-logs/n0.log")`.
-    pub logs: &'a [(String, String)],
-    /// Paths of further files within the report's directory: `results.edn`, `history.edn`, …
-    pub files: &'a [String],
-}
 
 /// Former name of [`ReportInput`].
 #[doc(hidden)]

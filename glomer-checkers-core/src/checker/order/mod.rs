@@ -5,7 +5,7 @@ mod calls;
 mod deep;
 mod linearizable;
 mod model;
-mod search;
+pub(crate) mod search;
 mod sequential;
 mod space;
 mod why;

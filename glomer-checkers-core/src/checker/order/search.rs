@@ -32,7 +32,8 @@ use std::collections::{BTreeMap, VecDeque};
 use rustc_hash::FxHashMap;
 
 use super::calls::{Call, Ending, Found, Room};
-use super::space::{Action, StateId, Steps};
+use super::model::Model;
+use super::space::{Action, Space, StateId, Steps};
 use super::{Effect, deep};
 
 /// The maximum number of configurations at a time.
@@ -690,98 +691,26 @@ impl Frontier {
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use glomer_runtime::Rng;
-
-    use super::super::Model;
-    use super::super::space::Space;
-    use super::*;
-
-    /// A register with three values. Operations read the first value, write it, or replace it by
-    /// the second (cas).
-    struct Register;
-
-    impl Model for Register {
-        type Op = [u8; 3];
-        type Output = ();
-        type State = u8;
-        type Key = ();
-
-        fn key(&self, _: &[u8; 3]) {}
-
-        fn initial(&self, (): &()) -> u8 {
-            0
-        }
-
-        fn step(&self, value: &u8, op: &[u8; 3], _: Option<&()>) -> Option<u8> {
-            match *op {
-                [0, read, _] => (*value == read).then_some(read),
-                [1, written, _] => Some(written),
-                [_, from, to] => (*value == from).then_some(to),
-            }
-        }
-
-        fn effect(&self, op: &[u8; 3], _: Option<&()>) -> Effect {
-            match op {
-                [0, ..] => Effect::Reads,
-                [1, ..] => Effect::Writes,
-                _ => Effect::Any,
-            }
-        }
-    }
-
-    /// Creates calls at random times, up to five at once, some of them indeterminate.
-    fn drawn<'a>(space: &mut Space<'a, Register>, ops: &'a [[u8; 3]], rng: &mut Rng) -> Vec<Call> {
-        let mut calls: Vec<Call> = Vec::new();
-        let mut under_way: Vec<usize> = Vec::new();
-        let mut moment = 0;
-        for op in ops.iter().map(Some).chain([None]) {
-            let most = if op.is_some() {
-                rng.below(5) as usize
-            } else {
-                0
-            };
-            while under_way.len() > most {
-                let call = under_way.swap_remove(rng.below(under_way.len() as u64) as usize);
-                calls[call].returned = (!rng.chance(0.2)).then_some(moment);
-                moment += 1;
-            }
-            if let Some(op) = op {
-                under_way.push(calls.len());
-                calls.push(Call {
-                    action: space.action(op, None),
-                    invoked: moment,
-                    returned: None,
-                    is_failed: false,
-                });
-                moment += 1;
-            }
-        }
-        calls
-    }
-
-    /// Small histories do not reach the second set of limits. This test uses it directly.
-    #[test]
-    fn both_ways_find_an_order_or_none() {
-        let mut orders = 0;
-        for seed in 0..2_000 {
-            let mut rng = Rng::seeded(seed);
-            let below = || rng.below(3) as u8;
-            let ops: Vec<[u8; 3]> = (0..9).map(|_| [below(), below(), below()]).collect();
-            let mut space = Space::new(&Register, 0);
-            let calls = drawn(&mut space, &ops, &mut rng);
-            let [side_by_side, one_by_one] = WAYS.map(|way| {
-                let found = search_by(&[way], &mut space, &calls, &mut 1_000_000);
-                assert!(!matches!(found, Found::TooMany { .. }), "seed {seed}");
-                matches!(found, Found::Order(_))
-            });
-            assert_eq!(side_by_side, one_by_one, "seed {seed}");
-            let deep = deep::search(&mut space, &calls, &mut 1_000_000);
-            let deep = matches!(deep.unwrap(), Found::Order(_));
-            assert_eq!(side_by_side, deep, "seed {seed}: {calls:?}");
-            orders += usize::from(side_by_side);
-        }
-        assert!((200..1_800).contains(&orders), "{orders} of 2,000");
-    }
+/// Returns whether each of the three searches finds an order of operations, or `None` where it gives up.
+/// An operation has the moments of its start and its end. Small histories reach only the first search,
+/// so a test compares the searches through this function.
+pub fn each_search<M: Model>(
+    model: &M,
+    initial: M::State,
+    operations: &[(M::Op, usize, Option<usize>)],
+) -> [Option<bool>; 3] {
+    let mut space = Space::new(model, initial);
+    let calls = operations.iter().map(|(op, invoked, returned)| Call {
+        action: space.action(op, None),
+        invoked: *invoked,
+        returned: *returned,
+        is_failed: false,
+    });
+    let calls: Vec<Call> = calls.collect();
+    let [first, second] = WAYS.map(|way| search_by(&[way], &mut space, &calls, &mut 1_000_000));
+    let deep = deep::search(&mut space, &calls, &mut 1_000_000);
+    [Some(first), Some(second), deep].map(|found| match found? {
+        Found::TooMany { .. } => None,
+        found => Some(matches!(found, Found::Order(_))),
+    })
 }

@@ -120,7 +120,7 @@ where
 }
 
 /// Looks for the anomalies of a history of lists.
-fn describe_lists<Txn, Key, Element>(
+pub fn describe_lists<Txn, Key, Element>(
     history: &TypedHistory<Txn, Txn>,
     models: &[ConsistencyModel],
 ) -> Verdict
@@ -204,7 +204,7 @@ where
 }
 
 /// Looks for the anomalies of a history of registers.
-fn describe_registers<Txn, Key, Value>(
+pub fn describe_registers<Txn, Key, Value>(
     history: &TypedHistory<Txn, Txn>,
     models: &[ConsistencyModel],
 ) -> Verdict
@@ -250,7 +250,7 @@ where
 }
 
 /// Returns whether a history of lists certainly has no anomaly that these models forbid.
-fn are_clean<Txn, Key, Element>(
+pub fn are_clean<Txn, Key, Element>(
     history: &TypedHistory<Txn, Txn>,
     models: &[ConsistencyModel],
 ) -> bool
@@ -273,7 +273,7 @@ where
 }
 
 /// Returns whether a history of registers certainly has no anomaly that these models forbid.
-fn are_clean_registers<Txn, Key, Value>(
+pub fn are_clean_registers<Txn, Key, Value>(
     history: &TypedHistory<Txn, Txn>,
     models: &[ConsistencyModel],
 ) -> bool
@@ -1145,149 +1145,5 @@ fn given(value: &serde_json::Value) -> Edn {
         }
         serde_json::Value::Array(items) => Edn::vector(items.iter().map(given)),
         other => other.clone().into(),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::history::typed::Operation;
-    use crate::history::typed::cast::TypedHistoryExt;
-    use glomer_runtime::Rng;
-
-    type Txn = Vec<ListOp<u64, u64>>;
-
-    /// Draws transactions on two lists. Most reads return the current list, some an older or an odd
-    /// one.
-    fn drawn(rng: &Rng) -> TypedHistory<Txn, Txn> {
-        let mut lists: [Vec<u64>; 2] = Default::default();
-        let (mut next, mut free, mut processes) = (0, [0; 4], [0, 1, 2, 3]);
-        let operations = (0..2 + rng.below(6)).map(|number| {
-            let (mut asked, mut returned) = (Txn::new(), Txn::new());
-            for _ in 0..1 + rng.below(3) {
-                let key = rng.below(2);
-                let list = &mut lists[key as usize];
-                if rng.chance(0.5) {
-                    next += 1;
-                    let element = if rng.chance(0.02) { 1 } else { next };
-                    list.push(element);
-                    asked.push(ListOp::Append(key, element));
-                    returned.push(ListOp::Append(key, element));
-                } else {
-                    let mut read = list.clone();
-                    if rng.chance(0.1) {
-                        read.truncate(rng.below(read.len() as u64 + 1) as usize);
-                    }
-                    if rng.chance(0.02) {
-                        read.reverse();
-                    }
-                    asked.push(ListOp::Read(key, None));
-                    let read = Some(read).filter(|read| !read.is_empty() || rng.chance(0.8));
-                    returned.push(ListOp::Read(key, read));
-                }
-            }
-            let ms = Duration::from_millis;
-            let thread = rng.below(4) as usize;
-            let start = (10 * number + rng.below(10)).max(free[thread]);
-            let end = start + 1 + rng.below(30);
-            free[thread] = end + 1;
-            let operation = Operation::new(processes[thread], asked, ms(start));
-            let outcome = rng.below(20);
-            if outcome < 2 {
-                processes[thread] += 4;
-            }
-            match outcome {
-                0 => operation,
-                1 => operation.ended(ms(end), Outcome::Info),
-                2 => operation.ended(ms(end), Outcome::Fail),
-                _ => operation.ended(ms(end), Outcome::Ok(returned)),
-            }
-        });
-        operations.collect()
-    }
-
-    /// What the short way calls clean has no anomaly, and it recognises most such histories.
-    #[test]
-    fn clean_histories_have_no_anomalies() {
-        let models = [
-            "strict-serializable",
-            "strong-session-serializable",
-            "serializable",
-            "read-committed",
-            "linearizable",
-            "causal",
-        ];
-        let (mut valid, mut clean) = (0, 0);
-        for seed in 0..3_000 {
-            let history = drawn(&Rng::seeded(seed));
-            let models = [models[seed as usize % models.len()].parse().unwrap()];
-            let verdict = describe_lists(&history, &models);
-            let is_valid = verdict.validity() == Validity::True;
-            valid += usize::from(is_valid);
-            if are_clean(&history, &models) {
-                clean += 1;
-                assert_eq!(verdict, Verdict::new(true), "seed {seed}: {history:?}");
-            }
-        }
-        assert!(
-            2 * clean > valid && clean > 250,
-            "{clean} of {valid} valid histories"
-        );
-    }
-
-    /// The same for registers, with the values of the lists as those of the registers.
-    #[test]
-    fn clean_histories_of_registers_have_no_anomalies() {
-        type Registers = Vec<RegisterOp<u64, u64>>;
-        let registers = |txn: &Txn| -> Registers {
-            let ops = txn.iter().map(|op| match op {
-                ListOp::Append(key, value) => RegisterOp::Write(*key, *value),
-                ListOp::Read(key, read) => {
-                    let last = read.as_ref().and_then(|read| read.last());
-                    RegisterOp::Read(*key, last.copied())
-                }
-            });
-            ops.collect()
-        };
-        let models = [
-            "strict-serializable",
-            "strong-session-serializable",
-            "serializable",
-            "snapshot-isolation",
-            "read-committed",
-            "causal",
-        ];
-        let (mut valid, mut clean) = (0, 0);
-        for seed in 0..3_000 {
-            let lists = drawn(&Rng::seeded(seed));
-            let operations = lists.iter().map(|operation| {
-                let one =
-                    Operation::new(operation.process, registers(&operation.op), Duration::ZERO);
-                Operation {
-                    invoked: operation.invoked,
-                    completed: operation.completed,
-                    outcome: match &operation.outcome {
-                        Outcome::Ok(done) => Outcome::Ok(registers(done)),
-                        Outcome::Fail => Outcome::Fail,
-                        Outcome::Info => Outcome::Info,
-                    },
-                    ..one
-                }
-            });
-            let history: TypedHistory<Registers, Registers> =
-                TypedHistory::of(operations.collect());
-            let models = [models[seed as usize % models.len()].parse().unwrap()];
-            let verdict = describe_registers(&history, &models);
-            valid += usize::from(verdict.validity() == Validity::True);
-            if are_clean_registers(&history, &models) {
-                clean += 1;
-                let expected = Findings::default().verdict(Validity::True);
-                assert_eq!(verdict, expected, "seed {seed}, {models:?}: {history:?}");
-            }
-        }
-        assert!(
-            2 * clean > valid && clean > 250,
-            "{clean} of {valid} valid histories"
-        );
     }
 }

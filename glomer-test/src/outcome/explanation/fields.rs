@@ -19,8 +19,8 @@ const ANY: &str = "*";
 
 /// The fields of messages that hold the values of clients. These are the fields that the workload
 /// names. In messages of other types, they are all fields that do not count something.
-#[derive(Serialize)]
-pub(crate) struct ValueFields {
+#[derive(Debug, Serialize)]
+pub struct ValueFields {
     /// The paths of fields within a body, for each type of message that the workload names.
     named: BTreeMap<&'static str, Vec<Vec<&'static str>>>,
     /// The fields of messages between nodes that hold other values than those that clients sent
@@ -33,7 +33,7 @@ pub(crate) struct ValueFields {
 impl ValueFields {
     /// Returns the fields that a workload [names](crate::workloads::Workload::value_fields), and
     /// infers further ones from the first events.
-    pub(crate) fn new(named: &[&'static str], journal: &Journal) -> ValueFields {
+    pub fn new(named: &[&'static str], journal: &Journal) -> ValueFields {
         let mut fields = ValueFields {
             named: BTreeMap::new(),
             counting: BTreeSet::new(),

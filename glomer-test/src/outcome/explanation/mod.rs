@@ -4,7 +4,7 @@
 //! happened to the messages that carried a missing value.
 
 mod copied_requests;
-pub(crate) mod fields;
+pub mod fields;
 mod messages;
 mod neighbours;
 mod replies;
@@ -45,7 +45,8 @@ pub struct Explanation {
     /// Number of further reasons.
     left_out: usize,
     /// A change to a message with which the run would have been valid.
-    pub(crate) remedy: Option<MessageChange>,
+    #[doc(hidden)]
+    pub remedy: Option<MessageChange>,
 }
 
 impl Explanation {

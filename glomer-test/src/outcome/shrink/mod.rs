@@ -3,7 +3,7 @@
 
 mod frequency;
 mod race;
-pub(crate) mod replays;
+pub mod replays;
 mod stretch;
 
 use std::collections::BTreeSet;

@@ -15,7 +15,7 @@ use crate::outcome::what_if::{SavingChange, saving_change, silences_operations};
 
 /// The purpose of a replay.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Purpose {
+pub enum Purpose {
     /// Only the verdict counts.
     Verdict,
     /// The same on the thread with this number, beside other replays.
@@ -25,14 +25,17 @@ pub(crate) enum Purpose {
 }
 
 /// A failed run, and a way to run its nodes again. All errors are those of `run`.
-pub(crate) struct Replays<'a> {
-    pub(crate) whole: &'a Tested,
-    pub(crate) run: &'a (dyn Fn(Plan, Purpose) -> io::Result<Tested> + Sync),
+#[allow(missing_debug_implementations, reason = "it holds a closure")]
+pub struct Replays<'a> {
+    /// The run that failed.
+    pub whole: &'a Tested,
+    /// Runs a plan with the same nodes.
+    pub run: &'a (dyn Fn(Plan, Purpose) -> io::Result<Tested> + Sync),
 }
 
 impl Replays<'_> {
     /// Searches for the smallest run that fails in the same way.
-    pub(crate) fn smallest(
+    pub fn smallest(
         &self,
         limits: Limits,
         is_interrupted: &(dyn Fn() -> bool + Sync),
@@ -112,7 +115,7 @@ impl Replays<'_> {
     }
 
     /// Looks for a change to a single message that makes the smallest run valid.
-    pub(crate) fn saving_change(&self, found: &Shrunk<Tested>) -> io::Result<Option<SavingChange>> {
+    pub fn saving_change(&self, found: &Shrunk<Tested>) -> io::Result<Option<SavingChange>> {
         // If runs differ, a valid one says nothing about the message.
         if self.runs_differ() {
             return Ok(None);

@@ -13,7 +13,7 @@ use crate::objects::Object;
 use crate::outcome::explanation::Explanation;
 use crate::outcome::results::{Ending, Results};
 use crate::outcome::verdicts::Verdicts;
-use crate::report::store::{self, RunDir};
+use crate::report::store;
 use crate::report::summary::RunSummary;
 use crate::report::{self, ReportInput, events, exports, stand_in};
 use crate::verdict::{Reason, Verdict};
@@ -77,15 +77,14 @@ impl Page<'_> {
         let workload = Object::named(self.workload).map_or(self.workload, |it| it.name());
 
         store::make_dir(dir)?;
-        let run = RunDir::at(dir);
         let summary = RunSummary {
             options: options.clone(),
             ..RunSummary::of_results(workload, &[], &history, &results)
         };
-        summary.write(&run)?;
-        exports::write_results(&run, &results.map, ending)?;
-        exports::write_history(&run, &history)?;
-        events::write(dir, &journal, &[], &[], &run.logs())?;
+        summary.write(dir)?;
+        exports::write_results(dir, &results.map, ending)?;
+        exports::write_history(dir, &history)?;
+        events::write(dir, &journal, &[], &[], &dir.join(store::NODE_LOGS))?;
         let input = ReportInput {
             workload: &stand_in::workload(workload, checked.workload.clone()),
             options: &options,

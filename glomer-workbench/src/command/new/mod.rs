@@ -10,6 +10,7 @@ use std::process::{ExitCode, Stdio};
 use self::source::Source;
 use super::program::{cargo, no_cargo};
 use crate::drivers::terminal::{print, print_error};
+use crate::internal::is_installed;
 use crate::report::store;
 
 /// The options of `glomer new`.
@@ -253,9 +254,12 @@ fn write(folder: &Path, path: &str, text: &str) -> io::Result<()> {
 /// Returns Cargo's manifest with the dependencies of the node.
 fn filled(manifest: &str, node: &Node, source: &Source, has_alias: bool) -> String {
     const DEPENDENCIES: &str = "[dependencies]\n";
-    let mut dependencies = vec![source.dependency("glomer-runtime", "")];
+    let mut dependencies = vec![source.dependency("glomer-runtime", r#", features = ["disk"]"#)];
     dependencies.extend(node.needs.iter().map(|&need| need.to_owned()));
-    let workbench = source.dependency("glomer-workbench", ", default-features = false");
+    if has_alias {
+        dependencies.push(source.dependency("glomer-workbench", ", optional = true"));
+    }
+    let test = source.dependency("glomer-test", "");
     let dependencies = format!("{DEPENDENCIES}{}\n", dependencies.join("\n"));
     let manifest = manifest.replacen(DEPENDENCIES, &dependencies, 1);
     let features = if has_alias { FEATURES } else { "" };
@@ -265,7 +269,7 @@ fn filled(manifest: &str, node: &Node, source: &Source, has_alias: bool) -> Stri
     } else {
         LINTS
     };
-    format!("{manifest}\n[dev-dependencies]\n{workbench}\n{features}{lints}")
+    format!("{manifest}\n[dev-dependencies]\n{test}\n{features}{lints}")
 }
 
 /// Returns the error of `cargo new`, without its advice to use options that `glomer new` lacks.
@@ -279,12 +283,6 @@ fn refusal(output: &str) -> String {
     format!("cargo new: {error}\nChoose another name for the folder.")
 }
 
-/// Returns whether the PATH has a `glomer`.
-fn is_installed() -> bool {
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    std::env::split_paths(&path).any(|folder| folder.join("glomer").is_file())
-}
-
 /// Path of the example that `cargo glomer` runs.
 const EXAMPLE: &str = "examples/glomer.rs";
 
@@ -292,7 +290,7 @@ const EXAMPLE: &str = "examples/glomer.rs";
 const FEATURES: &str = r#"
 [features]
 # For `cargo glomer`, which .cargo/config.toml defines. Tests do without.
-command = ["glomer-workbench/command"]
+command = ["dep:glomer-workbench"]
 
 [[example]]
 name = "glomer"
@@ -306,11 +304,11 @@ const LINTS: &str = r#"
 unexpected_cfgs = { level = "warn", check-cfg = ['cfg(target_os, values("qnx"))'] }
 "#;
 
-/// Makes `cargo glomer` run the command with this crate's workload. It uses the profile of the
-/// tests, since a release build of the command takes minutes.
+/// Makes `cargo glomer` run the command with this crate's workload. The command and the node get
+/// the profile of the tests, so that all three share their libraries.
 const ALIAS: &str = "\
 [alias]
-glomer = \"run --quiet --config term.progress.when='always' --config term.progress.width=80 --features command --example glomer --\"
+glomer = \"run --quiet --config term.progress.when='always' --config term.progress.width=80 --config env.GLOMER_PROFILE='dev' --features command --example glomer --\"
 ";
 
 /// The part of the manifest that makes tests fast.

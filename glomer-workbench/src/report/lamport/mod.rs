@@ -21,9 +21,9 @@ use maud::{Markup, PreEscaped, html};
 use serde::Serialize;
 
 pub(super) use self::bodies::BETWEEN;
-pub(crate) use self::node_events::FailedTurn;
 use self::node_events::NodeEvent;
 use self::survey::Survey;
+use super::FailedTurn;
 use super::legend::{self, Swatch};
 use super::text::{count, moment};
 use crate::engine::journal::{Journal, NetEvent};

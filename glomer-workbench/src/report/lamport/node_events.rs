@@ -8,14 +8,6 @@ use crate::engine::journal::{EventKind, Journal, TimerEvent};
 /// The start of the description of a timer that `#[every]` runs.
 const PERIODIC: &str = "the periodic function ";
 
-/// The turn of a node that the first reason of a verdict is about.
-#[derive(Clone, Debug)]
-pub(crate) struct FailedTurn {
-    pub(crate) incident: Incident,
-    /// Whether an invariant broke, which ends a run. Otherwise, the node reported an error.
-    pub(crate) breaks_invariant: bool,
-}
-
 /// An event at a single node.
 #[derive(Clone, Copy)]
 pub(super) enum NodeEvent<'a> {

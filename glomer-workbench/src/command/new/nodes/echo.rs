@@ -16,8 +16,8 @@ fn main() -> std::process::ExitCode {
 mod tests {
     use std::time::Duration;
 
-    use glomer_workbench::Test;
-    use glomer_workbench::workloads::Echo;
+    use glomer_test::Test;
+    use glomer_test::workloads::Echo;
 
     #[test]
     fn echoes() {

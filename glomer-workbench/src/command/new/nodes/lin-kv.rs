@@ -37,9 +37,9 @@ fn main() -> std::process::ExitCode {
 mod tests {
     use std::time::Duration;
 
-    use glomer_workbench::Test;
-    use glomer_workbench::faults::Partition;
-    use glomer_workbench::workloads::LinKv;
+    use glomer_test::Test;
+    use glomer_test::faults::Partition;
+    use glomer_test::workloads::LinKv;
 
     #[test]
     fn holds_under_faults() {

@@ -52,9 +52,9 @@ fn main() -> std::process::ExitCode {
 mod tests {
     use std::time::Duration;
 
-    use glomer_workbench::Test;
-    use glomer_workbench::faults::Partition;
-    use glomer_workbench::workloads::PnCounter;
+    use glomer_test::Test;
+    use glomer_test::faults::Partition;
+    use glomer_test::workloads::PnCounter;
 
     #[test]
     fn holds_under_faults() {

@@ -43,9 +43,9 @@ fn main() -> std::process::ExitCode {
 mod tests {
     use std::time::Duration;
 
-    use glomer_workbench::Test;
-    use glomer_workbench::faults::Pause;
-    use glomer_workbench::workloads::TxnRwRegister;
+    use glomer_test::Test;
+    use glomer_test::faults::Pause;
+    use glomer_test::workloads::TxnRwRegister;
 
     #[test]
     fn holds_under_faults() {

@@ -30,9 +30,9 @@ fn main() -> std::process::ExitCode {
 mod tests {
     use std::time::Duration;
 
-    use glomer_workbench::Test;
-    use glomer_workbench::faults::Partition;
-    use glomer_workbench::workloads::UniqueIds;
+    use glomer_test::Test;
+    use glomer_test::faults::Partition;
+    use glomer_test::workloads::UniqueIds;
 
     #[test]
     fn holds_under_faults() {

@@ -4,8 +4,8 @@ mod workload;
 
 use std::time::Duration;
 
-use glomer_workbench::Test;
-use glomer_workbench::faults::{Partition, Pause};
+use glomer_test::Test;
+use glomer_test::faults::{Partition, Pause};
 use workload::Tickets;
 
 use CRATE::Machine;

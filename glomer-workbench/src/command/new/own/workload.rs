@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use glomer_workbench::prelude::*;
+use glomer_test::prelude::*;
 
 use CRATE::Draw;
 

@@ -1,6 +1,7 @@
-//! Writes the report of a [`Cluster`](glomer_runtime::sim::Cluster) whose test fails.
+//! Stores the run of a [`Cluster`](glomer_runtime::sim::Cluster) whose test fails.
 
-use std::path::PathBuf;
+use std::io;
+use std::path::Path;
 use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
@@ -10,9 +11,8 @@ use glomer_runtime::sim::{EntryKind, Fate, Operation, command_for};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
-use super::page;
+use super::stored_run;
 use crate::checker::Availability;
-use crate::drivers::logs::write_records;
 use crate::drivers::node_errors::NodeErrors;
 use crate::drivers::node_records::NodeRecords;
 use crate::drivers::run::{Incident, Run};
@@ -27,12 +27,14 @@ use crate::outcome::findings::Findings;
 use crate::outcome::incident;
 use crate::outcome::results::{Ending, Results};
 use crate::outcome::verdicts::{WARNINGS, WHY, with_verdict};
-use crate::report::store::{NODE_LOGS, RunDir};
-use crate::report::summary::RunSummary;
-use crate::report::{self, FailedTurn, ReportInput, events, exports, stand_in};
+use crate::store::folder::NODE_LOGS;
+use crate::store::logs::write_records;
+use crate::store::page_input::{FailedTurn, PageWriter, ReportInput, logs_of};
+use crate::store::summary::RunSummary;
+use crate::store::{events, exports, stand_in};
 use crate::verdict::{Reason, Validity, Verdict};
 
-glomer_runtime::__private::submit! { FailureReport(write) }
+inventory::submit! { FailureReport(|failed| stored_run::store(|dir| write(dir, failed))) }
 
 const KEEP_ALL: &str = "To keep all events, call `.record_all()` before `.start()`.";
 
@@ -46,10 +48,11 @@ struct Line<'a> {
     body: &'a RawValue,
 }
 
-fn write(failed: &FailedCluster<'_>) -> Option<PathBuf> {
-    let folder = page::folder()?;
-    write_records(&records(failed)?, &folder.join(NODE_LOGS), Duration::ZERO).ok()?;
-    let logs = report::logs_of(failed.nodes).ok()?;
+fn write(dir: &Path, failed: &FailedCluster<'_>) -> io::Result<()> {
+    let logs = logs_of(failed.nodes)?;
+    if let Some(records) = records(failed) {
+        write_records(&records, &dir.join(NODE_LOGS), Duration::ZERO)?;
+    }
     let mut run = Run::recorded(history(failed), journal(failed));
     run.violation = failed.violation.map(|violation| Incident {
         time: nanos(failed.now),
@@ -76,7 +79,7 @@ fn write(failed: &FailedCluster<'_>) -> Option<PathBuf> {
     };
     let checked = with_verdict(verdict, &history, None::<Availability>);
     let why = Explanation::of_history([("workload", &checked.workload)]);
-    let mut map = Edn::map([(WHY, why.to_edn()?), ("valid?", false.into())]);
+    let mut map = Edn::map([(WHY, why.to_edn().into()), ("valid?", false.into())]);
     if !warnings.is_empty() {
         map.insert(WARNINGS, Edn::vector(warnings.iter().map(String::as_str)));
     }
@@ -106,10 +109,9 @@ fn write(failed: &FailedCluster<'_>) -> Option<PathBuf> {
             detail: Some(detail),
         });
     let faults: Vec<FaultPeriod<'_>> = faults.collect();
-    let dir = RunDir::at(&folder);
-    exports::write_results(&dir, &results.map, Ending::Invalid).ok()?;
-    exports::write_history(&dir, &history).ok()?;
-    events::write(&folder, &journal, &faults, failed.nodes, &dir.logs()).ok()?;
+    exports::write_results(dir, &results.map, Ending::Invalid)?;
+    exports::write_history(dir, &history)?;
+    events::write(dir, &journal, &faults, failed.nodes, &dir.join(NODE_LOGS))?;
     let summary = RunSummary {
         clock: Some("virtual".to_owned()),
         seed: Some(failed.seed),
@@ -117,13 +119,16 @@ fn write(failed: &FailedCluster<'_>) -> Option<PathBuf> {
         findings: Some(Findings::of_turn(violation.clone())),
         ..RunSummary::of_results(WORKLOAD, failed.nodes, &history, &results)
     };
-    summary.write(&dir).ok()?;
+    summary.write(dir)?;
+    let Some(pages) = PageWriter::registered() else {
+        return Ok(());
+    };
     let failed_turn = violation.map(|incident| FailedTurn {
         incident,
         breaks_invariant: true,
     });
-    report::write_with_faults(
-        &folder,
+    (pages.write)(
+        dir,
         &ReportInput {
             workload: &stand_in::workload(WORKLOAD, Verdict::new(false)),
             options: &[
@@ -141,13 +146,11 @@ fn write(failed: &FailedCluster<'_>) -> Option<PathBuf> {
             unrepeatable: None,
             ending: Ending::Invalid,
             logs: &logs,
-            files: &exports::files_in(&folder),
+            files: &exports::files_in(dir),
         },
         &faults,
         failed_turn.as_ref(),
     )
-    .ok()?;
-    Some(folder.join("index.html"))
 }
 
 /// Returns why the test failed: its broken invariant, or its panic.

@@ -1,0 +1,17 @@
+//! Recorded histories: the operations of clients and the faults, in the order in which they
+//! happened.
+
+pub(crate) mod entry;
+mod error;
+pub(crate) mod excerpt;
+pub mod notation;
+mod outermost;
+pub(crate) mod parsers;
+mod recorded;
+pub mod typed;
+
+pub use self::entry::{Op, OpType, Process};
+pub(crate) use self::entry::{REFUSED, is_transaction};
+pub use self::error::HistoryError;
+pub(crate) use self::excerpt::Excerpt;
+pub use self::recorded::History;

@@ -1,0 +1,15 @@
+//! The checkers of [`glomer-checkers`](https://docs.rs/glomer-checkers), without its reader of files and
+//! logs.
+//!
+//! Tests of nodes read no logs, so they build only this crate. Use `glomer-checkers` or `glomer-test`,
+//! which offer these modules under their own names.
+
+pub mod checker;
+pub mod edn;
+pub mod history;
+pub mod input;
+#[doc(hidden)]
+pub mod internal;
+pub mod objects;
+pub mod verdict;
+mod words;

@@ -1,0 +1,14 @@
+//! The items that the other crates of Glomer use. They are not part of the API, and may change in any
+//! version.
+
+pub use glomer_engine::internal::*;
+
+pub use crate::test::stored_run::is_installed;
+
+pub mod outcome {
+    pub use crate::outcome::*;
+}
+
+pub mod store {
+    pub use crate::store::*;
+}

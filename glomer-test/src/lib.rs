@@ -1,0 +1,56 @@
+//! Tests the nodes of a distributed system under faults, in `cargo test`.
+//!
+//! A [`Test`] runs a [workload](workloads) on nodes in this process, in virtual time, once for each
+//! seed. It injects [faults](mod@faults), checks what clients saw, and shrinks the first run that fails.
+//!
+//! ```toml
+//! [dev-dependencies]
+//! glomer-test = "0.1"
+//! ```
+//!
+//! A failing test stores its run in the target folder, and prints the `glomer explain` command that builds
+//! its page. [`glomer-workbench`](https://docs.rs/glomer-workbench) has that command.
+//!
+//! # Stability
+//!
+//! The documented items follow semantic versioning. All other public items serve Glomer's own commands
+//! and may change with any version.
+
+mod former;
+#[doc(hidden)]
+pub mod internal;
+mod outcome;
+mod store;
+mod test;
+
+#[doc(inline)]
+pub use glomer_checkers_core::{checker, edn, history, objects, verdict};
+use glomer_engine::internal::{drivers, engine};
+#[doc(inline)]
+pub use glomer_engine::{faults, workloads};
+pub use outcome::shrink::Shrunk;
+pub use outcome::tested::Tested;
+pub use test::{Test, Tests};
+
+/// The items that a file with a workload of your own needs.
+///
+/// `Message` and `Error` come from the runtime, `Serialize` and `Deserialize` from serde.
+pub mod prelude {
+    pub use crate::checker::{
+        ConsistencyModel, CounterOp, Effect, ListOp, Model, RegisterOp, SetOp, counter,
+        linearizable, list_append, rw_register, sequentially_consistent, set_full, unique,
+    };
+    #[allow(deprecated)]
+    #[doc(hidden)]
+    pub use crate::history::typed::History;
+    pub use crate::history::typed::{Operation, Outcome, TypedHistory};
+    pub use crate::verdict::{Reason, Validity, Verdict};
+    pub use crate::workloads::{
+        Client, Errors, FinalContext, FinalStep, OpContext, Setting, Workload,
+    };
+    #[allow(deprecated, reason = "programs may use the former names")]
+    #[doc(hidden)]
+    pub use crate::workloads::{FinalTurn, Turn};
+    pub use glomer_runtime::{Error, Message};
+    pub use serde::{Deserialize, Serialize};
+}

@@ -1,0 +1,36 @@
+//! The files with the logs of nodes, and with the times of their lines.
+
+use std::path::Path;
+use std::time::Duration;
+use std::{fs, io};
+
+use crate::drivers::node_records::NodeRecords;
+
+/// Extension of a log.
+pub const LOG: &str = "log";
+/// Extension of the file beside a log that has the times of its lines. Each of its lines has a
+/// time, in ns since the first operation was due, and the length of the log at that time.
+pub const TIMES: &str = "times";
+
+/// Returns the content of a file with [`TIMES`].
+pub fn times_text(marks: &[(Duration, u64)], origin: Duration) -> String {
+    let line = |(time, length): &(Duration, u64)| {
+        let since = time.as_nanos() as i128 - origin.as_nanos() as i128;
+        format!("{since} {length}\n")
+    };
+    marks.iter().map(line).collect()
+}
+
+/// Writes the records of nodes in this process as the same files as for nodes that are processes.
+/// Times are measured from `origin`.
+///
+/// # Errors
+/// If a file cannot be written.
+pub fn write_records(records: &NodeRecords, folder: &Path, origin: Duration) -> io::Result<()> {
+    fs::create_dir_all(folder)?;
+    for (name, (text, marks)) in records.states.names.iter().zip(records.logs()) {
+        fs::write(name.file(folder, LOG), text)?;
+        fs::write(name.file(folder, TIMES), times_text(marks, origin))?;
+    }
+    records.states.write(folder, origin)
+}

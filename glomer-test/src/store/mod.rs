@@ -1,0 +1,12 @@
+//! The files of a stored run, for the command and for [`Test`](crate::Test). `docs/formats.md` describes them.
+
+pub mod events;
+pub mod exports;
+pub mod folder;
+pub mod journal_file;
+mod journal_loader;
+pub mod logs;
+pub mod node_output;
+pub mod page_input;
+pub mod stand_in;
+pub mod summary;

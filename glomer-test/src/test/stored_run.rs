@@ -1,0 +1,78 @@
+//! Stores the run of a failed test in a folder beside the programs that Cargo built.
+
+use std::io;
+use std::path::Path;
+
+use glomer_runtime::internal::quoted;
+use glomer_runtime::sim::command_for;
+
+use super::Tested;
+use super::search_cache::place_of_test;
+use crate::outcome::shrink::Shrunk;
+use crate::store::folder::{self, NODE_LOGS, SMALLEST};
+use crate::store::logs;
+use crate::store::page_input::PageWriter;
+use crate::store::summary::RunSummary;
+
+const FOLDER: &str = "glomer-reports";
+
+/// Returns whether the PATH has a `glomer`.
+pub fn is_installed() -> bool {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    std::env::split_paths(&path).any(|folder| folder.join("glomer").is_file())
+}
+
+/// Lets `fill` store a run in an empty folder for the test on this thread. Returns the line that leads to
+/// its report, or `None` for a program that `cargo test` did not build.
+pub(super) fn store(fill: impl FnOnce(&Path) -> io::Result<()>) -> Option<String> {
+    let dir = place_of_test(FOLDER)?;
+    let stored = folder::make_dir(&dir)
+        .and_then(|()| folder::make_empty_dir(&dir))
+        .and_then(|()| fill(&dir));
+    Some(match (stored, PageWriter::registered()) {
+        (Err(error), _) => format!("The run has no report: {error}"),
+        (Ok(()), Some(_)) => format!("Report: {}", dir.join("index.html").display()),
+        (Ok(()), None) => {
+            let cargo = if is_installed() { "" } else { "cargo " };
+            let dir = quoted(&dir.display().to_string());
+            format!("For a report, run: {cargo}glomer explain {dir}")
+        }
+    })
+}
+
+/// Writes a run and the smallest one that fails in the same way to `dir`.
+pub(super) fn write(
+    dir: &Path,
+    whole: &Tested,
+    smallest: Option<&Shrunk<Tested>>,
+) -> io::Result<()> {
+    write_run(dir, whole, Some(command_for(whole.seed)))?;
+    let Some(smallest) = smallest else {
+        return Ok(());
+    };
+    // The seed repeats the whole run, whose messages have other numbers.
+    write_run(&dir.join(SMALLEST), &smallest.outcome, None)?;
+    match PageWriter::registered() {
+        Some(pages) => (pages.link_smallest)(dir, &smallest.to_string()),
+        None => Ok(()),
+    }
+}
+
+/// Writes the same files as the command, so that `glomer explain` reads them.
+fn write_run(dir: &Path, tested: &Tested, replay: Option<String>) -> io::Result<()> {
+    folder::make_dir(dir)?;
+    if let Some(records) = &tested.records {
+        logs::write_records(records, &dir.join(NODE_LOGS), tested.run.startup)?;
+    }
+    let options = tested.case().described();
+    tested.export(dir, &tested.case().arguments())?;
+    if let Some(pages) = PageWriter::registered() {
+        let command = replay.as_deref().unwrap_or_default();
+        tested.write_report(pages.write, dir, &tested.fault_periods(), &options, command)?;
+    }
+    let summary = RunSummary {
+        test_command: replay,
+        ..RunSummary::of(tested, options)
+    };
+    summary.write(dir)
+}

@@ -1,0 +1,128 @@
+//! The store: `store/<workload>/<time>/` has a run, and `latest` points to the last one.
+
+use std::fs::{self, File};
+use std::io::{self, BufWriter, ErrorKind};
+use std::os::unix::fs::symlink;
+use std::path::{Path, PathBuf};
+
+pub(crate) use glomer_test::internal::store::folder::*;
+use jiff::{ToSpan, Zoned};
+
+/// Time format for the names of directories, as in Jepsen.
+pub(crate) const NAME: &str = "%Y%m%dT%H%M%S%.3f%z";
+
+/// The directory of a run.
+#[derive(Clone, Debug)]
+pub struct RunDir {
+    path: PathBuf,
+}
+
+impl RunDir {
+    /// Creates the directory of a run that starts at this time. Makes `<root>/latest`,
+    /// `<root>/<workload>/latest` and, as Maelstrom does, `<root>/current` point to it.
+    ///
+    /// # Errors
+    /// If the file system refuses. The error names the file.
+    pub fn create(root: &Path, workload: &str, time: &Zoned) -> io::Result<RunDir> {
+        let parent = root.join(workload);
+        make_dir(&parent)?;
+        let mut time = time.clone();
+        let (name, path) = loop {
+            let name = time.strftime(NAME).to_string();
+            let path = parent.join(&name);
+            match fs::create_dir(&path) {
+                // Another run started in the same millisecond.
+                Err(error) if error.kind() == ErrorKind::AlreadyExists => {
+                    time = time
+                        .checked_add(1.millisecond())
+                        .map_err(io::Error::other)?;
+                }
+                created => {
+                    break created
+                        .map(|()| (name, path.clone()))
+                        .map_err(named(&path))?;
+                }
+            }
+        };
+        for (link, target) in [
+            (parent.join("latest"), Path::new(&name)),
+            (root.join("latest"), &Path::new(workload).join(&name)),
+            (root.join("current"), &Path::new(workload).join(&name)),
+        ] {
+            replace_link(&link, target).map_err(named(&link))?;
+        }
+        Ok(RunDir { path })
+    }
+
+    /// Returns an empty directory within this one, for a related run.
+    ///
+    /// # Errors
+    /// If the file system refuses. The error names the file.
+    pub fn within(path: PathBuf) -> io::Result<RunDir> {
+        make_empty_dir(&path)?;
+        Ok(RunDir { path })
+    }
+
+    /// Returns the path of the directory.
+    pub fn path(&self) -> &Path {
+        &self.path
+    }
+
+    /// Returns the path of the nodes' logs.
+    pub fn logs(&self) -> PathBuf {
+        self.path.join(NODE_LOGS)
+    }
+
+    /// Writes a file.
+    ///
+    /// # Errors
+    /// See [`write`].
+    pub fn write(&self, name: &str, contents: &str) -> io::Result<()> {
+        write(&self.path.join(name), contents)
+    }
+
+    /// Writes a file piece by piece, for contents that are too large for memory.
+    ///
+    /// # Errors
+    /// See [`write`].
+    pub(crate) fn write_with(
+        &self,
+        name: &str,
+        fill: impl FnOnce(&mut BufWriter<File>) -> io::Result<()>,
+    ) -> io::Result<()> {
+        write_with(&self.path.join(name), fill)
+    }
+}
+
+/// Creates a symbolic link, or replaces an existing one.
+fn replace_link(link: &Path, target: &Path) -> io::Result<()> {
+    // Renaming replaces the old link at once, so that a link always exists.
+    let new = link.with_extension(format!("{}", std::process::id()));
+    match fs::remove_file(&new) {
+        Err(error) if error.kind() != ErrorKind::NotFound => return Err(error),
+        _ => {}
+    }
+    symlink(target, &new)?;
+    fs::rename(&new, link)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn runs_get_directories_of_their_own_and_latest_points_at_the_last() {
+        let root = tempfile::tempdir().unwrap();
+        let time: Zoned = "2025-11-22T07:37:00.5+01:00[+01:00]".parse().unwrap();
+        let first = RunDir::create(root.path(), "echo", &time).unwrap();
+        let second = RunDir::create(root.path(), "echo", &time).unwrap();
+        let name = |dir: &RunDir| dir.path().file_name().unwrap().to_owned();
+        assert_eq!(name(&first), "20251122T073700.500+0100");
+        assert_eq!(name(&second), "20251122T073700.501+0100");
+        second.write("results.edn", "{}").unwrap();
+        for latest in ["latest", "echo/latest", "current"] {
+            let file = root.path().join(latest).join("results.edn");
+            assert_eq!(fs::read_to_string(file).unwrap(), "{}");
+        }
+    }
+}
