@@ -1,16 +1,16 @@
 //! Tests the node under faults, in the simulator.
 
+mod figures;
+
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use super::*;
 use glomer_runtime::sim::{Cluster, Latency, ms, secs};
 use glomer_runtime::sim::{Delivery, Program, check};
-use glomer_workbench::Test;
-use glomer_workbench::faults::{
-    FailingDisk, Kill, Loss, OneWayPartition, Partition, Pause, SlowDisk,
-};
-use glomer_workbench::workloads;
+use glomer_test::Test;
+use glomer_test::faults::{FailingDisk, Kill, Loss, OneWayPartition, Partition, Pause, SlowDisk};
+use glomer_test::workloads;
 
 #[test]
 fn survives_a_partition() {

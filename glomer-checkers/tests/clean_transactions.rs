@@ -117,17 +117,16 @@ fn clean_histories_of_registers_have_no_anomalies() {
     for seed in 0..3_000 {
         let lists = drawn(&Rng::seeded(seed));
         let operations = lists.iter().map(|operation| {
-            let one = Operation::new(operation.process, registers(&operation.op), Duration::ZERO);
-            Operation {
-                invoked: operation.invoked,
-                completed: operation.completed,
-                outcome: match &operation.outcome {
-                    Outcome::Ok(done) => Outcome::Ok(registers(done)),
-                    Outcome::Fail => Outcome::Fail,
-                    Outcome::Info => Outcome::Info,
-                },
-                ..one
-            }
+            let mut one =
+                Operation::new(operation.process, registers(&operation.op), Duration::ZERO);
+            one.invoked = operation.invoked;
+            one.completed = operation.completed;
+            one.outcome = match &operation.outcome {
+                Outcome::Ok(done) => Outcome::Ok(registers(done)),
+                Outcome::Fail => Outcome::Fail,
+                Outcome::Info => Outcome::Info,
+            };
+            one
         });
         let history: TypedHistory<Registers, Registers> = TypedHistory::of(operations.collect());
         let models = [models[seed as usize % models.len()].parse().unwrap()];

@@ -1,4 +1,4 @@
-//! Searches that reach their limit. They take a minute without optimisation, so that only `.ci/run` runs
+//! Searches that reach their limit. They take a minute without optimisation, so that only `.ci/full searches` runs
 //! them.
 
 mod queue;

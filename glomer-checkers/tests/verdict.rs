@@ -2,7 +2,7 @@
 
 use glomer_checkers::edn::Edn;
 use glomer_checkers::history::{History, Op, OpType, Process};
-use glomer_checkers::internal::{ReasonExt, VerdictExt, entry};
+use glomer_checkers::internal::entry;
 use glomer_checkers::verdict::{Reason, Validity, Verdict, merge_validity};
 
 #[test]

@@ -1,4 +1,4 @@
-//! Tests of the runtime that take seconds of processor time. Only `.ci/run` runs them.
+//! Tests of the runtime that take seconds of processor time. Only `.ci/full searches` runs them.
 
 mod crashes;
 mod crowd;

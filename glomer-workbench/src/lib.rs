@@ -1,14 +1,9 @@
 //! The workbench behind the `glomer` command. It runs nodes on a simulated network and checks the
 //! history of the run.
 //!
-//! The feature `command`, on by default, adds what only the command needs: its options, nodes in
-//! processes of their own, the report and the store. A crate that tests its nodes with [`Test`], in
-//! the process of the test, does not need the feature:
-//!
-//! ```toml
-//! [dev-dependencies]
-//! glomer-workbench = { version = "0.1", default-features = false }
-//! ```
+//! The feature `command`, on by default, adds the command: its options, nodes in processes of their own,
+//! and the report. The other items come from [`glomer-test`](https://docs.rs/glomer-test). A crate that
+//! only tests its nodes with [`Test`] builds faster with that crate.
 //!
 //! [`guide`] explains the command, and [`workloads`] how to write a workload of your own.
 //!

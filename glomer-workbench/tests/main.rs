@@ -16,4 +16,3 @@ mod stats;
 #[allow(dead_code, reason = "the tables of the checkers use the rest")]
 #[path = "../../glomer-checkers/tests/tables/support.rs"]
 mod support;
-mod why;

@@ -1,5 +1,6 @@
 //! Tests that the README and the pages of `docs/` are true.
 
+mod dependencies;
 mod public_names;
 mod readme;
 mod reference;

@@ -4,8 +4,9 @@ use std::fs;
 
 use super::readme::{read, root};
 
-const CRATES: [(&str, &str); 2] = [
+const CRATES: [(&str, &str); 3] = [
     ("glomer_runtime", "glomer-runtime/src/lib.rs"),
+    ("glomer_test", "glomer-test/src/lib.rs"),
     ("glomer_workbench", "glomer-workbench/src/lib.rs"),
 ];
 

@@ -128,14 +128,14 @@ fn commands(text: &str) -> Vec<DocumentedCommand> {
 }
 
 /// Commands that this test does not check, and where or by whom they are run.
-const RUN_ELSEWHERE: [(&str, &str); 16] = [
-    ("cd ../", "tests/long/new creates such crates"),
+const RUN_ELSEWHERE: [(&str, &str); 18] = [
+    ("cd ../", "tests/new creates such crates"),
     (
         "cargo install --locked --path ../glomer/glomer-workbench ",
         "the command of the README, from another folder",
     ),
     ("cargo add ", "by hand; examples/libraries has these crates"),
-    ("go build ", "tests/long/any_language.rs runs it"),
+    ("go build ", "tests/languages runs it"),
     ("chmod ", "makes a file executable"),
     (
         "target/debug/locks ",
@@ -158,7 +158,9 @@ const RUN_ELSEWHERE: [(&str, &str); 16] = [
         "by hand, before a version is published",
     ),
     ("chromium ", "by hand, after a visible change"),
-    ("python3 -m pip install ", ".ci/run"),
+    ("python3 -m pip install ", ".ci/full nats"),
+    (".ci/", "CI runs these scripts"),
+    ("cd examples/libraries ", ".ci/full libraries"),
     ("pngquant ", "by hand, after a visible change"),
 ];
 
@@ -166,13 +168,12 @@ const RUN_ELSEWHERE: [(&str, &str); 16] = [
 struct Targets(Vec<Value>);
 
 impl Targets {
-    /// Includes the workspace of the benches.
+    /// Includes the workspaces of the benches and of the libraries.
     fn of_workspace() -> Targets {
-        let packages = ["Cargo.toml", "benches/Cargo.toml"].map(|manifest| {
+        let packages = [".", "benches", "examples/libraries"].map(|folder| {
             let output = Command::new(env!("CARGO"))
                 .args(["metadata", "--format-version=1", "--offline", "--no-deps"])
-                .args(["--manifest-path", manifest])
-                .current_dir(root())
+                .current_dir(root().join(folder))
                 .output()
                 .unwrap();
             let mut metadata: Value = serde_json::from_slice(&output.stdout).unwrap();

@@ -141,7 +141,7 @@ fn code_in_the_docs_is_part_of_a_program() {
         "challenges",
         "broadcast",
         "tests/manual/snippets",
-        // `tests/long/new` compiles and runs these.
+        // `tests/new` compiles and runs these.
         "glomer-workbench/src/command/new",
     ];
     let sources = folders.map(|folder| files(&root().join(folder), "rs"));

@@ -4,6 +4,8 @@
 mod nodes;
 mod printed;
 mod search;
+mod small;
+mod why;
 
 use std::fs;
 use std::process::Command;

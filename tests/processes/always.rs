@@ -211,7 +211,8 @@ fn a_run_without_states_is_not_valid() {
 }
 
 #[test]
-fn a_program_that_does_not_reply_is_named() {
+#[ignore = "slow: .ci/full searches"]
+fn slow_a_program_that_does_not_reply_is_named() {
     let place = Place::new();
     let node = place.node(&[SHOWS_STATE]);
     script(&place, "#!/bin/sh\nwhile read -r line; do :; done");

@@ -139,7 +139,8 @@ fn a_restarted_process_gets_a_new_connection() {
 }
 
 #[test]
-fn the_limit_of_shrinking_is_an_option() {
+#[ignore = "slow: .ci/full searches"]
+fn slow_the_limit_of_shrinking_is_an_option() {
     // A few runs take all turns that a second of the limit allows.
     let (code, text) = test(
         &Place::new(),

@@ -97,7 +97,8 @@ fn a_program_that_ends_at_its_start_is_not_blamed_on_virtual_time() {
 }
 
 #[test]
-fn endless_messages_without_delay_are_reported_with_their_nodes() {
+#[ignore = "slow: .ci/full searches"]
+fn slow_endless_messages_without_delay_are_reported_with_their_nodes() {
     let place = Place::new();
     let node = place.node(&[(
         r#""next": next_gossip"#,
@@ -483,7 +484,8 @@ fn values_missing_after_an_aborted_run_may_be_in_flight() {
 
 #[cfg(target_os = "linux")]
 #[test]
-fn a_blocking_handler_is_reported_although_the_run_is_valid() {
+#[ignore = "slow: .ci/full searches"]
+fn slow_a_blocking_handler_is_reported_although_the_run_is_valid() {
     let place = Place::new();
     let options = "test -w echo --node-count 1 --clock virtual --time-limit 10 --rate 10 --bin";
     let output = Command::new(COMMAND)

@@ -115,7 +115,7 @@ fn kafka_efficient() {
 }
 
 #[test]
-#[ignore = "builds glomer-nats, so `cargo test` leaves it to .ci/run"]
+#[ignore = "builds glomer-nats, so `.ci/full nats` runs it"]
 fn tally() {
     with(
         "tally",

@@ -9,17 +9,22 @@ use std::process::{Child, Command, Stdio};
 
 use tempfile::TempDir;
 
-use super::support::copy;
-
 /// A folder with the store and the program that its runs refer to. Its user has tested no program yet.
 pub(super) struct Place(TempDir);
 
 impl Place {
-    /// Copies this folder of `tests/stored` to `store`.
+    /// Unpacks a store such as `version-1/runs` to `store`.
     pub(super) fn with(store: &str) -> Place {
         let place = Place(tempfile::tempdir().unwrap());
+        let (version, store) = store.split_once('/').unwrap();
         let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("stored");
-        copy(&stored.join(store), &place.path("store"));
+        let mut unpack = Command::new("tar");
+        unpack
+            .arg("-xmzf")
+            .arg(stored.join(version).join("runs.tar.gz"));
+        unpack.arg(store).current_dir(place.0.path());
+        assert!(unpack.status().unwrap().success());
+        fs::rename(place.path(store), place.path("store")).unwrap();
         symlink(env!("CARGO_BIN_EXE_planted"), place.path("planted")).unwrap();
         place
     }

@@ -15,7 +15,7 @@ pub(super) fn stored(name: &str) -> PathBuf {
 }
 
 /// Copies a folder and everything in it.
-pub(super) fn copy(from: &Path, to: &Path) {
+fn copy(from: &Path, to: &Path) {
     fs::create_dir_all(to).unwrap();
     for entry in fs::read_dir(from).unwrap() {
         let entry = entry.unwrap();

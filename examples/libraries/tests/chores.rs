@@ -1,7 +1,7 @@
 //! Operations beside those of `lin-kv`.
 
-use glomer_workbench::prelude::*;
-use glomer_workbench::workloads::{Extended, LinKv};
+use glomer_test::prelude::*;
+use glomer_test::workloads::{Extended, LinKv};
 use libraries::front::{Compact, Lead};
 
 /// Returns `lin-kv` in which this share of the operations are chores.

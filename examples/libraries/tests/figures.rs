@@ -2,9 +2,9 @@
 
 use std::ops::Range;
 
-use glomer_workbench::faults::LinkKind;
-use glomer_workbench::verdict::Validity;
-use glomer_workbench::{Test, Tests};
+use glomer_test::faults::LinkKind;
+use glomer_test::verdict::Validity;
+use glomer_test::{Test, Tests};
 use libraries::{on_omnipaxos, on_raft};
 
 use crate::findings::{Finding, MOST_RUNS};

@@ -4,8 +4,8 @@ use std::ops::Range;
 use std::time::Duration;
 
 use glomer_runtime::sim::{ms, secs};
-use glomer_workbench::faults::LinkKind;
-use glomer_workbench::{Test, Tests};
+use glomer_test::faults::LinkKind;
+use glomer_test::{Test, Tests};
 use libraries::{on_omnipaxos, on_raft};
 
 use crate::searches;

@@ -1,9 +1,9 @@
 //! The test of `docs/how-to/test-a-library.md`.
 
 use glomer_runtime::sim::secs;
-use glomer_workbench::Test;
-use glomer_workbench::faults::{LinkKind, Partition};
-use glomer_workbench::workloads::LinKv;
+use glomer_test::Test;
+use glomer_test::faults::{LinkKind, Partition};
+use glomer_test::workloads::LinKv;
 use libraries::on_omnipaxos;
 
 use crate::invariants::no_lost_entries;

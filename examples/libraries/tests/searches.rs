@@ -1,8 +1,8 @@
 //! The searches of the two libraries that run in this process.
 
 use glomer_runtime::sim::{Latency, Turn, ms, secs};
-use glomer_workbench::Test;
-use glomer_workbench::faults::{Aimed, LateCopy, LinkKind, Partition};
+use glomer_test::Test;
+use glomer_test::faults::{Aimed, LateCopy, LinkKind, Partition};
 use libraries::{on_omnipaxos, on_raft};
 
 use crate::chores::lin_kv_with_chores;

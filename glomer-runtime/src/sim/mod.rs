@@ -223,7 +223,7 @@
 //! ```
 //!
 //! If the test also uses the crate `glomer-workbench` with its default features, for example through
-//! `use glomer_workbench as _;`, the cluster prints the path of a page, too. The page has the film of
+//! `use glomer_test as _;`, the cluster prints the path of a page, too. The page has the film of
 //! the run, all messages, the logs and the states.
 //!
 //! Would the test pass if a message had arrived? Set the environment variable `GLOMER_WHAT_IF`: with

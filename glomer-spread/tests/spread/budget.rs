@@ -38,7 +38,8 @@ fn with_latency_and_load_a_hub_sends_values_in_batches() {
 }
 
 #[test]
-fn reordered_messages_cost_few_additional_messages() {
+#[ignore = "slow: .ci/full searches"]
+fn slow_reordered_messages_cost_few_additional_messages() {
     let figures = figures(25, 100.0, Latency::exponential(ms(100)), 20);
     assert!(figures.per_op <= 4.0, "{figures}");
     assert!(figures.stable <= 500.0, "{figures}");
@@ -54,7 +55,8 @@ fn with_low_load_a_value_arrives_after_the_latency_of_one_link() {
 /// The documentation contains the current results of
 /// `cargo bench --manifest-path benches/Cargo.toml --bench spread`.
 #[test]
-fn the_table_in_the_documentation_has_the_measured_figures() {
+#[ignore = "slow: .ci/full searches"]
+fn slow_the_table_in_the_documentation_has_the_measured_figures() {
     let table = include_str!("../../../docs/explanation/spread.md");
     for (nodes, rate) in [(5, 5.0), (25, 50.0), (100, 1_000.0), (1_000, 200.0)] {
         let row = Cost::measure(nodes, rate).row();

@@ -265,8 +265,19 @@ fn agree_after_faults(seed: u64, sizes: &[u64], ignored: Option<&'static str>) -
 
 #[test]
 fn small_clusters_agree_after_any_faults() {
-    check(0..1_000, |seed| {
+    check(0..100, |seed| {
         agree_after_faults(seed, STARS, None);
+    });
+}
+
+#[test]
+#[ignore = "slow: .ci/full searches"]
+fn slow_more_clusters_agree_after_any_faults() {
+    check(100..1_000, |seed| {
+        agree_after_faults(seed, STARS, None);
+    });
+    check(2..12, |seed| {
+        agree_after_faults(seed, GROUPS, None);
     });
 }
 
@@ -281,7 +292,7 @@ fn soak_in_stars() {
 
 #[test]
 fn large_clusters_agree_after_any_faults() {
-    check(0..12, |seed| {
+    check(0..2, |seed| {
         agree_after_faults(seed, GROUPS, None);
     });
 }
@@ -373,7 +384,8 @@ fn values_reach_all_nodes_without_a_working_hub() {
 
 /// Each mechanism of repair is necessary: without it, the runs above fail.
 #[test]
-fn without_any_part_of_the_repair_some_clusters_disagree() {
+#[ignore = "slow: .ci/full searches"]
+fn slow_without_any_part_of_the_repair_some_clusters_disagree() {
     const MUTATIONS: [(&str, &str); 4] = [
         ("requests for missing values", "want"),
         ("reports of what a node has", "have"),
@@ -382,8 +394,6 @@ fn without_any_part_of_the_repair_some_clusters_disagree() {
     ];
     for (what, part) in MUTATIONS {
         let agrees = |seed| catch_unwind(|| agree_after_faults(seed, STARS, Some(part))).is_ok();
-        let failed = (0..40).filter(|seed| !agrees(*seed)).count();
-        println!("without {what}: {failed} of 40 seeds fail");
-        assert!(failed > 0, "without {what} all seeds agree");
+        assert!(!(0..40).all(agrees), "without {what} all seeds agree");
     }
 }

@@ -10,13 +10,16 @@ use crate::support::{Broadcast, Load, Read, State};
 
 type Nodes = [String];
 
+/// The number of nodes, the rate and the latency.
+type Setting = (usize, f64, Latency);
+
 /// Starts a fault. The order of the nodes determines which ones it affects.
 type Fault = fn(&mut Cluster<State>, &Nodes);
 
 /// The nodes, rate and latency of challenge 3c.
-const FAST: (usize, f64, Latency) = (5, 10.0, Latency::constant(ms(0)));
+const FAST: Setting = (5, 10.0, Latency::constant(ms(0)));
 /// The nodes, rate and latency of challenge 3d.
-const SLOW: (usize, f64, Latency) = (25, 100.0, Latency::constant(ms(100)));
+const SLOW: Setting = (25, 100.0, Latency::constant(ms(100)));
 
 /// The results of a run.
 struct Healing {
@@ -34,12 +37,7 @@ struct Healing {
 
 /// Runs ten seconds without faults, ten seconds with a fault, and ten seconds without faults again,
 /// under load.
-fn run(
-    seed: u64,
-    (nodes, rate, latency): (usize, f64, Latency),
-    strike: Fault,
-    end: Fault,
-) -> Healing {
+fn run(seed: u64, (nodes, rate, latency): Setting, strike: Fault, end: Fault) -> Healing {
     let mut cluster = Cluster::with(nodes, |_| State::timed())
         .seed(seed)
         .latency(latency)
@@ -80,7 +78,7 @@ fn run(
 }
 
 /// Runs a fault with many seeds, and asserts that no value is lost.
-fn each(setting: (usize, f64, Latency), strike: Fault, end: Fault, cost: f64, limit: Duration) {
+fn each(setting: Setting, strike: Fault, end: Fault, cost: f64, limit: Duration) {
     // One slow run takes as long as many fast ones.
     let seeds = if setting.0 > 10 { 4 } else { 30 };
     check(0..seeds, |seed| {
@@ -124,67 +122,86 @@ fn a_partition_with_fast_links() {
 }
 
 #[test]
-fn a_partition_with_slow_links_and_load() {
+#[ignore = "slow: .ci/full searches"]
+fn slow_a_partition_with_slow_links_and_load() {
     for partition in [one_apart, halves, ring] {
         each(SLOW, partition, heal, 8.0, secs(3));
     }
 }
 
+fn pause_in(setting: Setting) {
+    let pause: Fault = |cluster, nodes| cluster.pause(&nodes[0]);
+    let resume: Fault = |cluster, nodes| cluster.resume(&nodes[0]);
+    each(setting, pause, resume, 4.0, secs(3));
+}
+
 #[test]
 fn a_paused_node() {
-    for setting in [FAST, SLOW] {
-        let pause: Fault = |cluster, nodes| cluster.pause(&nodes[0]);
-        let resume: Fault = |cluster, nodes| cluster.resume(&nodes[0]);
-        each(setting, pause, resume, 4.0, secs(3));
-    }
+    pause_in(FAST);
+}
+
+fn lose_in(setting: Setting) {
+    let lossy: Fault = |cluster, _| cluster.set_loss(0.1);
+    let reliable: Fault = |cluster, _| cluster.set_loss(0.0);
+    each(setting, lossy, reliable, 4.0, secs(4));
 }
 
 #[test]
 fn loss_of_a_tenth_of_all_messages() {
-    for setting in [FAST, SLOW] {
-        let lossy: Fault = |cluster, _| cluster.set_loss(0.1);
-        let reliable: Fault = |cluster, _| cluster.set_loss(0.0);
-        each(setting, lossy, reliable, 4.0, secs(4));
-    }
+    lose_in(FAST);
+}
+
+fn duplicate_in(setting: Setting) {
+    let twice: Fault = |cluster, _| cluster.set_duplicate(0.5);
+    let once: Fault = |cluster, _| cluster.set_duplicate(0.0);
+    each(setting, twice, once, 3.0, ms(350));
 }
 
 #[test]
 fn duplication_of_half_of_all_messages() {
-    for setting in [FAST, SLOW] {
-        let twice: Fault = |cluster, _| cluster.set_duplicate(0.5);
-        let once: Fault = |cluster, _| cluster.set_duplicate(0.0);
-        each(setting, twice, once, 3.0, ms(350));
-    }
+    duplicate_in(FAST);
 }
 
 /// A crash loses only the values that the node acknowledged and had no time to pass on.
+fn kill_in(setting: Setting, seeds: u64) {
+    check(0..seeds, |seed| {
+        let healing = run(
+            seed,
+            setting,
+            |cluster, nodes| cluster.crash(&nodes[0]),
+            |cluster, nodes| cluster.restart(&nodes[0]),
+        );
+        for (node, sent) in &healing.lost {
+            assert_eq!(*node, healing.victim);
+            assert!(*sent + ms(400) > healing.struck, "sent at {sent:?}");
+        }
+        assert!(healing.per_op <= 4.0, "{} messages", healing.per_op);
+        assert!(
+            healing.agreed <= secs(3),
+            "agreed after {:?}",
+            healing.agreed
+        );
+    });
+}
+
 #[test]
 fn a_killed_and_restarted_node() {
-    for (setting, seeds) in [(FAST, 30), (SLOW, 4)] {
-        check(0..seeds, |seed| {
-            let healing = run(
-                seed,
-                setting,
-                |cluster, nodes| cluster.crash(&nodes[0]),
-                |cluster, nodes| cluster.restart(&nodes[0]),
-            );
-            for (node, sent) in &healing.lost {
-                assert_eq!(*node, healing.victim);
-                assert!(*sent + ms(400) > healing.struck, "sent at {sent:?}");
-            }
-            assert!(healing.per_op <= 4.0, "{} messages", healing.per_op);
-            assert!(
-                healing.agreed <= secs(3),
-                "agreed after {:?}",
-                healing.agreed
-            );
-        });
-    }
+    kill_in(FAST, 30);
+}
+
+#[test]
+#[ignore = "slow: .ci/full searches"]
+fn slow_other_faults_with_slow_links_and_load() {
+    pause_in(SLOW);
+    lose_in(SLOW);
+    duplicate_in(SLOW);
+    kill_in(SLOW, 4);
 }
 
 /// Two halves of the cluster each hold many values that the other half lacks.
 #[test]
-fn a_long_partition_is_repaired_in_few_messages_of_bounded_size() {
+#[ignore = "slow: .ci/full searches"]
+fn slow_a_long_partition_is_repaired_in_few_messages_of_bounded_size() {
     const NODES: usize = 25;
     const VALUES: u64 = 10_000;
     check(0..3, |seed| {

@@ -164,13 +164,22 @@ fn messages_of_version_3_can_be_read() {
 
 /// Compares a stored run with itself, and follows a value of the messages in its second part.
 fn reads_messages(run: &str, value: &str, [way, said]: [&str; 2]) {
+    let (version, run) = run.split_once('/').unwrap();
     let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/stored");
-    let stored = stored.join(run);
     let dir = TempDir::new().unwrap();
-    fs::create_dir_all(dir.path().join("run/messages")).unwrap();
-    for file in ["index.html", "messages/1.js"] {
-        fs::copy(stored.join(file), dir.path().join("run").join(file)).unwrap();
-    }
+    let mut unpack = std::process::Command::new("tar");
+    unpack
+        .arg("-xmzf")
+        .arg(stored.join(version).join("runs.tar.gz"));
+    assert!(
+        unpack
+            .arg(run)
+            .current_dir(&dir)
+            .status()
+            .unwrap()
+            .success()
+    );
+    fs::rename(dir.path().join(run), dir.path().join("run")).unwrap();
     let run = ComparedRun {
         name: "stored",
         dir: &dir.path().join("run"),

@@ -51,8 +51,8 @@ fn main() -> std::process::ExitCode {
 mod tests {
     use super::*;
     use glomer_runtime::sim::secs;
-    use glomer_workbench::faults::{Duplicate, Loss, Partition};
-    use glomer_workbench::{Test, workloads};
+    use glomer_test::faults::{Duplicate, Loss, Partition};
+    use glomer_test::{Test, workloads};
 
     #[test]
     fn each_addition_counts_once() {

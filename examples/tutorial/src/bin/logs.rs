@@ -70,8 +70,8 @@ fn main() -> std::process::ExitCode {
 #[cfg(test)]
 mod tests {
     use glomer_runtime::sim::{Latency, ms, secs};
-    use glomer_workbench::faults::{Duplicate, Loss};
-    use glomer_workbench::{Test, workloads};
+    use glomer_test::faults::{Duplicate, Loss};
+    use glomer_test::{Test, workloads};
 
     #[test]
     fn each_message_keeps_one_offset() {

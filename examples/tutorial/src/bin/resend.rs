@@ -60,8 +60,8 @@ fn main() -> std::process::ExitCode {
 mod tests {
     use super::*;
     use glomer_runtime::sim::secs;
-    use glomer_workbench::faults::{Duplicate, Loss, Partition};
-    use glomer_workbench::{Test, workloads};
+    use glomer_test::faults::{Duplicate, Loss, Partition};
+    use glomer_test::{Test, workloads};
 
     #[test]
     fn no_value_is_lost() {

@@ -58,9 +58,9 @@ fn main() -> std::process::ExitCode {
 mod tests {
     use super::*;
     use glomer_runtime::sim::secs;
-    use glomer_workbench::checker::Availability;
-    use glomer_workbench::faults::Partition;
-    use glomer_workbench::{Test, workloads};
+    use glomer_test::checker::Availability;
+    use glomer_test::faults::Partition;
+    use glomer_test::{Test, workloads};
 
     #[test]
     fn transactions_are_read_committed_and_always_succeed() {

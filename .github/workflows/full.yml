@@ -1,0 +1,40 @@
+name: Full
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  # Before a release, start it by hand.
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  part:
+    name: ${{ matrix.part }}
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [released, nats, libraries, languages, limits, searches, packages, arm, macos, benches, readme]
+    runs-on: ${{ matrix.part == 'arm' && 'ubuntu-24.04-arm' || 'ubuntu-latest' }}
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          # Tests take released programs out of the history.
+          fetch-depth: 0
+      - run: rustup toolchain install stable --profile minimal --component clippy,rustfmt
+      - uses: Swatinem/rust-cache@v2
+        with:
+          key: ${{ matrix.part }}
+          workspaces: |
+            .
+            benches
+            examples/libraries
+      - run: .ci/full ${{ matrix.part }}
+  mac:
+    runs-on: macos-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v6
+      - run: rustup toolchain install stable --profile minimal
+      - uses: Swatinem/rust-cache@v2
+      - run: cargo test --locked
+      - run: cargo glomer challenge all --clock virtual

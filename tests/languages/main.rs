@@ -1,0 +1,564 @@
+//! Programs in several languages, written without Glomer, run in virtual time. The same seed gives
+//! the same run, and `glomer` finds the smallest failing run.
+#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
+
+use std::env;
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Output};
+
+use serde_json::Value;
+use tempfile::TempDir;
+
+// The bench of the languages uses this file, too.
+mod nodes;
+
+const COMMAND: &str = env!("CARGO_BIN_EXE_workbench");
+const LANGUAGES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/languages");
+
+/// Challenge 3b.
+const BROADCAST: &str = "-w broadcast --node-count 5 --time-limit 20 --rate 10 --clock virtual";
+
+/// Options for runs that are shrunk: each attempt starts all nodes again.
+const SMALL: &str = "--node-count 2 --time-limit 5";
+
+/// Programs of languages that CI does not install.
+const OPTIONAL: [&str; 5] = ["deno", "dotnet", "elixirc", "ocamlopt", "ruby"];
+
+/// Finds a program of a language, or prints that the test is skipped. CI sets
+/// `GLOMER_REQUIRE_LANGUAGES`, so that it skips only the optional ones.
+fn tool(name: &str) -> Option<PathBuf> {
+    let found = nodes::find(name);
+    if found.is_none() {
+        let required = env::var_os("GLOMER_REQUIRE_LANGUAGES").is_some();
+        assert!(
+            !required || OPTIONAL.contains(&name),
+            "GLOMER_REQUIRE_LANGUAGES is set, but {name} is not on the PATH"
+        );
+        eprintln!("skipped: {name} is not on the PATH");
+    }
+    found
+}
+
+fn text(bytes: &[u8]) -> String {
+    String::from_utf8_lossy(bytes).into_owned()
+}
+
+struct Place(TempDir);
+
+impl Place {
+    fn new() -> Place {
+        Place(tempfile::tempdir().unwrap())
+    }
+
+    fn path(&self, name: &str) -> PathBuf {
+        self.0.path().join(name)
+    }
+
+    /// Builds the broadcast node of a language, unless its tools are missing.
+    fn node(&self, language: &str) -> Option<PathBuf> {
+        let mut nodes = nodes::NODES.iter();
+        let node = nodes.find(|node| node.language == language).unwrap();
+        tool(node.tool)?;
+        Some(node.build(self.0.path()).unwrap())
+    }
+
+    /// Writes a script to the file `node` and returns its path.
+    fn script(&self, text: &str) -> PathBuf {
+        let path = self.path("node");
+        fs::write(&path, text).unwrap();
+        fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).unwrap();
+        path
+    }
+
+    fn glomer(&self, command: &str, node: &Path, options: &str) -> Output {
+        let mut glomer = Command::new(COMMAND);
+        glomer.args(command.split(' ')).arg("--bin").arg(node);
+        glomer.args(options.split_whitespace());
+        glomer.current_dir(self.0.path()).output().unwrap()
+    }
+
+    /// Tests a node, and returns the exit code and all output of the command.
+    fn test(&self, node: &Path, options: &str) -> (Option<i32>, String) {
+        let output = self.glomer(&format!("test {BROADCAST}"), node, options);
+        let printed = text(&output.stdout) + &text(&output.stderr);
+        (output.status.code(), printed)
+    }
+
+    fn kept(&self, file: &str) -> String {
+        let path = self.path("store/latest").join(file);
+        fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
+    }
+
+    fn results(&self) -> Value {
+        serde_json::from_str(&self.kept("results.json")).unwrap()
+    }
+}
+
+/// Checks that a node passes challenge 3b twice with the same history.
+fn assert_repeats(place: &Place, node: &Path) {
+    let files = ["history.edn", "results.edn", "index.html"];
+    let mut kept = Vec::new();
+    for _ in 0..2 {
+        let (code, printed) = place.test(node, "--seed 7");
+        assert_eq!(code, Some(0), "{printed}");
+        kept.push(files.map(|file| place.kept(file)));
+    }
+    for (file, (first, second)) in files.iter().zip(kept[0].iter().zip(&kept[1])) {
+        let lines = first
+            .lines()
+            .zip(second.lines())
+            .find(|(one, other)| one != other);
+        assert!(first == second, "{file} differs: {lines:?}");
+    }
+    assert!(kept[0][0].matches(":type :ok").count() > 150);
+    assert_eq!(place.results()["clock"]["time"], "virtual");
+}
+
+/// Checks that a node repeats, also as a challenge, and that `glomer` shrinks a failing run of its
+/// flooding variant.
+fn assert_runs_in_virtual_time(place: &Place, node: &Path) {
+    assert_repeats(place, node);
+    let history = place.kept("history.edn");
+    let challenge = place.glomer("challenge 3b --clock virtual --seed 7", node, "");
+    assert!(challenge.status.success(), "{challenge:?}");
+    assert_eq!(history, place.kept("history.edn"));
+
+    let search =
+        format!("{SMALL} --nemesis partition --until-failure --seed 1 --jobs 1 -- --flood");
+    let (code, printed) = place.test(node, &search);
+    assert_eq!(code, Some(1), "{printed}");
+    assert!(printed.contains(" → 1 operation"), "{printed}");
+    assert!(printed.contains("is lost"), "{printed}");
+    assert!(!printed.contains("not deterministic"), "{printed}");
+}
+
+/// Tests the node of a language completely.
+fn language(name: &str) {
+    let place = Place::new();
+    if let Some(node) = place.node(name) {
+        assert_runs_in_virtual_time(&place, &node);
+    }
+}
+
+/// Tests the node of a language without a search, which takes long where nodes start slowly.
+fn more_language(name: &str) {
+    let place = Place::new();
+    if let Some(node) = place.node(name) {
+        assert_repeats(&place, &node);
+        let (code, printed) = place.test(&node, &format!("{SMALL} --seed 7 -- --flood"));
+        assert_eq!(code, Some(0), "{printed}");
+    }
+}
+
+#[test]
+fn python() {
+    language("Python");
+}
+
+#[test]
+fn javascript() {
+    language("Node.js");
+}
+
+#[test]
+fn go() {
+    language("Go");
+}
+
+#[test]
+fn rust_with_tokio() {
+    language("Rust, tokio");
+}
+
+#[test]
+fn java() {
+    let place = Place::new();
+    if let Some(node) = place.node("Java") {
+        // A shell that stays as the parent of the node, as many wrapper scripts do.
+        let script = fs::read_to_string(&node).unwrap().replace("exec ", "");
+        assert_runs_in_virtual_time(&place, &place.script(&script));
+    }
+}
+
+#[test]
+fn bash() {
+    more_language("Bash");
+}
+
+#[test]
+fn cpp() {
+    more_language("C++");
+}
+
+#[test]
+fn deno() {
+    more_language("Deno");
+}
+
+#[test]
+fn dotnet() {
+    more_language(".NET");
+}
+
+#[test]
+fn elixir() {
+    more_language("Elixir");
+}
+
+#[test]
+fn ocaml() {
+    more_language("OCaml");
+}
+
+#[test]
+fn perl() {
+    more_language("Perl");
+}
+
+#[test]
+fn ruby() {
+    more_language("Ruby");
+}
+
+/// Writes the Python node with some of its lines replaced.
+fn changed(place: &Place, changes: &[(&str, &str)]) -> PathBuf {
+    let mut text = fs::read_to_string(format!("{LANGUAGES}/broadcast.py")).unwrap();
+    for (from, to) in changes {
+        assert!(text.contains(from), "{from}");
+        text = text.replace(from, to);
+    }
+    place.script(&text)
+}
+
+#[test]
+fn faults_disks_and_logs_work_for_any_program() {
+    let place = Place::new();
+    // This node changes its values on its disk, and logs how many it finds there at each start.
+    let changes = [
+        ("import json\n", "import json\nimport os\n"),
+        (
+            "flood = ",
+            "disk = os.environ['GLOMER_DISK'] + '/values'\nflood = ",
+        ),
+        (
+            "    seen.update(new)\n",
+            "    seen.update(new)\n    open(disk, 'a').write(''.join(f'{it}\\n' for it in new))\n",
+        ),
+        (
+            "            threading.Thread(",
+            "            held = open(disk).read().split() if os.path.exists(disk) else []
+            print('starts with', len(held), file=sys.stderr)
+            learn([int(value) for value in held])
+            threading.Thread(",
+        ),
+    ];
+    let node = changed(&place, &changes);
+    let faults = "--nemesis kill,pause,skew,partition --nemesis-interval 3 --seed 3 --log-stderr";
+    let (code, printed) = place.test(&node, faults);
+    assert_eq!(code, Some(0), "{printed}");
+    let logs = ["n0", "n1", "n2", "n3", "n4"].map(|it| place.kept(&format!("node-logs/{it}.log")));
+    let logs = logs.concat();
+    assert!(logs.lines().count() > 5, "{logs}");
+    assert!(logs.lines().any(|line| line != "starts with 0"), "{logs}");
+    assert!(printed.contains("starts with 0"), "{printed}");
+
+    let (code, printed) = place.test(
+        &node,
+        "--swarm --runs 4 --jobs 2 --seed 1 --nemesis pause,skew",
+    );
+    assert!(printed.contains("4 runs: "), "{printed}");
+    assert_ne!(code, Some(255), "{printed}");
+    let challenge = place.glomer("challenge 3c --clock virtual --seed 1", &node, "");
+    assert!(challenge.status.success(), "{challenge:?}");
+}
+
+/// Runtimes start as many threads as there are cores, and order data by addresses in memory, which
+/// depend on the length of the environment.
+#[test]
+fn a_program_finds_the_same_machine_in_every_command() {
+    let place = Place::new();
+    let seen = "import os\nprint(len(os.sched_getaffinity(0)), len(os.environ['GLOMER_DISK']), file=sys.stderr)\n";
+    let node = changed(&place, &[("flood = ", &format!("{seen}flood = "))]);
+    let kept = || ["node-logs/n0.log", "history.edn"].map(|file| place.kept(file));
+    let challenge = place.glomer("challenge 3a --clock virtual --seed 5", &node, "");
+    assert!(challenge.status.success(), "{challenge:?}");
+    let first = kept();
+    assert!(first[0].starts_with("2 "), "{}", first[0]);
+
+    let printed = text(&challenge.stdout);
+    let command = printed.lines().find(|line| line.contains(" test -w "));
+    let again = Command::new("sh")
+        .args(["-c", command.unwrap()])
+        .current_dir(place.0.path())
+        .output()
+        .unwrap();
+    assert!(again.status.success(), "{again:?}");
+    assert_eq!(first, kept());
+}
+
+/// Returns the echo node with its last line of output replaced.
+fn echo(place: &Place, print: &str) -> PathBuf {
+    let text = fs::read_to_string(format!("{LANGUAGES}/echo.py")).unwrap();
+    let replaced = "print(json.dumps(message), flush=True)";
+    assert!(text.contains(replaced));
+    place.script(&text.replace(replaced, print))
+}
+
+#[test]
+fn odd_messages_are_read_in_virtual_time_as_in_real_time() {
+    let place = Place::new();
+    for (print, warning) in [
+        (
+            "print(json.dumps(message), 'sent', flush=True)",
+            "n0 wrote a line with text after its message, which is ignored",
+        ),
+        (
+            "print(json.dumps(message)[:-1] + ', \"src\": \"n0\"}', flush=True)",
+            "n0 wrote a line with a field twice",
+        ),
+        (
+            "print(json.dumps(message | {'body': None}), json.dumps(message), sep='\\n', flush=True)",
+            "n0 wrote a line with no body, which is read as an empty one",
+        ),
+    ] {
+        let node = echo(&place, print);
+        for clock in ["virtual", "real"] {
+            let options = format!("--node-count 1 --time-limit 1 --seed 1 --clock {clock}");
+            let output = place.glomer("test -w echo", &node, &options);
+            let printed = text(&output.stderr);
+            assert_eq!(output.status.code(), Some(0), "{clock}: {printed}");
+            assert!(printed.contains(warning), "{clock}: {printed}");
+        }
+    }
+}
+
+#[test]
+fn mistakes_before_the_first_reply_are_explained_in_virtual_time_as_in_real_time() {
+    let place = Place::new();
+    for (print, problem) in [
+        (
+            "print('starting', flush=True)",
+            "n0 wrote a line to standard output that is not JSON",
+        ),
+        (
+            "body['type'] = 'ready'; print(json.dumps(message), flush=True)",
+            "n0 replied to `init` with ",
+        ),
+    ] {
+        let node = echo(&place, print);
+        for clock in ["virtual", "real"] {
+            let options = format!("--node-count 1 --time-limit 1 --seed 1 --clock {clock}");
+            let output = place.glomer("test -w echo", &node, &options);
+            let printed = text(&output.stderr);
+            assert!(printed.contains(problem), "{clock}: {printed}");
+        }
+    }
+    // In real time, the timeout of `init` takes too long for a test.
+    let node = echo(&place, "print(json.dumps(message), end='', flush=True)");
+    let output = place.glomer("test -w echo", &node, "--node-count 1 --clock virtual");
+    let printed = text(&output.stderr);
+    let problem = "n0 did not reply to `init` within 10s; it wrote ";
+    assert!(printed.contains(problem), "{printed}");
+    assert!(printed.contains("bytes without a line break"), "{printed}");
+}
+
+#[test]
+fn replies_that_match_no_request_explain_the_failure() {
+    let place = Place::new();
+    let node = echo(
+        &place,
+        "if body['type'] == 'echo_ok': body['in_reply_to'] = str(body['in_reply_to'])
+    print(json.dumps(message), flush=True)",
+    );
+    let options = "--node-count 1 --time-limit 3 --clock virtual --seed 1 --no-shrink";
+    let output = place.glomer("test -w echo", &node, options);
+    let (printed, warned) = (text(&output.stdout), text(&output.stderr));
+    assert_eq!(output.status.code(), Some(1), "{printed}");
+    let explained = "n0 did not reply to `echo` within 5s: it wrote `echo_ok`, whose in_reply_to is \
+                     \"1\"; write the number 1, the msg_id of the request";
+    assert_eq!(warned.matches(explained).count(), 1, "{warned}");
+    let why = format!("Why: clients got no reply to `echo`.\n  {explained} (operation ");
+    assert!(printed.contains(&why), "{printed}");
+    assert!(printed.contains("Also: no `echo` succeeded."), "{printed}");
+}
+
+#[test]
+fn a_stored_run_can_be_shrunk_later_and_replayed() {
+    let place = Place::new();
+    let node = changed(&place, &[("\"--flood\" in sys.argv", "True")]);
+    let (code, printed) = place.test(
+        &node,
+        &format!("{SMALL} --nemesis partition --seed 2 --no-shrink"),
+    );
+    assert_eq!(code, Some(1), "{printed}");
+    let shrunk = Command::new(COMMAND)
+        .args(["shrink", "store/latest"])
+        .current_dir(place.0.path())
+        .output()
+        .unwrap();
+    let printed = text(&shrunk.stdout);
+    assert_eq!(shrunk.status.code(), Some(1), "{printed}");
+    assert!(printed.contains(" → 1 operation"), "{printed}");
+    let schedule = place.path("store/latest/smallest/schedule.json");
+    let (code, printed) = place.test(&node, &format!("--schedule {}", schedule.display()));
+    assert_eq!(code, Some(1), "{printed}");
+    assert!(printed.contains("Why: value "), "{printed}");
+}
+
+#[test]
+fn shrinking_a_nondeterministic_run_reports_how_often_it_fails() {
+    let place = Place::new();
+    // The numbers of child processes differ from run to run. This node loses values, unless that of
+    // its child is a multiple of 8.
+    let node = changed(
+        &place,
+        &[
+            (
+                "import json\n",
+                "import json\nimport os\nchild = os.fork() or os._exit(0)\n",
+            ),
+            ("flood = ", "print(child, file=sys.stderr)\nflood = "),
+            (
+                "            learn([body[\"message\"]])",
+                "            child % 8 and body['message'] % 3 == 0 or learn([body['message']])",
+            ),
+        ],
+    );
+    let (code, printed) = place.test(&node, "--seed 1");
+    assert_eq!(code, Some(1), "{printed}");
+    assert!(
+        printed.contains("the nodes are not deterministic"),
+        "{printed}"
+    );
+    assert!(
+        printed.contains("Runs with this schedule differ: "),
+        "{printed}"
+    );
+    assert!(printed.contains(" failed.\n"), "{printed}");
+}
+
+#[test]
+fn endless_work_is_reported_with_its_node() {
+    let place = Place::new();
+    let node = changed(
+        &place,
+        &[(
+            "        elif kind == \"read\":\n",
+            "        elif kind == \"read\":\n            if me == \"n1\": sum(range(10**18))\n",
+        )],
+    );
+    let (code, printed) = place.test(&node, "--seed 1");
+    assert_eq!(code, Some(255), "{printed}");
+    assert!(
+        printed.contains("n1 did not complete a turn within 10s"),
+        "{printed}"
+    );
+}
+
+#[test]
+fn a_node_that_ignores_the_clock_protocol_still_runs_in_virtual_time() {
+    let place = Place::new();
+    let node = changed(
+        &place,
+        &[(
+            "    kind, reply = body[\"type\"], {}\n",
+            "    kind, reply = body[\"type\"], {}\n    if kind == \"clock\": continue\n",
+        )],
+    );
+    let (code, printed) = place.test(&node, "--seed 1");
+    assert_eq!(code, Some(0), "{printed}");
+}
+
+/// Runs the commands of the page. `.ci/full readme` runs the first one, which installs `glomer`.
+#[test]
+fn the_commands_of_the_page_find_the_smallest_run() {
+    let Some(_) = tool("go") else { return };
+    let page = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../docs/how-to/any-language.md"
+    );
+    let page = fs::read_to_string(page).unwrap();
+    let commands = page.split("```sh\n").nth(1).unwrap();
+    let commands: Vec<&str> = commands.split("```").next().unwrap().lines().collect();
+    assert_eq!(commands.len(), 5);
+    assert!(commands[0].starts_with("cargo install --locked --path"));
+
+    let place = Place::new();
+    std::os::unix::fs::symlink(COMMAND, place.path("glomer")).unwrap();
+    let tools = env::split_paths(&env::var_os("PATH").unwrap()).collect::<Vec<_>>();
+    let path = env::join_paths([vec![place.0.path().to_owned()], tools].concat()).unwrap();
+    let run = |command: &str| {
+        let output = Command::new("sh")
+            .args(["-c", command])
+            .env("PATH", &path)
+            .current_dir(place.0.path())
+            .output()
+            .unwrap();
+        let printed = text(&output.stdout) + &text(&output.stderr);
+        (output.status.code(), printed)
+    };
+    let source = fs::read_to_string(format!("{LANGUAGES}/broadcast.go")).unwrap();
+    fs::write(place.path("go.mod"), "module node\n").unwrap();
+    fs::write(place.path("main.go"), &source).unwrap();
+    for command in &commands[1..3] {
+        let (code, printed) = run(command);
+        assert_eq!(code, Some(0), "{command}: {printed}");
+    }
+    let flood = "len(os.Args) > 1 && os.Args[1] == \"--flood\"";
+    assert!(source.contains(flood));
+    fs::write(
+        place.path("main.go"),
+        source.replace(flood, "len(os.Args) > 0"),
+    )
+    .unwrap();
+    assert_eq!(run(commands[1]).0, Some(0));
+    let (code, printed) = run(commands[3]);
+    assert_eq!(code, Some(1), "{printed}");
+    assert!(printed.contains(" → 1 operation"), "{printed}");
+    for _ in 0..2 {
+        let (code, printed) = run(commands[4]);
+        assert_eq!(code, Some(1), "{printed}");
+        assert!(printed.contains("Why: value "), "{printed}");
+    }
+}
+
+#[test]
+fn the_python_node_of_the_page_solves_challenge_1() {
+    let page = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../docs/how-to/any-language.md"
+    );
+    let node = format!("{LANGUAGES}/echo.py");
+    let code = format!("```python\n{}```", fs::read_to_string(&node).unwrap());
+    assert!(fs::read_to_string(page).unwrap().contains(&code));
+
+    let place = Place::new();
+    let output = Command::new(COMMAND)
+        .args(["challenge", "1", "--clock", "virtual", "--bin", &node])
+        .current_dir(place.0.path())
+        .output()
+        .unwrap();
+    let printed = text(&output.stdout) + &text(&output.stderr);
+    assert_eq!(output.status.code(), Some(0), "{printed}");
+}
+
+#[test]
+fn the_stderr_of_a_program_that_fails_at_init_is_printed() {
+    let place = Place::new();
+    let node = changed(
+        &place,
+        &[(
+            "        if kind == \"init\":\n",
+            "        if kind == \"init\":\n            raise Exception('no config')\n",
+        )],
+    );
+    let (code, printed) = place.test(&node, "--seed 1");
+    assert_eq!(code, Some(255), "{printed}");
+    assert!(
+        printed.contains("n0 ended at its start: exit code 1"),
+        "{printed}"
+    );
+    assert!(printed.contains("Exception: no config"), "{printed}");
+}

@@ -1,0 +1,48 @@
+//! `cargo install` builds a command whose new crates have the same source.
+
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+use super::{CLONE, PACKAGES, cargo, patch, read, run, stderr};
+
+/// Installs the command from a source, and checks a crate that it creates. Returns the crate's manifest.
+fn install_and_create(place: &Path, source: &str) -> String {
+    cargo(place, &format!("install --debug --root . {source}"));
+    let args = ["new", "node", "-w", "own"];
+    let created = run(&place.join("bin/glomer"), place, &args);
+    assert!(created.status.success(), "{}", stderr(&created));
+    cargo(&place.join("node"), "check --all-targets --all-features");
+    read(place.join("node/Cargo.toml"))
+}
+
+/// Installs the last commit, without later changes.
+#[test]
+fn from_a_git_url() {
+    let git = |args: &[&str]| -> String {
+        let mut git = Command::new("git");
+        let output = git.args(["-C", CLONE, "rev-parse"]).args(args).output();
+        let printed = String::from_utf8(output.unwrap().stdout).unwrap();
+        printed.trim_end().to_owned()
+    };
+    let url = git(&["--path-format=absolute", "--git-common-dir"]);
+    let rev = git(&["HEAD"]);
+    let place = tempfile::tempdir().unwrap();
+    let source = format!("--git file://{url} --rev {rev} glomer-workbench");
+    let manifest = install_and_create(place.path(), &source);
+    assert!(manifest.contains(&format!("rev = {rev:?}")), "{manifest}");
+}
+
+#[test]
+fn from_the_packages() {
+    let place = tempfile::tempdir().unwrap();
+    fs::create_dir(place.path().join(".cargo")).unwrap();
+    fs::write(place.path().join(".cargo/config.toml"), patch()).unwrap();
+    let version = env!("CARGO_PKG_VERSION");
+    // With `--path`, Cargo reads no configuration of the current folder.
+    let source =
+        format!("--config .cargo/config.toml --path {PACKAGES}/glomer-workbench-{version}");
+    let manifest = install_and_create(place.path(), &source);
+    let dependency = format!("glomer-test = {{ version = {version:?} }}");
+    assert!(manifest.contains(&dependency), "{manifest}");
+}

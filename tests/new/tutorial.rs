@@ -1,0 +1,109 @@
+//! Follows the tutorial as a reader does, in the crates that its commands create.
+
+use std::fs;
+use std::path::Path;
+
+use glomer_workbench::internal::without_numbers;
+
+use super::{CLONE, Workspace, advised_page, read};
+
+const LAST_CHAPTER: &str = "9-own-protocol.md";
+
+fn page(name: &str) -> String {
+    read(Path::new(CLONE).join("docs/tutorial").join(name))
+}
+
+/// Returns the blocks of Rust of a page.
+fn blocks(page: &str) -> impl Iterator<Item = &str> {
+    let blocks = page.split("```rust\n").skip(1);
+    blocks.map(|rest| rest.split("```").next().unwrap())
+}
+
+/// Returns the code that a chapter asks the reader to replace, and its replacement.
+fn mistake(page: &str) -> Option<(&str, &str)> {
+    let (right, rest) = page.split_once("Replace `")?.1.split_once("` with `")?;
+    Some((right, rest.split_once('`')?.0))
+}
+
+/// Runs the `glomer new` of a page, and returns the name of the crate.
+fn create(workspace: &Workspace, page: &str) -> String {
+    let args = page
+        .lines()
+        .find_map(|it| it.strip_prefix("glomer new ../"));
+    let args: Vec<&str> = args.unwrap().split(' ').collect();
+    workspace.add(&args);
+    args[0].to_owned()
+}
+
+#[test]
+fn each_chapter_works_when_its_code_is_pasted_in_order() {
+    let workspace = Workspace::new();
+    let name = create(&workspace, &page("README.md"));
+    let main = workspace.path().join(&name).join("src/main.rs");
+    let chapters = fs::read_dir(Path::new(CLONE).join("docs/tutorial")).unwrap();
+    let mut chapters: Vec<String> = chapters
+        .map(|file| file.unwrap().file_name().into_string().unwrap())
+        .filter(|file| file != "README.md" && file != LAST_CHAPTER)
+        .collect();
+    chapters.sort();
+    assert_eq!(chapters.len(), 8);
+    let warning = format!("warning: `{name}`");
+    let mut mistakes = 0;
+    for chapter in chapters {
+        // A block that begins with `use` replaces the file. The reader appends all other blocks.
+        let mut programs: Vec<String> = Vec::new();
+        let text = page(&chapter);
+        for block in blocks(&text) {
+            match block.starts_with("use ") {
+                true => programs.push(block.to_owned()),
+                false => *programs.last_mut().expect(&chapter) += block,
+            }
+        }
+        assert!(!programs.is_empty(), "{chapter} has no program");
+        for program in programs {
+            fs::write(&main, &program).unwrap();
+            let (passed, printed) = workspace.test(&name);
+            assert!(passed, "{chapter}: {printed}");
+            assert!(!printed.contains(&warning), "{chapter}: {printed}");
+            assert!(!printed.contains("ok. 0 passed"), "{chapter}: {printed}");
+            // The build of a test needs no `main`.
+            assert!(program.contains("\nfn main()"), "{chapter}: {program}");
+        }
+        if let Some((right, wrong)) = mistake(&text) {
+            mistakes += 1;
+            fs::write(&main, read(main.clone()).replace(right, wrong)).unwrap();
+            let (passed, printed) = workspace.test(&name);
+            assert!(!passed, "{chapter} passes with `{wrong}`: {printed}");
+        }
+    }
+    assert_eq!(mistakes, 4);
+}
+
+#[test]
+fn the_last_chapter_shows_the_code_of_its_crate_and_the_failure_of_its_mistake() {
+    let (workspace, chapter) = (Workspace::new(), page(LAST_CHAPTER));
+    let name = create(&workspace, &chapter);
+    let folder = workspace.path().join(&name);
+    let files = ["src/lib.rs", "tests/tickets/workload.rs"];
+    let code = files.map(|file| read(folder.join(file))).concat();
+    assert_ne!(blocks(&chapter).count(), 0);
+    for block in blocks(&chapter) {
+        assert!(code.contains(block), "the crate lacks:\n{block}");
+    }
+
+    let (_, change) = chapter.split_once(": replace `").unwrap();
+    let [right, _, wrong, _, file] = change.split('`').take(5).collect::<Vec<&str>>()[..] else {
+        panic!("the chapter names no file: {change}");
+    };
+    let file = folder.join(file);
+    fs::write(&file, read(file.clone()).replace(right, wrong)).unwrap();
+    let (passed, printed) = workspace.test(&name);
+    assert!(!passed, "{printed}");
+    let why = chapter.split("```text\n").nth(1).unwrap();
+    for line in why.lines().take_while(|line| *line != "```") {
+        let (line, printed) = (without_numbers(line), without_numbers(&printed));
+        assert!(printed.contains(&line), "{line} in {printed}");
+    }
+    // The command lacks this workload.
+    assert!(advised_page(&printed).contains("was drawn twice"));
+}

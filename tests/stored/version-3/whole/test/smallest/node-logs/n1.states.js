@@ -1,1 +1,0 @@
-states("n1",[[-3484046,0,0,"Flood { messages: {} }"]],null,1)

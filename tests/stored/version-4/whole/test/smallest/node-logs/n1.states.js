@@ -1,1 +1,0 @@
-states("n1",[[-964859,0,0,"Flood { messages: {} }"]],null,1)
