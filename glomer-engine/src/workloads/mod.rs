@@ -48,7 +48,7 @@
 //!
 //! fn main() -> std::process::ExitCode {
 //!     # if true { return std::process::ExitCode::SUCCESS }
-//!     Cli::new().workload(Tickets).run()
+//!     glomer_workbench::Cli::new().workload(Tickets).run()
 //! }
 //! ```
 //!

@@ -584,6 +584,9 @@ fn seconds(ns: i64) -> String {
 
 #[cfg(test)]
 mod tests {
+    // It reads the histories.
+    use glomer_checkers as _;
+
     use std::time::Duration;
 
     use super::*;
