@@ -32,9 +32,7 @@ mod report;
 pub use command::cli::Cli;
 pub use former::*;
 pub use glomer_checkers::history;
-#[cfg(feature = "command")]
-use glomer_test::internal::engine;
-use glomer_test::internal::outcome;
+use glomer_test::internal::{engine, outcome};
 #[doc(inline)]
 pub use glomer_test::{
     Shrunk, Test, Tested, Tests, checker, edn, faults, objects, verdict, workloads,
