@@ -68,6 +68,15 @@
 //! | the end of the input | The node replies to all requests; those whose handlers still wait get error 0. The exit code is 0. |
 //! | closed standard output | The node ends silently. |
 //!
+//! # Where the source does this
+//!
+//! | job | in `glomer-runtime/src` |
+//! | --- | --- |
+//! | The attributes register typed functions, through `inventory`. | `registry/` |
+//! | The runtime dispatches on the `type` of the body. | `dispatch/by_type.rs` |
+//! | It replies with `<type>_ok` by itself. | `dispatch/reply.rs` |
+//! | It ignores unknown acknowledgements. | `dispatch/acks.rs` |
+//!
 //! [Maelstrom]: https://github.com/jepsen-io/maelstrom
 
 #![deny(clippy::print_stdout)]
@@ -82,16 +91,17 @@ pub mod client;
 mod context;
 mod core;
 mod disk;
+mod dispatch;
 pub mod driver;
 pub mod guide;
 #[doc(hidden)]
 pub mod internal;
 pub mod log;
-mod macros;
 mod message;
 mod mock;
 mod node;
 mod panic;
+mod registry;
 mod rng;
 mod services;
 pub mod sim;
@@ -104,10 +114,10 @@ pub use crate::context::{Backoff, Context, Rpc, Shared, Sleep, Timer, Until, quo
 #[cfg(feature = "disk")]
 pub use crate::disk::store;
 pub use crate::disk::{Cut, Disk};
-pub use crate::macros::{Part, StartError};
 pub use crate::message::{Body, Error, Foreign, Init, Message, OrError};
 pub use crate::mock::{Mock, Sent};
 pub use crate::node::Node;
+pub use crate::registry::{Part, StartError};
 pub use crate::rng::Rng;
 pub use crate::services::{Kv, KvDone, KvValue, KvValueOr, Tso};
 pub use crate::stdio::{Stdio, run, run_with};
@@ -126,14 +136,14 @@ pub mod prelude {
 #[doc(hidden)]
 pub mod __private {
     pub use crate::__has_cells as has_cells;
-    pub use crate::macros::{
-        AnyText, AnyType, Call, Every, GenericType, Handler, Location, NoParts, Part, PartField,
-        Period, Registration, Senders, Show, Table, Tick, Type, log_failure, send_reply,
-        send_result,
-    };
     pub use crate::message::{
         AnyResult, Body, ErrorType, Field, FieldOf, Fields, Message, ReadBody, ReadReply, Reply,
         field,
+    };
+    pub use crate::registry::{
+        AnyText, AnyType, Call, Every, GenericType, Handler, Location, NoParts, Part, PartField,
+        Period, Registration, Senders, Show, Table, Tick, Type, log_failure, send_reply,
+        send_result,
     };
     pub use crate::{__as_reply as as_reply, __as_state as as_state, __as_text as as_text};
     pub use inventory::submit;

@@ -19,8 +19,8 @@ use std::{env, fs, process, thread};
 use serde::Deserialize;
 
 use crate::log::excerpt;
-use crate::macros::functions_for;
 use crate::panic;
+use crate::registry::functions_for;
 
 /// The interval between two checks.
 const INTERVAL: Duration = Duration::from_millis(200);

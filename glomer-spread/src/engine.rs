@@ -65,7 +65,7 @@ pub(super) struct Engine<T> {
     pub(super) polls: u32,
     /// The digest of the holdings that all nodes are known to have.
     pub(super) done: Option<u64>,
-    /// The messages to send at the end of this turn, by receiver.
+    /// The messages to send at the end of this step, by receiver.
     drafts: BTreeMap<u32, News<T>>,
     /// Converts news to another type of message, if set.
     wire: Option<Box<AnyWire<T>>>,
@@ -483,9 +483,9 @@ where
             .unwrap_or(DEFAULT_JITTER)
     }
 
-    // The end of a turn.
+    // The end of a step.
 
-    /// Stores the values that are due, and sends the messages of this turn. Adds reports and pings
+    /// Stores the values that are due, and sends the messages of this step. Adds reports and pings
     /// for their receivers.
     pub(super) fn send(&mut self, cx: &Context, now: Duration) {
         self.storage.streams(cx, &self.holdings);

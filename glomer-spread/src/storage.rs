@@ -78,7 +78,7 @@ impl Storage {
     pub(super) fn value<T: Serialize>(&mut self, cx: &Context, value: &T) {
         if let Some(log) = &self.log {
             append(cx, log, &(Place::None, [value]));
-            // The messages of this turn wait for the disk anyway, so store everything.
+            // The messages of this step wait for the disk anyway, so store everything.
             self.due = Some(cx.now());
         }
     }

@@ -65,13 +65,13 @@ impl HeldMessages {
         std::mem::take(&mut self.to_nodes)
     }
 
-    pub(super) fn begin_turn(&mut self) {
-        self.to_nodes.begin_turn();
-        self.to_services.begin_turn();
+    pub(super) fn begin_step(&mut self) {
+        self.to_nodes.begin_step();
+        self.to_services.begin_step();
     }
 
-    pub(super) fn abort_turn(&mut self) {
-        self.to_nodes.abort_turn();
-        self.to_services.abort_turn();
+    pub(super) fn abort_step(&mut self) {
+        self.to_nodes.abort_step();
+        self.to_services.abort_step();
     }
 }

@@ -28,7 +28,7 @@ pub(crate) struct Life {
 
 impl Life {
     /// Moves on to the next `init` handler. Returns false if the current one is the last.
-    pub(super) fn advance_init(&self) -> bool {
+    pub(crate) fn advance_init(&self) -> bool {
         let Some(later) = self.later_inits.get().checked_sub(1) else {
             return false;
         };

@@ -40,8 +40,8 @@ pub(crate) use self::storage::Storage;
 pub(crate) use self::tasks::{Task, Tasks};
 pub(crate) use self::timers::{ReleasedTimers, TimerAction, TimerKey, Timers};
 use crate::log::{Level, Record};
+use crate::message::Message;
 use crate::message::write::{self, Header, Src};
-use crate::message::{Error, Init, Message};
 use crate::panic;
 use crate::rng::Rng;
 
@@ -68,10 +68,10 @@ pub(crate) struct Core {
     pub(crate) tells_that_it_holds: Cell<bool>,
     pub(crate) life: Life,
     pub(crate) storage: RefCell<Storage>,
-    /// What the writes of the current turn replaced, in order.
+    /// What the writes of the current step replaced, in order.
     undo: RefCell<Vec<(Box<str>, Before)>>,
-    /// Whether a turn is in progress; never in unit tests.
-    in_turn: Cell<bool>,
+    /// Whether a step is in progress; never in unit tests.
+    in_step: Cell<bool>,
     /// Whether a handler used the disk of a node that has none.
     pub(crate) lacks_disk: Cell<bool>,
     pub(crate) log_level: Cell<Level>,
@@ -99,7 +99,7 @@ impl Core {
             life: Life::default(),
             storage: RefCell::default(),
             undo: RefCell::default(),
-            in_turn: Cell::default(),
+            in_step: Cell::default(),
             lacks_disk: Cell::default(),
             log_level: Cell::default(),
             records: Records::default(),
@@ -163,7 +163,7 @@ impl Core {
             kind: M::TYPE,
             msg_id,
         };
-        self.write(dest, header, None, message)
+        self.write(dest, [M::TYPE, ""], header, None, message)
     }
 
     /// Delivers a message to the node itself after `delay`.
@@ -182,103 +182,16 @@ impl Core {
         Ok(self.timers.set(due, TimerAction::Handle(line)))
     }
 
-    /// Appends the reply to `request`, if its sender expects one.
-    pub(crate) fn reply<M>(&self, request: &RequestHeader, result: Result<M::Reply, Error>)
-    where
-        M: Message<Reply: Serialize>,
-    {
-        self.reply_with::<M>(request, result);
-    }
-
-    /// Like [`reply`](Self::reply), with any value that serializes like the reply of `M`.
-    pub(crate) fn reply_with<M: Message>(
-        &self,
-        request: &RequestHeader,
-        result: Result<impl Serialize, Error>,
-    ) {
-        // Only the last `init` handler replies.
-        if M::TYPE == Init::TYPE && result.is_ok() && self.life.advance_init() {
-            return;
-        }
-        let result = self.write_reply::<M>(request, result);
-        if M::TYPE == Init::TYPE {
-            self.init_ended(result.err());
-        }
-    }
-
-    /// Appends the reply to `request`, if its sender expects one. Returns the error if the reply is
-    /// one.
-    fn write_reply<M: Message>(
-        &self,
-        request: &RequestHeader,
-        result: Result<impl Serialize, Error>,
-    ) -> Result<(), Error> {
-        let error = match result {
-            Ok(reply) => {
-                let Some(msg_id) = request.msg_id() else {
-                    return Ok(());
-                };
-                let header = Header::Ok {
-                    kind: M::TYPE,
-                    in_reply_to: msg_id,
-                    holds: M::TYPE == Init::TYPE && self.tells_that_it_holds.get(),
-                };
-                let written = self.write(&request.src, header, M::REPLY_FIELD, &reply);
-                let Err(error) = written else {
-                    return Ok(());
-                };
-                let text = format!("the reply to `{}` cannot be sent: {error}", M::TYPE);
-                self.log(Level::Error, || &text);
-                Error::crash(text)
-            }
-            Err(error) => error,
-        };
-        self.reply_with_error(request, &error);
-        Err(error)
-    }
-
-    /// Appends an `error` reply to `request`, if its sender expects a reply.
-    pub(crate) fn reply_with_error(&self, request: &RequestHeader, error: &Error) {
-        let Some(msg_id) = request.msg_id() else {
-            let src = &request.src;
-            self.log(Level::Warn, || {
-                format!("a message from {src}, which expects no reply, failed: {error}")
-            });
-            return;
-        };
-        self.log(Level::Debug, || {
-            format!("replied to {} with {error}", request.src)
-        });
-        #[derive(Serialize)]
-        struct ErrorBody<'a> {
-            code: u32,
-            text: &'a str,
-        }
-        let error = error.as_reply();
-        let body = ErrorBody {
-            code: error.code(),
-            text: error.text(),
-        };
-        let header = Header::Error {
-            in_reply_to: msg_id,
-        };
-        self.write(&request.src, header, None, &body)
-            .expect("an error body is JSON");
-    }
-
-    /// Appends a message to the output, or nothing if it cannot be serialized.
-    fn write<T: Serialize>(
+    /// Appends a message to the output, or nothing if it cannot be serialized. Its type is the
+    /// concatenation of `kind`.
+    pub(crate) fn write<T: Serialize>(
         &self,
         dest: &str,
+        kind: [&str; 2],
         header: Header<'_>,
         only: Option<&'static str>,
         fields: &T,
     ) -> serde_json::Result<()> {
-        let kind = match header {
-            Header::Message { kind, .. } => [kind, ""],
-            Header::Ok { kind, .. } => [kind, "_ok"],
-            Header::Error { .. } => ["error", ""],
-        };
         let src = match self.identity.get() {
             Some(identity) => &identity.src,
             None => &Src::new(self.node_id()),
@@ -291,47 +204,38 @@ impl Core {
         self.output.borrow_mut().message(dest, kind, write)
     }
 
-    // Turns.
+    // Steps.
 
-    /// Begins a new turn. All writes of a turn become durable together.
-    pub(crate) fn begin_turn(&self) {
-        self.output.borrow_mut().begin_turn();
-        self.in_turn.set(true);
+    /// Begins a step: one call of a function, or one poll of a task. All writes of a step become durable together.
+    pub(crate) fn begin_step(&self) {
+        self.output.borrow_mut().begin_step();
+        self.in_step.set(true);
         if self.holds.get() {
-            self.held.borrow_mut().begin_turn();
+            self.held.borrow_mut().begin_step();
         }
         let mut undo = self.undo.borrow_mut();
         if !undo.is_empty() {
             undo.clear();
         }
         drop(undo);
-        self.timers.begin_turn();
-        self.tasks.begin_turn();
+        self.timers.begin_step();
+        self.tasks.begin_step();
     }
 
-    /// Undoes what the turn, which has panicked, did outside of the state: its tasks, messages and
-    /// writes. Replies to its request with an error.
-    pub(crate) fn panicked(
-        &self,
-        what: &dyn Display,
-        report: &str,
-        request: Option<&RequestHeader>,
-    ) {
+    /// Undoes what the step, which has panicked, did outside of the state: its tasks, messages and
+    /// writes.
+    pub(crate) fn undo_step(&self) {
         // Destructors may send messages, so the tasks come first.
-        if let Err(report) = panic::catch(|| drop(self.tasks.abort_turn())) {
+        if let Err(report) = panic::catch(|| drop(self.tasks.abort_step())) {
             self.log(Level::Error, || format!("a destructor {report}"));
         }
-        self.timers.abort_turn();
-        self.output.borrow_mut().abort_turn();
-        self.held.borrow_mut().abort_turn();
+        self.timers.abort_step();
+        self.output.borrow_mut().abort_step();
+        self.held.borrow_mut().abort_step();
         if let Some(contents) = self.storage.borrow_mut().contents_mut() {
             for (name, before) in self.undo.borrow_mut().drain(..).rev() {
                 contents.restore(&name, before);
             }
-        }
-        self.log(Level::Error, || format!("{what} {report}"));
-        if let Some(request) = request {
-            self.reply_with_error(request, &Error::crash(format!("{what} panicked")));
         }
         if self.life.ends_on_panic.get() {
             self.life.is_over.set(true);
@@ -363,7 +267,7 @@ impl Core {
             return;
         };
         let before = contents.change(write);
-        if self.in_turn.get() {
+        if self.in_step.get() {
             let (Write::Put { key: name, .. }
             | Write::Remove { key: name }
             | Write::Append { log: name, .. }
@@ -462,16 +366,12 @@ impl Core {
         task.is_some_and(|task| self.tasks.has(task))
     }
 
-    /// Notes that the `init` handler has ended, with this error if it failed.
-    pub(crate) fn init_ended(&self, error: Option<Error>) {
-        let joined = self.life.joined.take();
-        if error.is_none() && !self.life.is_ready.replace(true) {
+    /// Lets the node handle requests, and the messages to itself that were due before.
+    pub(crate) fn become_ready(&self) {
+        if !self.life.is_ready.replace(true) {
             for line in self.life.early_messages.take() {
                 self.timers.set(self.now.get(), TimerAction::Handle(line));
             }
-        }
-        for request in joined {
-            self.reply::<Init>(&request, error.clone().map_or(Ok(()), Err));
         }
     }
 

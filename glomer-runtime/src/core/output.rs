@@ -16,11 +16,11 @@ pub struct Output {
     /// The receiver and the type of each message, without separators.
     labels: String,
     messages: Vec<Ends>,
-    /// The turns that wrote to the disk.
-    turns: Vec<TurnWrites>,
-    /// The number of messages before the current turn, and whether the turn has written.
-    turn_start: usize,
-    turn_writes: bool,
+    /// The steps that wrote to the disk.
+    steps: Vec<StepWrites>,
+    /// The number of messages before the current step, and whether the step has written.
+    step_start: usize,
+    step_writes: bool,
     writes: Vec<WriteEnds>,
     /// The name and the data of each write, without separators.
     data: String,
@@ -34,12 +34,12 @@ struct Ends {
     kind: usize,
 }
 
-/// The writes of one turn: of one call of a function, or of one step of a task between two waits.
+/// The writes of one step: of one call of a function, or of one poll of a task.
 #[derive(Clone, Debug)]
-struct TurnWrites {
-    /// The number of messages before the writes: those of earlier turns.
+struct StepWrites {
+    /// The number of messages before the writes: those of earlier steps.
     messages: usize,
-    /// The end of its writes. They begin where those of the previous turn end.
+    /// The end of its writes. They begin where those of the previous step end.
     end: usize,
 }
 
@@ -67,7 +67,7 @@ enum WriteKind {
 pub enum Action<'a> {
     /// Send these messages.
     Send(Batch<'a>),
-    /// Write this to the disk, all of it or nothing. It is what one turn of the node wrote.
+    /// Write this to the disk, all of it or nothing. It is what one step of the node wrote.
     ///
     /// The driver does nothing that follows before the data is durable. If the data cannot become
     /// durable, the driver never does what follows.
@@ -84,7 +84,7 @@ pub struct Batch<'a> {
     end: usize,
 }
 
-/// The writes of one turn of a node.
+/// The writes of one step of a node.
 #[derive(Clone, Copy, Debug)]
 pub struct Writes<'a> {
     output: &'a Output,
@@ -108,11 +108,11 @@ impl Output {
     /// Returns the actions, in order.
     pub fn actions(&self) -> impl Iterator<Item = Action<'_>> {
         let starts = [(0, 0)].into_iter();
-        let starts = starts.chain(self.turns.iter().map(|turn| (turn.messages, turn.end)));
+        let starts = starts.chain(self.steps.iter().map(|step| (step.messages, step.end)));
         let ends = self
-            .turns
+            .steps
             .iter()
-            .map(|turn| (turn.messages, Some(turn.end)));
+            .map(|step| (step.messages, Some(step.end)));
         let ends = ends.chain([(self.messages.len(), None)]);
         starts
             .zip(ends)
@@ -139,9 +139,9 @@ impl Output {
 
     /// Returns the messages before the first write.
     pub fn before_writes(&self) -> Batch<'_> {
-        let first = self.turns.first();
+        let first = self.steps.first();
         Batch {
-            end: first.map_or(self.messages.len(), |turn| turn.messages),
+            end: first.map_or(self.messages.len(), |step| step.messages),
             ..self.batch()
         }
     }
@@ -157,12 +157,12 @@ impl Output {
 
     /// Returns whether the output has no actions.
     pub fn is_empty(&self) -> bool {
-        self.messages.is_empty() && self.turns.is_empty()
+        self.messages.is_empty() && self.steps.is_empty()
     }
 
     /// Returns whether the output has writes.
     pub fn has_writes(&self) -> bool {
-        !self.turns.is_empty()
+        !self.steps.is_empty()
     }
 
     pub(crate) fn len(&self) -> usize {
@@ -186,10 +186,10 @@ impl Output {
         self.labels.shrink_to(KEPT);
         self.messages.clear();
         self.messages.shrink_to(KEPT / size_of::<Ends>());
-        self.turn_start = 0;
-        self.turn_writes = false;
-        self.turns.clear();
-        self.turns.shrink_to(KEPT / size_of::<TurnWrites>());
+        self.step_start = 0;
+        self.step_writes = false;
+        self.steps.clear();
+        self.steps.shrink_to(KEPT / size_of::<StepWrites>());
         self.writes.clear();
         self.writes.shrink_to(KEPT / size_of::<WriteEnds>());
         self.data.clear();
@@ -216,28 +216,28 @@ impl Output {
         Ok(())
     }
 
-    /// Begins a new turn.
-    pub(crate) fn begin_turn(&mut self) {
-        self.turn_start = self.messages.len();
-        self.turn_writes = false;
+    /// Begins a new step.
+    pub(crate) fn begin_step(&mut self) {
+        self.step_start = self.messages.len();
+        self.step_writes = false;
     }
 
-    /// Removes all messages and writes of the current turn.
-    pub(crate) fn abort_turn(&mut self) {
-        self.messages.truncate(self.turn_start);
+    /// Removes all messages and writes of the current step.
+    pub(crate) fn abort_step(&mut self) {
+        self.messages.truncate(self.step_start);
         let end = self.messages.last().copied().unwrap_or_default();
         self.lines.truncate(end.line);
         self.labels.truncate(end.kind);
-        if std::mem::take(&mut self.turn_writes) {
-            self.turns.pop();
+        if std::mem::take(&mut self.step_writes) {
+            self.steps.pop();
             self.writes
-                .truncate(self.turns.last().map_or(0, |turn| turn.end));
+                .truncate(self.steps.last().map_or(0, |step| step.end));
             self.data
                 .truncate(self.writes.last().map_or(0, |write| write.kept));
         }
     }
 
-    /// Adds a write of the current turn. All messages of this turn, also earlier ones, wait for all
+    /// Adds a write of the current step. All messages of this step, also earlier ones, wait for all
     /// its writes.
     pub(crate) fn write(&mut self, write: &Write<'_>) {
         let (kind, name, kept) = match write {
@@ -255,11 +255,11 @@ impl Output {
             kept: self.data.len(),
         });
         let end = self.writes.len();
-        let is_new = !std::mem::replace(&mut self.turn_writes, true);
-        match self.turns.last_mut().filter(|_| !is_new) {
+        let is_new = !std::mem::replace(&mut self.step_writes, true);
+        match self.steps.last_mut().filter(|_| !is_new) {
             Some(last) => last.end = end,
-            None => self.turns.push(TurnWrites {
-                messages: self.turn_start,
+            None => self.steps.push(StepWrites {
+                messages: self.step_start,
                 end,
             }),
         }
@@ -279,9 +279,9 @@ impl Output {
         }
     }
 
-    /// Adds the writes of one turn of another output.
+    /// Adds the writes of one step of another output.
     pub(crate) fn push_writes(&mut self, writes: Writes<'_>) {
-        self.begin_turn();
+        self.begin_step();
         for write in writes.iter() {
             self.write(&write);
         }

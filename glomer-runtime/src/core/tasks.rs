@@ -30,8 +30,8 @@ impl Task {
 pub(crate) struct Tasks {
     waiting: RefCell<Waiting>,
     ready: Arc<Ready>,
-    /// The number of the first task of the current turn.
-    turn_start: Cell<u64>,
+    /// The number of the first task of the current step.
+    step_start: Cell<u64>,
     /// Whether the node is gone.
     is_closed: Cell<bool>,
 }
@@ -209,22 +209,22 @@ impl Tasks {
     }
 
     /// Puts back a task that still waits.
-    pub(crate) fn park(&self, turn: RunningTask) {
-        let RunningTask { task, waker } = turn;
+    pub(crate) fn park(&self, running: RunningTask) {
+        let RunningTask { task, waker } = running;
         let mut waiting = self.waiting.borrow_mut();
         waiting.insert(waker.task, task, waker);
         drop(waiting);
         self.ready.lock().running = None;
     }
 
-    pub(super) fn begin_turn(&self) {
-        self.turn_start.set(self.waiting.borrow().spawned);
+    pub(super) fn begin_step(&self) {
+        self.step_start.set(self.waiting.borrow().spawned);
     }
 
-    /// Takes the tasks that the current turn spawned.
-    pub(super) fn abort_turn(&self) -> Vec<Task> {
+    /// Takes the tasks that the current step spawned.
+    pub(super) fn abort_step(&self) -> Vec<Task> {
         let mut waiting = self.waiting.borrow_mut();
-        let spawned = self.turn_start.get()..waiting.spawned;
+        let spawned = self.step_start.get()..waiting.spawned;
         let spawned = spawned.filter_map(|number| waiting.remove(number));
         spawned.map(|(task, _)| task).collect()
     }

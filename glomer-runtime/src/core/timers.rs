@@ -29,8 +29,8 @@ pub(crate) enum TimerAction {
 pub(crate) struct Timers {
     pending: RefCell<BTreeMap<TimerKey, TimerAction>>,
     next_number: Cell<u64>,
-    /// The number of the first timer of the current turn.
-    turn_start: Cell<u64>,
+    /// The number of the first timer of the current step.
+    step_start: Cell<u64>,
     pub(crate) released: Arc<ReleasedTimers>,
 }
 
@@ -46,16 +46,16 @@ impl Timers {
         self.pending.borrow_mut().remove(&key);
     }
 
-    pub(super) fn begin_turn(&self) {
-        self.turn_start.set(self.next_number.get());
+    pub(super) fn begin_step(&self) {
+        self.step_start.set(self.next_number.get());
         self.released.kept.take();
     }
 
-    /// Cancels the messages of the current turn to the node itself. Those with a handle stay: the
+    /// Cancels the messages of the current step to the node itself. Those with a handle stay: the
     /// handle is in the state, which a panic does not undo.
-    pub(super) fn abort_turn(&self) {
+    pub(super) fn abort_step(&self) {
         for key in self.released.kept.take() {
-            if key.1 >= self.turn_start.get() {
+            if key.1 >= self.step_start.get() {
                 self.cancel(key);
             }
         }
@@ -121,7 +121,7 @@ impl Timers {
 pub(crate) struct ReleasedTimers {
     /// The timers that were cancelled since the node last looked.
     pub(crate) cancelled: TimerKeys,
-    /// The timers that stay without a handle, since the current turn.
+    /// The timers that stay without a handle, since the current step.
     pub(crate) kept: TimerKeys,
 }
 

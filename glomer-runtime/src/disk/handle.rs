@@ -28,11 +28,11 @@ impl Context {
 /// A node's durable storage: a key-value store and logs. See [`Context::disk`].
 ///
 /// **When a handler writes to the disk, the runtime holds back the node's messages until the write
-/// is durable.** This applies to all messages of the same turn and of later turns. A turn is one
-/// call of a handler, or one step of an `async` handler between two `await`s. All writes of a turn
+/// is durable.** This applies to all messages of the same step and of later steps. A step is one
+/// call of a handler, or the code of an `async` handler between two waits. All writes of a step
 /// become durable together, or none does.
 ///
-/// So a handler writes and replies in any order, without waiting. Many turns share one sync. If the
+/// So a handler writes and replies in any order, without waiting. Many steps share one sync. If the
 /// disk fails, the node stops and never sends the messages that waited.
 ///
 /// The runtime holds back only its own messages. If a handler reports a write over a socket of its

@@ -4,8 +4,8 @@ use std::task::Poll;
 use std::time::Duration;
 use std::vec;
 
-use super::step::Step;
-use super::{MAX_TURNS, Node};
+use super::trigger::Trigger;
+use super::{MAX_POLLS, Node};
 use crate::core::{TimerAction, TimerKey};
 use crate::message::{Error, read};
 use crate::panic;
@@ -13,8 +13,8 @@ use crate::panic;
 /// The timers that a node has yet to run in this turn.
 pub(crate) struct DueTimers {
     keys: vec::IntoIter<TimerKey>,
-    /// The number of steps that tasks may still take.
-    turns: usize,
+    /// The number of times that the node may still poll tasks.
+    polls: usize,
 }
 
 impl DueTimers {
@@ -46,7 +46,7 @@ impl<S: 'static> Node<S> {
     fn begin_timers(&mut self, due: Vec<TimerKey>) -> Option<DueTimers> {
         self.core.tasks.begin_round();
         (!self.is_over()).then(|| DueTimers {
-            turns: MAX_TURNS + due.len(),
+            polls: MAX_POLLS + due.len(),
             keys: due.into_iter(),
         })
     }
@@ -56,17 +56,21 @@ impl<S: 'static> Node<S> {
         while !due.is_empty() {
             self.run_next_timer(&mut due);
         }
-        self.run_tasks(&mut due.turns);
+        self.run_tasks(&mut due.polls);
     }
 
     /// Runs the first of these timers, and the tasks that can continue after it. Returns what ran, or
     /// `None` if the timer was cancelled or runs no code of the user.
-    pub(crate) fn run_next_timer(&mut self, due: &mut DueTimers) -> Option<Step> {
+    pub(crate) fn run_next_timer(&mut self, due: &mut DueTimers) -> Option<Trigger> {
         let key = due.keys.next().filter(|_| !self.is_over())?;
-        let step = match self.core.timers.take(key)? {
+        let trigger = match self.core.timers.take(key)? {
             TimerAction::RunEvery(index) => {
                 self.run_every(index, key.0);
-                self.core.life.is_ready.get().then_some(Step::Every(index))
+                self.core
+                    .life
+                    .is_ready
+                    .get()
+                    .then_some(Trigger::Every(index))
             }
             TimerAction::Handle(line) if !self.core.life.is_ready.get() => {
                 self.core.life.early_messages.borrow_mut().push(line);
@@ -76,32 +80,32 @@ impl<S: 'static> Node<S> {
                 if let Ok(envelope) = read::read(&line) {
                     self.dispatch(&envelope);
                 }
-                Some(Step::Timer(line))
+                Some(Trigger::Timer(line))
             }
             other => {
-                let step = match other {
-                    TimerAction::FailRpc(msg_id) => Some(Step::Timeout(msg_id)),
-                    TimerAction::Wake(_) => Some(Step::Sleep),
+                let trigger = match other {
+                    TimerAction::FailRpc(msg_id) => Some(Trigger::Timeout(msg_id)),
+                    TimerAction::Wake(_) => Some(Trigger::Sleep),
                     _ => None,
                 };
                 self.core.fire(other);
-                step
+                trigger
             }
         };
-        self.run_tasks(&mut due.turns);
-        step.inspect(|step| self.record_timer(step))
+        self.run_tasks(&mut due.polls);
+        trigger.inspect(|trigger| self.record_timer(trigger))
     }
 
-    pub(super) fn run_tasks(&mut self, turns: &mut usize) {
+    pub(super) fn run_tasks(&mut self, polls: &mut usize) {
         if self.core.tasks.len() == 0 {
             return;
         }
-        while *turns > 0
+        while *polls > 0
             && !self.is_over()
             && let Some(mut running) = self.core.tasks.next_ready()
         {
-            *turns -= 1;
-            self.core.begin_turn();
+            *polls -= 1;
+            self.core.begin_step();
             let is_init = self.core.life.init_task.get() == Some(running.number());
             let step = || {
                 let progress = running.poll();
@@ -117,7 +121,7 @@ impl<S: 'static> Node<S> {
                 Err(report) => {
                     let task = running.task;
                     let request = task.request.as_deref();
-                    self.core.panicked(&task.what, &report, request);
+                    self.panicked(&task.what, &report, request);
                     if is_init {
                         let error = Error::crash(format!("{} panicked", task.what));
                         self.core.init_ended(Some(error));

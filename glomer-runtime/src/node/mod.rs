@@ -1,17 +1,17 @@
 //! A node without I/O: lines and the time go in, messages and the next deadline come out.
 
-mod dispatch;
 mod due;
 mod init;
 mod periodic;
 mod search;
 mod states;
 mod step;
+mod trigger;
 
 pub(crate) use self::due::DueTimers;
 pub use self::states::StateBudget;
 pub(crate) use self::states::StateChanges;
-pub(crate) use self::step::Step;
+pub(crate) use self::trigger::Trigger;
 
 use std::any::Any;
 use std::fmt;
@@ -24,13 +24,13 @@ use self::periodic::Schedule;
 use crate::context::{Context, Shared};
 use crate::core::{Contents, Core, Output, Storage};
 use crate::log::{Level, Record, excerpt};
-use crate::macros::{AnyShared, Registry, StartError, StateType};
 use crate::message::read::Room;
 use crate::message::{Error, Init};
+use crate::registry::{AnyShared, Registry, StartError, StateType};
 
-/// The maximum number of steps of tasks between two lines, in addition to one for each due timer.
+/// The maximum number of polls of tasks between two lines, in addition to one for each due timer.
 /// So tasks that wake each other forever cannot keep the node from its input.
-const MAX_TURNS: usize = 1024;
+const MAX_POLLS: usize = 1024;
 
 /// The error of a driver that ends a node because it [is over](Node::is_over).
 pub(crate) const OVER: &str = "the node ends, as `end_on_panic` demands: a handler panicked, so the \
@@ -40,8 +40,9 @@ pub(crate) const OVER: &str = "the node ends, as `end_on_panic` demands: a handl
 ///
 /// A driver passes lines and the time to the node, and does what the [`Output`] says. The node
 /// reads no clock, so the same calls give the same output. [`run`](crate::run) drives a node with
-/// standard input and output, and the simulator drives it in virtual time. Both use only this
-/// public API.
+/// standard input and output, and the simulator drives it in virtual time. This public API is
+/// enough for a driver. The simulator also has private access, to check invariants within a turn, to
+/// describe timers, and for the options and cases of a search.
 ///
 /// A node is not `Send`: it stays on the thread that created it, with its state and its handlers.
 /// Any thread may wake the futures of its handlers.
@@ -385,8 +386,8 @@ impl<S: 'static> Node<S> {
             }
         }
         self.room.leave(envelope);
-        let mut turns = MAX_TURNS;
-        self.run_tasks(&mut turns);
+        let mut polls = MAX_POLLS;
+        self.run_tasks(&mut polls);
     }
 
     /// Notes that the driver rejected a line, such as one that is too long. Logs the reason and the
@@ -582,10 +583,10 @@ impl<S: 'static> Node<S> {
         self.advance(now);
         self.core.release();
         self.core.end();
-        // Enough steps for every task to see the error and reply.
-        let mut turns = MAX_TURNS + 4 * self.core.tasks.len();
-        while turns > 0 && self.core.tasks.begin_round() {
-            self.run_tasks(&mut turns);
+        // Enough polls for every task to see the error and reply.
+        let mut polls = MAX_POLLS + 4 * self.core.tasks.len();
+        while polls > 0 && self.core.tasks.begin_round() {
+            self.run_tasks(&mut polls);
             if self.is_over() {
                 return;
             }

@@ -6,8 +6,8 @@ use std::time::Duration;
 use super::Node;
 use crate::core::TimerAction;
 use crate::log::Level;
-use crate::macros::{AnyEvery, Bound};
 use crate::panic;
+use crate::registry::{AnyEvery, Bound};
 
 /// Replaces a computed period that is zero, with which virtual time would stand still, or whose
 /// expression panics.
@@ -81,11 +81,11 @@ impl<S: 'static> Node<S> {
         let Bound {
             function, place, ..
         } = self.registry.every[index];
-        self.core.begin_turn();
+        self.core.begin_step();
         let computed = panic::catch(|| function.period(&*self.states[place]));
         let (mut period, jitter) = computed.unwrap_or_else(|report| {
             let what = format!("the period of {function}");
-            self.core.panicked(&what, &report, None);
+            self.panicked(&what, &report, None);
             (FALLBACK_PERIOD, Duration::ZERO)
         });
         let schedule = &mut self.schedules[index];

@@ -1,33 +1,50 @@
-//! The steps of a turn: a message or a timer each. Explanations and diagrams name them.
+//! Runs steps. A step is one call of a function, or one poll of a task.
 
 use std::fmt::Display;
 
 use super::Node;
 use crate::core::RequestHeader;
-use crate::message::read;
+use crate::dispatch::{self, Target};
+use crate::log::Level;
+use crate::message::read::Envelope;
+use crate::message::{Error, Init, Message};
 use crate::panic;
 
-/// The maximum length of a body in the description of a step, in characters.
-const BODY: usize = 120;
-
-/// The maximum number of timers that wait for the driver.
-const MOST_TIMERS: usize = 1_000;
-
-/// What a node did in one step.
-pub(crate) enum Step {
-    /// It handled this line.
-    Message(Vec<u8>),
-    /// It handled this line of a timer.
-    Timer(Vec<u8>),
-    /// It ran the periodic function with this index.
-    Every(usize),
-    /// It failed the rpc with this `msg_id`.
-    Timeout(u64),
-    /// It continued a task after a sleep.
-    Sleep,
-}
-
 impl<S: 'static> Node<S> {
+    /// Passes a message to its handler or its rpc.
+    pub(super) fn dispatch(&mut self, envelope: &Envelope<'_>) {
+        let Envelope { line, src, body } = envelope;
+        if self.core.identity.get().is_none()
+            && let Some(dest) = envelope.dest()
+        {
+            // Replies to requests before `init` come from the name that the sender used.
+            self.core.called.get_or_init(|| dest);
+        }
+        if dispatch::is_reply(body) {
+            return dispatch::take_reply(&self.core, envelope);
+        }
+        self.context.set_request(src, body.msg_id, line.len());
+        match dispatch::target(&self.core, &self.registry, body) {
+            Ok(Target::Init) => self.init(envelope),
+            Ok(Target::Handler(handler)) => {
+                let (context, function) = (&self.context, handler.function);
+                self.run_step(function, Some(&context.request), || {
+                    function.call(context, &*self.states[handler.place], body);
+                    self.registry.react(context, &self.states);
+                });
+            }
+            Err(error) => self.core.reply_with_error(&self.context.request, &error),
+        }
+    }
+
+    /// Returns whether a message shows that all nodes have started. `init`, replies of services and
+    /// the node's own messages do not show it.
+    pub(super) fn shows_that_all_started(&self, envelope: &Envelope<'_>) -> bool {
+        let Envelope { src, body, .. } = envelope;
+        let is_init = body.kind.as_deref() == Some(Init::TYPE);
+        !dispatch::is_reply(body) && !is_init && *src != self.core.node_id()
+    }
+
     /// Runs code of the user. If the code panics, undoes its effects and fails `request`.
     pub(super) fn run_step(
         &self,
@@ -35,65 +52,24 @@ impl<S: 'static> Node<S> {
         request: Option<&RequestHeader>,
         code: impl FnOnce(),
     ) {
-        self.core.begin_turn();
+        self.core.begin_step();
         if let Err(report) = panic::catch(code) {
-            self.core.panicked(what, &report, request);
+            self.panicked(what, &report, request);
         }
     }
 
-    /// Makes the node keep a description of each timer that runs, for [`take_timers`](Self::take_timers).
-    pub(crate) fn record_timers(&mut self) {
-        self.recorded_timers.get_or_insert_default();
-    }
-
-    /// Takes the descriptions of the timers that ran since the last call.
-    pub(crate) fn take_timers(&mut self) -> Vec<String> {
-        let recorded = self.recorded_timers.as_mut();
-        recorded.map(std::mem::take).unwrap_or_default()
-    }
-
-    pub(super) fn record_timer(&mut self, step: &Step) {
-        if let Some(mut recorded) = self.recorded_timers.take() {
-            if recorded.len() < MOST_TIMERS {
-                recorded.push(self.describe(step));
-            }
-            self.recorded_timers = Some(recorded);
-        }
-    }
-
-    /// Describes a step, with the function that ran.
-    pub(crate) fn describe(&self, step: &Step) -> String {
-        match step {
-            Step::Message(line) => self.describe_line(line, false),
-            Step::Timer(line) => self.describe_line(line, true),
-            Step::Every(index) => format!(
-                "the periodic function {}",
-                self.registry.every[*index].function
-            ),
-            Step::Timeout(msg_id) => format!("the timeout of its request with msg_id {msg_id}"),
-            Step::Sleep => "the end of a sleep".to_owned(),
-        }
-    }
-
-    fn describe_line(&self, line: &[u8], is_timer: bool) -> String {
-        let Ok(envelope) = read::read(line) else {
-            return "a line that is not a message".to_owned();
-        };
-        let text = String::from_utf8_lossy(line);
-        let whole = read::body_text(&text).unwrap_or(&text);
-        let mut body: String = whole.chars().take(BODY).collect();
-        if body.len() < whole.len() {
-            body.push('…');
-        }
-        let what = match is_timer {
-            true => format!("the timer {body}"),
-            false => format!("the message {body} from {}", envelope.src),
-        };
-        let kind = envelope.body.kind.as_deref();
-        let kind = kind.filter(|_| envelope.body.in_reply_to.is_none());
-        match kind.and_then(|kind| self.registry.handler(kind)) {
-            Some(handler) => format!("{what} ({})", handler.function),
-            None => what,
+    /// Undoes the step that has panicked, and replies to its request with an error.
+    pub(super) fn panicked(
+        &self,
+        what: &dyn Display,
+        report: &str,
+        request: Option<&RequestHeader>,
+    ) {
+        self.core.undo_step();
+        self.core.log(Level::Error, || format!("{what} {report}"));
+        if let Some(request) = request {
+            let error = Error::crash(format!("{what} panicked"));
+            self.core.reply_with_error(request, &error);
         }
     }
 }

@@ -43,7 +43,7 @@ pub(super) struct SimulatedDisk {
     durable: Contents,
     /// The writes that a lying disk has reported as durable, in order.
     cached: VecDeque<Output>,
-    /// The writes that are not durable yet, one entry for each turn, with the messages that depend
+    /// The writes that are not durable yet, one entry for each step, with the messages that depend
     /// on them.
     held: VecDeque<Output>,
     sync: Option<PendingSync>,
@@ -56,8 +56,8 @@ pub(super) struct SimulatedDisk {
 /// A sync in progress.
 struct PendingSync {
     due: Duration,
-    /// The number of held turns that it makes durable.
-    turns: usize,
+    /// The number of held steps that it makes durable.
+    steps: usize,
     /// Whether `due` no longer needs to return its end.
     is_noted: bool,
 }
@@ -96,9 +96,9 @@ impl SimulatedDisk {
             match action {
                 Action::Send(batch) => self.held.back_mut().unwrap_or(output).push_messages(batch),
                 Action::Write(writes) => {
-                    let mut turn = Output::default();
-                    turn.push_writes(writes);
-                    self.held.push_back(turn);
+                    let mut step = Output::default();
+                    step.push_writes(writes);
+                    self.held.push_back(step);
                 }
             }
         }
@@ -111,7 +111,7 @@ impl SimulatedDisk {
             };
             self.sync = Some(PendingSync {
                 due: now.saturating_add(lasts),
-                turns: self.held.len(),
+                steps: self.held.len(),
                 is_noted: false,
             });
             self.end_sync(now, output)?;
@@ -129,17 +129,17 @@ impl SimulatedDisk {
             self.used.failures += 1;
             return Err(Failed);
         }
-        for turn in self.held.drain(..sync.turns) {
-            for action in turn.actions() {
+        for step in self.held.drain(..sync.steps) {
+            for action in step.actions() {
                 if let Action::Send(batch) = action {
                     output.push_messages(batch);
                 }
             }
-            self.cached.push_back(turn);
+            self.cached.push_back(step);
         }
         if self.health == Health::Well {
-            for turn in self.cached.drain(..) {
-                keep(&mut self.durable, &turn);
+            for step in self.cached.drain(..) {
+                keep(&mut self.durable, &step);
             }
         }
         Ok(())
@@ -172,8 +172,8 @@ impl SimulatedDisk {
         written.append(&mut self.held);
         if !written.is_empty() {
             let kept = self.rng.below(written.len() as u64 + 1) as usize;
-            for turn in written.iter().take(kept) {
-                keep(&mut self.durable, turn);
+            for step in written.iter().take(kept) {
+                keep(&mut self.durable, step);
             }
         }
     }
@@ -185,8 +185,8 @@ impl SimulatedDisk {
     }
 }
 
-fn keep(durable: &mut Contents, turn: &Output) {
-    for action in turn.actions() {
+fn keep(durable: &mut Contents, step: &Output) {
+    for action in step.actions() {
         if let Action::Write(writes) = action {
             for write in writes.iter() {
                 durable.apply(&write);

@@ -6,8 +6,8 @@ use super::latency::Latency;
 use super::program::Program;
 use crate::core::{Cases, Choices, Chooser, Chosen, Contents, Output};
 use crate::log::{Level, Record};
-use crate::macros::{StartError, StateType};
-use crate::node::{AnyNode, DueTimers, OVER, StateBudget, StateChanges, Step};
+use crate::node::{AnyNode, DueTimers, OVER, StateBudget, StateChanges, Trigger};
+use crate::registry::{StartError, StateType};
 use crate::rng::Rng;
 use crate::watch::{Watch, during};
 use std::any::{Any, type_name};
@@ -84,19 +84,19 @@ pub struct Host {
     waiting: usize,
     /// `None` unless the host follows the states of nodes.
     state_budget: Option<StateBudget>,
-    /// `None` unless someone looks at the nodes between their steps.
+    /// `None` unless someone looks at the nodes within their turns.
     observer: Option<Box<dyn Observer>>,
-    /// The last step of any node, until the observer has seen it.
-    unseen: Option<(usize, Step)>,
+    /// The last trigger of any node, until the observer has seen it.
+    unseen: Option<(usize, Trigger)>,
     pub(super) cases: Rc<Cases>,
     choices: Rc<Choices>,
 }
 
-/// Looks at the nodes of a host after each of their steps: a message or a timer.
+/// Looks at the nodes of a host after each trigger: a message or a timer.
 pub(super) trait Observer: Any {
-    /// Looks at the nodes after a step of this one. `step` is `None` at the end of a turn whose steps the
+    /// Looks at the nodes after a trigger of this one. `trigger` is `None` at the end of a turn whose triggers the
     /// observer has seen, or that had none.
-    fn observe(&mut self, host: &Host, now: Duration, node: usize, step: Option<&Step>);
+    fn observe(&mut self, host: &Host, now: Duration, node: usize, trigger: Option<&Trigger>);
 }
 
 impl fmt::Debug for Host {
@@ -289,8 +289,8 @@ impl Host {
             if let Some(overdue) = running.and_then(|running| running.overdue_timers(shown)) {
                 self.run_timers(now, node, overdue);
             }
-            self.show_last_step(now);
-            self.unseen = Some((node, Step::Message(line.to_owned())));
+            self.show_last_trigger(now);
+            self.unseen = Some((node, Trigger::Message(line.to_owned())));
         }
         self.run(node, line, |running| running.handle(shown, line));
     }
@@ -298,9 +298,9 @@ impl Host {
     /// Runs the timers of a node. The observer sees the nodes between them.
     fn run_timers(&mut self, now: Duration, node: usize, mut due: DueTimers) {
         while self.observer.is_some() && !due.is_empty() {
-            self.show_last_step(now);
-            let step = self.run(node, &[], |running| running.run_next_timer(&mut due));
-            self.unseen = step.flatten().map(|step| (node, step));
+            self.show_last_trigger(now);
+            let trigger = self.run(node, &[], |running| running.run_next_timer(&mut due));
+            self.unseen = trigger.flatten().map(|trigger| (node, trigger));
         }
         self.run(node, &[], |running| running.run_timers(due));
     }
@@ -526,9 +526,9 @@ impl Host {
         self.members[node].node.as_ref().map(AnyNode::state_type)
     }
 
-    /// Describes a step of a node, unless the node is down.
-    pub(super) fn describe(&self, node: usize, step: &Step) -> Option<String> {
-        Some(self.members[node].node.as_ref()?.describe(step))
+    /// Describes a trigger of a node, unless the node is down.
+    pub(super) fn describe(&self, node: usize, trigger: &Trigger) -> Option<String> {
+        Some(self.members[node].node.as_ref()?.describe(trigger))
     }
 
     pub(super) fn set_observer(&mut self, observer: impl Observer) {
@@ -543,23 +543,23 @@ impl Host {
     /// Shows the nodes to the observer at the end of a turn, after the output of the node was taken.
     pub(super) fn show_turn(&mut self, now: Duration, node: usize) {
         let is_last = self.unseen.as_ref().is_some_and(|(last, _)| *last == node);
-        self.show_last_step(now);
+        self.show_last_trigger(now);
         if !is_last {
             self.show(now, node, None);
         }
     }
 
-    /// Shows the last step to the observer. That waits until the next step or the end of the turn, so that
-    /// a turn with a single step is shown only once.
-    fn show_last_step(&mut self, now: Duration) {
-        if let Some((node, step)) = self.unseen.take() {
-            self.show(now, node, Some(&step));
+    /// Shows the last trigger to the observer. That waits until the next trigger or the end of the turn, so that
+    /// a turn with a single trigger is shown only once.
+    fn show_last_trigger(&mut self, now: Duration) {
+        if let Some((node, trigger)) = self.unseen.take() {
+            self.show(now, node, Some(&trigger));
         }
     }
 
-    fn show(&mut self, now: Duration, node: usize, step: Option<&Step>) {
+    fn show(&mut self, now: Duration, node: usize, trigger: Option<&Trigger>) {
         if let Some(mut observer) = self.observer.take() {
-            observer.observe(self, now, node, step);
+            observer.observe(self, now, node, trigger);
             self.observer = Some(observer);
         }
     }

@@ -6,11 +6,11 @@ use std::fmt;
 use std::time::Duration;
 
 use super::host::{Host, Observer};
-use crate::macros::StateType;
-use crate::node::Step;
+use crate::node::Trigger;
+use crate::registry::StateType;
 use crate::sim::host::HostExt;
 
-/// A node after a turn, in which it handled a message or ran a timer. See
+/// A node in its turn, after it handled a message or ran a timer, or at the end of the turn. See
 /// [`Builder::always`](super::Builder::always).
 #[non_exhaustive]
 pub struct Turn<'a, S> {
@@ -204,7 +204,7 @@ struct Invariants {
 }
 
 impl Observer for Invariants {
-    fn observe(&mut self, host: &Host, now: Duration, node: usize, step: Option<&Step>) {
+    fn observe(&mut self, host: &Host, now: Duration, node: usize, step: Option<&Trigger>) {
         if self.violation.is_some() {
             return;
         }

@@ -3,9 +3,9 @@
 use std::fmt;
 use std::rc::Rc;
 
-use crate::macros::StartError;
 use crate::message::Init;
 use crate::node::AnyNode;
+use crate::registry::StartError;
 
 /// The program of a node. Each start creates a new node from it.
 #[derive(Clone)]

@@ -16,9 +16,9 @@ use super::poll::wait;
 use super::stderr::Stderr;
 use super::stdout::{BoxError, OUTPUT_BATCH, Stdout, ends};
 use crate::log::Level;
-use crate::macros::StartError;
 use crate::message::Init;
 use crate::node::AnyNode;
+use crate::registry::StartError;
 
 /// How long the last log records wait for room on standard error.
 const FLUSH_TIMEOUT: Duration = Duration::from_millis(100);

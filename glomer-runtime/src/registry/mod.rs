@@ -1,19 +1,19 @@
-//! What the attributes `#[handler]` and `#[every]` expand to: annotated functions, and how the
-//! runtime finds and calls them.
+//! The registry of handlers. `#[handler]` and `#[every]` register typed functions through
+//! `inventory` (`registration.rs`), and a node collects those of its state type (`collect.rs`).
 
 mod alias;
 mod call;
+mod collect;
 mod erased;
 mod function;
 mod registration;
-mod registry;
 mod shown;
 
 pub use self::alias::{AnyType, Type};
 pub use self::call::{Call, Tick, log_failure, send_reply, send_result};
+pub use self::collect::StartError;
+pub(crate) use self::collect::{Bound, Registry, functions_for};
 pub(crate) use self::erased::{AnyEvery, AnyHandler, AnyShared, StateType};
 pub use self::function::{Every, Handler, Location, Period, Senders};
 pub use self::registration::{GenericType, NoParts, Part, PartField, Registration, Table};
-pub use self::registry::StartError;
-pub(crate) use self::registry::{Bound, Registry, functions_for};
 pub use self::shown::{AnyText, Show};

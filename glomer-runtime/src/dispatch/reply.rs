@@ -1,0 +1,111 @@
+//! The automatic reply: the return value of a handler becomes `<type>_ok`, or `error`.
+
+use serde::Serialize;
+
+use crate::core::{Core, RequestHeader};
+use crate::log::Level;
+use crate::message::write::Header;
+use crate::message::{Error, Init, Message};
+
+impl Core {
+    /// Appends the reply to `request`, if its sender expects one.
+    pub(crate) fn reply<M>(&self, request: &RequestHeader, result: Result<M::Reply, Error>)
+    where
+        M: Message<Reply: Serialize>,
+    {
+        self.reply_with::<M>(request, result);
+    }
+
+    /// Like [`reply`](Self::reply), with any value that serializes like the reply of `M`.
+    pub(crate) fn reply_with<M: Message>(
+        &self,
+        request: &RequestHeader,
+        result: Result<impl Serialize, Error>,
+    ) {
+        // Only the last `init` handler replies.
+        if M::TYPE == Init::TYPE && result.is_ok() && self.life.advance_init() {
+            return;
+        }
+        let result = self.write_reply::<M>(request, result);
+        if M::TYPE == Init::TYPE {
+            self.init_ended(result.err());
+        }
+    }
+
+    /// Appends the reply to `request`, if its sender expects one. Returns the error if the reply is
+    /// one.
+    fn write_reply<M: Message>(
+        &self,
+        request: &RequestHeader,
+        result: Result<impl Serialize, Error>,
+    ) -> Result<(), Error> {
+        let error = match result {
+            Ok(reply) => {
+                let Some(msg_id) = request.msg_id() else {
+                    return Ok(());
+                };
+                let header = Header::Ok {
+                    kind: M::TYPE,
+                    in_reply_to: msg_id,
+                    holds: M::TYPE == Init::TYPE && self.tells_that_it_holds.get(),
+                };
+                let written = self.write(
+                    &request.src,
+                    [M::TYPE, "_ok"],
+                    header,
+                    M::REPLY_FIELD,
+                    &reply,
+                );
+                let Err(error) = written else {
+                    return Ok(());
+                };
+                let text = format!("the reply to `{}` cannot be sent: {error}", M::TYPE);
+                self.log(Level::Error, || &text);
+                Error::crash(text)
+            }
+            Err(error) => error,
+        };
+        self.reply_with_error(request, &error);
+        Err(error)
+    }
+
+    /// Appends an `error` reply to `request`, if its sender expects a reply.
+    pub(crate) fn reply_with_error(&self, request: &RequestHeader, error: &Error) {
+        let Some(msg_id) = request.msg_id() else {
+            let src = &request.src;
+            self.log(Level::Warn, || {
+                format!("a message from {src}, which expects no reply, failed: {error}")
+            });
+            return;
+        };
+        self.log(Level::Debug, || {
+            format!("replied to {} with {error}", request.src)
+        });
+        #[derive(Serialize)]
+        struct ErrorBody<'a> {
+            code: u32,
+            text: &'a str,
+        }
+        let error = error.as_reply();
+        let body = ErrorBody {
+            code: error.code(),
+            text: error.text(),
+        };
+        let header = Header::Error {
+            in_reply_to: msg_id,
+        };
+        self.write(&request.src, ["error", ""], header, None, &body)
+            .expect("an error body is JSON");
+    }
+
+    /// Notes that the `init` handler has ended, with this error if it failed.
+    pub(crate) fn init_ended(&self, error: Option<Error>) {
+        let joined = self.life.joined.take();
+        if error.is_none() {
+            self.become_ready();
+        }
+        for request in joined {
+            self.reply::<Init>(&request, error.clone().map_or(Ok(()), Err));
+        }
+    }
+}

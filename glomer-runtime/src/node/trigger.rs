@@ -1,0 +1,82 @@
+//! What makes a node run in a turn: messages and timers. Explanations and diagrams name them.
+
+use super::Node;
+use crate::message::read;
+
+/// The maximum length of a body in the description of a trigger, in characters.
+const BODY: usize = 120;
+
+/// The maximum number of timers that wait for the driver.
+const MOST_TIMERS: usize = 1_000;
+
+/// A message or a timer that made a node run.
+pub(crate) enum Trigger {
+    /// It handled this line.
+    Message(Vec<u8>),
+    /// It handled this line of a timer.
+    Timer(Vec<u8>),
+    /// It ran the periodic function with this index.
+    Every(usize),
+    /// It failed the rpc with this `msg_id`.
+    Timeout(u64),
+    /// It continued a task after a sleep.
+    Sleep,
+}
+
+impl<S: 'static> Node<S> {
+    /// Makes the node keep a description of each timer that runs, for [`take_timers`](Self::take_timers).
+    pub(crate) fn record_timers(&mut self) {
+        self.recorded_timers.get_or_insert_default();
+    }
+
+    /// Takes the descriptions of the timers that ran since the last call.
+    pub(crate) fn take_timers(&mut self) -> Vec<String> {
+        let recorded = self.recorded_timers.as_mut();
+        recorded.map(std::mem::take).unwrap_or_default()
+    }
+
+    pub(super) fn record_timer(&mut self, trigger: &Trigger) {
+        if let Some(mut recorded) = self.recorded_timers.take() {
+            if recorded.len() < MOST_TIMERS {
+                recorded.push(self.describe(trigger));
+            }
+            self.recorded_timers = Some(recorded);
+        }
+    }
+
+    /// Describes a trigger, with the function that ran.
+    pub(crate) fn describe(&self, trigger: &Trigger) -> String {
+        match trigger {
+            Trigger::Message(line) => self.describe_line(line, false),
+            Trigger::Timer(line) => self.describe_line(line, true),
+            Trigger::Every(index) => format!(
+                "the periodic function {}",
+                self.registry.every[*index].function
+            ),
+            Trigger::Timeout(msg_id) => format!("the timeout of its request with msg_id {msg_id}"),
+            Trigger::Sleep => "the end of a sleep".to_owned(),
+        }
+    }
+
+    fn describe_line(&self, line: &[u8], is_timer: bool) -> String {
+        let Ok(envelope) = read::read(line) else {
+            return "a line that is not a message".to_owned();
+        };
+        let text = String::from_utf8_lossy(line);
+        let whole = read::body_text(&text).unwrap_or(&text);
+        let mut body: String = whole.chars().take(BODY).collect();
+        if body.len() < whole.len() {
+            body.push('…');
+        }
+        let what = match is_timer {
+            true => format!("the timer {body}"),
+            false => format!("the message {body} from {}", envelope.src),
+        };
+        let kind = envelope.body.kind.as_deref();
+        let kind = kind.filter(|_| envelope.body.in_reply_to.is_none());
+        match kind.and_then(|kind| self.registry.handler(kind)) {
+            Some(handler) => format!("{what} ({})", handler.function),
+            None => what,
+        }
+    }
+}
