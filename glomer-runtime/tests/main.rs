@@ -3,6 +3,7 @@
 
 mod r#async;
 mod disk;
+mod early_timers;
 mod handlers;
 mod journal;
 mod json;

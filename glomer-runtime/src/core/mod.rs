@@ -368,11 +368,8 @@ impl Core {
 
     /// Lets the node handle requests, and the messages to itself that were due before.
     pub(crate) fn become_ready(&self) {
-        if !self.life.is_ready.replace(true) {
-            for line in self.life.early_messages.take() {
-                self.timers.set(self.now.get(), TimerAction::Handle(line));
-            }
-        }
+        self.life.is_ready.set(true);
+        self.timers.resume();
     }
 
     /// Fails all rpcs, because the input has ended.

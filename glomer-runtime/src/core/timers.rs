@@ -28,6 +28,8 @@ pub(crate) enum TimerAction {
 #[derive(Default)]
 pub(crate) struct Timers {
     pending: RefCell<BTreeMap<TimerKey, TimerAction>>,
+    /// Messages to the node itself that were due before the node was ready.
+    postponed: RefCell<BTreeMap<TimerKey, TimerAction>>,
     next_number: Cell<u64>,
     /// The number of the first timer of the current step.
     step_start: Cell<u64>,
@@ -43,7 +45,19 @@ impl Timers {
     }
 
     pub(crate) fn cancel(&self, key: TimerKey) {
-        self.pending.borrow_mut().remove(&key);
+        if self.pending.borrow_mut().remove(&key).is_none() {
+            self.postponed.borrow_mut().remove(&key);
+        }
+    }
+
+    /// Keeps a due timer until [`resume`](Self::resume). Its handle can still cancel it.
+    pub(crate) fn postpone(&self, key: TimerKey, action: TimerAction) {
+        self.postponed.borrow_mut().insert(key, action);
+    }
+
+    /// Makes the postponed timers due again.
+    pub(super) fn resume(&self) {
+        self.pending.borrow_mut().extend(self.postponed.take());
     }
 
     pub(super) fn begin_step(&self) {

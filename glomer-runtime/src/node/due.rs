@@ -72,8 +72,8 @@ impl<S: 'static> Node<S> {
                     .get()
                     .then_some(Trigger::Every(index))
             }
-            TimerAction::Handle(line) if !self.core.life.is_ready.get() => {
-                self.core.life.early_messages.borrow_mut().push(line);
+            early @ TimerAction::Handle(_) if !self.core.life.is_ready.get() => {
+                self.core.timers.postpone(key, early);
                 None
             }
             TimerAction::Handle(line) => {
