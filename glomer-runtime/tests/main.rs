@@ -2,6 +2,7 @@
 //! runtime's package, and would take several times as long to build the tests in it.
 
 mod r#async;
+mod custom_errors;
 mod disk;
 mod early_timers;
 mod handlers;

@@ -36,6 +36,8 @@ pub enum RequestError {
         /// Error text.
         text: Option<String>,
     },
+    /// The reply was an `error` body with a code of the node's own and `"definite": true`.
+    CustomDefinite(Error),
     /// The reply does not have the required form.
     Malformed(String),
 }
@@ -43,9 +45,13 @@ pub enum RequestError {
 impl RequestError {
     /// Reads the error from an `error` body.
     pub fn of(body: &Edn) -> RequestError {
-        RequestError::Error {
-            code: body.get("code").and_then(Edn::as_int).unwrap_or(-1),
-            text: body.get("text").and_then(Edn::name).map(str::to_owned),
+        let code = body.get("code").and_then(Edn::as_int).unwrap_or(-1);
+        let text = body.get("text").and_then(Edn::name).map(str::to_owned);
+        match u32::try_from(code) {
+            Ok(code @ 1000..) if body.get("definite") == Some(&Edn::Bool(true)) => {
+                RequestError::CustomDefinite(Error::custom_definite(code, text.unwrap_or_default()))
+            }
+            _ => RequestError::Error { code, text },
         }
     }
 
@@ -53,6 +59,7 @@ impl RequestError {
     pub(super) fn is_definite(&self) -> bool {
         match self {
             RequestError::Error { code, .. } => error_name(*code).1,
+            RequestError::CustomDefinite(_) => true,
             RequestError::Timeout | RequestError::Malformed(_) => false,
         }
     }
@@ -66,6 +73,10 @@ impl RequestError {
             RequestError::Error { code, text } => {
                 let (name, definite) = error_name(*code);
                 (definite, Edn::vector([Edn::kw(name), text.clone().into()]))
+            }
+            RequestError::CustomDefinite(error) => {
+                let name = Edn::kw(error.name());
+                (true, Edn::vector([name, error.text().to_owned().into()]))
             }
             RequestError::Malformed(_) => return (OpType::Info, self.indeterminate()),
         };
@@ -83,6 +94,7 @@ impl RequestError {
     pub(crate) fn to_error(&self) -> Error {
         match self {
             RequestError::Timeout => Error::timeout("no reply came before the timeout"),
+            RequestError::CustomDefinite(error) => error.clone(),
             RequestError::Malformed(reason) => Error::crash(reason.clone()),
             RequestError::Error { code, text } => {
                 let text = text.clone().unwrap_or_default();
@@ -97,6 +109,7 @@ impl RequestError {
     fn indeterminate(&self) -> Edn {
         let reason = match self {
             RequestError::Timeout => "Client read timeout".to_owned(),
+            RequestError::CustomDefinite(error) => format!("error {} custom: {}", error.code(), error.text()),
             RequestError::Malformed(reason) => format!("Malformed RPC response: {reason}"),
             RequestError::Error { code, text } => {
                 let text = text.as_deref().unwrap_or("no text");
@@ -109,6 +122,9 @@ impl RequestError {
 
 impl From<Error> for RequestError {
     fn from(error: Error) -> RequestError {
+        if error.is_definite() && !error_name(error.code().into()).1 {
+            return RequestError::CustomDefinite(error);
+        }
         RequestError::Error {
             code: error.code().into(),
             text: Some(error.text().to_owned()),

@@ -85,11 +85,14 @@ impl Core {
         struct ErrorBody<'a> {
             code: u32,
             text: &'a str,
+            #[serde(skip_serializing_if = "std::ops::Not::not")]
+            definite: bool,
         }
         let error = error.as_reply();
         let body = ErrorBody {
             code: error.code(),
             text: error.text(),
+            definite: error.is_declared_definite(),
         };
         let header = Header::Error {
             in_reply_to: msg_id,

@@ -42,15 +42,20 @@ pub(crate) fn decode_error(body: &RawBody<'_>) -> Error {
         code: u32,
         #[serde(default)]
         text: Value,
+        #[serde(default)]
+        definite: Value,
     }
     let header = Shown::Nothing;
     match parse(Reader { body, header }) {
         // The code counts, whatever the text is.
-        Ok(ErrorBody { code, text }) => match text {
-            Value::Null => Error::received(code, ""),
-            Value::String(text) => Error::received(code, text),
-            other => Error::received(code, other.to_string()),
-        },
+        Ok(ErrorBody { code, text, definite }) => {
+            let error = match text {
+                Value::Null => Error::received(code, ""),
+                Value::String(text) => Error::received(code, text),
+                other => Error::received(code, other.to_string()),
+            };
+            error.declared_definite(definite == true)
+        }
         Err(fault) => Error::crash(format!("malformed error reply: {fault}")),
     }
 }

@@ -3,6 +3,9 @@
 use std::borrow::Cow;
 use std::fmt;
 
+/// The protocol reserves all lower codes.
+const FIRST_CUSTOM_CODE: u32 = 1000;
+
 /// An error reply: a code of Maelstrom's table, and a text for people.
 ///
 /// A handler that returns `Result<T, E>` with `E: Into<Error>` replies with an `error` body on
@@ -27,6 +30,8 @@ pub struct Error {
     text: Cow<'static, str>,
     /// Whether the code is definite only for the last attempt of an operation.
     follows_indefinite: bool,
+    /// Whether the sender calls its own code definite.
+    is_declared_definite: bool,
 }
 
 macro_rules! table {
@@ -52,11 +57,11 @@ macro_rules! table {
                 }
             }
 
-            /// Returns whether Maelstrom's table calls the code definite.
+            /// Returns whether the code is definite, by Maelstrom's table or by the sender's word.
             pub(crate) fn has_definite_code(&self) -> bool {
                 match self.code {
                     $($code => $definite,)*
-                    _ => false,
+                    _ => self.is_declared_definite,
                 }
             }
         }
@@ -89,7 +94,8 @@ table! {
 }
 
 impl Error {
-    /// Creates an error with a code of your own.
+    /// Creates an indefinite error with a code of your own. For a refusal, use
+    /// [`custom_definite`](Self::custom_definite).
     ///
     /// # Panics
     ///
@@ -102,11 +108,41 @@ impl Error {
     #[track_caller]
     pub fn custom(code: u32, text: impl Into<Cow<'static, str>>) -> Self {
         assert!(
-            code >= 1000,
+            code >= FIRST_CUSTOM_CODE,
             "error code {code} is reserved by the protocol; use 1000 or above, \
              or the constructor of its name, such as `Error::abort`"
         );
         Self::received(code, text)
+    }
+
+    /// Creates a [definite](Self::is_definite) error with a code of your own: the operation did not
+    /// happen, and never will.
+    ///
+    /// The reply has the field `"definite": true`. Rpcs, [`retry`](crate::Context::retry) and the
+    /// clients of Glomer's tests read it. Maelstrom ignores it, and takes the outcome as unknown.
+    ///
+    /// # Panics
+    ///
+    /// If `code` is below 1000. The protocol reserves those codes.
+    ///
+    /// ```
+    /// let error = glomer_runtime::Error::custom_definite(1002, "the account is empty");
+    /// assert!(error.is_definite());
+    /// ```
+    #[track_caller]
+    pub fn custom_definite(code: u32, text: impl Into<Cow<'static, str>>) -> Self {
+        Self::custom(code, text).declared_definite(true)
+    }
+
+    /// Notes whether the sender calls the error definite. This counts only for codes of its own.
+    pub(crate) fn declared_definite(mut self, is_definite: bool) -> Self {
+        self.is_declared_definite = is_definite && self.code >= FIRST_CUSTOM_CODE;
+        self
+    }
+
+    /// Returns whether a reply must say that the error is definite, because its code does not.
+    pub(crate) fn is_declared_definite(&self) -> bool {
+        self.is_declared_definite
     }
 
     /// Creates the error that another node sent, with any code.
@@ -120,13 +156,14 @@ impl Error {
             code,
             text: text.into(),
             follows_indefinite: false,
+            is_declared_definite: false,
         }
     }
 
     /// Returns whether the operation certainly did not happen and never will.
     ///
     /// After an indefinite error, the operation may have happened, or may still happen. Codes
-    /// outside the table are indefinite, as in Maelstrom. An error of
+    /// outside the table are indefinite, except with [`custom_definite`](Self::custom_definite). An error of
     /// [`retry`](crate::Context::retry) is also indefinite if an earlier attempt was.
     pub fn is_definite(&self) -> bool {
         self.has_definite_code() && !self.follows_indefinite
@@ -138,7 +175,7 @@ impl Error {
         self
     }
 
-    /// Returns the error for a reply, in which only the code says whether it is definite.
+    /// Returns the error for a reply, which cannot say that an earlier attempt was indefinite.
     pub(crate) fn as_reply(&self) -> Cow<'_, Self> {
         if self.follows_indefinite {
             return Cow::Owned(Self::timeout(self.to_string()));
