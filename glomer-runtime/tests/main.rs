@@ -23,6 +23,7 @@ mod sim_network;
 mod sim_properties;
 mod sim_service;
 mod state_text;
+mod storable;
 mod store;
 mod support;
 mod turns;

@@ -7,6 +7,7 @@ use std::ops::{Bound, Range, RangeBounds, RangeFrom, RangeFull, RangeTo};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+use super::storable;
 use crate::context::Context;
 use crate::core::{Contents, Core, Write};
 use crate::message::Error;
@@ -38,7 +39,8 @@ impl Context {
 /// The runtime holds back only its own messages. If a handler reports a write over a socket of its
 /// own, or in a file that others read, the node may still lose that write.
 ///
-/// Values and entries can be of any type that serde writes as JSON. Reading does no I/O, because
+/// Values and entries can be of any type that serde writes as JSON, within the limits of
+/// [`check`](Self::check). Reading does no I/O, because
 /// the node also keeps all data in memory.
 ///
 /// ```
@@ -81,11 +83,33 @@ impl fmt::Debug for Disk<'_> {
 }
 
 impl Disk<'_> {
+    /// Checks that a disk accepts a value. Call it for data of clients, before you change the state.
+    ///
+    /// ```
+    /// use glomer_runtime::{Disk, Error};
+    ///
+    /// assert_eq!(Disk::check(&[0.5]), Ok(()));
+    /// assert_eq!(Disk::check(&[f64::NAN]).unwrap_err().code(), Error::ABORT);
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Returns error 14 abort for a value that the node could not load again:
+    ///
+    /// - Serde cannot write it as JSON.
+    /// - It contains a number that is infinite or NaN.
+    /// - It nests more than 127 arrays and objects.
+    /// - One of its objects begins with the key `$serde_json::private::RawValue`.
+    pub fn check<T: Serialize + ?Sized>(value: &T) -> Result<(), Error> {
+        let json = storable::json(value);
+        json.map(drop).map_err(|error| Error::abort(format!("the disk cannot store the value: {error}")))
+    }
+
     /// Sets the value of a key.
     ///
     /// # Panics
     ///
-    /// If serde cannot write the value as JSON.
+    /// If the value fails the [`check`](Self::check). The disk stays unchanged.
     #[track_caller]
     pub fn put<T: Serialize + ?Sized>(&self, key: &str, value: &T) {
         let value = &json("value", key, value);
@@ -122,7 +146,7 @@ impl Disk<'_> {
     ///
     /// # Panics
     ///
-    /// If serde cannot write the entry as JSON.
+    /// If the entry fails the [`check`](Self::check). The disk stays unchanged.
     #[track_caller]
     pub fn append<T: Serialize + ?Sized>(&self, log: &str, entry: &T) -> u64 {
         let entry = &json("entry", log, entry);
@@ -225,7 +249,7 @@ impl From<RangeFull> for Cut {
 
 #[track_caller]
 fn json<T: Serialize + ?Sized>(what: &str, name: &str, value: &T) -> String {
-    match serde_json::to_string(value) {
+    match storable::json(value) {
         Ok(json) => json,
         Err(error) => panic!("cannot write the {what} for `{name}` as JSON: {error}"),
     }
