@@ -96,6 +96,7 @@ pub mod driver;
 pub mod guide;
 #[doc(hidden)]
 pub mod internal;
+mod line_limit;
 pub mod log;
 mod message;
 mod mock;

@@ -19,6 +19,7 @@ mod sim_changes;
 mod sim_check;
 mod sim_clock;
 mod sim_cluster;
+mod sim_line_limit;
 mod sim_network;
 mod sim_properties;
 mod sim_service;

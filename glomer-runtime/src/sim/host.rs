@@ -5,6 +5,7 @@ use super::disk::{DiskUse, Failed, Health, SimulatedDisk};
 use super::latency::Latency;
 use super::program::Program;
 use crate::core::{Cases, Choices, Chooser, Chosen, Contents, Output};
+use crate::line_limit;
 use crate::log::{Level, Record};
 use crate::node::{AnyNode, DueTimers, OVER, StateBudget, StateChanges, Trigger};
 use crate::registry::{StartError, StateType};
@@ -78,6 +79,8 @@ pub struct Host {
     names: Rc<[String]>,
     members: Vec<Member>,
     log_level: Level,
+    /// The longest line that a node reads, in bytes.
+    max_line: usize,
     /// When which nodes need a tick.
     alarms: BTreeSet<(Duration, usize)>,
     /// The number of running nodes with waiting handlers or tasks.
@@ -130,6 +133,9 @@ struct Member {
 
 impl Host {
     /// Creates a host with these nodes. None of them runs yet.
+    ///
+    /// # Panics
+    /// If the environment variable `GLOMER_MAX_LINE` is not a number.
     pub fn new(seed: u64, nodes: impl IntoIterator<Item = (String, Program)>) -> Host {
         let (names, members): (Vec<String>, Vec<Member>) = nodes
             .into_iter()
@@ -161,6 +167,7 @@ impl Host {
             names: names.into(),
             members,
             log_level: Level::default(),
+            max_line: line_limit::from_env().unwrap_or_else(|error| panic!("{error}")),
             alarms: BTreeSet::new(),
             waiting: 0,
             state_budget: None,
@@ -267,7 +274,8 @@ impl Host {
 
     // Turns.
 
-    /// Delivers a line without its line feed. A node that is down never receives it.
+    /// Delivers a line without its line feed. A node that is down never receives it. Like a process
+    /// of [`run`](crate::run), a node refuses a line that is longer than `GLOMER_MAX_LINE`. Default: 16 MiB.
     pub fn deliver(&mut self, now: Duration, node: usize, line: &[u8]) {
         let member = &mut self.members[node];
         if member.node.is_none() {
@@ -283,6 +291,11 @@ impl Host {
 
     /// Lets a node handle a line, after its overdue timers.
     fn receive(&mut self, now: Duration, node: usize, line: &[u8]) {
+        if line.len() > self.max_line {
+            let why = line_limit::exceeded(self.max_line);
+            self.run(node, &[], |running| running.refuse(line, why));
+            return;
+        }
         let shown = self.members[node].clock.at(now);
         if self.observer.is_some() {
             let running = self.members[node].node.as_mut();

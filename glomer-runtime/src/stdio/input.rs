@@ -9,6 +9,7 @@ use rustix::event::{PollFd, PollFlags};
 use rustix::io::Errno;
 
 use super::poll::wait;
+use crate::line_limit;
 use crate::node::AnyNode;
 use crate::watch::{Watch, during};
 
@@ -153,11 +154,7 @@ impl Input {
                 Some(name) => during(WATCH, name, line, || node.receive(line)),
                 None => node.receive(line),
             },
-            Some(Line::TooLong(start)) => {
-                let why =
-                    format_args!("longer than {max_line} bytes (GLOMER_MAX_LINE raises the limit)");
-                node.refuse(&start, why);
-            }
+            Some(Line::TooLong(start)) => node.refuse(&start, line_limit::exceeded(max_line)),
             None => {
                 self.watched = watched;
                 return false;

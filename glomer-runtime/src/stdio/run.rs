@@ -15,6 +15,7 @@ use super::input::Input;
 use super::poll::wait;
 use super::stderr::Stderr;
 use super::stdout::{BoxError, OUTPUT_BATCH, Stdout, ends};
+use crate::line_limit;
 use crate::log::Level;
 use crate::message::Init;
 use crate::node::AnyNode;
@@ -22,9 +23,6 @@ use crate::registry::StartError;
 
 /// How long the last log records wait for room on standard error.
 const FLUSH_TIMEOUT: Duration = Duration::from_millis(100);
-
-/// The default limit of a line, in bytes.
-const MAX_LINE: usize = 16 * 1024 * 1024;
 
 /// Runs the node with the state type `S` on standard input and output, until the input ends.
 ///
@@ -159,11 +157,6 @@ fn setting<T>(
     }
 }
 
-fn line_limit(text: &str) -> Result<usize, String> {
-    text.parse()
-        .map_err(|_| format!("`{text}` is not a number of bytes; write one such as {MAX_LINE}"))
-}
-
 fn serve(
     how: Stdio,
     node: Result<AnyNode, StartError>,
@@ -178,7 +171,7 @@ fn serve(
     if !has_peers {
         node.hold_messages();
     }
-    let max_line = setting("GLOMER_MAX_LINE", line_limit)?.unwrap_or(MAX_LINE);
+    let max_line = line_limit::from_env()?;
     if io::stdin().is_terminal() {
         stderr.log(
             "glomer: reading messages from the terminal, one JSON object a line; \
