@@ -15,7 +15,8 @@ fn count(lines: &mut Lines) {
 fn a_simulated_node_refuses_a_line_beyond_16_mib() {
     let mut host = Host::new(0, [("n0".to_owned(), Program::of::<Lines>())]);
     host.start(0).unwrap();
-    let init = br#"{"src":"c0","dest":"n0","body":{"type":"init","node_id":"n0","node_ids":["n0"]}}"#;
+    let init =
+        br#"{"src":"c0","dest":"n0","body":{"type":"init","node_id":"n0","node_ids":["n0"]}}"#;
     host.deliver(ms(0), 0, init);
     let mut line = br#"{"src":"c0","dest":"n0","body":{"type":"count"}}"#.to_vec();
     for length in [16 << 20, (16 << 20) + 1] {
@@ -24,5 +25,8 @@ fn a_simulated_node_refuses_a_line_beyond_16_mib() {
         assert_eq!(host.state(0, |lines: &Lines| lines.0), Some(1));
     }
     let [record] = host.take_log(0).try_into().unwrap();
-    assert!(record.text.contains("longer than 16777216 bytes"), "{record}");
+    assert!(
+        record.text.contains("longer than 16777216 bytes"),
+        "{record}"
+    );
 }

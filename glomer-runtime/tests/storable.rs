@@ -15,7 +15,10 @@ fn assert_refused(value: impl Serialize, why: &str) {
     let disk = cx.disk();
     assert!(catch_unwind(AssertUnwindSafe(|| disk.put("key", &value))).is_err());
     assert!(catch_unwind(AssertUnwindSafe(|| disk.append("log", &value))).is_err());
-    assert_eq!((disk.load::<Value>("key"), disk.range("log")), (Ok(None), 0..0));
+    assert_eq!(
+        (disk.load::<Value>("key"), disk.range("log")),
+        (Ok(None), 0..0)
+    );
 }
 
 #[test]

@@ -109,7 +109,9 @@ impl RequestError {
     fn indeterminate(&self) -> Edn {
         let reason = match self {
             RequestError::Timeout => "Client read timeout".to_owned(),
-            RequestError::CustomDefinite(error) => format!("error {} custom: {}", error.code(), error.text()),
+            RequestError::CustomDefinite(error) => {
+                format!("error {} custom: {}", error.code(), error.text())
+            }
             RequestError::Malformed(reason) => format!("Malformed RPC response: {reason}"),
             RequestError::Error { code, text } => {
                 let text = text.as_deref().unwrap_or("no text");

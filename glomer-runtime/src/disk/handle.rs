@@ -102,7 +102,8 @@ impl Disk<'_> {
     /// - One of its objects begins with the key `$serde_json::private::RawValue`.
     pub fn check<T: Serialize + ?Sized>(value: &T) -> Result<(), Error> {
         let json = storable::json(value);
-        json.map(drop).map_err(|error| Error::abort(format!("the disk cannot store the value: {error}")))
+        json.map(drop)
+            .map_err(|error| Error::abort(format!("the disk cannot store the value: {error}")))
     }
 
     /// Sets the value of a key.

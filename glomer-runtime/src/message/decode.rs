@@ -48,7 +48,11 @@ pub(crate) fn decode_error(body: &RawBody<'_>) -> Error {
     let header = Shown::Nothing;
     match parse(Reader { body, header }) {
         // The code counts, whatever the text is.
-        Ok(ErrorBody { code, text, definite }) => {
+        Ok(ErrorBody {
+            code,
+            text,
+            definite,
+        }) => {
             let error = match text {
                 Value::Null => Error::received(code, ""),
                 Value::String(text) => Error::received(code, text),
