@@ -61,7 +61,7 @@
 //! | a known type from a sender that `from = …` excludes | Error 10 not-supported, with the sender. |
 //! | a known type with a wrong body | Error 12 malformed-request, with the field and the expected type. |
 //! | a request before `init` has succeeded | Error 11 temporarily-unavailable. |
-//! | a request whose handler panics | Error 13 crash. The panic and its position go to standard error. The runtime undoes the writes, messages and [tasks](Context::spawn) since the handler last waited. The node [continues](Context::end_on_panic). |
+//! | a request whose handler panics | Error 13 crash. The panic and its position go to standard error. The runtime undoes the writes, messages and [tasks](Context::spawn) since the handler last waited. The node [continues](Context::end_on_panic), unless one of these writes was that of a part. |
 //! | a line that is not a message: invalid JSON or UTF-8, not an object, or without a body | One line on standard error. The node continues. |
 //! | a line longer than the limit | Rejected with a line on standard error. |
 //! | a request to an `async` handler while 65,536 handlers wait, or handlers with 64 MiB of requests | Error 11 temporarily-unavailable. |
@@ -111,7 +111,7 @@ pub mod spread;
 mod stdio;
 mod watch;
 
-pub use crate::context::{Backoff, Context, Rpc, Shared, Sleep, Timer, Until, quorum};
+pub use crate::context::{Backoff, Context, HasPart, Rpc, Shared, Sleep, Timer, Until, quorum};
 #[cfg(feature = "disk")]
 pub use crate::disk::store;
 pub use crate::disk::{Cut, Disk};
@@ -137,14 +137,15 @@ pub mod prelude {
 #[doc(hidden)]
 pub mod __private {
     pub use crate::__has_cells as has_cells;
+    pub use crate::HasPart;
     pub use crate::message::{
         AnyResult, Body, ErrorType, Field, FieldOf, Fields, Message, ReadBody, ReadReply, Reply,
         field,
     };
     pub use crate::registry::{
-        AnyText, AnyType, Call, Every, GenericType, Handler, Location, NoParts, Part, PartField,
-        Period, Registration, Senders, Show, Table, Tick, Type, log_failure, send_reply,
-        send_result,
+        AnyText, AnyType, Call, Every, GenericType, Handler, Location, NoParts, OtherParameter,
+        Parameter, Part, PartField, Period, Registration, Senders, Show, Table, Tick, Type,
+        log_failure, send_reply, send_result,
     };
     pub use crate::{__as_reply as as_reply, __as_state as as_state, __as_text as as_text};
     pub use inventory::submit;

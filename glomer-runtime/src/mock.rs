@@ -6,6 +6,7 @@ use std::fmt;
 use std::future::Future;
 use std::ops::Deref;
 use std::pin::pin;
+use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{self, Poll, Wake, Waker};
@@ -54,7 +55,7 @@ impl Context {
     where
         I: IntoIterator<Item: Into<String>>,
     {
-        let core = Core::new(0);
+        let core = Core::new(0, Rc::default());
         let node_ids = node_ids.into_iter().map(Into::into).collect();
         let identity = Identity::new(node_id.into(), node_ids);
         assert!(

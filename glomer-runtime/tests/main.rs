@@ -12,6 +12,8 @@ mod json_agreement;
 mod life;
 mod lines;
 mod mock;
+mod part_names;
+mod part_panics;
 mod parts;
 mod periodic;
 mod replies;

@@ -179,15 +179,18 @@ pub(crate) fn every_fields(every: &Every) -> TokenStream {
     let (location, period, show) = (location(callee), period(every), show(callee));
     quote! {
         name: #name,
-        location: #location,
+        #location
         period: #period,
         show: #show,
         run: |#tick| #tick.#method(#has_cells |#state, #cx| #call),
     }
 }
 
+/// Generates the fields with the start and the end of a function.
 fn location(callee: &Callee) -> TokenStream {
-    quote_spanned!(callee.position=> __private::Location::here())
+    let [start, end] = [callee.position, callee.end]
+        .map(|span| quote_spanned!(span=> __private::Location::here()));
+    quote!(location: #start, end: #end,)
 }
 
 fn period(every: &Every) -> TokenStream {
@@ -395,7 +398,7 @@ pub(crate) fn handler_fields(handler: &Handler, message: &Message) -> TokenStrea
         message: #wire_type,
         from: __private::Senders::#from,
         name: #name,
-        location: #location,
+        #location
         show: #show,
         run: |#call_local| #call_local.#types().#method(
             #has_cells |#state_local, #context_local, #message_local| #call

@@ -9,7 +9,7 @@ use super::errors::Errors;
 use super::expand::{self, MessageItems};
 use super::model::{Callee, Every, Handler, Owner};
 use super::parse::{self, Arguments, Attribute};
-use super::{options, read, types};
+use super::{options, own_context, read, types};
 
 /// The generated code of the functions of an `impl`.
 #[derive(Default)]
@@ -100,6 +100,9 @@ pub(crate) fn handlers(arguments: TokenStream, item: TokenStream) -> TokenStream
     let mut items = Items::default();
     for item in &mut block.items {
         items.add(item, &owner, &mut errors);
+        if let ImplItem::Fn(method) = item {
+            own_context::insert(method, &owner.runtime);
+        }
     }
     let Items {
         public,

@@ -15,6 +15,7 @@ mod hidden_trait;
 mod methods;
 mod model;
 mod options;
+mod own_context;
 mod parameters;
 mod parse;
 mod parts;

@@ -2,14 +2,28 @@
 
 use proc_macro2::{Ident, TokenStream};
 use quote::{ToTokens, quote};
-use syn::{Attribute, Data, DeriveInput, Expr, Meta, Type};
+use syn::{Attribute, Data, DeriveInput, Expr, LitStr, Member, Meta, Type};
 
 use super::errors::Errors;
 use super::parse::Arguments;
 use super::{expand, options};
 
-const OPTIONS: &str = "a field takes `#[part]` or `#[part(on_change = function)]`, and the struct \
-                       takes `#[part(crate = path::of::glomer_runtime)]`";
+const OPTIONS: &str = "a field takes `#[part]`, with the options `prefix = \"name\"` and \
+                       `on_change = function`; the struct takes \
+                       `#[part(crate = path::of::glomer_runtime)]`";
+
+const PREFIX: &str = "a prefix is a string of ASCII letters, digits, `_` and `-`, such as \
+                      `prefix = \"users\"`; the runtime adds a dot after it";
+
+/// A field with `#[part]`.
+struct Part<'a> {
+    /// Its index among all fields.
+    index: usize,
+    member: Member,
+    ty: &'a Type,
+    /// The runtime's description of it.
+    row: TokenStream,
+}
 
 /// Expands `#[derive(Parts)] item`.
 pub(crate) fn parts(item: TokenStream) -> TokenStream {
@@ -18,12 +32,12 @@ pub(crate) fn parts(item: TokenStream) -> TokenStream {
         Err(error) => return error.to_compile_error(),
     };
     let mut errors = Errors::default();
-    let runtime = match option(&input.attrs, "crate", &mut errors) {
-        Some((name, value)) => options::runtime(&name, value, &mut errors),
-        None => quote!(::glomer_runtime),
+    let runtime = match read_options(&input.attrs, ["crate"], &mut errors) {
+        [Some((name, value))] => options::runtime(&name, value, &mut errors),
+        [None] => quote!(::glomer_runtime),
     };
-    let (types, rows): (Vec<&Type>, Vec<TokenStream>) =
-        fields(&input, &mut errors).into_iter().unzip();
+    let parts = fields(&input, &mut errors);
+    let (types, rows) = (parts.iter().map(|it| it.ty), parts.iter().map(|it| &it.row));
     if !errors.is_empty() {
         return errors.into_tokens();
     }
@@ -42,6 +56,23 @@ pub(crate) fn parts(item: TokenStream) -> TokenStream {
         let generic = quote!(__private::GenericType { name: #text, messages: &[] });
         (Some(bounds), generic)
     };
+    let has_parts = parts.iter().map(
+        |Part {
+             index, member, ty, ..
+         }| {
+            let index = proc_macro2::Literal::usize_unsuffixed(*index);
+            quote! {
+                impl #parameters __private::HasPart<#ty, #index> for #name #arguments #own_bounds {
+                    fn get(&self) -> &#ty {
+                        &self.#member
+                    }
+                    fn get_mut(&mut self) -> &mut #ty {
+                        &mut self.#member
+                    }
+                }
+            }
+        },
+    );
     let submit = expand::submit(registration);
     quote! {
         const _: () = {
@@ -52,13 +83,14 @@ pub(crate) fn parts(item: TokenStream) -> TokenStream {
                     __private::Vec::from([#(#rows),*])
                 }
             }
+            #(#has_parts)*
             #submit
         };
     }
 }
 
-/// Returns the type and the runtime's description of each field with `#[part]`.
-fn fields<'a>(input: &'a DeriveInput, errors: &mut Errors) -> Vec<(&'a Type, TokenStream)> {
+/// Returns the fields with `#[part]`.
+fn fields<'a>(input: &'a DeriveInput, errors: &mut Errors) -> Vec<Part<'a>> {
     let Data::Struct(data) = &input.data else {
         errors.at(
             &input.ident,
@@ -68,11 +100,18 @@ fn fields<'a>(input: &'a DeriveInput, errors: &mut Errors) -> Vec<(&'a Type, Tok
         return Vec::new();
     };
     let mut parts = Vec::new();
-    for (field, member) in data.fields.iter().zip(data.fields.members()) {
+    for (index, (field, member)) in data.fields.iter().zip(data.fields.members()).enumerate() {
         if !field.attrs.iter().any(|it| it.path().is_ident("part")) {
             continue;
         }
-        let on_change = option(&field.attrs, "on_change", errors).map(|(name, function)| {
+        let [prefix, on_change] = read_options(&field.attrs, ["prefix", "on_change"], errors);
+        let prefix = prefix.map(|(name, prefix)| {
+            if !syn::parse2::<LitStr>(prefix.clone()).is_ok_and(|it| is_prefix(&it.value())) {
+                errors.at(name, PREFIX);
+            }
+            quote!(.prefix(#prefix))
+        });
+        let on_change = on_change.map(|(name, function)| {
             if syn::parse2::<Expr>(function.clone()).is_err() {
                 errors.at(name, OPTIONS);
             }
@@ -81,9 +120,15 @@ fn fields<'a>(input: &'a DeriveInput, errors: &mut Errors) -> Vec<(&'a Type, Tok
         let (name, ty) = (member.to_token_stream().to_string(), &field.ty);
         let row = quote! {
             __private::PartField::new::<Self, #ty>(#name, |it| &it.#member, |it| &mut it.#member)
+            #prefix
             #on_change
         };
-        parts.push((ty, row));
+        parts.push(Part {
+            index,
+            member,
+            ty,
+            row,
+        });
     }
     if parts.is_empty() {
         errors.at(
@@ -94,16 +139,21 @@ fn fields<'a>(input: &'a DeriveInput, errors: &mut Errors) -> Vec<(&'a Type, Tok
     parts
 }
 
-/// Returns the option `wanted` of `#[part(…)]`, and reports all others.
-fn option(
+fn is_prefix(text: &str) -> bool {
+    let is_allowed = |it: char| it.is_ascii_alphanumeric() || matches!(it, '_' | '-');
+    !text.is_empty() && text.chars().all(is_allowed)
+}
+
+/// Returns the options `wanted` of `#[part(…)]`, and reports all others.
+fn read_options<const N: usize>(
     attributes: &[Attribute],
-    wanted: &str,
+    wanted: [&str; N],
     errors: &mut Errors,
-) -> Option<(Ident, TokenStream)> {
-    let mut found = None;
+) -> [Option<(Ident, TokenStream)>; N] {
+    let mut found = [const { None }; N];
     for attribute in attributes.iter().filter(|it| it.path().is_ident("part")) {
         let arguments = match &attribute.meta {
-            Meta::Path(_) if wanted != "crate" => continue,
+            Meta::Path(_) if !wanted.contains(&"crate") => continue,
             Meta::List(list) => Arguments::split(list.tokens.clone()),
             _ => {
                 errors.at(attribute, OPTIONS);
@@ -114,10 +164,9 @@ fn option(
             errors.at(other, OPTIONS);
         }
         for (name, value) in arguments.named {
-            if name == wanted && found.is_none() {
-                found = Some((name, value));
-            } else {
-                errors.at(name, OPTIONS);
+            match wanted.iter().position(|wanted| name == wanted) {
+                Some(at) if found[at].is_none() => found[at] = Some((name, value)),
+                _ => errors.at(name, OPTIONS),
             }
         }
     }

@@ -1,5 +1,6 @@
 //! The API of handlers.
 
+mod part;
 mod quorum;
 mod retry;
 mod rpc;
@@ -7,6 +8,7 @@ mod search;
 mod shared;
 mod timer;
 
+use std::cell::OnceCell;
 use std::fmt;
 use std::future::{Future, poll_fn};
 use std::pin::{Pin, pin};
@@ -16,12 +18,13 @@ use std::time::Duration;
 
 use serde::Serialize;
 
+pub use self::part::HasPart;
 pub use self::quorum::quorum;
 pub use self::retry::Backoff;
 pub use self::rpc::Rpc;
 pub use self::shared::{Shared, Until};
 pub use self::timer::{Sleep, Timer};
-use crate::core::{Core, RequestHeader, Task};
+use crate::core::{Core, RequestHeader, Task, WHOLE};
 use crate::message::{Error, Message};
 use crate::rng::Rng;
 
@@ -34,11 +37,20 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_secs(1);
 /// one for a unit test.
 ///
 /// Neither the context nor its futures are `Send`: they stay on the thread of the node.
-#[derive(Clone)]
 pub struct Context {
     pub(crate) core: Rc<Core>,
     /// The header of the current message.
     pub(crate) request: Rc<RequestHeader>,
+    /// The whole state or the part for which the context sends and writes.
+    pub(crate) place: usize,
+    /// The context of another place for the same message, which [`of`](Self::of) lends.
+    other: OnceCell<Box<Context>>,
+}
+
+impl Clone for Context {
+    fn clone(&self) -> Self {
+        self.with_place(self.place)
+    }
 }
 
 impl fmt::Debug for Context {
@@ -56,12 +68,31 @@ impl Context {
         Self {
             core,
             request: Rc::default(),
+            place: WHOLE,
+            other: OnceCell::new(),
         }
+    }
+
+    fn with_place(&self, place: usize) -> Self {
+        Self {
+            core: self.core.clone(),
+            request: self.request.clone(),
+            place,
+            other: OnceCell::new(),
+        }
+    }
+
+    /// Sets the place of the function that handles the current message.
+    #[inline]
+    pub(crate) fn enter(&mut self, place: usize) {
+        self.place = place;
+        self.request.place.set(place);
     }
 
     /// Sets the current message. Reuses the memory of the previous one unless a task still needs
     /// it.
     pub(crate) fn set_request(&mut self, src: &str, msg_id: Option<&str>, size: usize) {
+        self.other.take();
         if Rc::get_mut(&mut self.request).is_none() {
             self.request = Rc::default();
         }
@@ -159,7 +190,9 @@ impl Context {
     /// If the message does not serialize as a struct or a map.
     #[track_caller]
     pub fn send<M: Message + Serialize>(&self, dest: impl AsRef<str>, message: M) {
-        if let Err(error) = self.core.send(dest.as_ref(), &message, None) {
+        let dest = dest.as_ref();
+        let kind = self.core.wire_type(self.place, dest, M::TYPE);
+        if let Err(error) = self.core.send(dest, &kind, &message, None) {
             panic!("the message `{}` cannot be sent: {error}", M::TYPE);
         }
     }
@@ -227,7 +260,8 @@ impl Context {
     /// If the message does not serialize as a struct or a map.
     #[track_caller]
     pub fn timer<M: Message + Serialize>(&self, delay: Duration, message: M) -> Timer {
-        match self.core.send_later(delay, &message) {
+        let kind = self.core.wire_type(self.place, self.node_id(), M::TYPE);
+        match self.core.send_later(delay, &kind, &message) {
             Ok(key) => Timer::new(self.core.timers.released.clone(), key),
             Err(error) => panic!("the message `{}` cannot be sent: {error}", M::TYPE),
         }
@@ -267,6 +301,8 @@ impl Context {
     /// If your node cannot tolerate that, let it end: after a restart, it reads its state from the
     /// disk. No handler, task or periodic function runs after the panic.
     ///
+    /// A node also ends without this call if the panic undoes a write of a [part](macro@crate::Parts).
+    ///
     /// ```
     /// use glomer_runtime::prelude::*;
     ///
@@ -285,9 +321,12 @@ impl Context {
     ///
     /// The future returns the reply of `M`'s handler or the [`Error`] that the
     /// receiver sent. Without a reply, it returns error 0 after a timeout. Default: 1 s; see
-    /// [`Rpc::timeout`]. Dropping the future cancels the rpc, and the runtime ignores its reply.
+    /// [`Rpc::timeout`].
     /// A malformed reply is error 13, and so is one with another type than `<type>_ok` or `error`.
     /// For a peer that replies with other types, see [`Message::REPLY_TYPES`].
+    ///
+    /// Dropping the future makes the runtime ignore the reply. The request is already sent, so it may
+    /// still take effect.
     ///
     /// ```
     /// use glomer_runtime::prelude::*;
@@ -313,8 +352,10 @@ impl Context {
     /// If the message does not serialize as a struct or a map.
     #[track_caller]
     pub fn rpc<M: Message + Serialize>(&self, dest: impl AsRef<str>, message: M) -> Rpc<M> {
-        match self.core.call(dest.as_ref(), &message, DEFAULT_TIMEOUT) {
-            Ok(msg_id) => Rpc::new(self.core.clone(), msg_id),
+        let dest = dest.as_ref();
+        let kind = self.core.wire_type(self.place, dest, M::TYPE);
+        match self.core.call(dest, &kind, &message, DEFAULT_TIMEOUT) {
+            Ok(msg_id) => Rpc::new(self.core.clone(), msg_id, kind),
             Err(error) => panic!("the message `{}` cannot be sent: {error}", M::TYPE),
         }
     }
@@ -352,12 +393,16 @@ impl Context {
     ///
     /// `cx.sleep(Duration::ZERO).await` lets everything else run first that is ready, including
     /// input. Use it in long loops to keep the node responsive.
+    ///
+    /// Dropping the future cancels its timer.
     pub fn sleep(&self, duration: Duration) -> Sleep {
         let deadline = self.now().saturating_add(duration);
         Sleep::new(self.core.clone(), deadline)
     }
 
     /// Waits for a future, but at most for `duration` from this call.
+    ///
+    /// Dropping the returned future drops `future`, and cancels the timer.
     ///
     /// ```
     /// use std::time::Duration;

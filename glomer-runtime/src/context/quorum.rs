@@ -9,6 +9,9 @@ use crate::message::Error;
 ///
 /// Returns the replies in the order in which they came.
 ///
+/// Dropping the future drops all calls and their replies. Requests that are already sent may still take
+/// effect.
+///
 /// ```
 /// use glomer_runtime::{prelude::*, quorum};
 ///

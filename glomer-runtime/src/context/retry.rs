@@ -70,6 +70,9 @@ impl Context {
     /// After an indefinite error, the operation *may* have happened. So it must be safe to do it
     /// twice.
     ///
+    /// Dropping the future drops the current attempt, and starts no further one. Any attempt so far may
+    /// still take effect.
+    ///
     /// ```
     /// use glomer_runtime::{Backoff, prelude::*};
     ///

@@ -1,5 +1,6 @@
 //! Waiting for a reply.
 
+use std::borrow::Cow;
 use std::fmt;
 use std::future::Future;
 use std::marker::PhantomData;
@@ -21,7 +22,7 @@ pub struct Rpc<M> {
     /// `None` once the future has returned the reply.
     msg_id: Option<u64>,
     /// The type of the request.
-    kind: &'static str,
+    kind: Cow<'static, str>,
     reply_types: &'static [&'static str],
     started: Duration,
     message: PhantomData<fn() -> M>,
@@ -37,12 +38,12 @@ impl<M> fmt::Debug for Rpc<M> {
 
 impl<M> Rpc<M> {
     /// Waits for the reply to the request that was sent now with this `msg_id`.
-    pub(super) fn new(core: Rc<Core>, msg_id: u64) -> Self
+    pub(super) fn new(core: Rc<Core>, msg_id: u64, kind: Cow<'static, str>) -> Self
     where
         M: Message,
     {
         Self {
-            kind: M::TYPE,
+            kind,
             reply_types: M::REPLY_TYPES,
             started: core.now.get(),
             core,
@@ -70,7 +71,7 @@ impl<M> Rpc<M> {
         Rpc {
             core: self.core.clone(),
             msg_id: self.msg_id.take(),
-            kind: self.kind,
+            kind: std::mem::take(&mut self.kind),
             reply_types: self.reply_types,
             started: self.started,
             message: PhantomData,
@@ -81,7 +82,7 @@ impl<M> Rpc<M> {
 impl<M: Message<Reply: ReadReply>> Rpc<M> {
     /// Reads a reply that is not an `error`, by the rules of [`Message::REPLY_TYPES`].
     fn decode(&self, reply: &KeptReply) -> Result<M::Reply, Error> {
-        let (kind, found) = (self.kind, &*reply.kind);
+        let (kind, found) = (&*self.kind, &*reply.kind);
         if found.strip_suffix("_ok") == Some(kind) || self.reply_types.contains(&found) {
             return decode_reply::<M>(&reply.body());
         }

@@ -73,10 +73,7 @@ impl<S, P> Owner<P> for Field<S, P> {
     }
 
     fn is_borrowed(&self) -> bool {
-        match &*self.owner.0 {
-            Inner::Whole(state, _) => state.try_borrow().is_err(),
-            Inner::Part(owner) => owner.is_borrowed(),
-        }
+        self.owner.is_borrowed()
     }
 }
 
@@ -87,8 +84,8 @@ impl<S> Shared<S> {
         Self(Rc::new(whole))
     }
 
-    /// Returns a field of the state as a `Shared` of its own, to call an `async fn` of a
-    /// [part](macro@crate::Parts). Borrowing the field borrows the whole state.
+    /// Returns a field of the state as a `Shared` of its own. Borrowing the field borrows the whole
+    /// state. For a [part](macro@crate::Parts), [`as_part`](Self::as_part) is shorter.
     ///
     /// ```
     /// use glomer_runtime::Shared;
@@ -108,6 +105,14 @@ impl<S> Shared<S> {
             get_mut,
         };
         Shared(Rc::new(Inner::Part(Box::new(field))))
+    }
+
+    /// Returns whether a `with` of the whole state is running.
+    pub(crate) fn is_borrowed(&self) -> bool {
+        match &*self.0 {
+            Inner::Whole(state, _) => state.try_borrow().is_err(),
+            Inner::Part(owner) => owner.is_borrowed(),
+        }
     }
 
     /// Returns whether the state may have changed since the last call.
@@ -174,6 +179,12 @@ impl<S> Shared<S> {
     ///
     /// A handler that takes `&S` counts as a reader, unless `S` contains a `Cell` or a `RefCell`.
     /// So take `&mut S` to change a `Mutex` or an atomic.
+    ///
+    /// Each change runs the `find` of every waiting handler. Where thousands wait, give each its own
+    /// [`Waker`] or channel instead.
+    ///
+    /// Dropping the future ends the wait. It loses no value, because it completes as soon as `find`
+    /// returns one.
     ///
     /// ```
     /// use glomer_runtime::prelude::*;

@@ -5,11 +5,13 @@
 
 mod cases;
 mod choices;
+mod claims;
 mod contents;
 mod held;
 mod identity;
 mod life;
 mod output;
+mod places;
 mod records;
 mod request;
 mod rpcs;
@@ -17,8 +19,10 @@ mod storage;
 mod tasks;
 mod timers;
 
+use std::borrow::Cow;
 use std::cell::{Cell, OnceCell, Ref, RefCell};
 use std::fmt::Display;
+use std::panic::Location;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -27,12 +31,14 @@ use serde::Serialize;
 pub(crate) use self::cases::Cases;
 pub(crate) use self::choices::Choices;
 pub use self::choices::{Chooser, Chosen};
+pub(crate) use self::claims::{Access, Claims, Clash, NameKind};
 use self::contents::Before;
 pub use self::contents::{Contents, Write};
 use self::held::{HeldMessages, MAX_HELD_BYTES};
 pub(crate) use self::identity::Identity;
 use self::life::Life;
 pub use self::output::{Action, Batch, Outgoing, Output, Writes};
+pub(crate) use self::places::{Place, Places, WHOLE};
 use self::records::Records;
 pub(crate) use self::request::RequestHeader;
 use self::rpcs::Rpcs;
@@ -40,7 +46,6 @@ pub(crate) use self::storage::Storage;
 pub(crate) use self::tasks::{Task, Tasks};
 pub(crate) use self::timers::{ReleasedTimers, TimerAction, TimerKey, Timers};
 use crate::log::{Level, Record};
-use crate::message::Message;
 use crate::message::write::{self, Header, Src};
 use crate::panic;
 use crate::rng::Rng;
@@ -67,6 +72,10 @@ pub(crate) struct Core {
     /// Whether `init_ok` says that the node would hold messages.
     pub(crate) tells_that_it_holds: Cell<bool>,
     pub(crate) life: Life,
+    pub(crate) places: Rc<Places>,
+    pub(crate) claims: RefCell<Claims>,
+    /// A write of the current step that belongs to a part, or may belong to one.
+    write_of_part: Cell<Option<&'static Location<'static>>>,
     pub(crate) storage: RefCell<Storage>,
     /// What the writes of the current step replaced, in order.
     undo: RefCell<Vec<(Box<str>, Before)>>,
@@ -86,7 +95,7 @@ pub(crate) struct Core {
 }
 
 impl Core {
-    pub(crate) fn new(seed: u64) -> Rc<Self> {
+    pub(crate) fn new(seed: u64, places: Rc<Places>) -> Rc<Self> {
         let core = Rc::new(Self {
             identity: OnceCell::new(),
             called: OnceCell::new(),
@@ -97,6 +106,9 @@ impl Core {
             held: RefCell::default(),
             tells_that_it_holds: Cell::default(),
             life: Life::default(),
+            places,
+            claims: RefCell::default(),
+            write_of_part: Cell::default(),
             storage: RefCell::default(),
             undo: RefCell::default(),
             in_step: Cell::default(),
@@ -149,32 +161,47 @@ impl Core {
 
     // Sending.
 
+    /// Returns the `type` with which a place sends a message. Only nodes know its prefix, so services
+    /// and clients get the type unchanged.
+    #[inline]
+    pub(crate) fn wire_type(
+        &self,
+        place: usize,
+        dest: &str,
+        kind: &'static str,
+    ) -> Cow<'static, str> {
+        let prefix = self.places.prefix(place);
+        if prefix.is_empty()
+            || !self
+                .identity
+                .get()
+                .is_some_and(|me| me.is_node(dest) || me.node_id == dest)
+        {
+            return Cow::Borrowed(kind);
+        }
+        Cow::Owned([prefix, kind].concat())
+    }
+
     /// Appends a message to the output.
-    pub(crate) fn send<M>(
+    pub(crate) fn send(
         &self,
         dest: &str,
-        message: &M,
+        kind: &str,
+        message: &impl Serialize,
         msg_id: Option<u64>,
-    ) -> serde_json::Result<()>
-    where
-        M: Message + Serialize,
-    {
-        let header = Header::Message {
-            kind: M::TYPE,
-            msg_id,
-        };
-        self.write(dest, [M::TYPE, ""], header, None, message)
+    ) -> serde_json::Result<()> {
+        let header = Header::Message { kind, msg_id };
+        self.write(dest, [kind, ""], header, None, message)
     }
 
     /// Delivers a message to the node itself after `delay`.
-    pub(crate) fn send_later<M>(&self, delay: Duration, message: &M) -> serde_json::Result<TimerKey>
-    where
-        M: Message + Serialize,
-    {
-        let header = Header::Message {
-            kind: M::TYPE,
-            msg_id: None,
-        };
+    pub(crate) fn send_later(
+        &self,
+        delay: Duration,
+        kind: &str,
+        message: &impl Serialize,
+    ) -> serde_json::Result<TimerKey> {
+        let header = Header::Message { kind, msg_id: None };
         let me = self.node_id();
         let mut line = Vec::new();
         write::message(&mut line, &Src::new(me), me, header, None, message)?;
@@ -210,6 +237,7 @@ impl Core {
     pub(crate) fn begin_step(&self) {
         self.output.borrow_mut().begin_step();
         self.in_step.set(true);
+        self.write_of_part.set(None);
         if self.holds.get() {
             self.held.borrow_mut().begin_step();
         }
@@ -242,6 +270,20 @@ impl Core {
         }
     }
 
+    /// Ends the node if the undone step wrote for a part. The memory of the part would otherwise
+    /// have data that its disk lacks.
+    pub(crate) fn end_if_part_wrote(&self) {
+        if let Some(call) = self.write_of_part.take() {
+            self.life.is_over.set(true);
+            self.log(Level::Warn, || {
+                let (file, line) = (call.file(), call.line());
+                format!(
+                    "the panic undid the write at {file}:{line}, but not the memory of its part"
+                )
+            });
+        }
+    }
+
     // The disk.
 
     #[track_caller]
@@ -256,6 +298,13 @@ impl Core {
     pub(crate) fn disk_contents(&self) -> Ref<'_, Contents> {
         let disk = self.storage.borrow();
         Ref::map(disk, |disk| disk.contents().expect("the node has a disk"))
+    }
+
+    /// Notes that the current step is about to write, in a node with parts.
+    pub(crate) fn note_writer(&self, place: usize, call: &'static Location<'static>) {
+        if place != WHOLE || !self.places.is_own_code(place, call) {
+            self.write_of_part.set(Some(call));
+        }
     }
 
     pub(crate) fn write_to_disk(&self, write: &Write<'_>) {
@@ -279,17 +328,15 @@ impl Core {
     // Rpcs and timers.
 
     /// Sends a request and returns its `msg_id`.
-    pub(crate) fn call<M>(
+    pub(crate) fn call(
         &self,
         dest: &str,
-        message: &M,
+        kind: &str,
+        message: &impl Serialize,
         timeout: Duration,
-    ) -> serde_json::Result<u64>
-    where
-        M: Message + Serialize,
-    {
+    ) -> serde_json::Result<u64> {
         let msg_id = self.rpcs.next_msg_id();
-        self.send(dest, message, Some(msg_id))?;
+        self.send(dest, kind, message, Some(msg_id))?;
         let deadline = self.now.get().saturating_add(timeout);
         self.rpcs.add(dest, deadline, &self.timers);
         Ok(msg_id)

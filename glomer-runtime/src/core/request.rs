@@ -1,5 +1,7 @@
 //! The request that a handler handles.
 
+use std::cell::Cell;
+
 /// How much memory a request keeps for the names of the next one, in bytes each.
 const KEPT: usize = 64;
 
@@ -11,6 +13,8 @@ pub(crate) struct RequestHeader {
     msg_id: String,
     /// The length of its line, in bytes.
     pub(crate) size: usize,
+    /// The place of its handler, whose prefix the reply has.
+    pub(crate) place: Cell<usize>,
 }
 
 impl RequestHeader {

@@ -15,7 +15,7 @@ pub(crate) struct Rpcs {
     pending: RefCell<BTreeMap<u64, PendingRpc>>,
     next_msg_id: Cell<u64>,
     /// The types of requests for which the node has accepted a reply of an unlisted type.
-    unlisted_replies: RefCell<BTreeSet<&'static str>>,
+    unlisted_replies: RefCell<BTreeSet<String>>,
 }
 
 struct PendingRpc {
@@ -80,8 +80,10 @@ impl Rpcs {
     }
 
     /// Notes a reply of an unlisted type. Returns true for the first one to this type of request.
-    pub(crate) fn note_unlisted_reply(&self, request: &'static str) -> bool {
-        self.unlisted_replies.borrow_mut().insert(request)
+    pub(crate) fn note_unlisted_reply(&self, request: &str) -> bool {
+        self.unlisted_replies
+            .borrow_mut()
+            .insert(request.to_owned())
     }
 
     /// Forgets an rpc whose future was dropped.

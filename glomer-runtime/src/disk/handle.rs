@@ -9,7 +9,7 @@ use serde::de::DeserializeOwned;
 
 use super::storable;
 use crate::context::Context;
-use crate::core::{Contents, Core, Write};
+use crate::core::{Contents, Core, NameKind, Write};
 use crate::message::Error;
 
 impl Context {
@@ -22,7 +22,10 @@ impl Context {
     #[track_caller]
     pub fn disk(&self) -> Disk<'_> {
         self.core.ask_for_disk();
-        Disk { core: &self.core }
+        Disk {
+            core: &self.core,
+            place: self.place,
+        }
     }
 }
 
@@ -42,6 +45,9 @@ impl Context {
 /// Values and entries can be of any type that serde writes as JSON, within the limits of
 /// [`check`](Self::check). Reading does no I/O, because
 /// the node also keeps all data in memory.
+///
+/// The keys and logs of a [part](macro@crate::Parts) begin with its prefix. A write panics if another part,
+/// or an owner, has written to the same name.
 ///
 /// ```
 /// use glomer_runtime::prelude::*;
@@ -73,7 +79,9 @@ impl Context {
 /// ```
 #[derive(Clone, Copy)]
 pub struct Disk<'a> {
-    core: &'a Core,
+    pub(super) core: &'a Core,
+    /// The whole state or the part whose names it uses.
+    pub(super) place: usize,
 }
 
 impl fmt::Debug for Disk<'_> {
@@ -113,13 +121,17 @@ impl Disk<'_> {
     /// If the value fails the [`check`](Self::check). The disk stays unchanged.
     #[track_caller]
     pub fn put<T: Serialize + ?Sized>(&self, key: &str, value: &T) {
+        let key = &self.name_to_write(NameKind::Key, key);
         let value = &json("value", key, value);
         self.core.write_to_disk(&Write::Put { key, value });
     }
 
     /// Removes a key and its value.
+    #[track_caller]
     pub fn remove(&self, key: &str) {
+        let key = &self.name_to_write(NameKind::Key, key);
         self.core.write_to_disk(&Write::Remove { key });
+        self.core.claims.borrow_mut().release(key);
     }
 
     /// Returns the value of a key, or `None` if the key does not exist.
@@ -127,7 +139,9 @@ impl Disk<'_> {
     /// # Errors
     ///
     /// If the value is not a `T`, for example because another version of the program wrote it.
+    #[track_caller]
     pub fn load<T: DeserializeOwned>(&self, key: &str) -> Result<Option<T>, Error> {
+        let key = &self.name_to_read(NameKind::Key, key);
         let contents = self.contents();
         let value = contents.value(key);
         value
@@ -150,9 +164,10 @@ impl Disk<'_> {
     /// If the entry fails the [`check`](Self::check). The disk stays unchanged.
     #[track_caller]
     pub fn append<T: Serialize + ?Sized>(&self, log: &str, entry: &T) -> u64 {
+        let log = &self.name_to_write(NameKind::Log, log);
         let entry = &json("entry", log, entry);
         self.core.write_to_disk(&Write::Append { log, entry });
-        self.range(log).end - 1
+        self.contents().range(log).end - 1
     }
 
     /// Drops entries of a log: from a number on, before a number, or all. The other entries keep
@@ -175,17 +190,21 @@ impl Disk<'_> {
     /// disk.cut("log", ..100);
     /// assert_eq!(disk.append("log", "f"), 100);
     /// ```
+    #[track_caller]
     pub fn cut(&self, log: &str, entries: impl Into<Cut>) {
         let Cut { keep } = entries.into();
-        let range = self.range(log);
+        let range = self.contents().range(&self.name(log));
         if keep.start > range.start || keep.end < range.end {
+            let log = &self.name_to_write(NameKind::Log, log);
             self.core.write_to_disk(&Write::Cut { log, keep });
         }
     }
 
     /// Returns the numbers of a log's entries. If the log is empty, both ends are the number of its
     /// next entry.
+    #[track_caller]
     pub fn range(&self, log: &str) -> Range<u64> {
+        let log = &self.name_to_read(NameKind::Log, log);
         self.contents().range(log)
     }
 
@@ -194,11 +213,13 @@ impl Disk<'_> {
     /// # Errors
     ///
     /// If an entry is not a `T`, for example because another version of the program wrote it.
+    #[track_caller]
     pub fn entries<T: DeserializeOwned>(
         &self,
         log: &str,
         range: impl RangeBounds<u64>,
     ) -> Result<Vec<(u64, T)>, Error> {
+        let log = &self.name_to_read(NameKind::Log, log);
         let start = match range.start_bound() {
             Bound::Included(start) => *start,
             Bound::Excluded(before) => before.saturating_add(1),

@@ -5,6 +5,7 @@ mod folder;
 #[cfg(feature = "disk")]
 mod format;
 mod handle;
+mod names;
 mod storable;
 #[cfg(feature = "disk")]
 pub mod store;

@@ -1,5 +1,7 @@
 //! The automatic reply: the return value of a handler becomes `<type>_ok`, or `error`.
 
+use std::borrow::Cow;
+
 use serde::Serialize;
 
 use crate::core::{Core, RequestHeader};
@@ -44,18 +46,17 @@ impl Core {
                 let Some(msg_id) = request.msg_id() else {
                     return Ok(());
                 };
+                let kind = match self.places.prefix(request.place.get()) {
+                    prefix if prefix.is_empty() || M::TYPE == Init::TYPE => Cow::Borrowed(M::TYPE),
+                    prefix => Cow::Owned([prefix, M::TYPE].concat()),
+                };
                 let header = Header::Ok {
-                    kind: M::TYPE,
+                    kind: &kind,
                     in_reply_to: msg_id,
                     holds: M::TYPE == Init::TYPE && self.tells_that_it_holds.get(),
                 };
-                let written = self.write(
-                    &request.src,
-                    [M::TYPE, "_ok"],
-                    header,
-                    M::REPLY_FIELD,
-                    &reply,
-                );
+                let written =
+                    self.write(&request.src, [&kind, "_ok"], header, M::REPLY_FIELD, &reply);
                 let Err(error) = written else {
                     return Ok(());
                 };

@@ -65,7 +65,9 @@ impl<S: 'static> Node<S> {
         };
         envelope.line.clone_into(&mut self.init_line);
         loop {
-            let (init, context) = (&inits[last - life.later_inits.get()], &self.context);
+            let init = &inits[last - life.later_inits.get()];
+            self.context.enter(init.place);
+            let context = &self.context;
             self.run_step(init.function, Some(&context.request), || {
                 let state = &*self.states[init.place];
                 init.function.call(context, state, &envelope.body);

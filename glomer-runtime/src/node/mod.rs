@@ -33,8 +33,8 @@ use crate::registry::{AnyShared, Registry, StartError, StateType};
 const MAX_POLLS: usize = 1024;
 
 /// The error of a driver that ends a node because it [is over](Node::is_over).
-pub(crate) const OVER: &str = "the node ends, as `end_on_panic` demands: a handler panicked, so the \
-                               state may be inconsistent";
+pub(crate) const OVER: &str = "the node ends, as `end_on_panic` or a write of a part demands: a handler \
+                               panicked, so the state may be inconsistent";
 
 /// A node with the state type `S`, without I/O.
 ///
@@ -185,8 +185,8 @@ impl<S: 'static> Node<S> {
     }
 
     fn of_type(seed: u64, state: StateType, make: MakeState) -> Result<Self, StartError> {
-        let core = Core::new(seed);
         let registry = Registry::collect(state)?;
+        let core = Core::new(seed, registry.places.clone());
         if let Some(warning) = registry.explain_generic() {
             core.log(Level::Warn, || warning);
         }
@@ -319,7 +319,8 @@ impl<S: 'static> Node<S> {
     }
 
     /// Returns whether the node has ended itself: a handler panicked after
-    /// [`Context::end_on_panic`]. The driver does what the output says, and ends the node.
+    /// [`Context::end_on_panic`], or the panic undid a write of a [part](macro@crate::Parts). The driver
+    /// does what the output says, and ends the node.
     pub fn is_over(&self) -> bool {
         self.core.life.is_over.get()
     }

@@ -63,6 +63,7 @@ impl<S: 'static> Node<S> {
             return;
         }
         self.context.set_request(self.core.node_id(), None, 0);
+        self.context.enter(place);
         self.run_step(function, None, || {
             let last_run = &self.schedules[index].last_run;
             function.call(&self.context, &*self.states[place], last_run);

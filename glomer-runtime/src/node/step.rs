@@ -27,6 +27,7 @@ impl<S: 'static> Node<S> {
         match dispatch::target(&self.core, &self.registry, body) {
             Ok(Target::Init) => self.init(envelope),
             Ok(Target::Handler(handler)) => {
+                self.context.enter(handler.place);
                 let (context, function) = (&self.context, handler.function);
                 self.run_step(function, Some(&context.request), || {
                     function.call(context, &*self.states[handler.place], body);
@@ -67,6 +68,7 @@ impl<S: 'static> Node<S> {
     ) {
         self.core.undo_step();
         self.core.log(Level::Error, || format!("{what} {report}"));
+        self.core.end_if_part_wrote();
         if let Some(request) = request {
             let error = Error::crash(format!("{what} panicked"));
             self.core.reply_with_error(request, &error);

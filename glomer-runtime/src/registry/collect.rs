@@ -1,12 +1,15 @@
 //! The annotated functions of a program, and which node they belong to.
 
-use std::any::Any;
+use std::any::{Any, TypeId};
+use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::rc::Rc;
 
 use super::erased::{AnyEvery, AnyHandler, AnyShared, StateType};
 use super::registration::{Function, GenericType, Project, React, Registration, Table};
 use crate::context::Context;
+use crate::core::{Place, Places, WHOLE};
 use crate::message::{Init, Message};
 
 /// Returns all registered functions in the order of the source code. The order of the linker
@@ -27,7 +30,14 @@ pub(crate) fn functions_for(message: Option<&str>) -> Vec<String> {
         all.extend(table.methods);
         tables.extend((table.parts)().iter().map(|field| field.table));
     }
-    all.retain(|it| it.message == message);
+    // The message may have the prefix of a part.
+    all.retain(|it| match (it.message, message) {
+        (Some(own), Some(message)) => {
+            let prefix = message.strip_suffix(own);
+            prefix.is_some_and(|prefix| prefix.is_empty() || prefix.ends_with('.'))
+        }
+        (own, message) => own == message,
+    });
     all.sort_by_key(|it| (it.location.file, it.location.line));
     let mut names: Vec<String> = all
         .iter()
@@ -45,23 +55,18 @@ pub(crate) struct Bound<F: ?Sized + 'static> {
     registration: &'static Registration,
 }
 
-/// The whole state of a node, or one of its parts.
-struct Place {
-    state: StateType,
-    /// The fields that lead to it, such as `store.raft`.
-    path: String,
-    /// The place of the owner, and the way from there. `None` for the whole state.
-    owner: Option<(usize, Project)>,
-}
-
 /// The functions of nodes with one state type, including those of its parts.
 pub(crate) struct Registry {
     pub(crate) state: StateType,
     /// The table of the state type, if it has methods or parts.
     table: Option<Table>,
-    /// Each owner comes before its parts.
-    places: Vec<Place>,
-    handlers: BTreeMap<&'static str, Bound<dyn AnyHandler>>,
+    pub(crate) places: Rc<Places>,
+    /// The type of each place.
+    types: Vec<TypeId>,
+    /// For each part, the place of its owner and the way from there.
+    projections: Vec<(usize, Project)>,
+    /// The handlers by the `type` of their messages, with its prefix.
+    handlers: BTreeMap<String, Bound<dyn AnyHandler>>,
     /// The `init` handlers. Each part comes before its owner.
     pub(crate) inits: Vec<Bound<dyn AnyHandler>>,
     pub(crate) every: Vec<Bound<dyn AnyEvery>>,
@@ -77,18 +82,17 @@ impl Registry {
         let mut registry = Self {
             state,
             table,
-            places: Vec::new(),
+            places: Rc::default(),
+            types: Vec::new(),
+            projections: Vec::new(),
             handlers: BTreeMap::new(),
             inits: Vec::new(),
             every: Vec::new(),
             reactions: Vec::new(),
         };
-        let whole = Place {
-            state,
-            path: String::new(),
-            owner: None,
-        };
-        registry.add_place(whole, table)?;
+        let mut places = vec![place(state, None, String::new(), String::new())];
+        registry.add_last_place(&mut places, state.id, table)?;
+        registry.places = Rc::new(Places(places));
         if registry.handlers.is_empty() && registry.inits.is_empty() && registry.every.is_empty() {
             let generic = registry.explain_generic();
             let text = generic.unwrap_or_else(|| nothing_for(state.name, &registered()));
@@ -110,20 +114,28 @@ impl Registry {
         })
     }
 
-    /// Adds the functions of a type: those of its parts, its methods, and free functions.
-    fn add_place(&mut self, place: Place, table: Option<Table>) -> Result<(), StartError> {
-        let (index, id) = (self.places.len(), place.state.id);
-        self.places.push(place);
+    /// Adds the functions of the last place: those of its parts, its methods, and free functions.
+    fn add_last_place(
+        &mut self,
+        places: &mut Vec<Place>,
+        id: TypeId,
+        table: Option<Table>,
+    ) -> Result<(), StartError> {
+        let index = places.len() - 1;
+        self.types.push(id);
         for field in table.iter().flat_map(|table| (table.parts)()) {
-            let part = Place {
-                state: (field.table.state)(),
-                path: match &*self.places[index].path {
-                    "" => field.name.to_owned(),
-                    owner => format!("{owner}.{}", field.name),
-                },
-                owner: Some((index, field.project)),
+            let (owner, state) = (&places[index], (field.table.state)());
+            let path = match index {
+                WHOLE => field.name.to_owned(),
+                _ => format!("{}.{}", owner.path, field.name),
             };
-            self.add_place(part, Some(field.table))?;
+            let prefix = match field.prefix {
+                Some(own) => format!("{}{own}.", owner.prefix),
+                None => owner.prefix.clone(),
+            };
+            places.push(place(state, Some(index), path, prefix));
+            self.projections.push((index, field.project));
+            self.add_last_place(places, state.id, Some(field.table))?;
             let reaction = field.on_change.map(|react| (index, react));
             self.reactions.extend(reaction);
         }
@@ -131,12 +143,19 @@ impl Registry {
         let methods = table.iter().flat_map(|table| table.methods);
         let mut own: Vec<_> = free.chain(methods).collect();
         own.sort_by_key(|it| (it.location.file, it.location.line));
-        own.into_iter()
-            .try_for_each(|function| self.add_function(function, index))
+        for function in own {
+            let lines = function.location.line..=function.last_line;
+            places[index]
+                .functions
+                .push((function.location.file, lines));
+            self.add_function(places, function, index)?;
+        }
+        Ok(())
     }
 
     fn add_function(
         &mut self,
+        places: &[Place],
         registration: &'static Registration,
         place: usize,
     ) -> Result<(), StartError> {
@@ -156,40 +175,40 @@ impl Registry {
             place,
             registration,
         };
-        let message = registration.message.unwrap_or_default();
-        let earlier = match message {
-            Init::TYPE => self.inits.last().filter(|init| init.place == place),
-            _ => self.handlers.get(message),
+        let is_init = registration.message == Some(Init::TYPE);
+        let (message, earlier) = if is_init {
+            let earlier = self.inits.last().filter(|init| init.place == place);
+            (Init::TYPE.to_owned(), earlier)
+        } else {
+            let message = places[place].prefix.clone() + registration.message.unwrap_or_default();
+            let earlier = self.handlers.get(&message);
+            (message, earlier)
         };
         if let Some(earlier) = earlier {
             return Err(StartError(format!(
-                "two handlers with the state type `{}` handle `{message}`:\n  {}\n  {}\n\
-                 remove one, or give it another type",
+                "two handlers with the state type `{}` handle `{message}`:\n  {}\n  {}\n{}",
                 self.state.name,
-                self.describe(earlier),
-                self.describe(&new),
+                describe(places, earlier),
+                describe(places, &new),
+                way_out(places, earlier.place, place),
             )));
         }
-        match message {
-            Init::TYPE => self.inits.push(new),
-            _ => drop(self.handlers.insert(message, new)),
+        if is_init {
+            self.inits.push(new);
+        } else {
+            self.handlers.insert(message, new);
         }
         Ok(())
     }
 
-    fn describe(&self, handler: &Bound<dyn AnyHandler>) -> String {
-        let Registration { name, location, .. } = handler.registration;
-        match &*self.places[handler.place].path {
-            "" => format!("`{name}` at {location}"),
-            path => format!("`{name}` at {location}, in the part `{path}`"),
-        }
-    }
-
-    /// Returns the whole state and each of its parts, by their places.
+    /// Returns the whole state and each of its parts, by their places. Notes their addresses.
     pub(crate) fn split(&self, whole: Box<dyn AnyShared>) -> Vec<Box<dyn AnyShared>> {
         let mut states = vec![whole];
-        for (owner, project) in self.places.iter().flat_map(|place| &place.owner) {
+        for (owner, project) in &self.projections {
             states.push(project(&*states[*owner]));
+        }
+        for (place, state) in self.places.0.iter().zip(&states) {
+            place.address.set(state.address());
         }
         states
     }
@@ -206,6 +225,7 @@ impl Registry {
             let mut own = Context::new(context.core.clone());
             own.set_request(context.node_id(), None, 0);
             for (owner, react) in &self.reactions {
+                own.enter(*owner);
                 react(&*states[*owner], &own);
             }
         }
@@ -228,7 +248,7 @@ impl Registry {
 
     /// Returns the functions of this program that belong neither to the state nor to a part.
     pub(crate) fn others(&self) -> impl Iterator<Item = &'static Registration> {
-        let is_own = |id| self.places.iter().any(|place| place.state.id == id);
+        let is_own = |id| self.types.contains(&id);
         let registered = registered().into_iter();
         registered.filter(move |it| !is_own((it.state)().id))
     }
@@ -263,13 +283,21 @@ impl Registry {
     /// Explains that this node has no handler for a message: lists the types that it handles, and
     /// handlers of other nodes.
     pub(crate) fn explain_missing(&self, message: &str) -> String {
-        let mut known: Vec<_> = self.handlers.keys().copied().collect();
+        let mut known: Vec<_> = self.handlers.keys().map(String::as_str).collect();
         known.extend(self.inits.first().map(|_| Init::TYPE));
         known.sort_unstable();
         let mut text = format!(
             "no handler for `{message}`; this node handles {}",
             known.join(", ")
         );
+        let mut handlers = self.handlers.values();
+        if let Some(handler) = handlers.find(|it| it.registration.message == Some(message)) {
+            let Place { path, prefix, .. } = &self.places.0[handler.place];
+            return format!(
+                "{text}; the part `{path}` handles it as `{prefix}{message}`, so a node sends it \
+                 with the context of that part: `cx.of(part)`"
+            );
+        }
         let others = self.others().filter(|it| it.message == Some(message));
         for other in others.take(SHOWN) {
             text.push_str(&format!("; {other}"));
@@ -281,6 +309,41 @@ impl Registry {
         }
         text
     }
+}
+
+fn place(state: StateType, owner: Option<usize>, path: String, prefix: String) -> Place {
+    Place {
+        path,
+        owner,
+        prefix,
+        type_name: state.name,
+        address: Cell::default(),
+        functions: Vec::new(),
+    }
+}
+
+fn describe(places: &[Place], handler: &Bound<dyn AnyHandler>) -> String {
+    let Registration { name, location, .. } = handler.registration;
+    match handler.place {
+        WHOLE => format!("`{name}` at {location}"),
+        part => format!(
+            "`{name}` at {location}, in the part `{}`",
+            places[part].path
+        ),
+    }
+}
+
+/// Returns the remedy for two handlers of one type in these places.
+fn way_out(places: &[Place], first: usize, second: usize) -> String {
+    if first == second {
+        return "remove one, or give it another type".to_owned();
+    }
+    // A part comes after its owner.
+    format!(
+        "give the part `{}` a prefix of its own: write `#[part(prefix = \"…\")]` on its field, or on \
+         a field that contains it",
+        places[first.max(second)].path
+    )
 }
 
 /// The remedy for a field whose handlers the node lacks.

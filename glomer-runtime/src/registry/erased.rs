@@ -36,6 +36,9 @@ pub(crate) trait AnyShared: Any {
 
     /// Returns whether the state may have changed since the last call.
     fn take_change(&self) -> bool;
+
+    /// Returns the address of the state.
+    fn address(&self) -> usize;
 }
 
 impl<S: 'static> AnyShared for Shared<S> {
@@ -45,6 +48,10 @@ impl<S: 'static> AnyShared for Shared<S> {
 
     fn take_change(&self) -> bool {
         Shared::take_change(self)
+    }
+
+    fn address(&self) -> usize {
+        self.read(|state| std::ptr::from_ref(state).addr())
     }
 }
 

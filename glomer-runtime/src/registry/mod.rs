@@ -6,6 +6,7 @@ mod call;
 mod collect;
 mod erased;
 mod function;
+mod parameter;
 mod registration;
 mod shown;
 
@@ -15,5 +16,6 @@ pub use self::collect::StartError;
 pub(crate) use self::collect::{Bound, Registry, functions_for};
 pub(crate) use self::erased::{AnyEvery, AnyHandler, AnyShared, StateType};
 pub use self::function::{Every, Handler, Location, Period, Senders};
+pub use self::parameter::{OtherParameter, Parameter};
 pub use self::registration::{GenericType, NoParts, Part, PartField, Registration, Table};
 pub use self::shown::{AnyText, Show};

@@ -15,6 +15,7 @@ pub struct Registration {
     pub(super) message: Option<&'static str>,
     pub(super) name: &'static str,
     pub(super) location: Location,
+    pub(super) last_line: u32,
     pub(super) state: fn() -> StateType,
 }
 
@@ -44,6 +45,7 @@ impl Registration {
             message: Some(handler.message),
             name: handler.name,
             location: handler.location,
+            last_line: handler.end.line,
             state: StateType::of::<S>,
         }
     }
@@ -65,6 +67,7 @@ impl Registration {
             message: None,
             name: every.name,
             location: every.location,
+            last_line: every.end.line,
             state: StateType::of::<S>,
         }
     }
@@ -175,6 +178,7 @@ pub(super) type React = Box<dyn Fn(&dyn Any, &Context)>;
 /// A field with `#[part]`.
 pub struct PartField {
     pub(super) name: &'static str,
+    pub(super) prefix: Option<&'static str>,
     pub(super) table: Table,
     pub(super) project: Project,
     pub(super) on_change: Option<React>,
@@ -189,10 +193,18 @@ impl PartField {
     ) -> Self {
         Self {
             name,
+            prefix: None,
             table: P::TABLE,
             project: Box::new(move |owner| Box::new(typed(owner).part(get, get_mut))),
             on_change: None,
         }
+    }
+
+    /// Sets the prefix of the part's messages and of its names on the disk.
+    #[must_use]
+    pub fn prefix(mut self, prefix: &'static str) -> Self {
+        self.prefix = Some(prefix);
+        self
     }
 
     /// Sets the function by which the owner reacts to changes.

@@ -59,6 +59,9 @@ use crate::message::{Error, Message};
 ///     }
 /// }
 /// ```
+///
+/// Each method sends its request at once. Dropping its future makes the runtime ignore the reply, but the
+/// store may still do the request.
 #[derive(Clone, Debug)]
 pub struct Kv {
     context: Context,
@@ -342,6 +345,8 @@ impl Tso {
     }
 
     /// Returns a timestamp greater than all that the oracle gave out before this call.
+    ///
+    /// Dropping the future makes the runtime ignore the reply. The oracle may skip a timestamp.
     ///
     /// # Errors
     ///

@@ -217,8 +217,8 @@ impl Tested {
         let ended = logs.filter(|log| log.tail.iter().any(|line| line.contains("`end_on_panic`")));
         self.results.warnings.extend(ended.map(|log| {
             format!(
-                "{} ended after a panic, as `end_on_panic` demands; it stays down unless a fault restarts it, \
-                 and checks of states skip it",
+                "{} ended after a panic, as `end_on_panic` or a write of a part demands; it stays down unless \
+                 a fault restarts it, and checks of states skip it",
                 log.node
             )
         }));

@@ -35,4 +35,18 @@ struct WrongReaction {
 
 fn react(_: &mut Counter, _: &Context) {}
 
+#[derive(Parts)]
+struct WrongPrefixes {
+    #[part(prefix = "")]
+    empty: Counter,
+    #[part(prefix = "a.b")]
+    dotted: Counter,
+    #[part(prefix = name)]
+    unquoted: Counter,
+}
+
+fn missing_part(state: &Shared<WrongReaction>) -> Shared<u64> {
+    state.as_part()
+}
+
 fn main() {}

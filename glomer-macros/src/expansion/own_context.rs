@@ -1,0 +1,63 @@
+//! Makes each method in an `impl` with `#[handlers]` use the context of its own part.
+
+use proc_macro2::{Ident, TokenStream};
+use quote::{ToTokens, quote};
+use syn::{FnArg, ImplItemFn, Pat, ReceiverKind, Type};
+
+use super::{parameters, types};
+
+/// Begins a method that takes the state and a `&Context` with `let cx = cx.of(self);`.
+pub(crate) fn insert(method: &mut ImplItemFn, runtime: &TokenStream) {
+    let inputs = &method.sig.inputs;
+    let Some(state) = inputs.iter().find_map(state) else {
+        return;
+    };
+    let Some((cx, _)) = inputs
+        .iter()
+        .filter_map(reference)
+        .find(|(_, ty)| types::is(ty, "Context"))
+    else {
+        return;
+    };
+    if method.sig.constness.is_some() || !parameters::mentions(method.block.to_token_stream(), cx) {
+        return;
+    }
+    let statement = syn::parse_quote! {
+        #[allow(unused)]
+        let #cx = {
+            use #runtime::__private::{OtherParameter as _, Parameter};
+            Parameter(#cx).#state
+        };
+    };
+    method.block.stmts.insert(0, statement);
+}
+
+/// Returns the call that finds the context, if the parameter is the state.
+fn state(input: &FnArg) -> Option<TokenStream> {
+    if let FnArg::Receiver(receiver) = input {
+        let this = receiver.self_token;
+        let is_reference = match &receiver.kind {
+            ReceiverKind::Typed(_, ty) => matches!(types::bare(ty), Type::Reference(_)),
+            kind => matches!(kind, ReceiverKind::Reference(..)),
+        };
+        return is_reference.then(|| quote!(of::<Self>(#this)));
+    }
+    let (this, ty) = reference(input)?;
+    let is_state = types::is(types::argument_of(ty, "Shared")?, "Self");
+    is_state.then(|| quote!(of_shared(#this)))
+}
+
+/// Returns the name and the `T` of a parameter `name: &T`.
+fn reference(input: &FnArg) -> Option<(&Ident, &Type)> {
+    let FnArg::Typed(input) = input else {
+        return None;
+    };
+    match (&*input.pat, types::bare(&input.ty)) {
+        (Pat::Ident(name), Type::Reference(ty))
+            if name.mutability.is_none() && name.by_ref.is_none() && ty.mutability.is_none() =>
+        {
+            Some((&name.ident, &ty.elem))
+        }
+        _ => None,
+    }
+}

@@ -1,0 +1,61 @@
+//! The names of keys and logs in a node with parts: their prefixes, and their clashes.
+
+use std::borrow::Cow;
+use std::panic::Location;
+
+use super::handle::Disk;
+use crate::core::{Access, Clash, NameKind, WHOLE};
+use crate::log::Level;
+
+impl Disk<'_> {
+    /// Returns the name with its prefix.
+    pub(super) fn name<'n>(&self, name: &'n str) -> Cow<'n, str> {
+        match self.core.places.prefix(self.place) {
+            "" => Cow::Borrowed(name),
+            prefix => Cow::Owned([prefix, name].concat()),
+        }
+    }
+
+    /// Returns the name with its prefix. Panics if another place has written to it.
+    #[track_caller]
+    pub(super) fn name_to_write<'n>(&self, kind: NameKind, name: &'n str) -> Cow<'n, str> {
+        let name = self.name(name);
+        if self.core.places.has_parts() {
+            // A refused write counts, too: the part may have changed its memory already.
+            self.core.note_writer(self.place, Location::caller());
+            self.claim(kind, &name, true);
+        }
+        name
+    }
+
+    /// Returns the name with its prefix. A part claims the names that it reads during `init`, because
+    /// an earlier incarnation may have written them.
+    #[track_caller]
+    pub(super) fn name_to_read<'n>(&self, kind: NameKind, name: &'n str) -> Cow<'n, str> {
+        let name = self.name(name);
+        if self.place != WHOLE && !self.core.life.is_ready.get() {
+            self.claim(kind, &name, false);
+        }
+        name
+    }
+
+    #[track_caller]
+    fn claim(&self, kind: NameKind, name: &str, is_write: bool) {
+        let core = self.core;
+        let access = Access {
+            place: self.place,
+            call: Location::caller(),
+            is_write,
+            is_during_init: !core.life.is_ready.get(),
+        };
+        let clash = core
+            .claims
+            .borrow_mut()
+            .note(&core.places, (kind, name), access);
+        match clash {
+            Some(Clash::Certain(text)) => panic!("{text}"),
+            Some(Clash::Possible(text)) => core.log(Level::Warn, || text),
+            None => {}
+        }
+    }
+}
