@@ -97,35 +97,26 @@ use glomer_runtime::{Body, Context, Error, Message, Timer, handlers};
 ///
 /// # Several sets in one node
 ///
-/// Each set needs its own type of message, and its own log on the disk. The defaults are `spread`
-/// for both, so only one set can be a `#[part]`. Give each other set a handler that calls
-/// [`receive`](Self::receive), and name its message when the set starts:
+/// Each set needs its own type of message, and its own log on the disk. So give each part a prefix, or
+/// each but one. A set that is not a part uses [`start_as`](Self::start_as) instead.
 ///
 /// ```
 /// use glomer_runtime::prelude::*;
 /// use glomer_runtime::sim::{Cluster, secs};
-/// use glomer_spread::{News, Spread};
+/// use glomer_spread::Spread;
 ///
-/// #[derive(Default)]
+/// #[derive(Default, Parts)]
 /// struct State {
+///     #[part(prefix = "users")]
 ///     users: Spread<String>,
+///     #[part(prefix = "likes")]
 ///     likes: Spread<(String, u64)>,
 /// }
 ///
 /// #[handler("init")]
 /// fn init(state: &mut State, cx: &Context) -> Result<(), Error> {
-///     state.users.start_on_disk_as(cx, Users, "users")?;
-///     state.likes.start_on_disk_as(cx, Likes, "likes")
-/// }
-///
-/// #[handler("users")]
-/// fn users(state: &mut State, cx: &Context, Body(news): Body<News<String>>) {
-///     state.users.receive(cx, news);
-/// }
-///
-/// #[handler("likes")]
-/// fn likes(state: &mut State, cx: &Context, Body(news): Body<News<(String, u64)>>) {
-///     state.likes.receive(cx, news);
+///     state.users.start_on_disk(cx)?;
+///     state.likes.start_on_disk(cx)
 /// }
 ///
 /// #[handler("like")]
@@ -163,12 +154,7 @@ where
     fn hear(&mut self, cx: &Context, Body(news): Body<News<T>>) {
         self.receive(cx, news);
     }
-}
 
-impl<T> Spread<T>
-where
-    T: Ord + Clone + Serialize + DeserializeOwned,
-{
     /// Starts the set. Call this function when the node starts, unless the set is a `#[part]`.
     ///
     /// A restarted node without a disk has lost its values. It announces itself, and the other
@@ -193,7 +179,7 @@ where
     /// [`insert`](Self::insert), the value is durable on the disk of the node that answered, and
     /// about a second later on the others. So it survives any crash that leaves the disks intact.
     ///
-    /// The set uses the disk's log `spread` and its key `spread version`.
+    /// The set uses the disk's log `spread` and its key `spread version`, after the prefix of its part.
     ///
     /// # Errors
     ///
@@ -239,6 +225,11 @@ where
 
     /// Inserts a value and sends it to the other nodes. Returns whether the value is new on this
     /// node.
+    ///
+    /// # Panics
+    ///
+    /// If the set is on the disk, and the value fails [`Disk::check`](glomer_runtime::Disk::check) or
+    /// nests more than 122 arrays and objects. The set stays unchanged.
     pub fn insert(&mut self, cx: &Context, value: T) -> bool {
         self.started(cx).insert(cx, value)
     }

@@ -9,7 +9,7 @@ use serde::de::DeserializeOwned;
 
 use super::holdings::{Holdings, StreamId};
 use super::timing::STORE_DELAY;
-use glomer_runtime::{Context, Error};
+use glomer_runtime::{Context, Disk, Error};
 
 /// The default log. Each entry contains values and, if they are in a stream, their position there.
 pub(super) const LOG: &str = "spread";
@@ -72,6 +72,16 @@ impl Storage {
 
     pub(super) fn is_on_disk(&self) -> bool {
         self.log.is_some()
+    }
+
+    /// Panics for a value that the node cannot store, before the set has it.
+    pub(super) fn check<T: Serialize>(&self, value: &T) {
+        // A message nests the value five levels deep, which is more than an entry of the log does.
+        if self.is_on_disk()
+            && let Err(error) = Disk::check(&[[[[[value]]]]])
+        {
+            panic!("{}", error.text());
+        }
     }
 
     /// Stores a value of this node.

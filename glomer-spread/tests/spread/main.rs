@@ -6,4 +6,5 @@ mod disk;
 mod faults;
 mod healing;
 mod part;
+mod several;
 mod support;
