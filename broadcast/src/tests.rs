@@ -8,7 +8,8 @@ use glomer_runtime::sim::{Cluster, Latency, ms, secs};
 use glomer_runtime::sim::{Delivery, Program, check};
 use glomer_workbench::Test;
 use glomer_workbench::faults::{
-    FailingDisk, Kill, Loss, OneWayPartition, Partition, Pause, SlowDisk,
+    Duplicate, FailingDisk, Faults, Hold, Kill, LateCopy, Loss, OneWayPartition, Partition, Pause,
+    Skew, Slow, SlowDisk,
 };
 use glomer_workbench::workloads;
 
@@ -139,19 +140,24 @@ fn a_disk_adds_no_messages_and_at_most_two_syncs_of_latency() {
 
 #[test]
 fn no_value_is_lost_under_all_faults_except_lying_disks() {
+    let network: Faults = (
+        Partition,
+        OneWayPartition,
+        Loss,
+        Duplicate,
+        Slow,
+        Hold,
+        LateCopy,
+    )
+        .into();
+    let nodes: Faults = (Kill, Pause, Skew, FailingDisk, SlowDisk).into();
     let storm = || {
         Test::new(workloads::Broadcast::default())
             .nodes(5)
             .rate(20.0)
             .latency(Latency::exponential(ms(50)))
-            .nemesis((
-                Kill,
-                Pause,
-                Partition,
-                OneWayPartition,
-                Loss,
-                FailingDisk,
-                SlowDisk,
+            .nemesis(Faults::from_iter(
+                network.iter().chain(nodes.iter()).cloned(),
             ))
             .nemesis_interval(secs(3))
             .p_loss(0.2)

@@ -1,7 +1,8 @@
 //! The faults that the challenges must survive.
 
 use glomer_workbench::faults::{
-    Duplicate, Faults, Kill, Loss, OneWayPartition, Partition, Pause, Slow,
+    Duplicate, FailingDisk, Faults, Hold, Kill, LateCopy, Loss, OneWayPartition, Partition, Pause,
+    Skew, Slow, SlowDisk, Wipe,
 };
 use glomer_workbench::verdict::Validity;
 use glomer_workbench::workloads::Workload;
@@ -9,25 +10,59 @@ use glomer_workbench::{Test, Tested, Tests};
 
 use glomer_runtime::sim::{Latency, ms, secs};
 
-/// Returns the faults of the network alone.
+/// Returns the common faults of the network.
 pub(crate) fn network() -> Faults {
     (Partition, OneWayPartition, Loss, Duplicate, Slow).into()
 }
 
-/// Returns all faults: those of the network, and pauses, kills and lost disks. They may affect all
-/// nodes at once, for the whole run.
+/// Returns the common faults of the network, pauses and kills. They may affect all nodes at once, for the
+/// whole run.
 pub(crate) fn all() -> Faults {
-    let all = (
-        Partition,
-        OneWayPartition,
-        Loss,
-        Duplicate,
-        Slow,
-        Pause,
-        Kill,
-    );
-    all.into()
+    and(network(), (Pause, Kill))
 }
+
+/// Returns every fault that spares the memory of nodes.
+pub(crate) fn sparing_memory() -> Faults {
+    and(network(), (Hold, LateCopy, Pause, Skew))
+}
+
+/// Returns every fault that spares the durable data of nodes.
+pub(crate) fn sparing_disks() -> Faults {
+    and(sparing_memory(), (Kill, SlowDisk, FailingDisk))
+}
+
+/// Returns every fault that spares the durable data of a majority.
+pub(crate) fn sparing_a_majority() -> Faults {
+    and(sparing_disks(), Wipe)
+}
+
+fn and(faults: Faults, more: impl Into<Faults>) -> Faults {
+    faults.iter().chain(more.into().iter()).cloned().collect()
+}
+
+/// Defines a short and a long search of the `State` in scope, for a test with every fault that the
+/// solution is made for.
+macro_rules! searches {
+    ($test:expr) => {
+        fn search_with_every_fault(seeds: std::ops::Range<u64>) {
+            let test = $test.tolerate_unknown().seeds(seeds);
+            test.run::<State>().assert_valid();
+        }
+
+        #[test]
+        fn survives_every_fault_that_it_is_made_for() {
+            search_with_every_fault(0..3);
+        }
+
+        #[test]
+        #[ignore = "long: .ci/full searches"]
+        fn survives_every_fault_in_a_long_search() {
+            search_with_every_fault(3..300);
+        }
+    };
+}
+
+pub(crate) use searches;
 
 /// Creates a test with three nodes for 20 seconds, during which faults start and end.
 pub(crate) fn storm(workload: impl Workload, faults: Faults) -> Test {

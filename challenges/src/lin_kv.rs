@@ -72,7 +72,7 @@ impl StateMachine for Store {
 
 #[handler("read", reply = "value")]
 async fn read(state: &Shared<State>, cx: &Context, key: Value) -> Result<Value, Error> {
-    match Raft::query(&raft(state), cx, key, TIMEOUT).await? {
+    match Raft::query(&state.as_part(), cx, key, TIMEOUT).await? {
         Answer::Read(value) => Ok(value),
         other => Err(refusal(other)),
     }
@@ -95,14 +95,10 @@ async fn cas(
 }
 
 async fn change(state: &Shared<State>, cx: &Context, change: Change) -> Result<(), Error> {
-    match Raft::change(&raft(state), cx, change, TIMEOUT).await? {
+    match Raft::change(&state.as_part(), cx, change, TIMEOUT).await? {
         Answer::Changed => Ok(()),
         other => Err(refusal(other)),
     }
-}
-
-fn raft(state: &Shared<State>) -> Shared<Raft<Store>> {
-    state.part(|state| &state.raft, |state| &mut state.raft)
 }
 
 fn refusal(answer: Answer) -> Error {

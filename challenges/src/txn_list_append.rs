@@ -75,7 +75,7 @@ async fn txn(
     cx: &Context,
     txn: Vec<Operation>,
 ) -> Result<Vec<Operation>, Error> {
-    let raft = state.part(|state| &state.raft, |state| &mut state.raft);
+    let raft = state.as_part();
     if txn.iter().all(|operation| operation.0 == Function::Read) {
         let keys = txn.into_iter().map(|Operation(_, key, _)| key).collect();
         Raft::query(&raft, cx, keys, TIMEOUT).await

@@ -1,6 +1,9 @@
 use super::*;
 use glomer_runtime::sim::{Cluster, ms};
+use glomer_workbench::workloads;
 use serde_json::json;
+
+use crate::faults::{searches, sparing_a_majority, storm};
 
 #[test]
 fn a_node_replies_with_the_received_value() {
@@ -25,3 +28,5 @@ fn a_disconnected_node_replies_at_once() {
     let answer = cluster.call("n0", Echo { echo: json!(1) });
     assert_eq!((answer, cluster.now()), (Ok(json!(1)), ms(10)));
 }
+
+searches!(storm(workloads::Echo, sparing_a_majority()));

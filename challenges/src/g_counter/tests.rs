@@ -4,7 +4,7 @@ use glomer_workbench::Tested;
 use glomer_workbench::history::OpType;
 use glomer_workbench::workloads::GCounter;
 
-use crate::faults::{all, storm};
+use crate::faults::{all, searches, sparing_a_majority, storm};
 
 /// Asserts that each read contains all additions that were acknowledged some time before it, and
 /// none that began after its end.
@@ -60,3 +60,5 @@ fn one_write_contains_all_waiting_additions() {
     // The first add needs a round of its own. The others share the next one.
     assert_eq!(cluster.traffic().since(&before).services.messages, 4);
 }
+
+searches!(storm(GCounter, sparing_a_majority()));

@@ -2,7 +2,7 @@ use super::*;
 use glomer_workbench::checker::Availability;
 use glomer_workbench::workloads::GSet;
 
-use crate::faults::{network, storm};
+use crate::faults::{network, searches, sparing_memory, storm};
 
 #[test]
 fn every_acknowledged_element_reaches_all_nodes() {
@@ -12,3 +12,5 @@ fn every_acknowledged_element_reaches_all_nodes() {
         .run::<State>()
         .assert_valid();
 }
+
+searches!(storm(GSet::default(), sparing_memory()));

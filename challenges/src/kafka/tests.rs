@@ -2,7 +2,7 @@ use super::*;
 use glomer_runtime::sim::{Cluster, Latency, ms};
 use glomer_workbench::workloads::Kafka;
 
-use crate::faults::{all, storm};
+use crate::faults::{all, searches, sparing_a_majority, storm};
 
 #[test]
 fn logs_keep_messages_and_offsets_under_all_faults() {
@@ -26,3 +26,5 @@ fn every_node_lists_a_committed_offset() {
         assert_eq!(listed, Ok([("k".to_owned(), 7)].into()), "{node}");
     }
 }
+
+searches!(storm(Kafka::default(), sparing_a_majority()).concurrency(6));

@@ -2,7 +2,7 @@ use super::*;
 use glomer_runtime::sim::{Cluster, Latency, Program, ms, secs};
 use glomer_workbench::workloads::Kafka;
 
-use crate::faults::{all, storm};
+use crate::faults::{all, searches, sparing_disks, storm};
 
 #[test]
 fn logs_keep_messages_and_offsets_under_all_faults() {
@@ -94,3 +94,5 @@ fn without_a_disk_commits_are_lost() {
         assert_eq!(killed(seed, program), (0, 0), "seed {seed}");
     }
 }
+
+searches!(storm(Kafka::default(), sparing_disks()).concurrency(6));

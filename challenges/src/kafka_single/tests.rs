@@ -4,7 +4,7 @@ use glomer_workbench::Test;
 use glomer_workbench::faults::Kill;
 use glomer_workbench::workloads::Kafka;
 
-use crate::faults::{forgets, network, storm};
+use crate::faults::{forgets, network, searches, sparing_disks, storm};
 
 #[test]
 fn logs_keep_messages_and_offsets() {
@@ -41,3 +41,9 @@ fn a_poll_can_start_at_any_offset() {
         assert_eq!(msgs["k"].len(), found);
     }
 }
+
+searches!(
+    storm(Kafka::default(), sparing_disks())
+        .nodes(1)
+        .concurrency(4)
+);

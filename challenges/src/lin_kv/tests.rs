@@ -6,7 +6,8 @@ use glomer_workbench::faults::{Faults, Kill, Partition, Pause, Wipe};
 use glomer_workbench::workloads::LinKv;
 use serde_json::json;
 
-use crate::faults::{all, network, storm};
+use crate::faults::{all, network, searches, sparing_a_majority, storm};
+use crate::raft::invariants::Seen;
 
 fn cluster(nodes: usize, seed: u64) -> Cluster<State> {
     let latency = Latency::exponential(ms(10));
@@ -35,7 +36,7 @@ fn succeeded(cluster: &Cluster<State>) -> usize {
 fn linearizable_on_a_bad_network() {
     for nodes in [3, 5] {
         storm(LinKv::default(), network())
-            .always(one_leader)
+            .always(invariants)
             .nodes(nodes)
             .run::<State>()
             .assert_valid();
@@ -62,7 +63,7 @@ fn linearizable_when_nodes_are_paused_and_restarted() {
 /// Returns a test that kills any nodes, also all at once, while others are paused or disconnected.
 fn killed() -> Test {
     storm(LinKv::default(), (Kill, Pause, Partition).into())
-        .always(one_leader)
+        .always(invariants)
         .tolerate_unknown()
 }
 
@@ -356,3 +357,9 @@ fn a_node_without_a_majority_replies_before_its_client_gives_up() {
         cluster.run_for(secs(2));
     }
 }
+
+fn invariants(seen: &mut Seen, turn: &Turn<'_, State>) {
+    seen.check(turn.node, &turn.state.raft);
+}
+
+searches!(storm(LinKv::default(), sparing_a_majority()).always(invariants));

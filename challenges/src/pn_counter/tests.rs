@@ -2,7 +2,7 @@ use super::*;
 use glomer_workbench::checker::Availability;
 use glomer_workbench::workloads::PnCounter;
 
-use crate::faults::{network, storm};
+use crate::faults::{network, searches, sparing_memory, storm};
 
 #[test]
 fn all_nodes_reach_the_sum_of_the_acknowledged_additions() {
@@ -11,3 +11,5 @@ fn all_nodes_reach_the_sum_of_the_acknowledged_additions() {
         .run::<State>()
         .assert_valid();
 }
+
+searches!(storm(PnCounter, sparing_memory()));

@@ -2,12 +2,13 @@
 //! The disk has a copy, in which the number of an entry is its index, and an older snapshot of
 //! the state machine.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 
-use glomer_runtime::prelude::*;
+use glomer_runtime::{Disk, prelude::*};
 use serde::{Deserialize, Serialize};
 
 use super::replica::{Command, Replica, StateMachine};
+use super::roster::Roster;
 
 /// The name of the log on the disk.
 const LOG: &str = "log";
@@ -16,10 +17,17 @@ const MACHINE: &str = "machine";
 
 /// The number of applied entries that a node keeps for nodes that are behind. A node that is
 /// further behind gets a snapshot.
-const KEPT: usize = 1000;
+const KEPT: u64 = 1000;
+
+/// The limit of applied entries that a leader keeps for a follower that is catching up.
+const MOST_KEPT: u64 = 100 * KEPT;
 
 /// The maximum number of entries per message.
 const BATCH: usize = 500;
+
+/// The maximum length of the entries in a message, or of a piece of a snapshot, in bytes. A longer entry
+/// gets a message of its own.
+pub(super) const MESSAGE_BYTES: usize = 256 * 1024;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Entry<C> {
@@ -36,8 +44,12 @@ pub(super) struct Position {
 
 pub(super) struct Log<M: StateMachine> {
     /// The last dropped entry. The first entry of all has index 1.
-    base: Position,
+    pub(super) base: Position,
     entries: VecDeque<Entry<M::Change>>,
+    /// The indexes of the entries with a roster.
+    rosters: BTreeSet<u64>,
+    /// The base at which the disk last refused a snapshot.
+    refused: u64,
 }
 
 impl<M: StateMachine> Default for Log<M> {
@@ -45,6 +57,8 @@ impl<M: StateMachine> Default for Log<M> {
         Self {
             base: Position::default(),
             entries: VecDeque::new(),
+            rosters: BTreeSet::new(),
+            refused: 0,
         }
     }
 }
@@ -55,9 +69,13 @@ impl<M: StateMachine> Log<M> {
         let disk = cx.disk();
         let base = disk.load(BASE)?.unwrap_or_default();
         let (replica, applied) = disk.load(MACHINE)?.unwrap_or_default();
-        let entries = disk.entries(LOG, ..)?.into_iter();
-        let entries = entries.map(|(_, entry)| entry).collect();
-        let log = Self { base, entries };
+        let mut log = Self {
+            base,
+            ..Self::default()
+        };
+        for (_, entry) in disk.entries(LOG, ..)? {
+            log.remember(entry);
+        }
         log.cut_before(cx, base);
         Ok((log, replica, applied))
     }
@@ -66,8 +84,10 @@ impl<M: StateMachine> Log<M> {
     pub(super) fn install(cx: &Context, base: Position, replica: &Replica<M>) -> Self {
         cx.disk().put(MACHINE, &(replica, base));
         cx.disk().cut(LOG, ..);
-        let entries = VecDeque::new();
-        let log = Self { base, entries };
+        let log = Self {
+            base,
+            ..Self::default()
+        };
         log.cut_before(cx, base);
         log
     }
@@ -85,6 +105,13 @@ impl<M: StateMachine> Log<M> {
 
     pub(super) fn push(&mut self, cx: &Context, entry: Entry<M::Change>) {
         cx.disk().append(LOG, &entry);
+        self.remember(entry);
+    }
+
+    fn remember(&mut self, entry: Entry<M::Change>) {
+        if let Command::Roster(_) = entry.command {
+            self.rosters.insert(self.last().index + 1);
+        }
         self.entries.push_back(entry);
     }
 
@@ -105,21 +132,27 @@ impl<M: StateMachine> Log<M> {
         self.entries.get(self.offset(index)?)
     }
 
-    /// Returns the entries after this index, newest first.
-    pub(super) fn newest_after(&self, index: u64) -> impl Iterator<Item = &Entry<M::Change>> {
-        let known = self.offset(index + 1).unwrap_or(0);
-        self.entries.iter().skip(known).rev()
+    /// Returns the newest roster after this index.
+    pub(super) fn roster_after(&self, index: u64) -> Option<&Roster> {
+        let newest = self.rosters.last().filter(|newest| **newest > index)?;
+        match &self.get(*newest)?.command {
+            Command::Roster(roster) => Some(roster),
+            Command::Order(_) => None,
+        }
     }
 
     /// Returns the entries after this index, up to the maximum for one message.
     pub(super) fn batch_after(&self, index: u64) -> Vec<Entry<M::Change>> {
         let from = self.offset(index + 1).unwrap_or(0);
-        self.entries
-            .iter()
-            .skip(from)
-            .take(BATCH)
-            .cloned()
-            .collect()
+        let (mut batch, mut bytes) = (Vec::new(), 0);
+        for entry in self.entries.iter().skip(from).take(BATCH) {
+            bytes += serde_json::to_vec(entry).map_or(0, |json| json.len());
+            if bytes > MESSAGE_BYTES && !batch.is_empty() {
+                break;
+            }
+            batch.push(entry.clone());
+        }
+        batch
     }
 
     /// Adds entries that follow `previous`. Returns the last index up to which the log matches
@@ -147,6 +180,7 @@ impl<M: StateMachine> Log<M> {
                 .is_none_or(|ours| ours.term != entry.term)
             {
                 self.entries.truncate(offset);
+                self.rosters.split_off(&index);
                 cx.disk().cut(LOG, index..);
                 self.push(cx, entry);
             }
@@ -154,19 +188,39 @@ impl<M: StateMachine> Log<M> {
         Some(index)
     }
 
-    /// Drops old entries that this state machine has applied. On the disk, drops many at a time.
-    pub(super) fn compact(&mut self, cx: &Context, replica: &Replica<M>, applied: u64) {
+    /// Drops old entries that this state machine has applied, but keeps those after `needed` within a
+    /// limit. On the disk, drops many at a time.
+    pub(super) fn compact(
+        &mut self,
+        cx: &Context,
+        replica: &Replica<M>,
+        applied: u64,
+        needed: u64,
+    ) {
+        let base = needed.clamp(
+            applied.saturating_sub(MOST_KEPT),
+            applied.saturating_sub(KEPT),
+        );
         while let Some(oldest) = self.position(self.base.index + 1)
-            && oldest.index + KEPT as u64 <= applied
+            && oldest.index <= base
         {
             self.entries.pop_front();
+            self.rosters.remove(&oldest.index);
             self.base = oldest;
         }
-        if cx.disk().range(LOG).start + (KEPT as u64) < self.base.index {
-            let applied = self.position(applied);
-            cx.disk()
-                .put(MACHINE, &(replica, applied.unwrap_or(self.base)));
-            self.cut_before(cx, self.base);
+        if cx.disk().range(LOG).start.max(self.refused) + KEPT >= self.base.index {
+            return;
         }
+        let snapshot = (replica, self.position(applied).unwrap_or(self.base));
+        // A panic would repeat on every node, and after every restart.
+        if let Err(error) = Disk::check(&snapshot) {
+            self.refused = self.base.index;
+            return cx.log(format_args!(
+                "Raft keeps its whole log and sends no snapshot until the state machine changes: {}",
+                error.text()
+            ));
+        }
+        cx.disk().put(MACHINE, &snapshot);
+        self.cut_before(cx, self.base);
     }
 }

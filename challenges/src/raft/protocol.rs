@@ -8,9 +8,15 @@ use std::{fmt, mem};
 use glomer_runtime::prelude::*;
 use serde::{Deserialize, Serialize};
 
+use super::follower::Follower;
 use super::log::{Entry, Log, Position};
 use super::replica::{Command, OpenOrders, Order, Replica, StateMachine};
 use super::roster::{Formation, Roster};
+use super::snapshot::{Incoming, Piece, Received};
+use super::waiters::{Signal, Waiters};
+
+#[cfg(test)]
+pub(crate) mod invariants;
 
 /// The interval of the leader's heartbeats, and its timeout for the answer to an append.
 const HEARTBEAT: Duration = Duration::from_millis(250);
@@ -65,6 +71,7 @@ pub struct Raft<M: StateMachine> {
     /// The index up to which the log is committed and applied.
     commit: u64,
     replica: Replica<M>,
+    incoming: Incoming,
 
     pub(super) orders: OpenOrders,
 }
@@ -101,23 +108,9 @@ struct Leadership {
     /// The number of the latest read round, which identifies answers.
     round: u64,
     followers: BTreeMap<String, Follower>,
-}
-
-/// The leader's knowledge about another node.
-struct Follower {
-    /// Its run, if the node considers itself a voting member.
-    run: Option<u64>,
-    /// The index of the next entry to send.
-    next: u64,
-    /// The index up to which its log matches the leader's.
-    matched: u64,
-    /// The last round in which the node confirmed the leader, and the last round that was sent to
-    /// it.
-    confirmed: u64,
-    asked: u64,
-    heard: Duration,
-    sent: Duration,
-    unanswered: bool,
+    /// The changes that wait for their entries, and the reads that wait for their rounds.
+    changes: Waiters,
+    reads: Waiters,
 }
 
 /// A read that waits until a majority has confirmed the leader after its start.
@@ -125,7 +118,6 @@ struct Follower {
 struct Ticket {
     term: u64,
     round: u64,
-    index: u64,
 }
 
 impl<M: StateMachine> Raft<M> {
@@ -141,17 +133,17 @@ impl<M: StateMachine> Raft<M> {
         self.leader.clone()
     }
 
-    /// Appends a command to the log if this node is the leader. Returns the term in which it must
-    /// be committed.
-    fn propose(&mut self, cx: &Context, command: Command<M::Change>) -> Option<u64> {
-        let Role::Leader(_) = self.role else {
+    /// Appends a command to the log if this node is the leader. Returns the signal of its entry.
+    fn propose(&mut self, cx: &Context, command: Command<M::Change>) -> Option<Signal> {
+        let Role::Leader(leadership) = &mut self.role else {
             return None;
         };
         let term = self.term;
         self.log.push(cx, Entry { term, command });
+        let signal = leadership.changes.add(self.log.last().index);
         self.advance(cx);
         self.replicate(cx);
-        Some(term)
+        Some(signal)
     }
 
     /// Returns whether this node has been the leader since the start of this term.
@@ -160,46 +152,44 @@ impl<M: StateMachine> Raft<M> {
     }
 
     /// Starts a read if this node is the leader.
-    fn begin_read(&mut self, cx: &Context) -> Option<Ticket> {
+    fn begin_read(&mut self, cx: &Context) -> Option<(Ticket, Signal)> {
         let Role::Leader(leadership) = &mut self.role else {
             return None;
         };
         leadership.round += 1;
-        let ticket = Ticket {
-            term: self.term,
-            round: leadership.round,
-            // A leader does not know which earlier entries are committed before its own first entry
-            // is.
-            index: self.commit.max(leadership.first),
-        };
+        let (term, round) = (self.term, leadership.round);
+        let signal = leadership.reads.add(round);
+        self.wake_requests();
         self.replicate(cx);
-        Some(ticket)
+        Some((Ticket { term, round }, signal))
     }
 
-    /// Returns whether the read can use the state machine now. Returns `None` if this can no longer
-    /// be confirmed.
-    fn is_confirmed(&self, ticket: Ticket) -> Option<bool> {
-        let Role::Leader(leadership) = &self.role else {
-            return None;
-        };
-        let confirmed = self.majority(leadership.round, |follower| follower.confirmed);
-        let done = confirmed >= ticket.round && self.commit >= ticket.index;
-        (self.term == ticket.term).then_some(done)
+    /// Returns the last round whose reads can use the state machine, or 0.
+    fn confirmed_round(&self) -> u64 {
+        match &self.role {
+            // A leader does not know which earlier entries are committed before its own first entry is.
+            Role::Leader(leadership) if self.commit >= leadership.first => {
+                self.majority(leadership.round, |follower| follower.confirmed)
+            }
+            _ => 0,
+        }
+    }
+
+    /// Wakes the changes that are applied, and the reads that are confirmed.
+    fn wake_requests(&mut self) {
+        let round = self.confirmed_round();
+        if let Role::Leader(leadership) = &mut self.role {
+            leadership.changes.wake(self.commit);
+            leadership.reads.wake(round);
+        }
     }
 
     // Voting members.
 
     /// Returns the newest list of members in the log, committed or not.
     fn roster(&self) -> &Roster {
-        let newest = self.log.newest_after(self.commit);
-        let newest = newest.filter_map(|entry| match &entry.command {
-            Command::Roster(roster) => Some(roster),
-            Command::Order(_) => None,
-        });
-        newest
-            .chain([self.committed_roster()])
-            .next()
-            .expect("a chain with one link")
+        let newest = self.log.roster_after(self.commit);
+        newest.unwrap_or(self.committed_roster())
     }
 
     fn committed_roster(&self) -> &Roster {
@@ -248,6 +238,10 @@ impl<M: StateMachine> Raft<M> {
     /// vote twice.
     fn vote(&mut self, cx: &Context, term: u64, voted_for: Option<&str>) {
         if (self.term, self.voted_for.as_deref()) != (term, voted_for) {
+            if term != self.term {
+                // Another leader may write the same snapshot differently.
+                self.incoming = Incoming::default();
+            }
             self.term = term;
             self.voted_for = voted_for.map(str::to_owned);
             cx.disk().put(VOTE, &(self.term, &self.voted_for));
@@ -294,14 +288,10 @@ impl<M: StateMachine> Raft<M> {
     fn lead(&mut self, cx: &Context) {
         let next = self.log.last().index + 1;
         let follower = |_| Follower {
-            run: None,
             next,
-            matched: 0,
-            confirmed: 0,
-            asked: 0,
             heard: cx.now(),
             sent: cx.now(),
-            unanswered: false,
+            ..Follower::default()
         };
         let followers = cx.peers().map(|peer| (peer.to_owned(), follower(peer)));
         self.role = Role::Leader(Leadership {
@@ -309,6 +299,8 @@ impl<M: StateMachine> Raft<M> {
             first: next,
             round: 0,
             followers: followers.collect(),
+            changes: Waiters::default(),
+            reads: Waiters::default(),
         });
         self.leader = Some(self.me.clone());
         let roster = self.roster().clone();
@@ -325,7 +317,7 @@ impl<M: StateMachine> Raft<M> {
         let (term, commit, round) = (self.term, self.commit, leadership.round);
         let last = self.log.last().index;
         for (node, follower) in &mut leadership.followers {
-            let news = follower.next <= last || follower.asked < round;
+            let news = (follower.next <= last && !follower.is_stuck) || follower.asked < round;
             let due = cx.now() >= follower.sent + HEARTBEAT;
             if !due && (follower.unanswered || !news) {
                 continue;
@@ -333,34 +325,25 @@ impl<M: StateMachine> Raft<M> {
             follower.asked = round;
             follower.sent = cx.now();
             follower.unanswered = true;
-            match self.log.position(follower.next - 1) {
-                Some(previous) => {
-                    let entries = self.log.batch_after(previous.index);
-                    cx.send(
-                        node,
-                        Append::<M> {
-                            term,
-                            previous,
-                            entries,
-                            commit,
-                            round,
-                        },
-                    );
-                }
-                None => {
-                    let machine = self.replica.clone();
-                    let applied = self.log.position(commit).unwrap_or_default();
-                    cx.send(
-                        node,
-                        Install {
-                            term,
-                            applied,
-                            machine,
-                            round,
-                        },
-                    );
-                }
+            if let Some(piece) = follower.piece(cx.now(), &self.log, &self.replica, commit) {
+                cx.send(node, Install { term, piece, round });
+                continue;
             }
+            let (previous, entries) = match self.log.position(follower.next - 1) {
+                Some(previous) if follower.is_silent(cx.now()) => (previous, Vec::new()),
+                Some(previous) => (previous, self.log.batch_after(previous.index)),
+                None => (self.log.base, Vec::new()),
+            };
+            cx.send(
+                node,
+                Append::<M> {
+                    term,
+                    previous,
+                    entries,
+                    commit,
+                    round,
+                },
+            );
         }
     }
 
@@ -376,6 +359,7 @@ impl<M: StateMachine> Raft<M> {
         {
             self.commit_to(cx, index);
         }
+        self.wake_requests();
     }
 
     fn commit_to(&mut self, cx: &Context, index: u64) {
@@ -392,12 +376,27 @@ impl<M: StateMachine> Raft<M> {
         if let Some(members) = members {
             self.set_members(cx, members);
         }
-        self.log.compact(cx, &self.replica, self.commit);
+        if self.incoming.applied.index <= self.commit {
+            self.incoming = Incoming::default();
+        }
+        let needed = match &self.role {
+            Role::Leader(Leadership { followers, .. }) => {
+                let needs = followers.values().filter_map(|it| it.needs_after(cx.now()));
+                needs.filter(|index| *index >= self.log.base.index).min()
+            }
+            _ => None,
+        };
+        let needed = needed.unwrap_or(self.commit);
+        self.log.compact(cx, &self.replica, self.commit, needed);
     }
 
-    /// Accepts the sender as the leader of this term. Returns `false` if the term is over.
+    /// Accepts the sender as the leader of this term. If the term is over, refuses the sender and returns
+    /// `false`.
     fn heed_leader(&mut self, cx: &Context, term: u64) -> bool {
         if term < self.term {
+            // The sender may lead again, in this node's term. Its rounds then began anew, so the round of
+            // its old message must not confirm anything.
+            self.answer(cx, 0, None, None);
             return false;
         }
         if !self.formation.is_over {
@@ -423,13 +422,9 @@ impl<M: StateMachine> Raft<M> {
         self.nodes = cx.node_ids().len();
         self.orders.session = cx.rng().next_u64();
         let disk = cx.disk();
-        match disk.load(RUN)? {
-            Some(run) => self.run = run,
-            None => {
-                self.run = cx.rng().next_u64();
-                disk.put(RUN, &self.run);
-            }
-        }
+        self.run = disk.load(RUN)?.unwrap_or_else(|| cx.rng().next_u64());
+        // With a write at each start, the runtime refuses an owner that uses the same key.
+        disk.put(RUN, &self.run);
         self.started = cx.now();
         self.formation = Formation::load(cx)?;
         self.formation.meet(cx, cx.node_id(), self.run);
@@ -564,40 +559,36 @@ impl<M: StateMachine> Raft<M> {
         commit: u64,
         round: u64,
     ) {
-        let mut matched = None;
         if self.heed_leader(cx, term) {
-            matched = self.log.extend(cx, previous, entries);
+            let matched = self.log.extend(cx, previous, entries);
             self.commit_to(cx, matched.unwrap_or(0).min(commit));
+            self.answer(cx, round, matched, None);
         }
-        self.answer(cx, round, matched);
     }
 
-    /// Handles a snapshot, for a node that needs entries that no longer exist.
+    /// Handles a piece of a snapshot, for a node that needs entries that no longer exist.
     #[handler("install", from = nodes)]
-    fn install(
-        &mut self,
-        cx: &Context,
-        term: u64,
-        applied: Position,
-        machine: Replica<M>,
-        round: u64,
-    ) {
-        let mut matched = None;
-        if self.heed_leader(cx, term) {
-            if self.log.extend(cx, applied, Vec::new()).is_some() {
-                self.commit_to(cx, applied.index);
-            } else {
-                self.log = Log::install(cx, applied, &machine);
-                self.set_members(cx, machine.roster.clone());
-                self.replica = machine;
-                self.commit = applied.index;
-            }
-            matched = Some(applied.index);
+    fn install(&mut self, cx: &Context, term: u64, piece: Piece, round: u64) -> Result<(), Error> {
+        if !self.heed_leader(cx, term) {
+            return Ok(());
         }
-        self.answer(cx, round, matched);
+        let applied = piece.applied;
+        if self.log.extend(cx, applied, Vec::new()).is_some() {
+            self.commit_to(cx, applied.index);
+        } else if let Some(replica) = self.incoming.add(piece)? {
+            self.log = Log::install(cx, applied, &replica);
+            self.set_members(cx, replica.roster.clone());
+            self.replica = replica;
+            self.commit = applied.index;
+        } else {
+            self.answer(cx, round, None, Some(self.incoming.received()));
+            return Ok(());
+        }
+        self.answer(cx, round, Some(applied.index), None);
+        Ok(())
     }
 
-    fn answer(&self, cx: &Context, round: u64, matched: Option<u64>) {
+    fn answer(&self, cx: &Context, round: u64, matched: Option<u64>, received: Option<Received>) {
         let run = self.voice();
         let last = self.log.last().index;
         let term = self.term;
@@ -609,6 +600,7 @@ impl<M: StateMachine> Raft<M> {
                 round,
                 matched,
                 last,
+                received,
             },
         );
     }
@@ -622,6 +614,7 @@ impl<M: StateMachine> Raft<M> {
         round: u64,
         matched: Option<u64>,
         last: u64,
+        #[serde(default, skip_serializing_if = "Option::is_none")] received: Option<Received>,
     ) {
         if term > self.term {
             return self.follow(cx, term);
@@ -640,9 +633,14 @@ impl<M: StateMachine> Raft<M> {
             (follower.matched, follower.confirmed) = (0, 0);
         }
         follower.heard = cx.now();
-        follower.unanswered &= round < follower.asked;
         follower.confirmed = follower.confirmed.max(round);
+        follower.unanswered &= match (received, &mut follower.snapshot) {
+            (Some(received), Some(snapshot)) => !snapshot.continue_at(received),
+            (None, Some(snapshot)) => matched.is_none_or(|index| index < snapshot.applied.index),
+            (_, None) => round < follower.asked,
+        };
         match matched {
+            None if received.is_some() => {}
             Some(index) => {
                 follower.matched = follower.matched.max(index);
                 follower.next = follower.next.max(follower.matched + 1);
@@ -663,28 +661,26 @@ impl<M: StateMachine> Raft<M> {
         let no_leader = || Error::temporarily_unavailable("this node does not lead");
         match request {
             Request::Query(query) => {
-                let ticket = this
-                    .with(|raft| raft.begin_read(cx))
-                    .ok_or_else(no_leader)?;
-                let confirmed = |raft: &mut Self| match raft.is_confirmed(ticket) {
-                    Some(true) => Some(Ok(raft.replica.machine.query(&query))),
-                    Some(false) => None,
-                    None => Some(Err(no_leader())),
-                };
-                this.until(confirmed).await
+                let read = this.with(|raft| raft.begin_read(cx));
+                let (ticket, signal) = read.ok_or_else(no_leader)?;
+                signal.wait().await;
+                this.read(|raft| {
+                    let is_confirmed =
+                        raft.term == ticket.term && raft.confirmed_round() >= ticket.round;
+                    is_confirmed
+                        .then(|| raft.replica.machine.query(&query))
+                        .ok_or_else(no_leader)
+                })
             }
             Request::Order(order) => {
                 let id = order.id;
-                let command = Command::Order(order);
-                let term = this
-                    .with(|raft| raft.propose(cx, command))
-                    .ok_or_else(no_leader)?;
-                let applied = |raft: &mut Self| match raft.replica.answer(id) {
-                    Some(answer) => Some(answer),
-                    None if raft.leads(term) => None,
-                    None => Some(Err(no_leader())),
-                };
-                this.until(applied).await
+                if let Some(answer) = this.read(|raft| raft.replica.answer(id)) {
+                    return answer;
+                }
+                let signal = this.with(|raft| raft.propose(cx, Command::Order(order)));
+                signal.ok_or_else(no_leader)?.wait().await;
+                let answer = this.read(|raft| raft.replica.answer(id));
+                answer.unwrap_or_else(|| Err(no_leader()))
             }
         }
     }

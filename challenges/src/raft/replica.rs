@@ -1,8 +1,9 @@
 //! The state that every node computes from the log: the state machine, the voting members, and the
 //! answers to changes that may be repeated.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Debug;
+use std::sync::{Arc, Weak};
 
 use glomer_runtime::Error;
 use serde::de::DeserializeOwned;
@@ -63,21 +64,27 @@ pub(super) struct OpenOrders {
     /// The random number of this start of the node.
     pub(super) session: u64,
     last: u64,
-    open: BTreeSet<u64>,
+    /// The numbers from the oldest open order on, each with its [`Open`].
+    open: VecDeque<(u64, Weak<()>)>,
 }
 
-impl OpenOrders {
-    pub(super) fn begin<C>(&mut self, change: C) -> Order<C> {
-        self.last += 1;
-        let (session, number) = (self.session, self.last);
-        self.open.insert(number);
-        let id = Id { session, number };
-        let oldest = self.open.first().copied().unwrap_or(number);
-        Order { id, oldest, change }
-    }
+/// Keeps an order open until it is dropped, also with a future that never completes.
+pub(super) type Open = Arc<()>;
 
-    pub(super) fn end(&mut self, id: Id) {
-        self.open.remove(&id.number);
+impl OpenOrders {
+    pub(super) fn begin<C>(&mut self, change: C) -> (Order<C>, Open) {
+        while self
+            .open
+            .front()
+            .is_some_and(|(_, open)| open.strong_count() == 0)
+        {
+            self.open.pop_front();
+        }
+        self.last += 1;
+        let (session, number, open) = (self.session, self.last, Open::default());
+        self.open.push_back((number, Arc::downgrade(&open)));
+        let (id, oldest) = (Id { session, number }, self.open[0].0);
+        (Order { id, oldest, change }, open)
     }
 }
 

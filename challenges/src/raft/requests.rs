@@ -2,31 +2,39 @@
 
 use std::time::Duration;
 
-use glomer_runtime::prelude::*;
+use glomer_runtime::{Disk, prelude::*};
 
 use super::protocol::{Execute, Raft, Request};
-use super::replica::StateMachine;
+use super::replica::{Data, StateMachine};
+
+/// The maximum length of a change in bytes, so that its message is within the line limit of a node.
+const MAX_CHANGE: usize = 15 * 1024 * 1024;
 
 impl<M: StateMachine> Raft<M> {
     /// Applies a change at most once, and returns its answer.
     ///
+    /// Dropping the future ends the retries, and lets the nodes forget the answer. The change may still
+    /// take effect, at most once.
+    ///
     /// # Errors
     ///
-    /// If there is no answer within `timeout`. The error is definite if no leader was known.
+    /// - If there is no answer within `timeout`. The error is definite if no leader was known.
+    /// - Error 14 abort if a node could not load the change again: it fails [`Disk::check`], nests more
+    ///   than 119 arrays and objects, or has more than 15 MiB of JSON.
     pub async fn change(
         this: &Shared<Self>,
         cx: &Context,
         change: M::Change,
         timeout: Duration,
     ) -> Result<M::Answer, Error> {
-        let order = this.with(|raft| raft.orders.begin(change));
-        let id = order.id;
-        let answer = Self::ask_leader(this, cx, Request::Order(order), timeout).await;
-        this.with(|raft| raft.orders.end(id));
-        answer
+        check(&change)?;
+        let (order, _open) = this.with(|raft| raft.orders.begin(change));
+        Self::ask_leader(this, cx, Request::Order(order), timeout).await
     }
 
     /// Answers a query from a state that contains all earlier changes.
+    ///
+    /// Dropping the future ends the retries. A query has no other effect.
     ///
     /// # Errors
     ///
@@ -47,6 +55,7 @@ impl<M: StateMachine> Raft<M> {
         request: Request<M::Change, M::Query>,
         timeout: Duration,
     ) -> Result<M::Answer, Error> {
+        let cx = this.read(|raft| cx.of(raft));
         let mut error = Error::temporarily_unavailable("there is no leader");
         let attempts = async {
             loop {
@@ -71,4 +80,19 @@ impl<M: StateMachine> Raft<M> {
         let answer = cx.timeout(timeout, attempts).await;
         answer.or(Err(error))
     }
+}
+
+/// Refuses a change that would keep a node from starting, or from reading its messages.
+fn check<C: Data>(change: &C) -> Result<(), Error> {
+    // Entries, messages and snapshots nest the data of a change up to eight levels deeper.
+    Disk::check(&[[[[[[[[change]]]]]]]])?;
+    let json = serde_json::to_vec(change).or_abort()?;
+    if json.len() > MAX_CHANGE {
+        return Err(Error::abort(format!(
+            "the change has {} bytes, but the limit is {MAX_CHANGE}; split it",
+            json.len()
+        )));
+    }
+    let loaded = serde_json::from_slice::<C>(&json).map(drop);
+    loaded.map_err(|error| Error::abort(format!("a node could not load the change: {error}")))
 }

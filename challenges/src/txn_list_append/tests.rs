@@ -1,10 +1,11 @@
-use glomer_runtime::sim::{Cluster, secs};
+use glomer_runtime::sim::{Cluster, Turn, secs};
 use glomer_workbench::faults::{Kill, Partition};
 use glomer_workbench::workloads::TxnListAppend;
 use serde_json::json;
 
 use super::*;
-use crate::faults::{network, storm};
+use crate::faults::{network, searches, sparing_a_majority, storm};
+use crate::raft::invariants::Seen;
 
 #[test]
 fn a_transaction_reads_its_own_appends_and_those_before_it() {
@@ -29,6 +30,7 @@ fn a_transaction_reads_its_own_appends_and_those_before_it() {
 #[test]
 fn strictly_serializable_on_a_bad_network() {
     storm(TxnListAppend::default(), network())
+        .always(invariants)
         .run::<State>()
         .assert_valid();
 }
@@ -41,3 +43,9 @@ fn strictly_serializable_with_partitions_and_kills() {
         .run::<State>()
         .assert_valid();
 }
+
+fn invariants(seen: &mut Seen, turn: &Turn<'_, State>) {
+    seen.check(turn.node, &turn.state.raft);
+}
+
+searches!(storm(TxnListAppend::default(), sparing_a_majority()).always(invariants));

@@ -4,7 +4,7 @@ use glomer_runtime::sim::{Cluster, Latency, check, ms, secs};
 use glomer_workbench::checker::Availability;
 use glomer_workbench::workloads::TxnRwRegister;
 
-use crate::faults::{network, storm};
+use crate::faults::{network, searches, sparing_memory, storm};
 
 const KEYS: u64 = 5;
 
@@ -94,3 +94,8 @@ fn after_a_long_partition_nodes_exchange_only_the_registers() {
     assert!(cost.messages <= 4 && cost.bytes < 2000, "{cost:?}");
     assert_eq!(read_all(&mut cluster, "n0"), read_all(&mut cluster, "n1"));
 }
+
+searches!(
+    storm(TxnRwRegister::default(), sparing_memory())
+        .consistency_models(["read-committed".parse().unwrap()])
+);

@@ -2,7 +2,7 @@ use super::*;
 use glomer_workbench::checker::Availability;
 use glomer_workbench::workloads::UniqueIds;
 
-use crate::faults::{all, network, storm};
+use crate::faults::{all, network, searches, sparing_a_majority, storm};
 
 #[test]
 fn ids_are_unique_under_all_faults() {
@@ -25,3 +25,5 @@ fn network_faults_do_not_delay_ids() {
         .run::<State>()
         .assert_valid();
 }
+
+searches!(storm(UniqueIds, sparing_a_majority()));

@@ -1,0 +1,75 @@
+//! What the leader knows about another node, and what it sends to that node.
+
+use std::time::Duration;
+
+use super::log::Log;
+use super::replica::{Replica, StateMachine};
+use super::snapshot::{Outgoing, Piece};
+
+/// The time without an answer after which a follower gets only empty heartbeats.
+const SILENCE: Duration = Duration::from_millis(1500);
+
+/// The time without an answer after which the leader drops the snapshot of a follower.
+const ABSENCE: Duration = Duration::from_secs(10);
+
+/// The leader's knowledge about another node.
+#[derive(Default)]
+pub(super) struct Follower {
+    /// Its run, if the node considers itself a voting member.
+    pub(super) run: Option<u64>,
+    /// The index of the next entry to send.
+    pub(super) next: u64,
+    /// The index up to which its log matches the leader's.
+    pub(super) matched: u64,
+    /// The last round in which the node confirmed the leader, and the last round that was sent to
+    /// it.
+    pub(super) confirmed: u64,
+    pub(super) asked: u64,
+    pub(super) heard: Duration,
+    pub(super) sent: Duration,
+    pub(super) unanswered: bool,
+    pub(super) snapshot: Option<Outgoing>,
+    /// Whether it needs a snapshot that no disk accepts. It then gets only heartbeats.
+    pub(super) is_stuck: bool,
+}
+
+impl Follower {
+    /// Returns whether the node may be down, so that data for it would be wasted.
+    pub(super) fn is_silent(&self, now: Duration) -> bool {
+        self.heard + SILENCE < now
+    }
+
+    /// Returns the index after which the node will need the leader's entries, if it is likely to come
+    /// for them. Without these entries, a busy leader would send one snapshot after the other.
+    pub(super) fn needs_after(&self, now: Duration) -> Option<u64> {
+        match &self.snapshot {
+            Some(snapshot) => Some(snapshot.applied.index),
+            None => (!self.is_silent(now)).then_some(self.next - 1),
+        }
+    }
+
+    /// Returns the next piece of a snapshot, if the node answers and needs one. `replica` has applied
+    /// the entries up to `commit`.
+    pub(super) fn piece<M: StateMachine>(
+        &mut self,
+        now: Duration,
+        log: &Log<M>,
+        replica: &Replica<M>,
+        commit: u64,
+    ) -> Option<Piece> {
+        let needs_snapshot = self.next <= log.base.index;
+        let is_absent = self.heard + ABSENCE < now;
+        let is_outdated = |snapshot: &mut Outgoing| snapshot.applied < log.base;
+        self.snapshot
+            .take_if(|it| !needs_snapshot || is_absent || is_outdated(it));
+        self.is_stuck = false;
+        if !needs_snapshot || self.is_silent(now) {
+            return None;
+        }
+        if self.snapshot.is_none() {
+            self.snapshot = Outgoing::new(replica, log.position(commit)?);
+            self.is_stuck = self.snapshot.is_none();
+        }
+        self.snapshot.as_ref().map(Outgoing::piece)
+    }
+}
