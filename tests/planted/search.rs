@@ -9,7 +9,7 @@ use glomer_runtime::Rng;
 use glomer_runtime::sim::secs;
 use glomer_workbench::edn::Edn;
 use glomer_workbench::faults::plan::Plan;
-use glomer_workbench::faults::{Effect, Fault, Kill, Needs, Partition, Strike};
+use glomer_workbench::faults::{Effect, Fault, Kill, LateCopy, Needs, Partition, Strike};
 use glomer_workbench::verdict::{Reason, Validity};
 use glomer_workbench::workloads::{Broadcast, GCounter, GSet, Kafka, LinKv, TxnListAppend};
 use glomer_workbench::{Test, Tested, Tests};
@@ -47,6 +47,7 @@ const PLANTED: &[Planted] = &[
     planted("raft-votes-twice", raft, nodes::raft::invariants::add),
     planted("raft-counts-older-terms", raft, nodes::raft::invariants::add),
     planted("raft-acknowledges-early", raft, nodes::raft::invariants::add),
+    planted("raft-confirms-old-rounds", raft_with_late_copies, nodes::raft::invariants::add),
     planted("primary-acknowledges-early", primary, nodes::primary::invariants::add),
     planted("primary-old-primary-answers", primary, nodes::primary::invariants::add),
     planted("primary-lagging-backup-takes-over", primary, nodes::primary::invariants::add),
@@ -73,6 +74,10 @@ const PLANTED: &[Planted] = &[
 
 fn raft() -> Test {
     Test::new(GSet::default()).nemesis((Partition, Kill))
+}
+
+fn raft_with_late_copies() -> Test {
+    Test::new(GSet::default()).nemesis((LateCopy, Kill))
 }
 
 fn raft_of_four() -> Test {

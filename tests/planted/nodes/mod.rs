@@ -40,6 +40,7 @@ macro_rules! by_name {
             "raft-truncates-log": |fixed| nodes::raft::Raft::new(nodes::raft::Mistake::TruncatesLog, fixed),
             "raft-counts-old-votes": |fixed| nodes::raft::Raft::new(nodes::raft::Mistake::CountsOldVotes, fixed),
             "raft-elects-with-half": |fixed| nodes::raft::Raft::new(nodes::raft::Mistake::ElectsWithHalf, fixed),
+            "raft-confirms-old-rounds": |fixed| nodes::raft::Raft::new(nodes::raft::Mistake::ConfirmsOldRounds, fixed),
             "primary-acknowledges-early":
                 |fixed| nodes::primary::Replica::new(nodes::primary::Mistake::AcknowledgesEarly, fixed),
             "primary-old-primary-answers":

@@ -1,6 +1,6 @@
 //! A plain Raft (Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm") that
 //! replicates a set, with term, vote and log on its disk and without snapshots. Reads go through
-//! the log. Only the leader answers clients, and a request causes no additional messages between
+//! the log, except with [`Mistake::ConfirmsOldRounds`]. Only the leader answers clients, and a request causes no additional messages between
 //! nodes: shrinking can remove an operation without changing the rest of the run.
 
 #[cfg(test)]
@@ -34,6 +34,10 @@ pub(crate) enum Mistake {
     CountsOldVotes,
     /// Half of the nodes are enough to elect a leader.
     ElectsWithHalf,
+    /// A read waits for a round of heartbeats instead of an entry. A follower that refuses a message of
+    /// an earlier term repeats its round. If the sender leads again, it takes that round for one of its
+    /// new term, and answers reads without a majority.
+    ConfirmsOldRounds,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -72,6 +76,11 @@ pub(crate) struct Raft {
     /// The current election timeout.
     election_timeout: Duration,
     deadline: Duration,
+    /// Whether reads wait for rounds, the latest round of this leader, and the one that each peer has
+    /// confirmed.
+    reads_by_rounds: bool,
+    round: u64,
+    confirmed: BTreeMap<String, u64>,
     applied: usize,
     set: BTreeSet<u64>,
     /// Results of applied entries until a request takes them, by index: the term of the entry, and
@@ -98,6 +107,9 @@ impl Raft {
             role: Role::default(),
             election_timeout: Duration::ZERO,
             deadline: Duration::ZERO,
+            reads_by_rounds: mistake == Mistake::ConfirmsOldRounds,
+            round: 0,
+            confirmed: BTreeMap::new(),
             applied: 0,
             set: BTreeSet::new(),
             done: BTreeMap::new(),
@@ -172,6 +184,7 @@ impl Raft {
             let next = self.log.len() + 1;
             let followers = cx.peers().map(|peer| (peer.to_owned(), (next, 0)));
             self.role = Role::Leader(followers.collect());
+            (self.round, self.confirmed) = (0, BTreeMap::new());
             if self.mistake != Some(Mistake::CountsOlderTerms) {
                 self.push(cx, Command::Nothing);
             }
@@ -202,6 +215,7 @@ impl Raft {
                     previous: (self.term_of(next - 1), next - 1),
                     entries: self.log[next - 1..].to_vec(),
                     commit: self.applied,
+                    round: self.round,
                 },
             );
         }
@@ -295,10 +309,20 @@ fn append(
     previous: (u64, usize),
     entries: Vec<Entry>,
     commit: usize,
+    round: u64,
 ) {
     if term < raft.term {
         let (term, matched) = (raft.term, None);
-        return cx.send(cx.sender(), Appended { term, matched });
+        let repeats = raft.mistake == Some(Mistake::ConfirmsOldRounds);
+        let round = if repeats { round } else { 0 };
+        return cx.send(
+            cx.sender(),
+            Appended {
+                term,
+                matched,
+                round,
+            },
+        );
     }
     if term == raft.term && matches!(raft.role, Role::Leader(_)) {
         // A term has only one leader.
@@ -326,11 +350,18 @@ fn append(
     } else {
         None
     };
-    cx.send(cx.sender(), Appended { term, matched });
+    cx.send(
+        cx.sender(),
+        Appended {
+            term,
+            matched,
+            round,
+        },
+    );
 }
 
 #[handler("appended")]
-fn appended(raft: &mut Raft, cx: &Context, term: u64, matched: Option<usize>) {
+fn appended(raft: &mut Raft, cx: &Context, term: u64, matched: Option<usize>, round: u64) {
     if term > raft.term {
         return raft.follow(cx, term);
     }
@@ -339,6 +370,8 @@ fn appended(raft: &mut Raft, cx: &Context, term: u64, matched: Option<usize>) {
         && current
         && let Some((next, known)) = followers.get_mut(cx.sender())
     {
+        let confirmed = raft.confirmed.entry(cx.sender().to_owned()).or_default();
+        *confirmed = round.max(*confirmed);
         match matched {
             Some(index) => {
                 *known = index.max(*known);
@@ -378,8 +411,30 @@ async fn execute(
     Err(Error::timeout("no majority agreed"))
 }
 
+/// Returns the set once a majority has confirmed this leader in a new round.
+async fn read_after_round(raft: &Shared<Raft>, cx: &Context) -> Result<BTreeSet<u64>, Error> {
+    let (term, round) = raft.with(|raft| {
+        raft.round += 1;
+        (raft.term, raft.round)
+    });
+    let outcome = raft.until(|raft| {
+        if raft.term != term || !matches!(raft.role, Role::Leader(_)) {
+            return Some(Err(Error::temporarily_unavailable(
+                "this is not the leader",
+            )));
+        }
+        let peers = raft.confirmed.values().filter(|it| **it >= round).count();
+        let is_current = peers >= raft.nodes / 2 && raft.term_of(raft.applied) == term;
+        is_current.then(|| Ok(raft.set.clone()))
+    });
+    cx.timeout(TIMEOUT, outcome).await?
+}
+
 #[handler("read", reply = "value")]
 async fn read(raft: &Shared<Raft>, cx: &Context) -> Result<BTreeSet<u64>, Error> {
+    if raft.read(|raft| raft.reads_by_rounds) {
+        return read_after_round(raft, cx).await;
+    }
     execute(raft, cx, Command::Read).await
 }
 

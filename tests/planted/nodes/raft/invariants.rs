@@ -11,6 +11,18 @@ pub(crate) fn add(test: Test) -> Test {
     test.always(votes_stay)
         .always(leaders_have_a_majority)
         .always(committed_entries_stay)
+        .always(only_begun_rounds_are_confirmed)
+}
+
+/// A confirmation counts only for reads that began before it.
+fn only_begun_rounds_are_confirmed((): &mut (), turn: &Turn<'_, Raft>) {
+    for (peer, round) in &turn.state.confirmed {
+        assert!(
+            *round <= turn.state.round,
+            "{peer} confirmed a round that {} has not begun",
+            turn.node
+        );
+    }
 }
 
 /// The last durable term and vote of each node.
