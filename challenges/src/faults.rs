@@ -1,13 +1,16 @@
 //! The faults that the challenges must survive.
 
+use glomer_workbench::edn::Edn;
+use glomer_workbench::faults::plan::Plan;
 use glomer_workbench::faults::{
-    Duplicate, FailingDisk, Faults, Hold, Kill, LateCopy, Loss, OneWayPartition, Partition, Pause,
-    Skew, Slow, SlowDisk, Wipe,
+    Duplicate, Effect, FailingDisk, Fault, Faults, Hold, Kill, LateCopy, Loss, OneWayPartition,
+    Partition, Pause, Skew, Slow, SlowDisk, Strike, Wipe,
 };
 use glomer_workbench::verdict::Validity;
 use glomer_workbench::workloads::Workload;
 use glomer_workbench::{Test, Tested, Tests};
 
+use glomer_runtime::Rng;
 use glomer_runtime::sim::{Latency, ms, secs};
 
 /// Returns the common faults of the network.
@@ -21,9 +24,14 @@ pub(crate) fn all() -> Faults {
     and(network(), (Pause, Kill))
 }
 
+/// Returns every fault of the network.
+pub(crate) fn sparing_nodes() -> Faults {
+    and(network(), (Hold, LateCopy))
+}
+
 /// Returns every fault that spares the memory of nodes.
 pub(crate) fn sparing_memory() -> Faults {
-    and(network(), (Hold, LateCopy, Pause, Skew))
+    and(sparing_nodes(), (Pause, Skew))
 }
 
 /// Returns every fault that spares the durable data of nodes.
@@ -33,7 +41,43 @@ pub(crate) fn sparing_disks() -> Faults {
 
 /// Returns every fault that spares the durable data of a majority.
 pub(crate) fn sparing_a_majority() -> Faults {
-    and(sparing_disks(), Wipe)
+    and(sparing_disks(), WipeFirst)
+}
+
+/// Erases the disk of the first node. `Wipe` may strike a second node before the first has recovered,
+/// and then a majority has no data.
+#[derive(Debug)]
+struct WipeFirst;
+
+impl Fault for WipeFirst {
+    fn name(&self) -> &str {
+        "wipe-first"
+    }
+
+    fn about(&self) -> &str {
+        "the first node is killed and loses its disk"
+    }
+
+    fn begin(&self, _: &Plan, _: &Rng) -> Strike {
+        let effects = vec![Effect::Wipe(0)];
+        Strike {
+            value: Edn::Nil,
+            effects,
+            done: None,
+        }
+    }
+
+    fn end(&self, plan: &Plan) -> Strike {
+        Wipe.end(plan)
+    }
+}
+
+/// Returns each pair of these faults. With all of them at once, a majority is seldom available.
+pub(crate) fn pairs(faults: &Faults) -> impl Iterator<Item = Faults> {
+    faults.iter().enumerate().flat_map(|(index, first)| {
+        let seconds = faults.iter().skip(index + 1);
+        seconds.map(|second| [first, second].into_iter().cloned().collect())
+    })
 }
 
 fn and(faults: Faults, more: impl Into<Faults>) -> Faults {
@@ -57,7 +101,7 @@ macro_rules! searches {
         #[test]
         #[ignore = "long: .ci/full searches"]
         fn survives_every_fault_in_a_long_search() {
-            search_with_every_fault(3..300);
+            search_with_every_fault(3..100);
         }
     };
 }

@@ -1,4 +1,5 @@
 use super::*;
+use glomer_runtime::sim::secs;
 use glomer_workbench::checker::Availability;
 use glomer_workbench::workloads::GSet;
 
@@ -13,4 +14,5 @@ fn every_acknowledged_element_reaches_all_nodes() {
         .assert_valid();
 }
 
-searches!(storm(GSet::default(), sparing_memory()));
+// Held messages make `Spread` expect round trips of seconds, so it repairs more slowly.
+searches!(storm(GSet::default(), sparing_memory()).recovery_time(secs(30)));

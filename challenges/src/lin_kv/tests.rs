@@ -2,11 +2,11 @@ use super::*;
 
 use glomer_runtime::sim::{self, Cluster, Latency, Program, Turn, check, ms, secs};
 use glomer_workbench::Test;
-use glomer_workbench::faults::{Faults, Kill, Partition, Pause, Wipe};
+use glomer_workbench::faults::{Faults, Kill, LateCopy, Partition, Pause, Wipe};
 use glomer_workbench::workloads::LinKv;
 use serde_json::json;
 
-use crate::faults::{all, network, searches, sparing_a_majority, storm};
+use crate::faults::{all, network, pairs, searches, sparing_a_majority, storm};
 use crate::raft::invariants::Seen;
 
 fn cluster(nodes: usize, seed: u64) -> Cluster<State> {
@@ -363,3 +363,27 @@ fn invariants(seen: &mut Seen, turn: &Turn<'_, State>) {
 }
 
 searches!(storm(LinKv::default(), sparing_a_majority()).always(invariants));
+
+/// Messages of an earlier term reach a node that leads again.
+#[test]
+fn linearizable_with_late_copies_and_kills() {
+    storm(LinKv::default(), (LateCopy, Kill).into())
+        .always(invariants)
+        .tolerate_unknown()
+        .seeds(0..6)
+        .run::<State>()
+        .assert_valid();
+}
+
+#[test]
+#[ignore = "long: .ci/full searches"]
+fn linearizable_with_each_pair_of_faults() {
+    for (first, faults) in (0..).step_by(3).zip(pairs(&sparing_a_majority())) {
+        storm(LinKv::default(), faults)
+            .always(invariants)
+            .tolerate_unknown()
+            .seeds(first..first + 3)
+            .run::<State>()
+            .assert_valid();
+    }
+}

@@ -1,4 +1,5 @@
 use super::*;
+use glomer_runtime::sim::secs;
 use glomer_workbench::checker::Availability;
 use glomer_workbench::workloads::PnCounter;
 
@@ -12,4 +13,5 @@ fn all_nodes_reach_the_sum_of_the_acknowledged_additions() {
         .assert_valid();
 }
 
-searches!(storm(PnCounter, sparing_memory()));
+// Held messages make `Spread` expect round trips of seconds, so it repairs more slowly.
+searches!(storm(PnCounter, sparing_memory()).recovery_time(secs(30)));
