@@ -104,6 +104,8 @@ impl Client {
     ///
     /// A malformed reply ends the operation with an unknown outcome, and a warning shows the reply.
     ///
+    /// Dropping the future ignores the reply. Once polled, the request may still take effect.
+    ///
     /// # Errors
     /// The error that the node replies with.
     pub async fn call<M>(&self, message: M) -> Result<M::Reply, Error>
@@ -118,7 +120,7 @@ impl Client {
     }
 
     /// Sends a JSON body and returns the body of the reply, which may have any form. The request
-    /// needs a `type` and no `msg_id`.
+    /// needs a `type` and no `msg_id`. Dropping the future works as in [`Client::call`].
     ///
     /// # Errors
     /// The error that the node replies with.
@@ -129,6 +131,7 @@ impl Client {
 
     /// Sends a JSON body and returns the reply, which must have exactly the given form, as for
     /// Maelstrom's clients. A malformed reply ends the operation as in [`Client::call`].
+    /// Dropping the future also works as there.
     ///
     /// # Errors
     /// The error that the node replies with.
@@ -141,7 +144,7 @@ impl Client {
     }
 
     /// Crashes the client. Its operation ends with an unknown outcome, and a new client with a new
-    /// session takes its place.
+    /// session takes its place. Once polled, dropping the future does not take the crash back.
     pub async fn crash<T>(&self) -> T {
         self.mailbox.borrow_mut().abort = Some(Abort::Crash);
         pending().await

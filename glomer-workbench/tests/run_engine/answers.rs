@@ -161,6 +161,12 @@ fn each_kind_of_reply_has_the_same_outcome_as_in_maelstrom() {
             "fail",
             Box::new(|body| error(&body, json!(11))),
         ),
+        (
+            // Maelstrom ignores this field.
+            "a code of its own that the node calls definite",
+            "fail",
+            Box::new(|body| with(error(&body, json!(1001)).remove(0), "definite", json!(true))),
+        ),
         ("none", "info", Box::new(|_| Vec::new())),
         (
             "to another request",
