@@ -128,7 +128,8 @@ fn commands(text: &str) -> Vec<DocumentedCommand> {
 }
 
 /// Commands that this test does not check, and where or by whom they are run.
-const RUN_ELSEWHERE: [(&str, &str); 16] = [
+const RUN_ELSEWHERE: [(&str, &str); 17] = [
+    ("cargo new ", "by hand; examples/latest has these crates"),
     ("cd ../", "tests/long/new creates such crates"),
     (
         "cargo install --locked --path ../glomer/glomer-workbench ",
