@@ -76,7 +76,7 @@ impl Fault for WipeFirst {
 pub(crate) fn pairs(faults: &Faults) -> impl Iterator<Item = Faults> {
     faults.iter().enumerate().flat_map(|(index, first)| {
         let seconds = faults.iter().skip(index + 1);
-        seconds.map(|second| [first, second].into_iter().cloned().collect())
+        seconds.map(move |second| [first, second].into_iter().cloned().collect())
     })
 }
 
