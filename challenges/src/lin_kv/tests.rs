@@ -366,11 +366,12 @@ searches!(storm(LinKv::default(), sparing_a_majority()).always(invariants));
 
 /// Messages of an earlier term reach a node that leads again.
 #[test]
+#[ignore = "long: .ci/full searches"]
 fn linearizable_with_late_copies_and_kills() {
     storm(LinKv::default(), (LateCopy, Kill).into())
         .always(invariants)
         .tolerate_unknown()
-        .seeds(0..6)
+        .seeds(0..100)
         .run::<State>()
         .assert_valid();
 }

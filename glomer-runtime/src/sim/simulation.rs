@@ -569,7 +569,7 @@ impl Simulation {
         if record.level == Level::Error && !self.tolerate_panics {
             panic!(
                 "{} reported an error at {:?}, with seed {}: {}\n\
-                 the node continues, as under Maelstrom; if the test expects this, call \
+                 if the test expects this, call \
                  `.tolerate_panics()` before `.start()`",
                 self.network.name(node),
                 self.now,
