@@ -45,7 +45,7 @@ struct WrongPrefixes {
     unquoted: Counter,
 }
 
-fn missing_part(state: &Shared<WrongReaction>) -> Shared<u64> {
+fn missing_part(state: &Shared<Counter>) -> Shared<u64> {
     state.as_part()
 }
 
