@@ -2,7 +2,9 @@
 //! runtime's package, and would take several times as long to build the tests in it.
 
 mod r#async;
+mod custom_errors;
 mod disk;
+mod early_timers;
 mod handlers;
 mod journal;
 mod json;
@@ -10,6 +12,8 @@ mod json_agreement;
 mod life;
 mod lines;
 mod mock;
+mod part_names;
+mod part_panics;
 mod parts;
 mod periodic;
 mod replies;
@@ -17,10 +21,12 @@ mod sim_changes;
 mod sim_check;
 mod sim_clock;
 mod sim_cluster;
+mod sim_line_limit;
 mod sim_network;
 mod sim_properties;
 mod sim_service;
 mod state_text;
+mod storable;
 mod store;
 mod support;
 mod turns;

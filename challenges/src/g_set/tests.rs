@@ -1,8 +1,9 @@
 use super::*;
+use glomer_runtime::sim::secs;
 use glomer_workbench::checker::Availability;
 use glomer_workbench::workloads::GSet;
 
-use crate::faults::{network, storm};
+use crate::faults::{network, searches, sparing_memory, storm};
 
 #[test]
 fn every_acknowledged_element_reaches_all_nodes() {
@@ -12,3 +13,6 @@ fn every_acknowledged_element_reaches_all_nodes() {
         .run::<State>()
         .assert_valid();
 }
+
+// Held messages make `Spread` expect round trips of seconds, so it repairs more slowly.
+searches!(storm(GSet::default(), sparing_memory()).recovery_time(secs(30)));

@@ -2,11 +2,12 @@ use super::*;
 
 use glomer_runtime::sim::{self, Cluster, Latency, Program, Turn, check, ms, secs};
 use glomer_workbench::Test;
-use glomer_workbench::faults::{Faults, Kill, Partition, Pause, Wipe};
+use glomer_workbench::faults::{Faults, Kill, LateCopy, Partition, Pause, Wipe};
 use glomer_workbench::workloads::LinKv;
 use serde_json::json;
 
-use crate::faults::{all, network, storm};
+use crate::faults::{all, network, pairs, searches, sparing_a_majority, storm};
+use crate::raft::invariants::Seen;
 
 fn cluster(nodes: usize, seed: u64) -> Cluster<State> {
     let latency = Latency::exponential(ms(10));
@@ -35,7 +36,7 @@ fn succeeded(cluster: &Cluster<State>) -> usize {
 fn linearizable_on_a_bad_network() {
     for nodes in [3, 5] {
         storm(LinKv::default(), network())
-            .always(one_leader)
+            .always(invariants)
             .nodes(nodes)
             .run::<State>()
             .assert_valid();
@@ -62,7 +63,7 @@ fn linearizable_when_nodes_are_paused_and_restarted() {
 /// Returns a test that kills any nodes, also all at once, while others are paused or disconnected.
 fn killed() -> Test {
     storm(LinKv::default(), (Kill, Pause, Partition).into())
-        .always(one_leader)
+        .always(invariants)
         .tolerate_unknown()
 }
 
@@ -354,5 +355,36 @@ fn a_node_without_a_majority_replies_before_its_client_gives_up() {
         assert!(cluster.now() - asked < secs(1), "{error}");
         assert_eq!(error.is_definite(), is_definite, "{error}");
         cluster.run_for(secs(2));
+    }
+}
+
+fn invariants(seen: &mut Seen, turn: &Turn<'_, State>) {
+    seen.check(turn.node, &turn.state.raft);
+}
+
+searches!(storm(LinKv::default(), sparing_a_majority()).always(invariants));
+
+/// Messages of an earlier term reach a node that leads again.
+#[test]
+#[ignore = "long: .ci/full searches"]
+fn linearizable_with_late_copies_and_kills() {
+    storm(LinKv::default(), (LateCopy, Kill).into())
+        .always(invariants)
+        .tolerate_unknown()
+        .seeds(0..100)
+        .run::<State>()
+        .assert_valid();
+}
+
+#[test]
+#[ignore = "long: .ci/full searches"]
+fn linearizable_with_each_pair_of_faults() {
+    for (first, faults) in (0..).step_by(3).zip(pairs(&sparing_a_majority())) {
+        storm(LinKv::default(), faults)
+            .always(invariants)
+            .tolerate_unknown()
+            .seeds(first..first + 3)
+            .run::<State>()
+            .assert_valid();
     }
 }

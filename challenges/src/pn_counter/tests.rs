@@ -1,8 +1,9 @@
 use super::*;
+use glomer_runtime::sim::secs;
 use glomer_workbench::checker::Availability;
 use glomer_workbench::workloads::PnCounter;
 
-use crate::faults::{network, storm};
+use crate::faults::{network, searches, sparing_memory, storm};
 
 #[test]
 fn all_nodes_reach_the_sum_of_the_acknowledged_additions() {
@@ -11,3 +12,6 @@ fn all_nodes_reach_the_sum_of_the_acknowledged_additions() {
         .run::<State>()
         .assert_valid();
 }
+
+// Held messages make `Spread` expect round trips of seconds, so it repairs more slowly.
+searches!(storm(PnCounter, sparing_memory()).recovery_time(secs(30)));

@@ -5,11 +5,13 @@
 
 mod cases;
 mod choices;
+mod claims;
 mod contents;
 mod held;
 mod identity;
 mod life;
 mod output;
+mod places;
 mod records;
 mod request;
 mod rpcs;
@@ -17,8 +19,10 @@ mod storage;
 mod tasks;
 mod timers;
 
+use std::borrow::Cow;
 use std::cell::{Cell, OnceCell, Ref, RefCell};
 use std::fmt::Display;
+use std::panic::Location;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -27,12 +31,14 @@ use serde::Serialize;
 pub(crate) use self::cases::Cases;
 pub(crate) use self::choices::Choices;
 pub use self::choices::{Chooser, Chosen};
+pub(crate) use self::claims::{Access, Claims, Clash, NameKind};
 use self::contents::Before;
 pub use self::contents::{Contents, Write};
 use self::held::{HeldMessages, MAX_HELD_BYTES};
 pub(crate) use self::identity::Identity;
 use self::life::Life;
 pub use self::output::{Action, Batch, Outgoing, Output, Writes};
+pub(crate) use self::places::{Place, Places, WHOLE};
 use self::records::Records;
 pub(crate) use self::request::RequestHeader;
 use self::rpcs::Rpcs;
@@ -41,7 +47,6 @@ pub(crate) use self::tasks::{Task, Tasks};
 pub(crate) use self::timers::{ReleasedTimers, TimerAction, TimerKey, Timers};
 use crate::log::{Level, Record};
 use crate::message::write::{self, Header, Src};
-use crate::message::{Error, Init, Message};
 use crate::panic;
 use crate::rng::Rng;
 
@@ -67,11 +72,15 @@ pub(crate) struct Core {
     /// Whether `init_ok` says that the node would hold messages.
     pub(crate) tells_that_it_holds: Cell<bool>,
     pub(crate) life: Life,
+    pub(crate) places: Rc<Places>,
+    pub(crate) claims: RefCell<Claims>,
+    /// A write of the current step that belongs to a part, or may belong to one.
+    write_of_part: Cell<Option<&'static Location<'static>>>,
     pub(crate) storage: RefCell<Storage>,
-    /// What the writes of the current turn replaced, in order.
+    /// What the writes of the current step replaced, in order.
     undo: RefCell<Vec<(Box<str>, Before)>>,
-    /// Whether a turn is in progress; never in unit tests.
-    in_turn: Cell<bool>,
+    /// Whether a step is in progress; never in unit tests.
+    in_step: Cell<bool>,
     /// Whether a handler used the disk of a node that has none.
     pub(crate) lacks_disk: Cell<bool>,
     pub(crate) log_level: Cell<Level>,
@@ -86,7 +95,7 @@ pub(crate) struct Core {
 }
 
 impl Core {
-    pub(crate) fn new(seed: u64) -> Rc<Self> {
+    pub(crate) fn new(seed: u64, places: Rc<Places>) -> Rc<Self> {
         let core = Rc::new(Self {
             identity: OnceCell::new(),
             called: OnceCell::new(),
@@ -97,9 +106,12 @@ impl Core {
             held: RefCell::default(),
             tells_that_it_holds: Cell::default(),
             life: Life::default(),
+            places,
+            claims: RefCell::default(),
+            write_of_part: Cell::default(),
             storage: RefCell::default(),
             undo: RefCell::default(),
-            in_turn: Cell::default(),
+            in_step: Cell::default(),
             lacks_disk: Cell::default(),
             log_level: Cell::default(),
             records: Records::default(),
@@ -149,32 +161,47 @@ impl Core {
 
     // Sending.
 
+    /// Returns the `type` with which a place sends a message. Only nodes know its prefix, so services
+    /// and clients get the type unchanged.
+    #[inline]
+    pub(crate) fn wire_type(
+        &self,
+        place: usize,
+        dest: &str,
+        kind: &'static str,
+    ) -> Cow<'static, str> {
+        let prefix = self.places.prefix(place);
+        if prefix.is_empty()
+            || !self
+                .identity
+                .get()
+                .is_some_and(|me| me.is_node(dest) || me.node_id == dest)
+        {
+            return Cow::Borrowed(kind);
+        }
+        Cow::Owned([prefix, kind].concat())
+    }
+
     /// Appends a message to the output.
-    pub(crate) fn send<M>(
+    pub(crate) fn send(
         &self,
         dest: &str,
-        message: &M,
+        kind: &str,
+        message: &impl Serialize,
         msg_id: Option<u64>,
-    ) -> serde_json::Result<()>
-    where
-        M: Message + Serialize,
-    {
-        let header = Header::Message {
-            kind: M::TYPE,
-            msg_id,
-        };
-        self.write(dest, header, None, message)
+    ) -> serde_json::Result<()> {
+        let header = Header::Message { kind, msg_id };
+        self.write(dest, [kind, ""], header, None, message)
     }
 
     /// Delivers a message to the node itself after `delay`.
-    pub(crate) fn send_later<M>(&self, delay: Duration, message: &M) -> serde_json::Result<TimerKey>
-    where
-        M: Message + Serialize,
-    {
-        let header = Header::Message {
-            kind: M::TYPE,
-            msg_id: None,
-        };
+    pub(crate) fn send_later(
+        &self,
+        delay: Duration,
+        kind: &str,
+        message: &impl Serialize,
+    ) -> serde_json::Result<TimerKey> {
+        let header = Header::Message { kind, msg_id: None };
         let me = self.node_id();
         let mut line = Vec::new();
         write::message(&mut line, &Src::new(me), me, header, None, message)?;
@@ -182,103 +209,16 @@ impl Core {
         Ok(self.timers.set(due, TimerAction::Handle(line)))
     }
 
-    /// Appends the reply to `request`, if its sender expects one.
-    pub(crate) fn reply<M>(&self, request: &RequestHeader, result: Result<M::Reply, Error>)
-    where
-        M: Message<Reply: Serialize>,
-    {
-        self.reply_with::<M>(request, result);
-    }
-
-    /// Like [`reply`](Self::reply), with any value that serializes like the reply of `M`.
-    pub(crate) fn reply_with<M: Message>(
-        &self,
-        request: &RequestHeader,
-        result: Result<impl Serialize, Error>,
-    ) {
-        // Only the last `init` handler replies.
-        if M::TYPE == Init::TYPE && result.is_ok() && self.life.advance_init() {
-            return;
-        }
-        let result = self.write_reply::<M>(request, result);
-        if M::TYPE == Init::TYPE {
-            self.init_ended(result.err());
-        }
-    }
-
-    /// Appends the reply to `request`, if its sender expects one. Returns the error if the reply is
-    /// one.
-    fn write_reply<M: Message>(
-        &self,
-        request: &RequestHeader,
-        result: Result<impl Serialize, Error>,
-    ) -> Result<(), Error> {
-        let error = match result {
-            Ok(reply) => {
-                let Some(msg_id) = request.msg_id() else {
-                    return Ok(());
-                };
-                let header = Header::Ok {
-                    kind: M::TYPE,
-                    in_reply_to: msg_id,
-                    holds: M::TYPE == Init::TYPE && self.tells_that_it_holds.get(),
-                };
-                let written = self.write(&request.src, header, M::REPLY_FIELD, &reply);
-                let Err(error) = written else {
-                    return Ok(());
-                };
-                let text = format!("the reply to `{}` cannot be sent: {error}", M::TYPE);
-                self.log(Level::Error, || &text);
-                Error::crash(text)
-            }
-            Err(error) => error,
-        };
-        self.reply_with_error(request, &error);
-        Err(error)
-    }
-
-    /// Appends an `error` reply to `request`, if its sender expects a reply.
-    pub(crate) fn reply_with_error(&self, request: &RequestHeader, error: &Error) {
-        let Some(msg_id) = request.msg_id() else {
-            let src = &request.src;
-            self.log(Level::Warn, || {
-                format!("a message from {src}, which expects no reply, failed: {error}")
-            });
-            return;
-        };
-        self.log(Level::Debug, || {
-            format!("replied to {} with {error}", request.src)
-        });
-        #[derive(Serialize)]
-        struct ErrorBody<'a> {
-            code: u32,
-            text: &'a str,
-        }
-        let error = error.as_reply();
-        let body = ErrorBody {
-            code: error.code(),
-            text: error.text(),
-        };
-        let header = Header::Error {
-            in_reply_to: msg_id,
-        };
-        self.write(&request.src, header, None, &body)
-            .expect("an error body is JSON");
-    }
-
-    /// Appends a message to the output, or nothing if it cannot be serialized.
-    fn write<T: Serialize>(
+    /// Appends a message to the output, or nothing if it cannot be serialized. Its type is the
+    /// concatenation of `kind`.
+    pub(crate) fn write<T: Serialize>(
         &self,
         dest: &str,
+        kind: [&str; 2],
         header: Header<'_>,
         only: Option<&'static str>,
         fields: &T,
     ) -> serde_json::Result<()> {
-        let kind = match header {
-            Header::Message { kind, .. } => [kind, ""],
-            Header::Ok { kind, .. } => [kind, "_ok"],
-            Header::Error { .. } => ["error", ""],
-        };
         let src = match self.identity.get() {
             Some(identity) => &identity.src,
             None => &Src::new(self.node_id()),
@@ -291,50 +231,56 @@ impl Core {
         self.output.borrow_mut().message(dest, kind, write)
     }
 
-    // Turns.
+    // Steps.
 
-    /// Begins a new turn. All writes of a turn become durable together.
-    pub(crate) fn begin_turn(&self) {
-        self.output.borrow_mut().begin_turn();
-        self.in_turn.set(true);
+    /// Begins a step: one call of a function, or one poll of a task. All writes of a step become durable together.
+    pub(crate) fn begin_step(&self) {
+        self.output.borrow_mut().begin_step();
+        self.in_step.set(true);
+        self.write_of_part.set(None);
         if self.holds.get() {
-            self.held.borrow_mut().begin_turn();
+            self.held.borrow_mut().begin_step();
         }
         let mut undo = self.undo.borrow_mut();
         if !undo.is_empty() {
             undo.clear();
         }
         drop(undo);
-        self.timers.begin_turn();
-        self.tasks.begin_turn();
+        self.timers.begin_step();
+        self.tasks.begin_step();
     }
 
-    /// Undoes what the turn, which has panicked, did outside of the state: its tasks, messages and
-    /// writes. Replies to its request with an error.
-    pub(crate) fn panicked(
-        &self,
-        what: &dyn Display,
-        report: &str,
-        request: Option<&RequestHeader>,
-    ) {
+    /// Undoes what the step, which has panicked, did outside of the state: its tasks, messages and
+    /// writes.
+    pub(crate) fn undo_step(&self) {
         // Destructors may send messages, so the tasks come first.
-        if let Err(report) = panic::catch(|| drop(self.tasks.abort_turn())) {
+        if let Err(report) = panic::catch(|| drop(self.tasks.abort_step())) {
             self.log(Level::Error, || format!("a destructor {report}"));
         }
-        self.timers.abort_turn();
-        self.output.borrow_mut().abort_turn();
-        self.held.borrow_mut().abort_turn();
+        self.timers.abort_step();
+        self.output.borrow_mut().abort_step();
+        self.held.borrow_mut().abort_step();
         if let Some(contents) = self.storage.borrow_mut().contents_mut() {
             for (name, before) in self.undo.borrow_mut().drain(..).rev() {
                 contents.restore(&name, before);
             }
         }
-        self.log(Level::Error, || format!("{what} {report}"));
-        if let Some(request) = request {
-            self.reply_with_error(request, &Error::crash(format!("{what} panicked")));
-        }
         if self.life.ends_on_panic.get() {
             self.life.is_over.set(true);
+        }
+    }
+
+    /// Ends the node if the undone step wrote for a part. The memory of the part would otherwise
+    /// have data that its disk lacks.
+    pub(crate) fn end_if_part_wrote(&self) {
+        if let Some(call) = self.write_of_part.take() {
+            self.life.is_over.set(true);
+            self.log(Level::Warn, || {
+                let (file, line) = (call.file(), call.line());
+                format!(
+                    "the panic undid the write at {file}:{line}, but not the memory of its part"
+                )
+            });
         }
     }
 
@@ -354,6 +300,13 @@ impl Core {
         Ref::map(disk, |disk| disk.contents().expect("the node has a disk"))
     }
 
+    /// Notes that the current step is about to write, in a node with parts.
+    pub(crate) fn note_writer(&self, place: usize, call: &'static Location<'static>) {
+        if place != WHOLE || !self.places.is_own_code(place, call) {
+            self.write_of_part.set(Some(call));
+        }
+    }
+
     pub(crate) fn write_to_disk(&self, write: &Write<'_>) {
         let disk = &mut *self.storage.borrow_mut();
         if let Storage::Durable(_) = disk {
@@ -363,7 +316,7 @@ impl Core {
             return;
         };
         let before = contents.change(write);
-        if self.in_turn.get() {
+        if self.in_step.get() {
             let (Write::Put { key: name, .. }
             | Write::Remove { key: name }
             | Write::Append { log: name, .. }
@@ -375,17 +328,15 @@ impl Core {
     // Rpcs and timers.
 
     /// Sends a request and returns its `msg_id`.
-    pub(crate) fn call<M>(
+    pub(crate) fn call(
         &self,
         dest: &str,
-        message: &M,
+        kind: &str,
+        message: &impl Serialize,
         timeout: Duration,
-    ) -> serde_json::Result<u64>
-    where
-        M: Message + Serialize,
-    {
+    ) -> serde_json::Result<u64> {
         let msg_id = self.rpcs.next_msg_id();
-        self.send(dest, message, Some(msg_id))?;
+        self.send(dest, kind, message, Some(msg_id))?;
         let deadline = self.now.get().saturating_add(timeout);
         self.rpcs.add(dest, deadline, &self.timers);
         Ok(msg_id)
@@ -462,17 +413,10 @@ impl Core {
         task.is_some_and(|task| self.tasks.has(task))
     }
 
-    /// Notes that the `init` handler has ended, with this error if it failed.
-    pub(crate) fn init_ended(&self, error: Option<Error>) {
-        let joined = self.life.joined.take();
-        if error.is_none() && !self.life.is_ready.replace(true) {
-            for line in self.life.early_messages.take() {
-                self.timers.set(self.now.get(), TimerAction::Handle(line));
-            }
-        }
-        for request in joined {
-            self.reply::<Init>(&request, error.clone().map_or(Ok(()), Err));
-        }
+    /// Lets the node handle requests, and the messages to itself that were due before.
+    pub(crate) fn become_ready(&self) {
+        self.life.is_ready.set(true);
+        self.timers.resume();
     }
 
     /// Fails all rpcs, because the input has ended.

@@ -7,8 +7,9 @@ use std::ops::{Bound, Range, RangeBounds, RangeFrom, RangeFull, RangeTo};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+use super::storable;
 use crate::context::Context;
-use crate::core::{Contents, Core, Write};
+use crate::core::{Contents, Core, NameKind, Write};
 use crate::message::Error;
 
 impl Context {
@@ -21,25 +22,32 @@ impl Context {
     #[track_caller]
     pub fn disk(&self) -> Disk<'_> {
         self.core.ask_for_disk();
-        Disk { core: &self.core }
+        Disk {
+            core: &self.core,
+            place: self.place,
+        }
     }
 }
 
 /// A node's durable storage: a key-value store and logs. See [`Context::disk`].
 ///
 /// **When a handler writes to the disk, the runtime holds back the node's messages until the write
-/// is durable.** This applies to all messages of the same turn and of later turns. A turn is one
-/// call of a handler, or one step of an `async` handler between two `await`s. All writes of a turn
+/// is durable.** This applies to all messages of the same step and of later steps. A step is one
+/// call of a handler, or the code of an `async` handler between two waits. All writes of a step
 /// become durable together, or none does.
 ///
-/// So a handler writes and replies in any order, without waiting. Many turns share one sync. If the
+/// So a handler writes and replies in any order, without waiting. Many steps share one sync. If the
 /// disk fails, the node stops and never sends the messages that waited.
 ///
 /// The runtime holds back only its own messages. If a handler reports a write over a socket of its
 /// own, or in a file that others read, the node may still lose that write.
 ///
-/// Values and entries can be of any type that serde writes as JSON. Reading does no I/O, because
+/// Values and entries can be of any type that serde writes as JSON, within the limits of
+/// [`check`](Self::check). Reading does no I/O, because
 /// the node also keeps all data in memory.
+///
+/// The keys and logs of a [part](macro@crate::Parts) begin with its prefix. A write panics if another part,
+/// or an owner, has written to the same name.
 ///
 /// ```
 /// use glomer_runtime::prelude::*;
@@ -71,7 +79,9 @@ impl Context {
 /// ```
 #[derive(Clone, Copy)]
 pub struct Disk<'a> {
-    core: &'a Core,
+    pub(super) core: &'a Core,
+    /// The whole state or the part whose names it uses.
+    pub(super) place: usize,
 }
 
 impl fmt::Debug for Disk<'_> {
@@ -81,20 +91,47 @@ impl fmt::Debug for Disk<'_> {
 }
 
 impl Disk<'_> {
+    /// Checks that a disk accepts a value. Call it for data of clients, before you change the state.
+    ///
+    /// ```
+    /// use glomer_runtime::{Disk, Error};
+    ///
+    /// assert_eq!(Disk::check(&[0.5]), Ok(()));
+    /// assert_eq!(Disk::check(&[f64::NAN]).unwrap_err().code(), Error::ABORT);
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Returns error 14 abort for a value that the node could not load again:
+    ///
+    /// - Serde cannot write it as JSON.
+    /// - It contains a number that is infinite or NaN.
+    /// - It nests more than 127 arrays and objects.
+    /// - One of its objects begins with the key `$serde_json::private::RawValue`.
+    pub fn check<T: Serialize + ?Sized>(value: &T) -> Result<(), Error> {
+        let json = storable::json(value);
+        json.map(drop)
+            .map_err(|error| Error::abort(format!("the disk cannot store the value: {error}")))
+    }
+
     /// Sets the value of a key.
     ///
     /// # Panics
     ///
-    /// If serde cannot write the value as JSON.
+    /// If the value fails the [`check`](Self::check). The disk stays unchanged.
     #[track_caller]
     pub fn put<T: Serialize + ?Sized>(&self, key: &str, value: &T) {
+        let key = &self.name_to_write(NameKind::Key, key);
         let value = &json("value", key, value);
         self.core.write_to_disk(&Write::Put { key, value });
     }
 
     /// Removes a key and its value.
+    #[track_caller]
     pub fn remove(&self, key: &str) {
+        let key = &self.name_to_write(NameKind::Key, key);
         self.core.write_to_disk(&Write::Remove { key });
+        self.core.claims.borrow_mut().release(key);
     }
 
     /// Returns the value of a key, or `None` if the key does not exist.
@@ -102,7 +139,9 @@ impl Disk<'_> {
     /// # Errors
     ///
     /// If the value is not a `T`, for example because another version of the program wrote it.
+    #[track_caller]
     pub fn load<T: DeserializeOwned>(&self, key: &str) -> Result<Option<T>, Error> {
+        let key = &self.name_to_read(NameKind::Key, key);
         let contents = self.contents();
         let value = contents.value(key);
         value
@@ -122,12 +161,13 @@ impl Disk<'_> {
     ///
     /// # Panics
     ///
-    /// If serde cannot write the entry as JSON.
+    /// If the entry fails the [`check`](Self::check). The disk stays unchanged.
     #[track_caller]
     pub fn append<T: Serialize + ?Sized>(&self, log: &str, entry: &T) -> u64 {
+        let log = &self.name_to_write(NameKind::Log, log);
         let entry = &json("entry", log, entry);
         self.core.write_to_disk(&Write::Append { log, entry });
-        self.range(log).end - 1
+        self.contents().range(log).end - 1
     }
 
     /// Drops entries of a log: from a number on, before a number, or all. The other entries keep
@@ -150,17 +190,21 @@ impl Disk<'_> {
     /// disk.cut("log", ..100);
     /// assert_eq!(disk.append("log", "f"), 100);
     /// ```
+    #[track_caller]
     pub fn cut(&self, log: &str, entries: impl Into<Cut>) {
         let Cut { keep } = entries.into();
-        let range = self.range(log);
+        let range = self.contents().range(&self.name(log));
         if keep.start > range.start || keep.end < range.end {
+            let log = &self.name_to_write(NameKind::Log, log);
             self.core.write_to_disk(&Write::Cut { log, keep });
         }
     }
 
     /// Returns the numbers of a log's entries. If the log is empty, both ends are the number of its
     /// next entry.
+    #[track_caller]
     pub fn range(&self, log: &str) -> Range<u64> {
+        let log = &self.name_to_read(NameKind::Log, log);
         self.contents().range(log)
     }
 
@@ -169,11 +213,13 @@ impl Disk<'_> {
     /// # Errors
     ///
     /// If an entry is not a `T`, for example because another version of the program wrote it.
+    #[track_caller]
     pub fn entries<T: DeserializeOwned>(
         &self,
         log: &str,
         range: impl RangeBounds<u64>,
     ) -> Result<Vec<(u64, T)>, Error> {
+        let log = &self.name_to_read(NameKind::Log, log);
         let start = match range.start_bound() {
             Bound::Included(start) => *start,
             Bound::Excluded(before) => before.saturating_add(1),
@@ -225,7 +271,7 @@ impl From<RangeFull> for Cut {
 
 #[track_caller]
 fn json<T: Serialize + ?Sized>(what: &str, name: &str, value: &T) -> String {
-    match serde_json::to_string(value) {
+    match storable::json(value) {
         Ok(json) => json,
         Err(error) => panic!("cannot write the {what} for `{name}` as JSON: {error}"),
     }

@@ -5,9 +5,10 @@ use super::disk::{DiskUse, Failed, Health, SimulatedDisk};
 use super::latency::Latency;
 use super::program::Program;
 use crate::core::{Cases, Choices, Chooser, Chosen, Contents, Output};
+use crate::line_limit;
 use crate::log::{Level, Record};
-use crate::macros::{StartError, StateType};
-use crate::node::{AnyNode, DueTimers, OVER, StateBudget, StateChanges, Step};
+use crate::node::{AnyNode, DueTimers, OVER, StateBudget, StateChanges, Trigger};
+use crate::registry::{StartError, StateType};
 use crate::rng::Rng;
 use crate::watch::{Watch, during};
 use std::any::{Any, type_name};
@@ -78,25 +79,27 @@ pub struct Host {
     names: Rc<[String]>,
     members: Vec<Member>,
     log_level: Level,
+    /// The longest line that a node reads, in bytes.
+    max_line: usize,
     /// When which nodes need a tick.
     alarms: BTreeSet<(Duration, usize)>,
     /// The number of running nodes with waiting handlers or tasks.
     waiting: usize,
     /// `None` unless the host follows the states of nodes.
     state_budget: Option<StateBudget>,
-    /// `None` unless someone looks at the nodes between their steps.
+    /// `None` unless someone looks at the nodes within their turns.
     observer: Option<Box<dyn Observer>>,
-    /// The last step of any node, until the observer has seen it.
-    unseen: Option<(usize, Step)>,
+    /// The last trigger of any node, until the observer has seen it.
+    unseen: Option<(usize, Trigger)>,
     pub(super) cases: Rc<Cases>,
     choices: Rc<Choices>,
 }
 
-/// Looks at the nodes of a host after each of their steps: a message or a timer.
+/// Looks at the nodes of a host after each trigger: a message or a timer.
 pub(super) trait Observer: Any {
-    /// Looks at the nodes after a step of this one. `step` is `None` at the end of a turn whose steps the
+    /// Looks at the nodes after a trigger of this one. `trigger` is `None` at the end of a turn whose triggers the
     /// observer has seen, or that had none.
-    fn observe(&mut self, host: &Host, now: Duration, node: usize, step: Option<&Step>);
+    fn observe(&mut self, host: &Host, now: Duration, node: usize, trigger: Option<&Trigger>);
 }
 
 impl fmt::Debug for Host {
@@ -130,6 +133,9 @@ struct Member {
 
 impl Host {
     /// Creates a host with these nodes. None of them runs yet.
+    ///
+    /// # Panics
+    /// If the environment variable `GLOMER_MAX_LINE` is not a number.
     pub fn new(seed: u64, nodes: impl IntoIterator<Item = (String, Program)>) -> Host {
         let (names, members): (Vec<String>, Vec<Member>) = nodes
             .into_iter()
@@ -161,6 +167,7 @@ impl Host {
             names: names.into(),
             members,
             log_level: Level::default(),
+            max_line: line_limit::from_env().unwrap_or_else(|error| panic!("{error}")),
             alarms: BTreeSet::new(),
             waiting: 0,
             state_budget: None,
@@ -267,7 +274,8 @@ impl Host {
 
     // Turns.
 
-    /// Delivers a line without its line feed. A node that is down never receives it.
+    /// Delivers a line without its line feed. A node that is down never receives it. Like a process
+    /// of [`run`](crate::run), a node refuses a line that is longer than `GLOMER_MAX_LINE`. Default: 16 MiB.
     pub fn deliver(&mut self, now: Duration, node: usize, line: &[u8]) {
         let member = &mut self.members[node];
         if member.node.is_none() {
@@ -283,14 +291,19 @@ impl Host {
 
     /// Lets a node handle a line, after its overdue timers.
     fn receive(&mut self, now: Duration, node: usize, line: &[u8]) {
+        if line.len() > self.max_line {
+            let why = line_limit::exceeded(self.max_line);
+            self.run(node, &[], |running| running.refuse(line, why));
+            return;
+        }
         let shown = self.members[node].clock.at(now);
         if self.observer.is_some() {
             let running = self.members[node].node.as_mut();
             if let Some(overdue) = running.and_then(|running| running.overdue_timers(shown)) {
                 self.run_timers(now, node, overdue);
             }
-            self.show_last_step(now);
-            self.unseen = Some((node, Step::Message(line.to_owned())));
+            self.show_last_trigger(now);
+            self.unseen = Some((node, Trigger::Message(line.to_owned())));
         }
         self.run(node, line, |running| running.handle(shown, line));
     }
@@ -298,9 +311,9 @@ impl Host {
     /// Runs the timers of a node. The observer sees the nodes between them.
     fn run_timers(&mut self, now: Duration, node: usize, mut due: DueTimers) {
         while self.observer.is_some() && !due.is_empty() {
-            self.show_last_step(now);
-            let step = self.run(node, &[], |running| running.run_next_timer(&mut due));
-            self.unseen = step.flatten().map(|step| (node, step));
+            self.show_last_trigger(now);
+            let trigger = self.run(node, &[], |running| running.run_next_timer(&mut due));
+            self.unseen = trigger.flatten().map(|trigger| (node, trigger));
         }
         self.run(node, &[], |running| running.run_timers(due));
     }
@@ -526,9 +539,9 @@ impl Host {
         self.members[node].node.as_ref().map(AnyNode::state_type)
     }
 
-    /// Describes a step of a node, unless the node is down.
-    pub(super) fn describe(&self, node: usize, step: &Step) -> Option<String> {
-        Some(self.members[node].node.as_ref()?.describe(step))
+    /// Describes a trigger of a node, unless the node is down.
+    pub(super) fn describe(&self, node: usize, trigger: &Trigger) -> Option<String> {
+        Some(self.members[node].node.as_ref()?.describe(trigger))
     }
 
     pub(super) fn set_observer(&mut self, observer: impl Observer) {
@@ -543,23 +556,23 @@ impl Host {
     /// Shows the nodes to the observer at the end of a turn, after the output of the node was taken.
     pub(super) fn show_turn(&mut self, now: Duration, node: usize) {
         let is_last = self.unseen.as_ref().is_some_and(|(last, _)| *last == node);
-        self.show_last_step(now);
+        self.show_last_trigger(now);
         if !is_last {
             self.show(now, node, None);
         }
     }
 
-    /// Shows the last step to the observer. That waits until the next step or the end of the turn, so that
-    /// a turn with a single step is shown only once.
-    fn show_last_step(&mut self, now: Duration) {
-        if let Some((node, step)) = self.unseen.take() {
-            self.show(now, node, Some(&step));
+    /// Shows the last trigger to the observer. That waits until the next trigger or the end of the turn, so that
+    /// a turn with a single trigger is shown only once.
+    fn show_last_trigger(&mut self, now: Duration) {
+        if let Some((node, trigger)) = self.unseen.take() {
+            self.show(now, node, Some(&trigger));
         }
     }
 
-    fn show(&mut self, now: Duration, node: usize, step: Option<&Step>) {
+    fn show(&mut self, now: Duration, node: usize, trigger: Option<&Trigger>) {
         if let Some(mut observer) = self.observer.take() {
-            observer.observe(self, now, node, step);
+            observer.observe(self, now, node, trigger);
             self.observer = Some(observer);
         }
     }
