@@ -1,14 +1,14 @@
 //! The faults that the challenges must survive.
 
-use glomer_workbench::edn::Edn;
-use glomer_workbench::faults::plan::Plan;
-use glomer_workbench::faults::{
+use glomer_test::edn::Edn;
+use glomer_test::faults::plan::Plan;
+use glomer_test::faults::{
     Duplicate, Effect, FailingDisk, Fault, Faults, Hold, Kill, LateCopy, Loss, OneWayPartition,
     Partition, Pause, Skew, Slow, SlowDisk, Strike, Wipe,
 };
-use glomer_workbench::verdict::Validity;
-use glomer_workbench::workloads::Workload;
-use glomer_workbench::{Test, Tested, Tests};
+use glomer_test::verdict::Validity;
+use glomer_test::workloads::Workload;
+use glomer_test::{Test, Tested, Tests};
 
 use glomer_runtime::Rng;
 use glomer_runtime::sim::{Latency, ms, secs};
@@ -99,8 +99,8 @@ macro_rules! searches {
         }
 
         #[test]
-        #[ignore = "long: .ci/full searches"]
-        fn survives_every_fault_in_a_long_search() {
+        #[ignore = "slow: .ci/full searches"]
+        fn slow_survives_every_fault_in_a_long_search() {
             search_with_every_fault(3..100);
         }
     };

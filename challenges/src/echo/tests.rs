@@ -1,6 +1,6 @@
 use super::*;
 use glomer_runtime::sim::{Cluster, ms};
-use glomer_workbench::workloads;
+use glomer_test::workloads;
 use serde_json::json;
 
 use crate::faults::{searches, sparing_nodes, storm};

@@ -1,8 +1,8 @@
 use super::*;
 use glomer_runtime::sim::{Cluster, Latency, ms, secs};
-use glomer_workbench::Tested;
-use glomer_workbench::history::OpType;
-use glomer_workbench::workloads::GCounter;
+use glomer_test::Tested;
+use glomer_test::history::OpType;
+use glomer_test::workloads::GCounter;
 
 use crate::faults::{all, searches, sparing_a_majority, storm};
 

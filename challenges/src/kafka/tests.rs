@@ -1,6 +1,6 @@
 use super::*;
 use glomer_runtime::sim::{Cluster, Latency, ms};
-use glomer_workbench::workloads::Kafka;
+use glomer_test::workloads::Kafka;
 
 use crate::faults::{all, searches, sparing_a_majority, storm};
 

@@ -1,6 +1,6 @@
 use super::*;
 use glomer_runtime::sim::{Cluster, Latency, Program, ms, secs};
-use glomer_workbench::workloads::Kafka;
+use glomer_test::workloads::Kafka;
 
 use crate::faults::{all, searches, sparing_disks, storm};
 

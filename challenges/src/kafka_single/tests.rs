@@ -1,8 +1,8 @@
 use super::*;
 use glomer_runtime::sim::Program;
-use glomer_workbench::Test;
-use glomer_workbench::faults::Kill;
-use glomer_workbench::workloads::Kafka;
+use glomer_test::Test;
+use glomer_test::faults::Kill;
+use glomer_test::workloads::Kafka;
 
 use crate::faults::{forgets, network, searches, sparing_disks, storm};
 

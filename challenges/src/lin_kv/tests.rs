@@ -1,9 +1,9 @@
 use super::*;
 
 use glomer_runtime::sim::{self, Cluster, Latency, Program, Turn, check, ms, secs};
-use glomer_workbench::Test;
-use glomer_workbench::faults::{Faults, Kill, LateCopy, Partition, Pause, Wipe};
-use glomer_workbench::workloads::LinKv;
+use glomer_test::Test;
+use glomer_test::faults::{Faults, Kill, LateCopy, Partition, Pause, Wipe};
+use glomer_test::workloads::LinKv;
 use serde_json::json;
 
 use crate::faults::{all, network, pairs, searches, sparing_a_majority, storm};
@@ -366,8 +366,8 @@ searches!(storm(LinKv::default(), sparing_a_majority()).always(invariants));
 
 /// Messages of an earlier term reach a node that leads again.
 #[test]
-#[ignore = "long: .ci/full searches"]
-fn linearizable_with_late_copies_and_kills() {
+#[ignore = "slow: .ci/full searches"]
+fn slow_linearizable_with_late_copies_and_kills() {
     storm(LinKv::default(), (LateCopy, Kill).into())
         .always(invariants)
         .tolerate_unknown()
@@ -377,8 +377,8 @@ fn linearizable_with_late_copies_and_kills() {
 }
 
 #[test]
-#[ignore = "long: .ci/full searches"]
-fn linearizable_with_each_pair_of_faults() {
+#[ignore = "slow: .ci/full searches"]
+fn slow_linearizable_with_each_pair_of_faults() {
     for (first, faults) in (0..).step_by(3).zip(pairs(&sparing_a_majority())) {
         storm(LinKv::default(), faults)
             .always(invariants)

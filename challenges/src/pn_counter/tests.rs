@@ -1,7 +1,7 @@
 use super::*;
 use glomer_runtime::sim::secs;
-use glomer_workbench::checker::Availability;
-use glomer_workbench::workloads::PnCounter;
+use glomer_test::checker::Availability;
+use glomer_test::workloads::PnCounter;
 
 use crate::faults::{network, searches, sparing_memory, storm};
 

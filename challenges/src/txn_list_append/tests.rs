@@ -1,6 +1,6 @@
 use glomer_runtime::sim::{Cluster, Turn, secs};
-use glomer_workbench::faults::{Kill, Partition};
-use glomer_workbench::workloads::TxnListAppend;
+use glomer_test::faults::{Kill, Partition};
+use glomer_test::workloads::TxnListAppend;
 use serde_json::json;
 
 use super::*;

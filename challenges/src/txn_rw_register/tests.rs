@@ -1,8 +1,8 @@
 use super::*;
 use glomer_runtime::Rng;
 use glomer_runtime::sim::{Cluster, Latency, check, ms, secs};
-use glomer_workbench::checker::Availability;
-use glomer_workbench::workloads::TxnRwRegister;
+use glomer_test::checker::Availability;
+use glomer_test::workloads::TxnRwRegister;
 
 use crate::faults::{network, searches, sparing_memory, storm};
 

@@ -1,6 +1,6 @@
 use super::*;
-use glomer_workbench::checker::Availability;
-use glomer_workbench::workloads::UniqueIds;
+use glomer_test::checker::Availability;
+use glomer_test::workloads::UniqueIds;
 
 use crate::faults::{all, network, searches, sparing_a_majority, storm};
 

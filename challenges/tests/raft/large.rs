@@ -57,8 +57,8 @@ fn snapshots_and_appends_travel_in_pieces_and_only_to_nodes_that_answer() {
 }
 
 #[test]
-#[ignore = "long: .ci/full searches"]
-fn a_follower_catches_up_with_a_store_beyond_the_line_limit() {
+#[ignore = "slow: .ci/full searches"]
+fn slow_a_follower_catches_up_with_a_store_beyond_the_line_limit() {
     catches_up_in_pieces(1100);
 }
 
@@ -81,7 +81,7 @@ fn pieces_may_be_lost_or_duplicated() {
 }
 
 #[test]
-#[ignore = "long: .ci/full searches"]
-fn pieces_may_be_lost_or_duplicated_with_many_seeds() {
+#[ignore = "slow: .ci/full searches"]
+fn slow_pieces_may_be_lost_or_duplicated_with_many_seeds() {
     check(2..50, catches_up_on_a_bad_network);
 }
