@@ -24,6 +24,7 @@ mod source;
 mod table;
 pub mod typed;
 
+pub(crate) use self::entry::{EXPECTED_VERSION, HAD_NO_VALUE, HAD_VALUE, RETURNED_VERSION};
 pub use self::entry::{Op, OpType, Process};
 pub(crate) use self::entry::{REFUSED, is_transaction};
 pub use self::error::HistoryError;

@@ -12,6 +12,15 @@ pub(super) const KEY: &str = "key";
 /// The name of the error of a `cas` that returned `false`, because the register had another value.
 pub(crate) const REFUSED: &str = "returned-false";
 
+/// The keywords that a deletion returns if its key had a value, and if it had none.
+pub(crate) const HAD_VALUE: &str = "had-a-value";
+pub(crate) const HAD_NO_VALUE: &str = "had-no-value";
+
+/// The names under which an entry has the version that its operation expected, and the version that it
+/// returned.
+pub(crate) const EXPECTED_VERSION: &str = "expected-register-version";
+pub(crate) const RETURNED_VERSION: &str = "returned-register-version";
+
 /// The type of a history entry.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -136,8 +145,13 @@ impl Op {
 
     /// Returns the key that the entry has beside its value, if any.
     pub(crate) fn key(&self) -> Option<&Edn> {
+        self.beside(KEY)
+    }
+
+    /// Returns what the entry has under a name beside its value.
+    pub(crate) fn beside(&self, name: &str) -> Option<&Edn> {
         let mut extra = self.extra.iter();
-        extra.find_map(|(name, key)| (name == KEY).then_some(key))
+        extra.find_map(|(other, value)| (other == name).then_some(value))
     }
 
     /// Returns the operation as results print it: `#jepsen.history.Op{…}`.

@@ -18,7 +18,7 @@ pub enum TransferOrRead {
         /// The amount.
         amount: i64,
     },
-    /// Read all balances, by account: `{1 95, 2 105}`.
+    /// Read all balances, by account: `{1 95, 2 105}`, or `[95 105]` for the accounts 0 and 1.
     Read,
 }
 
@@ -56,10 +56,15 @@ impl NotedOp for TransferOrRead {
 /// Checks that transfers preserve the total balance of a bank.
 pub fn transfers(history: &TypedHistory<TransferOrRead, Edn>, bank: Bank) -> Verdict {
     let balances = |read: &Edn| -> Option<Vec<(Edn, Option<i64>)>> {
-        let entries = read.as_map()?.iter();
-        let balances = entries.map(|(account, balance)| match balance {
-            Edn::Nil => Some((account.clone(), None)),
-            balance => Some((account.clone(), Some(balance.as_int()?))),
+        let entries = match read {
+            Edn::Vector(balances) | Edn::List(balances) => {
+                (0..).map(Edn::Int).zip(balances.iter().cloned()).collect()
+            }
+            read => read.as_map()?.to_vec(),
+        };
+        let balances = entries.into_iter().map(|(account, balance)| match balance {
+            Edn::Nil => Some((account, None)),
+            balance => Some((account, Some(balance.as_int()?))),
         });
         balances.collect()
     };
@@ -67,7 +72,7 @@ pub fn transfers(history: &TypedHistory<TransferOrRead, Edn>, bank: Bank) -> Ver
     let wrong = reads.find_map(|it| it.output().filter(|read| balances(read).is_none()));
     if let Some(wrong) = wrong {
         return Verdict::unknown(format!(
-            "a read returned {wrong}, which is not a map of balances"
+            "a read returned {wrong}, which is not a map or a vector of balances"
         ));
     }
     bank.check(history, |operation| {

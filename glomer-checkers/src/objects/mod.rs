@@ -113,7 +113,7 @@ const OBJECTS: [Object; 16] = [
         about: "A register, or a map of them; linearizable",
         check: |record, expected| {
             typed(record, |history| {
-                registers::foreign_registers(history, expected)
+                registers::foreign_registers(history, record, expected)
             })
         },
         meaning: |_| None,

@@ -5,9 +5,11 @@ use rustc_hash::FxHashSet;
 use super::check::registers_from;
 use super::model::{Registers, unknown};
 use super::operation::{Function, KeyedOp as Op, KeyedOutput};
-use super::texts::with_texts_as_written;
-use crate::checker::{ConsistencyModel, sequentially_consistent};
+use super::texts::{computes, with_texts_as_written};
+use super::versions::with_versions;
+use crate::checker::{self, ConsistencyModel, sequentially_consistent};
 use crate::edn::Edn;
+use crate::history::History;
 use crate::history::typed::TypedHistory;
 use crate::objects::expected::Expected;
 use crate::verdict::{Validity, Verdict};
@@ -18,20 +20,34 @@ use crate::verdict::{Validity, Verdict};
 /// real time. Beyond that, the verdict for another model is unknown.
 pub(in crate::objects) fn foreign_registers(
     history: &TypedHistory<Op, KeyedOutput>,
+    record: &History,
     expected: &Expected,
 ) -> Verdict {
     let initial = match expected.unknown_initial_values {
         true => unknown(),
         false => expected.initial_value.clone(),
     };
-    let linearizable = linearizable_registers(history, &initial);
+    let versioned = with_versions(history, record, &initial);
+    let mut linearizable = linearizable_registers(history, &initial);
+    if let Some((history, model)) = &versioned
+        && linearizable.validity() == Validity::True
+    {
+        // The verdict on the values has the figures of Knossos.
+        let verdict = checker::linearizable(history, model);
+        if verdict.validity() != Validity::True {
+            linearizable = verdict;
+        }
+    }
     let models = &expected.consistency_models;
     if linearizable.validity() == Validity::True || expected.needs_linearizability() {
         return linearizable;
     }
     let converted = with_texts_as_written(history, &initial);
     let history = converted.as_ref().map_or(history, |(history, _)| history);
-    let verdict = sequentially_consistent(history, &Registers::sequential(history, &initial));
+    let verdict = match &versioned {
+        Some((history, model)) => sequentially_consistent(history, model),
+        None => sequentially_consistent(history, &Registers::sequential(history, &initial)),
+    };
     let undecided: Option<&ConsistencyModel> = match verdict.validity() {
         Validity::True => models
             .iter()
@@ -54,8 +70,7 @@ pub(in crate::objects) fn foreign_registers(
 pub(in crate::objects) fn keys_with_unwritten_reads(
     history: &TypedHistory<Op, KeyedOutput>,
 ) -> usize {
-    let mut functions = history.iter().map(|operation| &operation.op.f);
-    if functions.any(|f| matches!(f, Function::Append(_) | Function::Add(_))) {
+    if computes(history) {
         return 0;
     }
     let converted = with_texts_as_written(history, &Edn::Nil);
@@ -70,12 +85,22 @@ pub(in crate::objects) fn keys_with_unwritten_reads(
 /// reads may return numbers as texts, and registers may begin with another value. Then the reason names
 /// the option for that value. The verdict is unknown if registers often begin so, such as with 0.
 fn linearizable_registers(history: &TypedHistory<Op, KeyedOutput>, initial: &Edn) -> Verdict {
+    let as_written = || {
+        let (converted, warning) = with_texts_as_written(history, initial)?;
+        Some(linearizable_registers(&converted, initial).warn(warning))
+    };
+    // With sums, the model itself takes "6" for 6, and only the warning would be missing.
+    if computes(history)
+        && let Some(verdict) = as_written()
+    {
+        return verdict;
+    }
     let verdict = registers_from(history, initial, "");
     if verdict.validity() != Validity::False {
         return verdict;
     }
-    if let Some((converted, warning)) = with_texts_as_written(history, initial) {
-        return linearizable_registers(&converted, initial).warn(warning);
+    if let Some(verdict) = as_written() {
+        return verdict;
     }
     // A single read shows only that the value was there before all writes.
     let explains = |value: &Edn| registers_from(history, value, "").validity() == Validity::True;

@@ -7,6 +7,7 @@ mod model;
 mod operation;
 mod sums;
 mod texts;
+mod versions;
 
 pub use check::registers;
 pub(super) use foreign::{foreign_registers, keys_with_unwritten_reads};

@@ -5,10 +5,11 @@ use std::fmt;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::operation::{Function, KeyedOp as Op, KeyedOutput};
+use super::texts::{computes, integer, text};
 use crate::checker::{Effect, Model};
 use crate::edn::Edn;
-use crate::history::REFUSED;
 use crate::history::typed::{Operation, Outcome, TypedHistory};
+use crate::history::{HAD_NO_VALUE, HAD_VALUE, REFUSED};
 
 /// Registers that all start with the same value.
 pub(super) struct Registers {
@@ -19,6 +20,8 @@ pub(super) struct Registers {
     has_unknown_reads: bool,
     /// Whether values only change by writes and appends.
     only_grows: bool,
+    /// Whether values may be sums or joined texts, so that no write shows whether 6 or "6" is meant.
+    computes: bool,
     /// What failed operations show; `None` to ignore it, like Knossos.
     errors: Option<Errors>,
 }
@@ -86,9 +89,11 @@ impl Registers {
                 FxHashSet::default()
             },
             has_unknown_reads: !history.iter().any(deletes),
-            only_grows: !history
-                .iter()
-                .any(|operation| matches!(operation.op.f, Function::Cas(..) | Function::Add(_))),
+            only_grows: !history.iter().any(|operation| {
+                matches!(operation.op.f, Function::Cas(..) | Function::Add(_))
+                    || had_value(&operation.op, operation.output()).is_some()
+            }),
+            computes: computes(history),
             errors: None,
         }
     }
@@ -118,6 +123,10 @@ impl Registers {
             first_reads: outputs.cloned().collect(),
             ..Registers::exact(history, initial)
         }
+    }
+
+    fn are_same(&self, one: &Edn, other: &Edn) -> bool {
+        one == other || self.computes && integer(one).is_some_and(|n| integer(other) == Some(n))
     }
 
     /// Returns whether a `cas` failed because the register had another value.
@@ -199,22 +208,25 @@ impl Model for Registers {
         if self.is_error(output, MISSING) {
             return value.0.is_nil().then(|| value.clone());
         }
+        if had_value(op, output) == Some(value.0.is_nil()) {
+            return None;
+        }
+        let has = |other: &Edn| self.are_same(&value.0, other);
         match &op.f {
             Function::Cas(from, _) if self.is_mismatch(output) => {
-                (value.0 != *from).then(|| value.clone())
+                (!has(from)).then(|| value.clone())
             }
             Function::Read => output
                 .is_none_or(|output| {
-                    output.value.is_nil() && self.may_be_unknown(op) || output.value == value.0
+                    output.value.is_nil() && self.may_be_unknown(op) || has(&output.value)
                 })
                 .then(|| value.clone()),
             Function::Get => output
-                .is_none_or(|output| output.value == value.0 || is_empty(&output.value, &value.0))
+                .is_none_or(|output| has(&output.value) || is_empty(&output.value, &value.0))
                 .then(|| value.clone()),
-            Function::Append(text) => {
-                let before = value.0.name().unwrap_or_default();
-                let text = text.name().unwrap_or_default();
-                Some(Value(format!("{before}{text}").into()))
+            Function::Append(more) => {
+                let parts = [&value.0, more].into_iter().filter(|part| !part.is_nil());
+                Some(Value(parts.map(text).collect::<String>().into()))
             }
             Function::Add(amount) => {
                 let sum = number(&value.0)?.checked_add(*amount)?;
@@ -223,7 +235,7 @@ impl Model for Registers {
                 fits.then(|| Value(sum.into()))
             }
             Function::Write(new) => Some(Value(new.clone())),
-            Function::Cas(from, to) => (value.0 == *from).then(|| Value(to.clone())),
+            Function::Cas(from, to) => has(from).then(|| Value(to.clone())),
         }
     }
 
@@ -246,8 +258,8 @@ impl Model for Registers {
                 Effect::Any
             }
             Function::Read | Function::Get => Effect::Reads,
-            Function::Write(_) => Effect::Writes,
-            Function::Cas(..) | Function::Append(_) | Function::Add(_) => Effect::Any,
+            Function::Write(_) if had_value(op, output).is_none() => Effect::Writes,
+            _ => Effect::Any,
         }
     }
 
@@ -277,7 +289,11 @@ impl Model for Registers {
                 let sum = sum.map_or_else(String::new, |sum| format!(", which returned {sum}"));
                 format!("add {amount}{}{sum}", key("to "))
             }
-            (Function::Write(Edn::Nil), _) => format!("delete{}", key("")),
+            (Function::Write(Edn::Nil), _) => match had_value(op, output) {
+                Some(true) => format!("delete{}, which found a value", key("")),
+                Some(false) => format!("delete{}, which found no value", key("")),
+                None => format!("delete{}", key("")),
+            },
             (Function::Write(value), _) => format!("write {value}{}", key("to ")),
             (Function::Append(text), _) => format!("append {text}{}", key("to ")),
             (Function::Cas(from, to), _) => format!("cas {from} to {to}{}", key("at ")),
@@ -290,7 +306,16 @@ fn number(value: &Edn) -> Option<i64> {
     match value {
         Edn::Nil => Some(0),
         Edn::String(text) => text.parse().ok(),
-        value => value.as_int(),
+        value => integer(value),
+    }
+}
+
+/// Returns whether a deletion found a value, if its result says so.
+fn had_value(op: &Op, output: Option<&KeyedOutput>) -> Option<bool> {
+    match (&op.f, &output?.value) {
+        (Function::Write(Edn::Nil), Edn::Keyword(word)) if word == HAD_VALUE => Some(true),
+        (Function::Write(Edn::Nil), Edn::Keyword(word)) if word == HAD_NO_VALUE => Some(false),
+        _ => None,
     }
 }
 

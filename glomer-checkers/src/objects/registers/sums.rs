@@ -1,5 +1,6 @@
 //! Reads increments: their amounts, and the sums that they return.
 
+use super::texts::integer;
 use crate::edn::Edn;
 use crate::history::{History, Op, OpType, Process};
 
@@ -10,7 +11,7 @@ pub(super) const ADDS: [&str; 6] = ["incr", "increment", "inc", "decr", "decreme
 pub(super) fn amount(f: &str, argument: &Edn) -> Result<i64, String> {
     let amount = match argument {
         Edn::Nil => Some(1),
-        argument => argument.as_int(),
+        argument => integer(argument),
     };
     let amount = amount.ok_or_else(|| format!("{argument} is not a whole number"))?;
     Ok(if f.starts_with('d') { -amount } else { amount })

@@ -6,24 +6,36 @@ use super::operation::{Function, KeyedOp, KeyedOutput};
 use crate::edn::Edn;
 use crate::history::typed::{Outcome, TypedHistory};
 
-/// Returns the history with each read value in the form in which clients wrote it, and a warning.
-/// Returns `None` if all values have that form already.
+/// Returns whether registers may have values that no client wrote: sums, and joined texts.
+pub(super) fn computes(history: &TypedHistory<KeyedOp, KeyedOutput>) -> bool {
+    let mut functions = history.iter().map(|operation| &operation.op.f);
+    functions.any(|f| matches!(f, Function::Append(_) | Function::Add(_)))
+}
+
+/// Returns the history with each read value in the form in which clients wrote it, and a warning. A sum
+/// has the form of a number. Returns `None` if all values have that form already.
 pub(super) fn with_texts_as_written(
     history: &TypedHistory<KeyedOp, KeyedOutput>,
     initial: &Edn,
 ) -> Option<(TypedHistory<KeyedOp, KeyedOutput>, String)> {
     let mut written: FxHashSet<&Edn> = FxHashSet::from_iter([initial]);
+    let mut has_sums = false;
     for operation in history {
         match &operation.op.f {
             Function::Write(value) => drop(written.insert(value)),
             Function::Cas(from, to) => written.extend([from, to]),
-            // The value of a register is not among the written ones.
-            Function::Append(_) | Function::Add(_) => return None,
-            Function::Read | Function::Get => {}
+            Function::Add(_) => has_sums = true,
+            Function::Read | Function::Get | Function::Append(_) => {}
         }
     }
     let by_text: FxHashMap<String, &Edn> =
         written.iter().map(|value| (text(value), *value)).collect();
+    let as_written = |read: &Edn| {
+        let number = integer(read).map(Edn::Int);
+        let same = by_text.get(&text(number.as_ref().unwrap_or(read)));
+        same.map(|same| (*same).clone())
+            .or(number.filter(|number| has_sums && number != read))
+    };
     let mut first = None;
     let operations = history.iter().map(|operation| {
         let mut operation = operation.clone();
@@ -31,12 +43,10 @@ pub(super) fn with_texts_as_written(
             && matches!(operation.op.f, Function::Read | Function::Get)
             && !output.value.is_nil()
             && !written.contains(&output.value)
-            && let Some(same) = by_text
-                .get(&text(&output.value))
-                .or_else(|| by_text.get(&whole(&output.value)?))
+            && let Some(same) = as_written(&output.value)
         {
-            first.get_or_insert_with(|| (output.value.clone(), (*same).clone()));
-            output.value = (*same).clone();
+            first.get_or_insert_with(|| (output.value.clone(), same.clone()));
+            output.value = same;
         }
         operation
     });
@@ -46,19 +56,18 @@ pub(super) fn with_texts_as_written(
     Some((converted, warning))
 }
 
-/// Returns the digits of a float such as `1.0`, as spreadsheets write an integer.
-fn whole(value: &Edn) -> Option<String> {
+/// Returns an integer, also from a text such as `"1"`, or from a float such as `1.0` of a spreadsheet.
+pub(super) fn integer(value: &Edn) -> Option<i64> {
     match value {
+        Edn::String(text) => text.parse().ok().filter(|n: &i64| n.to_string() == *text),
         // A greater float may be a rounded integer.
-        Edn::Float(number) if number.fract() == 0.0 && number.abs() < 1e15 => {
-            Some(format!("{number:.0}"))
-        }
-        _ => None,
+        Edn::Float(number) if number.fract() == 0.0 && number.abs() < 1e15 => Some(*number as i64),
+        value => value.as_int(),
     }
 }
 
 /// Returns a value without the difference between numbers and texts.
-fn text(value: &Edn) -> String {
+pub(super) fn text(value: &Edn) -> String {
     value
         .name()
         .map_or_else(|| value.to_string(), str::to_owned)
