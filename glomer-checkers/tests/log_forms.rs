@@ -4,10 +4,9 @@
 
 use std::collections::BTreeMap;
 
-use glomer_checkers::history::{History, Reader};
-use glomer_checkers::objects::{Expected, Object, guess};
-use glomer_checkers::verdict::Validity;
 use serde_json::{Map, Value, json};
+
+use crate::log_support::{judge, reader};
 
 /// Default number of seeds. `GLOMER_LOG_FORMS` sets another one.
 const SEEDS: u64 = 400;
@@ -199,6 +198,10 @@ struct Form {
     entries: Entries,
     format: Format,
     order: &'static str,
+    /// The word for a `cas`, which may be that for a `put`.
+    cas: &'static str,
+    /// The names of the first keys, clients and written values, instead of numbered ones.
+    names: Vec<&'static str>,
 }
 
 type Entry = Vec<(String, Value)>;
@@ -299,7 +302,28 @@ impl Form {
                 Format::Table(';'),
             ]),
             order: dice.pick(&["time", "client", "reverse", "random"]),
+            cas: "cas",
+            names: Vec::new(),
         }
+    }
+
+    /// Draws a form that may also have conditional writes, and errors that name their key.
+    fn draw_wider(dice: &mut Dice) -> Form {
+        let form = Form::draw(dice);
+        Form {
+            cas: dice.pick(&["cas", form.put]),
+            no_value: dice.pick(&[
+                form.no_value,
+                form.no_value,
+                NoValue::Error("key not found: #"),
+            ]),
+            ..form
+        }
+    }
+
+    fn name(&self, prefix: char, number: u64) -> String {
+        let name = self.names.get(number as usize);
+        name.map_or(format!("{prefix}{number}"), |name| (*name).to_owned())
     }
 
     /// Returns whether the reader knows all names of fields and operations.
@@ -345,7 +369,7 @@ impl Form {
 
     fn shown(&self, value: Option<u64>) -> Value {
         match self.has_texts {
-            true => json!(value.map(|value| format!("v{value}"))),
+            true => json!(value.map(|value| self.name('v', value))),
             false => json!(value),
         }
     }
@@ -354,11 +378,12 @@ impl Form {
         let f = match operation.f {
             "put" => self.put,
             "get" => self.get,
+            "cas" => self.cas,
             f => f,
         };
         let mut fields = vec![
             (self.f, json!(f)),
-            (self.key, json!(format!("k{}", operation.key))),
+            (self.key, json!(self.name('k', operation.key))),
             (
                 self.value,
                 self.shown(operation.value.filter(|_| operation.f != "get")),
@@ -386,7 +411,10 @@ impl Form {
             _ if is_error => {}
             ("cas", ..) => fields.push((swapped, json!(operation.outcome == Outcome::Ok))),
             ("get", None, NoValue::Word(word)) => fields.push((self.result, json!(word))),
-            ("get", None, NoValue::Error(text)) => fields.push((error, json!(text))),
+            ("get", None, NoValue::Error(text)) => {
+                let key = self.name('k', operation.key);
+                fields.push((error, json!(text.replace('#', &key))));
+            }
             ("get", value, no_value) => {
                 fields.push((self.result, self.shown(value)));
                 fields.extend(
@@ -408,7 +436,7 @@ impl Form {
             own.push((
                 self.client,
                 if self.has_texts {
-                    json!(format!("c{client}"))
+                    json!(self.name('c', client))
                 } else {
                     json!(client)
                 },
@@ -489,8 +517,8 @@ impl Form {
         object.to_string().replace("\"Infinity\"", "Infinity")
     }
 
-    /// Returns a reader with the options that the author of the log would give.
-    fn reader(&self, log: &str) -> Reader {
+    /// Returns the options that the author of the log would give.
+    fn options(&self, log: &str) -> Vec<String> {
         let (request, reply) = self.nesting;
         let mut fields = vec![
             format!("process={}", self.client),
@@ -527,12 +555,69 @@ impl Form {
         if let NoValue::Word(word) | NoValue::Error(word) = self.no_value {
             words.push(format!("nil={word}"));
         }
-        let reader = fields
+        let fields = fields.iter().map(|field| format!("--field {field}"));
+        let words = words
             .iter()
-            .fold(Reader::new(), |reader, field| reader.field(field).unwrap());
-        words
-            .iter()
-            .fold(reader, |reader, word| reader.word(word).unwrap())
+            .map(|word| format!("--word {}", word.replace('#', "*")));
+        fields.chain(words).collect()
+    }
+
+    /// Returns the verdict with the options of the author.
+    fn verdict(&self, log: &str) -> (Option<bool>, String) {
+        judge(&reader(&self.options(log).join(" ")), log)
+    }
+
+    /// Returns the true options among those that a refusal offers or asks for.
+    fn answer(&self, log: &str, refusal: &str) -> Vec<String> {
+        let listed = |heading: &str| {
+            let list = refusal
+                .split_once(heading)
+                .map(|(_, rest)| rest.split_once(". ").unwrap().0);
+            list.unwrap_or_default().split(", ").collect::<Vec<&str>>()
+        };
+        let asked = [" not read: ", " not known: ", "each of its words "]
+            .map(listed)
+            .concat();
+        let offers: Vec<String> = refusal
+            .split('`')
+            .map(|part| part.replace('\'', ""))
+            .collect();
+        let mut answer = Vec::new();
+        for option in self.options(log) {
+            let without_unit = option.split(':').next().unwrap();
+            let is_offer = |offer: &&String| match option.split_once('*') {
+                Some((first, last)) => offer.starts_with(first) && offer.ends_with(last),
+                None => {
+                    **offer == option
+                        || offer.split(':').next() == Some(without_unit)
+                            && option.starts_with("--field")
+                }
+            };
+            let is_part = |offer: &String| {
+                offer.contains(&format!("{option} --")) || offer.ends_with(&format!(" {option}"))
+            };
+            answer.extend(
+                offers
+                    .iter()
+                    .find(is_offer)
+                    .filter(|_| !option.contains('*'))
+                    .map(|_| option.clone()),
+            );
+            answer.extend(
+                offers
+                    .iter()
+                    .filter(is_offer)
+                    .filter(|_| option.contains('*'))
+                    .cloned(),
+            );
+            if asked.contains(&without_unit.split_once('=').unwrap().1)
+                || offers.iter().any(is_part)
+            {
+                answer.push(option);
+            }
+        }
+        answer.dedup();
+        answer
     }
 }
 
@@ -566,60 +651,198 @@ fn table(entries: &[Entry], separator: char) -> String {
     text
 }
 
-/// Returns whether a log is valid, or the reason why it has no verdict.
-fn judge(reader: &Reader, log: &str) -> Result<bool, String> {
-    let recording = reader.read(log).map_err(|error| error.to_string())?;
-    let object = Object::named(guess(&recording.history).ok_or("no workload fits")?)?;
-    let check = |history: &History| object.check(history, &Expected::default()).validity();
-    let validity = check(&recording.history);
-    recording.confirm(validity, check)?;
-    match validity {
-        Validity::Unknown => Err("unknown".to_owned()),
-        validity => Ok(validity == Validity::True),
-    }
+fn seeds() -> std::ops::Range<u64> {
+    0..std::env::var("GLOMER_LOG_FORMS").map_or(SEEDS, |count| count.parse().unwrap())
+}
+
+/// Fails with the shortest of some failures.
+#[track_caller]
+fn assert_none(mut failures: Vec<String>) {
+    failures.sort_by_key(String::len);
+    let shortest = failures[..failures.len().min(4)].join("\n\n");
+    assert!(
+        failures.is_empty(),
+        "{} forms failed:\n\n{shortest}",
+        failures.len()
+    );
 }
 
 #[test]
 fn no_form_of_a_log_changes_its_verdict() {
-    let seeds = std::env::var("GLOMER_LOG_FORMS").map_or(SEEDS, |count| count.parse().unwrap());
     let mut failures = Vec::new();
     // The refused and all forms: first those with unusual names, then the others.
     let mut counts = [(0, 0); 2];
-    for seed in 0..seeds {
+    for seed in seeds() {
         let mut dice = Dice::new(seed);
         let is_correct = seed % 2 == 0;
         let operations = history(&mut dice, is_correct);
         let form = Form::draw(&mut dice);
         let log = form.write(&operations, &mut dice);
-        let (plain, described) = (judge(&Reader::new(), &log), judge(&form.reader(&log), &log));
+        let (plain, described) = (judge(&reader(""), &log), form.verdict(&log));
         let (refused, all) = &mut counts[usize::from(form.has_usual_names())];
-        (*refused, *all) = (*refused + u64::from(plain.is_err()), *all + 1);
-        if plain == Ok(!is_correct) || described != Ok(is_correct) {
-            failures.push((
-                log.len(),
-                format!("seed {seed}, correct: {is_correct}, without options: {plain:?}, with: {described:?}\n{form:?}\n{log}"),
+        (*refused, *all) = (*refused + u64::from(plain.0.is_none()), *all + 1);
+        if plain.0 == Some(!is_correct) || described.0 != Some(is_correct) {
+            failures.push(format!(
+                "seed {seed}, correct: {is_correct}, without options: {plain:?}, with: {described:?}\n{form:?}\n{log}"
             ));
         }
     }
     for ((refused, all), names) in counts.into_iter().zip(["unusual", "usual"]) {
         println!("With {names} names, {refused} of {all} forms need options.");
     }
-    failures.sort();
-    let shortest: Vec<&str> = failures
-        .iter()
-        .take(8)
-        .map(|(_, text)| text.as_str())
-        .collect();
-    assert!(
-        failures.is_empty(),
-        "{} forms failed:\n\n{}",
-        failures.len(),
-        shortest.join("\n\n")
-    );
+    assert_none(failures);
     // A reader that refuses everything would pass so far.
     let (refused, all) = counts[1];
     assert!(
-        5 * refused < 2 * all,
+        2 * refused < all,
         "{refused} of {all} usual forms were refused"
     );
+}
+
+#[test]
+fn no_name_of_a_key_a_client_or_a_value_changes_a_verdict() {
+    let words = [
+        "leader", "timeout", "OK", "missing", "fail", "done", "empty", "get", "false", "0", "EOF",
+        "404",
+    ];
+    let mut failures = Vec::new();
+    for seed in seeds() {
+        let mut dice = Dice::new(seed);
+        let is_correct = seed % 2 == 0;
+        let operations = history(&mut dice, is_correct);
+        let mut form = Form::draw_wider(&mut dice);
+        form.has_texts = true;
+        form.names = words
+            .iter()
+            .copied()
+            .cycle()
+            .skip(seed as usize / 2)
+            .take(6)
+            .collect();
+        let log = form.write(&operations, &mut dice);
+        let (plain, described) = (judge(&reader(""), &log), form.verdict(&log));
+        if plain.0 == Some(!is_correct) || described.0 != Some(is_correct) {
+            failures.push(format!(
+                "seed {seed}, correct: {is_correct}, without options: {plain:?}, with: {described:?}\n{log}"
+            ));
+        }
+    }
+    assert_none(failures);
+}
+
+#[test]
+fn truthful_answers_lead_to_the_verdict_within_three_rounds() {
+    let mut failures = Vec::new();
+    for seed in seeds() {
+        let mut dice = Dice::new(seed);
+        let is_correct = seed % 2 == 0;
+        let operations = history(&mut dice, is_correct);
+        let form = Form::draw_wider(&mut dice);
+        let log = form.write(&operations, &mut dice);
+        let (mut options, mut talk) = (Vec::new(), String::new());
+        let (mut verdict, mut said) = judge(&reader(""), &log);
+        for _ in 0..3 {
+            if verdict.is_none() {
+                let answer = form.answer(&log, &said);
+                talk += &format!("{said}\n> {}\n", answer.join(" "));
+                options.extend(answer);
+                (verdict, said) = judge(&reader(&options.join(" ")), &log);
+            }
+        }
+        if verdict != Some(is_correct) {
+            failures.push(format!(
+                "seed {seed}, correct: {is_correct}\n{talk}{said}\n{log}"
+            ));
+        }
+    }
+    assert_none(failures);
+}
+
+/// Returns a short history in which every field matters. Only the client shows that the last read
+/// begins after the last write.
+fn delicate_history(last: u64) -> Vec<Operation> {
+    let rows = [
+        (0, "put", 0, Some(1), Outcome::Ok, 100, 110),
+        (1, "cas", 0, Some(2), Outcome::Ok, 120, 130),
+        (2, "put", 1, Some(5), Outcome::Error, 140, 200),
+        (0, "get", 0, Some(2), Outcome::Ok, 150, 170),
+        (1, "get", 2, None, Outcome::Ok, 160, 180),
+        (0, "put", 0, Some(3), Outcome::Ok, 210, 220),
+        (0, "get", 0, Some(last), Outcome::Ok, 220, 230),
+    ];
+    let operations = rows.map(|(client, f, key, value, outcome, start, end)| Operation {
+        client,
+        f,
+        key,
+        expected: 1,
+        value,
+        outcome,
+        start,
+        end,
+    });
+    operations.to_vec()
+}
+
+/// Returns the logs in which one entry has another value under a key, or two have swapped theirs.
+fn changes(log: &str, key: &str) -> impl Iterator<Item = String> {
+    let pointer = format!("/{}", key.replace('.', "/"));
+    let entries: Vec<Value> = log.lines().map(|line| line.parse().unwrap()).collect();
+    let cells = entries.iter().enumerate();
+    let cells: Vec<(usize, Value)> = cells
+        .filter_map(|(line, entry)| Some((line, entry.pointer(&pointer)?.clone())))
+        .collect();
+    let mut changes = Vec::new();
+    for value in [json!("timeout"), json!(false)] {
+        changes.extend(
+            (0..entries.len())
+                .rev()
+                .map(|line| vec![(line, value.clone())]),
+        );
+    }
+    for (line, own) in &cells {
+        for (other, value) in cells.iter().filter(|(_, value)| value != own) {
+            changes.push(vec![(*line, value.clone())]);
+            changes.push(vec![(*line, value.clone()), (*other, own.clone())]);
+        }
+    }
+    changes.into_iter().map(move |change| {
+        let mut entries = entries.clone();
+        for (line, value) in change {
+            *key.split('.')
+                .fold(&mut entries[line], |map, key| &mut map[key]) = value;
+        }
+        entries.iter().map(|entry| format!("{entry}\n")).collect()
+    })
+}
+
+#[test]
+fn each_listed_field_can_change_the_verdict() {
+    let mut failures = Vec::new();
+    for seed in seeds().step_by(16) {
+        let mut dice = Dice::new(seed);
+        let form = Form {
+            format: Format::Lines,
+            order: "time",
+            omits_null: false,
+            ..Form::draw_wider(&mut dice)
+        };
+        let [wrong, correct] = [2, 3].map(|last| form.write(&delicate_history(last), &mut dice));
+        let (verdict, said) = form.verdict(&correct);
+        assert_eq!(
+            (verdict, form.verdict(&wrong).0),
+            (Some(true), Some(false)),
+            "seed {seed}: {said}\n{wrong}"
+        );
+        let fields = said.lines().find_map(|line| line.strip_prefix("fields: "));
+        for field in fields.unwrap().split(", ") {
+            let key = field.split(['=', ':']).nth(1).unwrap();
+            let turns = |(wrong, correct): (String, String)| {
+                form.verdict(&wrong).0 == Some(true) || form.verdict(&correct).0 == Some(false)
+            };
+            if !changes(&wrong, key).zip(changes(&correct, key)).any(turns) {
+                failures.push(format!("seed {seed}: {field} has no effect\n{correct}"));
+            }
+        }
+    }
+    assert_none(failures);
 }

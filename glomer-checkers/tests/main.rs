@@ -4,6 +4,8 @@ mod edn;
 mod history;
 mod input;
 mod log_forms;
+mod log_meanings;
+mod log_support;
 mod logs;
 mod objects;
 mod order;

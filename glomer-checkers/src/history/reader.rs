@@ -62,8 +62,9 @@ impl Reader {
     /// | `f` | the operation, such as `read` |
     /// | `value`, `key` | its argument, or the result of a read; its key |
     /// | `result` | the result, if it is not in the field of the argument |
-    /// | `expected`, `new` | the old and the new value of a `cas` |
-    /// | `outcome`, `error`, `found` | whether it succeeded; its error; whether a read found a value |
+    /// | `expected`, `new` | the old and the new value of a `cas`, or of a write with a condition |
+    /// | `version` | the version that a read returned, or that a write expected |
+    /// | `outcome`, `error`, `found` | whether it succeeded; its error; whether a read or a deletion found a value |
     /// | `process` | the client |
     /// | `start`, `end`, `duration` | the times of a whole operation; a unit may follow the key: `duration=took:ms` |
     /// | `type`, `time`, `id` | for entries that are a start or an end: which of them, when, and of which request |
@@ -77,7 +78,8 @@ impl Reader {
     }
 
     /// Translates a word of the log, such as `read=GET`, `ok=200` or `invoke=sending`. `nil=WORD`
-    /// names the word for no value, and `fault=WORD` marks entries that are not operations.
+    /// names the word for no value, and `fault=WORD` marks entries that are not operations. In a word
+    /// for an outcome, `*` stands for any text: `nil=no such key: *`.
     ///
     /// # Errors
     /// Returns an error if the text has no `=`.

@@ -1,5 +1,7 @@
 //! A history from a file, with what the reader understood and what it had to guess.
 
+use std::cell::OnceCell;
+
 use rustc_hash::FxHashSet;
 
 use super::collect::Collected;
@@ -44,6 +46,7 @@ struct OwnLog {
     has_unit: bool,
     nil_words: Vec<Edn>,
     doubts: Vec<Doubt>,
+    questions: String,
     named: Named,
     /// The text of the file, to read it in other ways. Empty without doubts.
     text: String,
@@ -80,6 +83,7 @@ impl Recording {
                 has_unit: log.has_unit,
                 nil_words: log.nil_words,
                 doubts: log.doubts,
+                questions: log.questions,
                 named: named.clone(),
                 text: text.to_owned(),
             })),
@@ -240,22 +244,26 @@ impl Recording {
         let Some(log) = self.own().filter(|_| validity != Validity::Unknown) else {
             return Ok(());
         };
-        let is_invalid = validity == Validity::False;
-        let trials = own::trials(&log.doubts, is_invalid);
-        if trials.is_empty() {
+        if log.doubts.is_empty() {
             return Ok(());
         }
+        let is_invalid = validity == Validity::False;
         let source = Source::of(&log.text);
-        let survey = Survey::of(&source).map_err(|error| error.to_string())?;
-        for trial in trials {
+        let survey = OnceCell::new();
+        own::overturned(&log.doubts, &log.named, is_invalid, |named| {
+            let survey = survey.get_or_init(|| Survey::of(&source)).as_ref();
             // A reading that the file contradicts is not a possible one.
-            let Ok(other) = own::read(&source, &survey, &trial.applied_to(&log.named)?) else {
-                continue;
-            };
-            if (check(&History(other.ops)) == Validity::False) != is_invalid {
-                return Err(trial.to_string());
-            }
-        }
-        Ok(())
+            let other = survey
+                .ok()
+                .and_then(|it| own::read(&source, it, named).ok());
+            other.is_some_and(|other| (check(&History(other.ops)) == Validity::False) != is_invalid)
+        })
+    }
+
+    /// Returns the questions about the keys and operations of a log that the reader does not know, each
+    /// in a new line. A refusal ends with them, so that one answer can settle them all.
+    #[doc(hidden)]
+    pub fn questions(&self) -> &str {
+        self.own().map_or("", |log| &log.questions)
     }
 }

@@ -64,7 +64,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     let Some(name) = name.or_else(|| guess(&recording.history)) else {
         print_mapping("Read", &recording.mapping());
         print_warnings(&recording.warnings);
-        return Err(refusal(no_workload(&recording.history)));
+        return Err(refusal(no_workload(&recording)));
     };
     if Object::named(name).is_ok_and(|object| object.name() == LinKv::NAME)
         && let Some(key) = key_of(&file).filter(|_| !recording.is_own_log())
@@ -176,15 +176,17 @@ fn guess(history: &History) -> Option<&'static str> {
     objects::guess(history).or(is_empty.then_some(LinKv::NAME))
 }
 
-fn no_workload(history: &History) -> String {
+fn no_workload(recording: &Recording) -> String {
+    let history = &recording.history;
     let mut functions = history.client_ops().map(|op| op.f.as_str());
     let unknown = functions.find(|f| !objects::is_known_function(f));
     let first = history.client_ops().next().map(|op| op.f.as_str());
     format!(
         "no workload fits the operations of the history, such as `{}`: name the workload with \
-         `--workload`, or the operations with `--word`, such as `--word read=WORD`. \
-         `--word fault=WORD` leaves an operation out",
-        unknown.or(first).unwrap_or_default()
+         `--workload`, or the operations with `--word NAME=WORD`. `--word fault=WORD` leaves an \
+         operation out{}",
+        unknown.or(first).unwrap_or_default(),
+        recording.questions()
     )
 }
 

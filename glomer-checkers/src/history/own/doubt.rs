@@ -6,8 +6,11 @@ use std::fmt;
 
 use super::names::Named;
 
-/// The number of guesses that are tried one by one, and the number that a message names.
-const SINGLES: usize = 6;
+/// The number of guesses that a message names.
+const SHOWN: usize = 20;
+/// The number of readings that are tried one by one, and the number that are tried in pairs.
+const SINGLES: usize = 64;
+const PAIRED: usize = 6;
 
 /// What another reading can do to a verdict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,6 +35,8 @@ pub(super) struct Reading {
     case: &'static str,
     fields: Vec<String>,
     words: Vec<String>,
+    /// The words of a trial. Advice leaves them out, because only the user knows their meaning.
+    assumed: Vec<String>,
 }
 
 impl Reading {
@@ -41,6 +46,7 @@ impl Reading {
             case,
             fields: Vec::new(),
             words: Vec::new(),
+            assumed: Vec::new(),
         }
     }
 
@@ -51,6 +57,11 @@ impl Reading {
 
     pub(super) fn word(mut self, name: &str, word: &str) -> Reading {
         self.words.push(format!("{name}={word}"));
+        self
+    }
+
+    pub(super) fn assuming(mut self, name: &str, word: &str) -> Reading {
+        self.assumed.push(format!("{name}={word}"));
         self
     }
 }
@@ -96,44 +107,23 @@ impl Doubt {
 
 impl fmt::Display for Doubt {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let readings: Vec<String> = self.readings.iter().map(Reading::to_string).collect();
+        let mut readings: Vec<String> = self.readings.iter().map(Reading::to_string).collect();
+        readings.dedup();
         write!(f, "{}. Add {}", self.guess, readings.join(", or "))
     }
 }
 
 /// Other readings of one or more guesses, to be tried together.
-#[derive(Clone)]
-pub(in crate::history) struct Trial<'a>(Vec<(&'a Doubt, &'a Reading)>);
+type Trial<'a> = Vec<(&'a Doubt, &'a Reading)>;
 
-impl Trial<'_> {
-    /// Returns the user's options with those of the readings.
-    pub(in crate::history) fn applied_to(&self, named: &Named) -> Result<Named, String> {
-        let mut named = named.clone();
-        for (_, reading) in &self.0 {
-            reading
-                .fields
-                .iter()
-                .try_for_each(|field| named.add_field(field))?;
-            reading
-                .words
-                .iter()
-                .try_for_each(|word| named.add_word(word))?;
-        }
-        Ok(named)
-    }
-}
-
-impl fmt::Display for Trial<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("no verdict, because it depends on a guess:")?;
-        let mut doubts = self.0.iter().take(SINGLES);
-        doubts.try_for_each(|(doubt, _)| write!(f, "\n  {doubt}."))
-    }
-}
-
-/// Returns the trials that could overturn a verdict, the simplest first.
-pub(in crate::history) fn trials(doubts: &[Doubt], is_invalid: bool) -> Vec<Trial<'_>> {
-    let with = |effects: &[Effect]| -> Vec<(&Doubt, &Reading)> {
+/// Returns an error if other readings overturn a verdict. `overturns` judges the log with other names.
+pub(in crate::history) fn overturned(
+    doubts: &[Doubt],
+    named: &Named,
+    is_invalid: bool,
+    overturns: impl Fn(&Named) -> bool,
+) -> Result<(), String> {
+    let with = |effects: &[Effect]| -> Trial<'_> {
         let all = doubts
             .iter()
             .flat_map(|doubt| doubt.readings.iter().map(move |reading| (doubt, reading)));
@@ -147,25 +137,62 @@ pub(in crate::history) fn trials(doubts: &[Doubt], is_invalid: bool) -> Vec<Tria
         ),
         false => (with(&[Effect::Tightens]), with(&[Effect::Changes])),
     };
-    let singles = monotone.iter().take(SINGLES).chain(&others);
-    let mut trials: Vec<Trial<'_>> = singles.map(|single| Trial(vec![*single])).collect();
-    if monotone.len() > 1 {
-        trials.push(Trial(monotone.clone()));
+    if monotone.len() + others.len() > SINGLES {
+        return Err(refusal("the log needs too many guesses", &monotone, doubts));
     }
+    for trial in trials(&monotone, &others, is_invalid) {
+        let mut named = named.clone();
+        for (_, reading) in &trial {
+            let (mut fields, words) = (reading.fields.iter(), reading.words.iter());
+            fields.try_for_each(|field| named.add_field(field))?;
+            let mut words = words.chain(&reading.assumed);
+            words.try_for_each(|word| named.add_word(word))?;
+        }
+        if overturns(&named) {
+            return Err(refusal("it depends on a guess", &trial, doubts));
+        }
+    }
+    Ok(())
+}
+
+/// Returns the trials that could overturn a verdict, the simplest first.
+fn trials<'a>(monotone: &Trial<'a>, others: &Trial<'a>, is_invalid: bool) -> Vec<Trial<'a>> {
+    let mut trials: Vec<Trial<'a>> = others.iter().map(|other| vec![*other]).collect();
     if !monotone.is_empty() {
+        trials.push(monotone.clone());
         trials.extend(
             others
                 .iter()
-                .map(|other| Trial([&[*other], monotone.as_slice()].concat())),
+                .map(|other| [&[*other], &monotone[..]].concat()),
         );
     }
+    // Of two readings of one word, the first counts.
+    if monotone.windows(2).any(|pair| pair[0].0 == pair[1].0) {
+        trials.push(monotone.iter().rev().copied().collect());
+    }
     // A log with one unusual name often has another, and only both together may explain it.
-    let firsts = &others[..others.len().min(SINGLES)];
+    let firsts = &others[..others.len().min(PAIRED)];
     for (position, one) in firsts.iter().enumerate().filter(|_| is_invalid) {
-        let partners = firsts[..position]
-            .iter()
-            .filter(|other| !std::ptr::eq(other.0, one.0));
-        trials.extend(partners.map(|other| Trial([&[*other, *one], monotone.as_slice()].concat())));
+        let partners = firsts[..position].iter().filter(|other| other.0 != one.0);
+        trials.extend(partners.map(|other| [&[*other, *one], &monotone[..]].concat()));
     }
     trials
+}
+
+/// Names all guesses, first those of a trial, so that one answer can settle them all.
+fn refusal(because: &str, trial: &Trial<'_>, doubts: &[Doubt]) -> String {
+    let mut tried: Vec<&Doubt> = trial.iter().map(|(doubt, _)| *doubt).take(SHOWN).collect();
+    tried.dedup();
+    let others = doubts.iter().filter(|doubt| !tried.contains(doubt));
+    let mut text = format!("no verdict, because {because}:");
+    for (doubt, number) in tried.iter().copied().chain(others).zip(0..SHOWN) {
+        if number > 0 && number == tried.len() {
+            text += "\nThese guesses may matter, too:";
+        }
+        text += &format!("\n  {doubt}.");
+    }
+    if let Some(more @ 1..) = doubts.len().checked_sub(SHOWN) {
+        text += &format!("\n  And {more} more. In a word for an outcome, `*` stands for any text.");
+    }
+    text
 }

@@ -3,11 +3,13 @@
 //! The user may name the keys. Otherwise a key needs a usual name and values that fit: a `type` can
 //! be the type of an entry or the operation.
 
+use std::collections::BTreeSet;
+
 use super::doubt::option;
 use super::names::{Field, Named, among, plain, unit_in, unit_name};
 use super::survey::{Column, Survey};
 use super::times::{TimeRange, any_unit, date_unit, duration_with_unit};
-use super::words::{self, Meaning, is_known, some_of};
+use super::words::{self, FAULT, is_known, some_of};
 use crate::edn::Edn;
 use crate::history::error::HistoryError;
 
@@ -27,6 +29,14 @@ const INNER: [&str; 7] = ["value", "Value", "val", "Val", "v", "result", "Result
 
 /// The keys of a transfer whose argument is not in one field.
 pub(super) const TRANSFER: [&str; 3] = ["from", "to", "amount"];
+
+/// The fields that a function has, although its checker does not use them.
+pub(super) type Dropped = BTreeSet<(Field, String)>;
+
+/// Returns whether a key says that it has a condition. On a write, `from` or `old` may mean anything.
+fn names_condition(column: &Column) -> bool {
+    among(&plain(column.key()), "expected expect expectedvalue")
+}
 
 /// The columns of a log that are its fields.
 pub(super) struct Mapping<'a> {
@@ -60,13 +70,15 @@ impl<'a> Mapping<'a> {
         if mapping.has_function("cas") {
             mapping.find_one(Field::Expected);
             mapping.find_one(Field::New);
+        } else if mapping.best(Field::Expected).is_some_and(names_condition) {
+            mapping.find_one(Field::Expected);
         }
         mapping.find_outcomes();
         for field in [Field::Found, Field::Result, Field::Value] {
             mapping.find_one(field);
         }
-        mapping.require_fields()?;
-        mapping.find_units()?;
+        let complete = mapping.require_fields().and_then(|()| mapping.find_units());
+        complete.map_err(|error| mapping.asking(&error))?;
         Ok(mapping)
     }
 
@@ -143,7 +155,8 @@ impl<'a> Mapping<'a> {
         let has = |fields: &[Field], word: &str| {
             let mut columns = fields.iter().flat_map(|field| self.all(*field));
             columns.any(|column| {
-                let is_word = |other: &str| other.trim().trim_start_matches(':') == word;
+                let is_word =
+                    |other: &str| words::matches(word, words::tidy(other).trim_start_matches(':'));
                 column.has_more_words || !column.is_plain() || column.count_words(is_word) > 0
             })
         };
@@ -160,6 +173,57 @@ impl<'a> Mapping<'a> {
             ))
         });
         unused.collect()
+    }
+
+    /// Returns whether writes with a value in the field `expected` have a condition.
+    pub(super) fn has_conditions(&self) -> bool {
+        self.named.field(Field::Expected).is_some()
+            || self.column(Field::Expected).is_some_and(names_condition)
+    }
+
+    /// Returns whether the user said that the results of deletions say whether they found a value.
+    pub(super) fn has_found_in_results(&self) -> bool {
+        let found = self.named.field(Field::Found).map(|named| &named.key);
+        found.is_some() && found == self.column(Field::Result).map(|column| &column.name)
+    }
+
+    /// Returns the part of a transfer with this name, if it has a column of its own.
+    pub(super) fn part<'e>(&self, key: &str, entry: &'e Edn) -> Option<&'e Edn> {
+        let mut columns = self.columns.iter().filter(|column| column.key() == key);
+        columns.find_map(|column| column.of(entry))
+    }
+
+    /// Adds the questions to an error that a missing name may have caused.
+    pub(super) fn asking(&self, error: &HistoryError) -> HistoryError {
+        HistoryError::Json(format!("{error}{}", self.questions()))
+    }
+
+    /// Returns the questions about unknown keys and operations, each in a new line.
+    pub(super) fn questions(&self) -> String {
+        let mut text = String::new();
+        let unread = some_of(self.unread().iter().map(|column| &column.name));
+        if !unread.is_empty() {
+            text += &format!(
+                "\n  These keys are not read: {unread}. Name each that is a field with `--field NAME=KEY`. \
+                 NAME is one of: {}. A time may have its unit: `--field start=KEY:ms`.",
+                Field::names()
+            );
+        }
+        let is_unknown = |word: &&String| {
+            let f = self.named.function(word);
+            !word.is_empty() && f.is_none_or(|f| !is_known(&f) && f != FAULT)
+        };
+        let words = self.all(Field::F).flat_map(|column| column.words.keys());
+        let mut unknown: Vec<&String> = words.filter(is_unknown).collect();
+        unknown.sort();
+        if !unknown.is_empty() {
+            text += &format!(
+                "\n  These operations are not known: {}. Name each with `--word NAME=WORD`. NAME is an \
+                 operation such as read, write, cas or delete, or fault to leave such entries out.",
+                some_of(unknown)
+            );
+        }
+        text
     }
 
     /// Returns whether the user said that each value is a pair of a key and a value.
@@ -247,7 +311,7 @@ impl<'a> Mapping<'a> {
             };
             self.is_used(column)
                 || self.fields.iter().any(within)
-                || has_transfers && TRANSFER.contains(&column.name.as_str())
+                || has_transfers && TRANSFER.contains(&column.key())
         };
         let columns = self.columns.iter().copied();
         columns
@@ -255,14 +319,14 @@ impl<'a> Mapping<'a> {
             .collect()
     }
 
-    /// Describes the fields as `--field` would name them.
-    pub(super) fn describe(&self) -> String {
+    /// Describes the fields as `--field` would name them, without those that had no effect.
+    pub(super) fn describe(&self, idle: &[Field]) -> String {
         let fields = self
             .fields
             .iter()
-            .filter(|(field, _)| !matches!(field, Field::Ignore | Field::Index));
+            .filter(|(field, _)| !idle.contains(field));
         let mut fields: Vec<&(Field, &Column)> = fields.collect();
-        fields.sort_by_key(|(field, _)| *field as u8);
+        fields.sort_by_key(|(field, _)| *field);
         some_of(fields.into_iter().map(|(field, column)| {
             let suffix = match (field, self.shown_unit(*field), self.inner_key()) {
                 (Field::Result, _, Some(key)) => format!(".{key}"),
@@ -300,12 +364,16 @@ impl<'a> Mapping<'a> {
                     self.survey.keys()
                 )));
             };
-            let is_value = || match self.named.field(Field::Value) {
-                Some(value) => value.key == named.key,
-                None => Field::Value.rank(column.key()).is_some(),
+            let is_also = |field: Field| match self.named.field(field) {
+                Some(other) => other.key == named.key,
+                None => {
+                    let mut keys = column.flattened_from().into_iter().chain([column.key()]);
+                    keys.any(|key| field.rank(key).is_some())
+                }
             };
             match named.field {
-                Field::Key if column.lists > 0 && is_value() => {}
+                Field::Key if column.lists > 0 && is_also(Field::Value) => {}
+                Field::Found if column.booleans() < column.count && is_also(Field::Result) => {}
                 Field::Type if !self.marks_starts(column) => {
                     self.fields.push((Field::Outcome, column))
                 }
@@ -382,6 +450,13 @@ impl<'a> Mapping<'a> {
             let is_inner = field == Field::Result && INNER.contains(&column.key());
             let key = column.flattened_from().filter(|_| is_inner);
             let rank = field.rank(column.key()).or_else(|| field.rank(key?));
+            // A variant is a word under any name, and never data.
+            let rank = match field {
+                _ if !column.has_variants => rank,
+                Field::Type | Field::F => rank.or(Some(usize::MAX)),
+                Field::Outcome => Field::Error.rank(column.key()).is_none().then_some(0),
+                _ => rank.filter(|_| field == Field::Error),
+            };
             Some((rank.filter(|_| is_free)?, *column))
         });
         let mut ranked: Vec<(usize, &Column)> = ranked.collect();
@@ -407,6 +482,7 @@ impl<'a> Mapping<'a> {
                         field,
                         Field::Key | Field::Value | Field::Expected | Field::New
                     ),
+                    _ if Field::Error.rank(outer).is_some() => field == Field::Error,
                     _ if Field::Result.rank(outer).is_some() => {
                         is_of_result && !self.is_part_of_values(column.key())
                     }
@@ -495,7 +571,7 @@ impl<'a> Mapping<'a> {
         for column in self.columns.clone() {
             let is_flag = column.count > 0 && column.booleans() == column.count;
             let is_free = !self.is_used(column) && self.may_hold(Field::Error, column);
-            if is_flag && is_free && words::usual_meaning(column.key()) == Some(Meaning::Info) {
+            if is_flag && is_free && words::is_error_flag(column.key()) {
                 self.fields.push((Field::Error, column));
             }
         }
@@ -506,7 +582,8 @@ impl<'a> Mapping<'a> {
         let values = self
             .column(Field::Value)
             .or_else(|| self.best(Field::Value));
-        values.is_some_and(|column| match word {
+        let mut columns = values.into_iter().chain(self.column(Field::New));
+        columns.any(|column| match word {
             "true" | "false" => {
                 column.booleans() > 0
                     || ["true", "false"]
@@ -525,8 +602,7 @@ impl<'a> Mapping<'a> {
         if !self.has(Field::F) && !are_transactions {
             return Err(self.survey.error(&format!(
                 "has no :f, the operation, such as read or write. Name the key that has it, \
-                 `--field f=KEY`: the keys are {keys}. Name operations that are numbers with \
-                 `--word`, such as `--word read=0`"
+                 `--field f=KEY`: the keys are {keys}"
             )));
         }
         if self.form != Form::Ends || are_transactions {

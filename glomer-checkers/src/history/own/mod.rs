@@ -2,8 +2,9 @@
 //! The second applies it to each entry. What the file leaves open becomes a [`Doubt`].
 
 mod arguments;
+mod conditions;
 mod doubt;
-mod evidence;
+mod enums;
 mod mapping;
 mod names;
 mod operations;
@@ -14,15 +15,17 @@ mod unread;
 mod values;
 mod words;
 
+use self::enums::Enums;
 use self::mapping::Mapping;
 use self::names::Field;
 use self::operations::{Log, Operations};
 use super::entry::{Op, OpType, Process};
 use super::error::HistoryError;
+use super::origins::Place;
 use super::source::Source;
 use crate::edn::Edn;
 
-pub(super) use self::doubt::{Doubt, trials};
+pub(super) use self::doubt::{Doubt, overturned};
 pub(super) use self::names::Named;
 pub(super) use self::survey::Survey;
 pub(super) use self::words::some_of;
@@ -33,9 +36,19 @@ pub(super) fn read(
     survey: &Survey,
     named: &Named,
 ) -> Result<Log, HistoryError> {
-    let mapping = Mapping::find(survey, named)?;
+    let enums = Enums::find(survey, named);
+    let each = |visit: &mut dyn FnMut(Place, &Edn) -> Result<(), HistoryError>| {
+        source.each(&mut |place, entry| visit(place, &enums.flatten(entry)))
+    };
+    let mut flat = Survey::default();
+    if !enums.is_empty() {
+        each(&mut |place, entry| flat.add(place, entry))?;
+        enums.mark(&mut flat);
+    }
+    let named = enums.rename(named);
+    let mapping = Mapping::find(if enums.is_empty() { survey } else { &flat }, &named)?;
     let mut operations = Operations::new(&mapping);
-    source.each(&mut |place, entry| operations.push(place, &entry))?;
+    each(&mut |place, entry| operations.push(place, entry))?;
     operations.finish()
 }
 

@@ -1,9 +1,10 @@
 //! The fields of people's own logs, their usual names, and the names that the user gives.
 
+use super::words::some_of;
 use crate::history::clock::SECOND;
 
 /// What a key of an entry means.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Field {
     /// Whether an entry is a start or an end.
     Type,
@@ -19,9 +20,11 @@ pub(super) enum Field {
     Expected,
     /// The new value of a `cas`.
     New,
+    /// The version that a read returned, or that a write expected.
+    Version,
     Outcome,
     Error,
-    /// Whether a read found a value.
+    /// Whether a read or a deletion found a value.
     Found,
     Result,
     Value,
@@ -31,17 +34,17 @@ pub(super) enum Field {
 }
 
 /// Each field with its name in `--field`, and its usual names, the preferred first.
-const FIELDS: [(Field, &str, &str); 18] = [
+const FIELDS: [(Field, &str, &str); 19] = [
     (
         Field::Type,
         "type",
-        "type kind phase event stage status state outcome result op action msg message",
+        "type kind phase event stage status state outcome result op action msg message variant",
     ),
     (
         Field::F,
         "f",
         "f op operation function func fn method action command cmd request req type kind name \
-         event",
+         event variant",
     ),
     (
         Field::Process,
@@ -84,6 +87,7 @@ const FIELDS: [(Field, &str, &str); 18] = [
         "from old expected expect prev oldvalue expectedvalue",
     ),
     (Field::New, "new", "to new desired update newvalue"),
+    (Field::Version, "version", ""),
     (
         Field::Outcome,
         "outcome",
@@ -122,6 +126,12 @@ impl Field {
     /// Returns the name in `--field`.
     pub(super) fn name(self) -> &'static str {
         self.row().0
+    }
+
+    /// Lists the names of all fields.
+    pub(super) fn names() -> String {
+        let names = FIELDS.iter().filter(|(field, ..)| *field != Field::Index);
+        some_of(names.map(|(_, name, _)| name))
     }
 
     pub(super) fn is_time(self) -> bool {
@@ -231,11 +241,9 @@ impl Named {
             .ok_or_else(|| format!("`{text}` is not NAME=KEY, such as f=action"))?;
         let (name, key) = (name.trim(), key.trim());
         let Some(&(field, ..)) = FIELDS.iter().find(|(_, known, _)| *known == name) else {
-            let names = FIELDS.iter().filter(|(field, ..)| *field != Field::Index);
-            let names: Vec<&str> = names.map(|(_, name, _)| *name).collect();
             return Err(format!(
                 "unknown field `{name}`, expected one of: {}",
-                names.join(", ")
+                Field::names()
             ));
         };
         let (key, unit) = match key.rsplit_once(':') {

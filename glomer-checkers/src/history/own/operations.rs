@@ -3,8 +3,9 @@
 use rustc_hash::FxHashMap;
 
 use super::arguments::split_arguments;
-use super::doubt::{Doubt, option};
-use super::mapping::{Form, Mapping, TRANSFER};
+use super::conditions::{Conditions, versions};
+use super::doubt::Doubt;
+use super::mapping::{Dropped, Form, Mapping, TRANSFER};
 use super::names::Field;
 use super::outcomes::Outcomes;
 use super::times::{duration_with_unit, is_never};
@@ -13,7 +14,9 @@ use super::values::{find_nil, increments, require_values, settle_pairs};
 use super::words::{FAULT, is_known, is_write, some_of, text};
 use crate::edn::Edn;
 use crate::history::clock::{Time, time_text};
-use crate::history::entry::{KEY, Op, OpType, Process, is_transaction, plain_name};
+use crate::history::entry::{
+    EXPECTED_VERSION, KEY, Op, OpType, Process, is_transaction, plain_name,
+};
 use crate::history::error::HistoryError;
 use crate::history::excerpt::Excerpt;
 use crate::history::order::{CLIENT, Whole, in_order};
@@ -33,6 +36,8 @@ pub(in crate::history) struct Log {
     pub(in crate::history) nil_words: Vec<Edn>,
     pub(in crate::history) warnings: Vec<String>,
     pub(in crate::history) doubts: Vec<Doubt>,
+    /// The questions about unknown keys and operations.
+    pub(in crate::history) questions: String,
 }
 
 /// A time in nanoseconds, and in the words of the file.
@@ -43,6 +48,8 @@ pub(super) struct Operations<'a> {
     mapping: &'a Mapping<'a>,
     outcomes: Outcomes<'a>,
     unread: Vec<Unread<'a>>,
+    conditions: Conditions,
+    dropped: Dropped,
     origins: Origins,
     /// The process of each client.
     clients: FxHashMap<Edn, u64>,
@@ -63,6 +70,8 @@ impl<'a> Operations<'a> {
             mapping,
             outcomes: Outcomes::new(mapping),
             unread: Unread::all(mapping),
+            conditions: Conditions::default(),
+            dropped: Dropped::default(),
             origins: Origins::default(),
             clients: FxHashMap::default(),
             has_numbers: None,
@@ -96,17 +105,20 @@ impl<'a> Operations<'a> {
             }
             None if is_end => String::new(),
             None => {
-                let [read, fault] =
-                    ["read", FAULT].map(|name| option("word", &format!("{name}={f_word}")));
-                return Err(wrong(format!(
-                    "has no :f, the operation. Name it, such as `{read}`, or leave such entries out: `{fault}`"
-                )));
+                let message = "has no :f, the operation. If further keys have operations, repeat \
+                               `--field f=KEY`. `--word fault=` leaves out entries without one";
+                let message = match f_word.is_empty() {
+                    true => message.to_owned(),
+                    false => format!("has no :f, because the operation `{f_word}` is not known"),
+                };
+                return Err(mapping.asking(&wrong(message)));
             }
         };
         let mut op = self.request(entry, f);
         if mapping.form == Form::Whole {
             let (start, end) = self.span(entry).map_err(wrong)?;
             (op.time, op.index) = (start.0, self.origins.push(place, Some(&start.1)));
+            self.conditions.watch(mapping, entry, op.index);
             let completion = end.map(|(time, own)| {
                 let index = self.origins.push(place, Some(&own));
                 let mut end = Op {
@@ -137,6 +149,7 @@ impl<'a> Operations<'a> {
             .origins
             .push(place, time.as_ref().map(|(_, own)| own.as_str()));
         op.time = time.map_or(0, |(time, _)| time);
+        self.conditions.watch(mapping, entry, op.index);
         if !is_start {
             op.kind = OpType::Ok;
             self.outcomes.read(entry, &mut op);
@@ -222,23 +235,14 @@ impl<'a> Operations<'a> {
         Process::Client(process)
     }
 
-    /// Returns the argument of an operation. A `cas` and a transfer may have theirs in several fields.
+    /// Returns the argument of an operation. A transfer may have it in several fields.
     fn argument(&self, entry: &Edn, f: &str) -> Edn {
-        let get = |field| self.mapping.get(field, entry).cloned();
-        let value = get(Field::Value);
+        let value = self.mapping.get(Field::Value, entry).cloned();
         match f {
-            "cas" if self.mapping.has(Field::Expected) => {
-                match (get(Field::Expected), get(Field::New), value) {
-                    (None, None, Some(pair)) if pair.as_seq().is_some() => pair,
-                    (expected, new, value) => {
-                        Edn::vector([expected, new.or(value)].map(Option::unwrap_or_default))
-                    }
-                }
-            }
             "transfer" if value.is_none() => {
                 let parts = TRANSFER
                     .into_iter()
-                    .map(|key| Some((key, entry.get(key)?.clone())));
+                    .map(|key| Some((key, self.mapping.part(key, entry)?.clone())));
                 parts
                     .collect::<Option<Vec<(&str, Edn)>>>()
                     .map(Edn::map)
@@ -325,21 +329,22 @@ impl<'a> Operations<'a> {
             .filter(|pair| pair[0].0.process != pair[1].0.process);
         let is_by_client = self.clients.len() > 1 && changes.count() < self.clients.len();
         if mapping.form == Form::StartsAndEnds {
-            warnings.extend(self.pair()?);
+            warnings.extend(self.pair().map_err(|error| mapping.asking(&error))?);
         }
         let arguments = split_arguments(&mut self.whole, mapping, |end| {
             self.outcomes.has_result(end)
         });
+        self.conditions
+            .apply(&mut self.whole, mapping, &self.origins, &mut self.dropped)?;
         self.settle()?;
         require_values(&self.whole, mapping, &self.unread, &self.origins)?;
-        let (mut nil_words, nil_doubt) = find_nil(&mut self.whole, mapping, &self.origins);
-        let mut doubts = self.outcomes.doubts(
-            &self.whole,
-            !self.unread.iter().any(Unread::may_have_outcomes),
-        );
-        doubts.extend(nil_doubt);
+        let (mut nil_words, nil_doubts) = find_nil(&mut self.whole, mapping, &self.origins);
+        let mut doubts = self.outcomes.doubts();
+        doubts.extend(nil_doubts);
+        doubts.extend(versions(mapping));
         doubts.extend(settle_pairs(&mut self.whole, mapping));
         doubts.extend(increments(&self.whole, mapping));
+        let operations = self.whole.len() + self.halves.len();
         let has_locks = self
             .whole
             .iter()
@@ -347,11 +352,14 @@ impl<'a> Operations<'a> {
         doubts.extend(
             self.unread
                 .iter()
-                .filter_map(|key| key.doubt(&self.whole, mapping, has_locks, is_by_client)),
+                .filter_map(|key| key.doubt(mapping, operations, has_locks, is_by_client)),
         );
 
-        let guesses = doubts.iter().filter(|doubt| doubt.needs_warning);
-        warnings.extend(guesses.take(4).map(Doubt::to_string));
+        let mut guesses = doubts.iter().filter(|doubt| doubt.needs_warning);
+        warnings.extend(guesses.by_ref().take(4).map(Doubt::to_string));
+        if let more @ 1.. = guesses.count() {
+            warnings.push(format!("the reader made {more} more such guesses"));
+        }
         doubts.retain(Doubt::is_open);
         if let [first, others @ ..] = self.whole.as_slice()
             && others.len() > 1
@@ -397,6 +405,7 @@ impl<'a> Operations<'a> {
             nil_words,
             warnings,
             doubts,
+            questions: mapping.questions(),
         })
     }
 
@@ -432,6 +441,10 @@ impl<'a> Operations<'a> {
             .filter_map(|operation| operation.completion.as_ref());
         ends.chain(self.halves.iter().map(|(end, _)| end))
             .for_each(|end| self.outcomes.observe(end));
+        self.whole
+            .iter()
+            .for_each(|it| self.outcomes.observe_start(&it.invocation));
+        let (origins, dropped) = (&self.origins, &mut self.dropped);
         for Whole {
             invocation,
             completion,
@@ -441,15 +454,25 @@ impl<'a> Operations<'a> {
             match completion {
                 Some(end) => self
                     .outcomes
-                    .settle(&mut invocation.value, end, &self.origins)?,
+                    .settle(&mut invocation.value, end, origins, dropped)?,
                 None => self.outcomes.count_without_end(),
             }
         }
         for (end, _) in &mut self.halves {
             self.outcomes
-                .settle(&mut end.value.clone(), end, &self.origins)?;
+                .settle(&mut end.value.clone(), end, origins, dropped)?;
         }
         Ok(())
+    }
+
+    /// Returns the fields that no operation of the log uses.
+    fn idle_fields(&self) -> Vec<Field> {
+        let any = |test: fn(&Op) -> bool| self.whole.iter().any(|it| test(&it.invocation));
+        let mut idle = vec![Field::Ignore, Field::Index];
+        if !any(|op| op.f == "cas" || op.beside(EXPECTED_VERSION).is_some()) {
+            idle.extend([Field::Expected, Field::New]);
+        }
+        idle
     }
 
     fn describe(&self, arguments: Option<String>, nil_words: &[Edn]) -> Vec<String> {
@@ -463,7 +486,8 @@ impl<'a> Operations<'a> {
         let functions = functions
             .into_iter()
             .map(|(f, count)| format!("{count} {f}"));
-        let mut lines = vec![format!("fields: {}", self.mapping.describe())];
+        let idle = self.idle_fields();
+        let mut lines = vec![format!("fields: {}", self.mapping.describe(&idle))];
         lines.extend(arguments);
         lines.extend([
             format!("operations: {}", some_of(functions)),
@@ -475,12 +499,12 @@ impl<'a> Operations<'a> {
                 some_of(nil_words.iter().map(Edn::to_string))
             ));
         }
-        let unread = self
-            .mapping
-            .unread()
-            .into_iter()
-            .chain(self.mapping.all(Field::Ignore));
-        let unread = some_of(unread.map(|column| &column.name));
+        let idle = idle.iter().flat_map(|field| self.mapping.all(*field));
+        let unread = self.mapping.unread().into_iter().chain(idle);
+        let unread = unread.map(|column| column.name.clone());
+        let dropped = self.dropped.iter();
+        let dropped = dropped.map(|(field, f)| format!("the {} of `{f}`", field.name()));
+        let unread = some_of(unread.chain(dropped));
         lines.push(format!(
             "not read: {}",
             if unread.is_empty() {

@@ -3,22 +3,21 @@
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::doubt::{Doubt, Effect, Reading, option};
-use super::evidence::transient_errors;
-use super::mapping::Mapping;
+use super::mapping::{Dropped, Mapping};
 use super::names::Field;
 use super::survey::Column;
-use super::words::{self, Meaning, is_blank, is_delete, is_reader, is_write, text};
+use super::words::{self, Meaning, is_blank, is_delete, is_reader, text};
 use crate::edn::Edn;
-use crate::history::entry::{Op, OpType, REFUSED};
+use crate::history::entry::{EXPECTED_VERSION, HAD_NO_VALUE, HAD_VALUE, Op, OpType, REFUSED};
 use crate::history::error::HistoryError;
 use crate::history::excerpt::Excerpt;
-use crate::history::order::Whole;
 use crate::history::origins::{Origins, Place};
 use crate::history::pairing::repeats_request;
-use crate::words::without_numbers;
 
 /// The number of words that the mapping shows for each outcome.
 const SHOWN: usize = 4;
+/// The number of similar words that get a question each. More of them get one, with a pattern.
+const SIMILAR: usize = 8;
 
 /// The name of an outcome in `--word`, and the case in which it is right.
 type Sense = (&'static str, &'static str);
@@ -29,18 +28,19 @@ const FAIL: Sense = ("fail", "the operation had no effect");
 const INFO: Sense = ("info", "the outcome is unknown");
 
 /// A word under a key, and how the operations with it ended.
+#[derive(Clone)]
 struct Signal<'a> {
     key: &'a str,
     word: String,
     meaning: Meaning,
     is_result: bool,
-    /// The first operation that had the word.
-    first: Option<Place>,
     /// The number of operations by [`Ending`].
     endings: [usize; 4],
     functions: FxHashSet<String>,
-    /// Whether an operation with the word counts as done although it may have failed.
-    is_guessed: bool,
+    /// Whether a read with the word returned a value.
+    has_value: bool,
+    /// The first operation whose outcome is a guess, and the word without its numbers and its key.
+    guess: Option<(Place, String)>,
 }
 
 /// How an operation ended.
@@ -59,6 +59,8 @@ struct Said {
     signal: Option<u32>,
     /// Whether the value of the end comes from the field for results.
     has_result: bool,
+    /// The field `found`. Go omits `false`, so `found_nothing` may hold without it.
+    found: Option<bool>,
     found_nothing: bool,
 }
 
@@ -78,14 +80,12 @@ pub(super) struct Outcomes<'a> {
     successes: FxHashSet<String>,
     /// The functions that count as done at least once.
     done: FxHashSet<String>,
-    /// The signals of the writes that count as done, each with its number of writes.
-    of_writes: FxHashMap<Option<u32>, usize>,
-    /// The same for the reads that returned a value.
-    of_results: FxHashMap<Option<u32>, usize>,
+    /// The texts that clients write, if the log has results.
+    written: FxHashSet<Edn>,
+    /// The first deletion whose result counts as whether it found a value.
+    first_deletion: Option<Place>,
     /// Whether a read without a value is marked as a success.
     has_nil_success: bool,
-    /// Whether any read found no value, which shows how the log says that.
-    has_nil_read: bool,
     /// The number of operations by [`Ending`].
     endings: [usize; 4],
     without_end: usize,
@@ -104,10 +104,9 @@ impl<'a> Outcomes<'a> {
             with_results: FxHashSet::default(),
             successes: FxHashSet::default(),
             done: FxHashSet::default(),
-            of_writes: FxHashMap::default(),
-            of_results: FxHashMap::default(),
+            written: FxHashSet::default(),
+            first_deletion: None,
             has_nil_success: false,
-            has_nil_read: false,
             endings: [0; 4],
             without_end: 0,
         }
@@ -126,10 +125,10 @@ impl<'a> Outcomes<'a> {
                     word: word.to_owned(),
                     meaning: meaning(),
                     is_result: results.is_some_and(|results| std::ptr::eq(results, column)),
-                    first: None,
                     endings: [0; 4],
                     functions: FxHashSet::default(),
-                    is_guessed: false,
+                    has_value: false,
+                    guess: None,
                 });
                 self.signals.len() as u32 - 1
             })
@@ -158,16 +157,12 @@ impl<'a> Outcomes<'a> {
             if word.is_empty() && !may_lack {
                 continue;
             }
-            let signal = self.signal(column, &word, || match named.outcome(&word) {
-                _ if word.is_empty() => named
+            let signal = self.signal(column, &word, || match word.as_str() {
+                "" => named
                     .given_meaning("")
                     .filter(|meaning| *meaning != Meaning::Nil)
                     .unwrap_or(Meaning::Absent),
-                // A word of all entries distinguishes nothing.
-                Meaning::Unclear if column.words.get(&word) == Some(&mapping.survey.entries()) => {
-                    Meaning::Ok
-                }
-                meaning => meaning,
+                word => named.outcome(word),
             });
             self.hear(&mut said, signal);
         }
@@ -189,9 +184,9 @@ impl<'a> Outcomes<'a> {
             }
         }
         if let Some(column) = mapping.column(Field::Found) {
-            // Go omits `false`.
             let omits = !column.words.contains_key("false") && is_blank(&end.value);
-            said.found_nothing = column.of(entry).map_or(omits, is_blank);
+            said.found = column.of(entry).map(|found| !is_blank(found));
+            said.found_nothing = said.found.map_or(omits, |found| !found);
         }
         self.said.resize(end.index + 1, Said::default());
         self.said[end.index] = said;
@@ -230,6 +225,15 @@ impl<'a> Outcomes<'a> {
         }
     }
 
+    /// Notes the value of a start, which a write may return later as the one that it replaced.
+    pub(super) fn observe_start(&mut self, start: &Op) {
+        let value = start.value.as_seq().and_then(<[Edn]>::last);
+        let value = value.unwrap_or(&start.value);
+        if self.mapping.has(Field::Result) && value.name().is_some() {
+            self.written.insert(value.clone());
+        }
+    }
+
     /// Returns whether the value of an end comes from the field for results.
     pub(super) fn has_result(&self, end: &Op) -> bool {
         self.said[end.index].has_result
@@ -246,6 +250,7 @@ impl<'a> Outcomes<'a> {
         argument: &mut Edn,
         end: &mut Op,
         origins: &Origins,
+        dropped: &mut Dropped,
     ) -> Result<(), HistoryError> {
         let mut said = self.said[end.index];
         let place = origins.place(end.index);
@@ -261,8 +266,18 @@ impl<'a> Outcomes<'a> {
             }
             end.value = Edn::Nil;
         }
-        if said.has_result && !is_reader(&end.f) {
-            self.hear_result(&mut said, argument, end);
+        // A write that expects a version ends as a `cas` does.
+        let is_versioned = end.beside(EXPECTED_VERSION).is_some();
+        let f = &if is_versioned { "cas" } else { &end.f }.to_owned();
+        let found = match is_delete(f) && argument.is_nil() {
+            true => self.found_by_deletion(said, end, place),
+            false => None,
+        };
+        if said.has_result && !is_reader(f) && (found.is_none() || said.found.is_some()) {
+            let is_heard = self.hear_result(&mut said, argument, f, &end.value);
+            if !is_heard && repeats_request(f) {
+                dropped.insert((Field::Result, end.f.clone()));
+            }
         }
         if repeats_request(&end.f) {
             match argument.is_nil() && !said.has_result {
@@ -271,7 +286,7 @@ impl<'a> Outcomes<'a> {
             }
         }
         let meaning = self.meaning(said.signal);
-        let (ending, is_guessed) = self.ending(meaning, &end.f);
+        let (ending, is_guessed) = self.ending(meaning, f);
         let ending = match ending {
             Ending::Ok if said.found_nothing && is_reader(&end.f) => Ending::Nil,
             ending => ending,
@@ -284,63 +299,94 @@ impl<'a> Outcomes<'a> {
         if ending == Ending::Nil {
             (end.value, end.error) = (Edn::Nil, None);
         }
-        if meaning == Meaning::Declined && end.f == "cas" {
+        if meaning == Meaning::Declined && f == "cas" {
             end.error = Some(Edn::vector([Edn::kw(REFUSED)]));
         }
-        self.has_nil_read |=
-            !is_guessed && end.kind == OpType::Ok && may_find_nothing(&end.f) && end.value.is_nil();
-        if end.kind == OpType::Ok && !self.done.contains(&end.f) {
-            self.done.insert(end.f.clone());
+        if let Some(found) = found.filter(|_| end.kind == OpType::Ok) {
+            end.value = Edn::kw(if found { HAD_VALUE } else { HAD_NO_VALUE });
+        } else if said.found == Some(true) && !is_reader(f) && end.kind == OpType::Ok {
+            dropped.insert((Field::Found, end.f.clone()));
         }
-        if ending == Ending::Ok && is_write(&end.f) {
-            *self.of_writes.entry(said.signal).or_default() += 1;
-        } else if ending == Ending::Ok && is_reader(&end.f) && !is_blank(&end.value) {
-            *self.of_results.entry(said.signal).or_default() += 1;
+        if end.kind == OpType::Ok && !self.done.contains(f) {
+            self.done.insert(f.clone());
         }
         self.endings[ending as usize] += 1;
         if let Some(signal) = said.signal.map(|signal| &mut self.signals[signal as usize]) {
             signal.endings[ending as usize] += 1;
-            if is_guessed && !signal.is_guessed {
-                (signal.first, signal.is_guessed) = (Some(place), true);
+            signal.has_value |= is_reader(f) && !is_blank(&end.value);
+            if is_guessed && signal.guess.is_none() {
+                signal.guess = Some((place, pattern(&signal.word, end.key())));
             }
-            signal.first.get_or_insert(place);
-            if !signal.functions.contains(&end.f) {
-                signal.functions.insert(end.f.clone());
+            if !signal.functions.contains(f) {
+                signal.functions.insert(f.clone());
             }
         }
         Ok(())
     }
 
-    /// Reads the result of an operation that is not a read as its outcome, where it can be one.
-    fn hear_result(&mut self, said: &mut Said, argument: &Edn, end: &Op) {
-        let (Some(column), Some(word)) = (self.mapping.column(Field::Result), text(&end.value))
-        else {
-            return;
-        };
-        let is_conditional = matches!(end.f.as_str(), "cas" | "acquire");
-        if word.is_empty() || end.value == *argument || !is_conditional && !repeats_request(&end.f)
-        {
-            return;
+    /// Returns whether a deletion found a value, if its entry says so.
+    fn found_by_deletion(&mut self, said: Said, end: &Op, place: Place) -> Option<bool> {
+        let signal = said.signal.map(|signal| &self.signals[signal as usize]);
+        if said.found.is_some() || self.meaning(said.signal) == Meaning::Nil {
+            return said.found.or(Some(false));
         }
-        let meaning = match (self.mapping.named.given_meaning(&word), &end.value) {
+        let result = match said.has_result {
+            true => text(&end.value)?,
+            false => signal
+                .filter(|signal| signal.is_result)?
+                .word
+                .as_str()
+                .into(),
+        };
+        let is_open = self.mapping.lacks(Field::Found) || self.mapping.has_found_in_results();
+        if !is_open || self.mapping.named.given_meaning(&result).is_some() {
+            return None;
+        }
+        let found = match &*result {
+            "1" | "true" => true,
+            "0" | "false" => false,
+            _ => return None,
+        };
+        self.first_deletion.get_or_insert(place);
+        Some(found)
+    }
+
+    /// Reads the result of an operation that is not a read as its outcome. Returns `false` if the result
+    /// says something else.
+    fn hear_result(&mut self, said: &mut Said, argument: &Edn, f: &str, result: &Edn) -> bool {
+        if result == argument || result.name() == Some("") {
+            return true;
+        }
+        let is_conditional = matches!(f, "cas" | "acquire");
+        let (Some(column), Some(word), true) = (
+            self.mapping.column(Field::Result),
+            text(result),
+            is_conditional || repeats_request(f),
+        ) else {
+            return false;
+        };
+        let named = self.mapping.named;
+        let meaning = match (named.given_meaning(&word), result) {
             (Some(given), _) if given != Meaning::Nil => given,
             (_, Edn::Bool(true)) => Meaning::Ok,
-            // Another write may return the value that it replaced.
             (_, Edn::Bool(false)) if is_conditional => Meaning::Declined,
-            _ if self.mapping.is_written(&word) && end.f != "cas" => return,
-            _ => match words::meaning_of_part(&word) {
-                Some(Meaning::Info) => Meaning::Info,
-                _ if end.f == "cas" || !word.contains(|c: char| c.is_ascii_digit()) => {
-                    Meaning::Unclear
-                }
-                _ => match words::http_meaning(&word) {
-                    Some(Meaning::Info) if end.f != "acquire" => Meaning::Unclear,
-                    _ => return,
-                },
+            _ if f == "cas" => Meaning::Unclear,
+            // Another write may return the value that it replaced, a length or a revision.
+            _ if self.written.contains(result) => match words::usual_meaning(&word) {
+                None | Some(Meaning::Ok) => return false,
+                Some(_) => Meaning::Unclear,
             },
+            _ if f != "acquire" && words::http_meaning(&word) == Some(Meaning::Info) => {
+                Meaning::Unclear
+            }
+            (_, Edn::String(_) | Edn::Keyword(_)) if word.parse::<f64>().is_err() => {
+                Meaning::Unclear
+            }
+            _ => return false,
         };
-        let signal = self.signal(column, &word, || meaning);
+        let signal = self.signal(column, &words::tidy(&word), || meaning);
         self.hear(said, signal);
+        true
     }
 
     /// Returns how an operation with such a word ended, and whether that is a guess.
@@ -354,11 +400,12 @@ impl<'a> Outcomes<'a> {
                 (Ending::Fail, false)
             }
             // The key was absent already, or the element present.
-            Meaning::Declined if is_delete(f) || f == "add" => (Ending::Ok, true),
+            Meaning::Declined if is_delete(f) => (Ending::Ok, !self.mapping.has_found_in_results()),
+            Meaning::Declined if f == "add" => (Ending::Ok, true),
             Meaning::Declined | Meaning::False if may_be_nil && !self.has_nil_success => {
                 (Ending::Nil, true)
             }
-            Meaning::MaybeNil if may_be_nil => (Ending::Nil, true),
+            Meaning::UnclearError => (Ending::Info, true),
             Meaning::Nil if may_be_nil => (Ending::Nil, false),
             Meaning::Nil if is_delete(f) => (Ending::Ok, false),
             Meaning::Nil if f == "cas" => (Ending::Fail, false),
@@ -368,91 +415,86 @@ impl<'a> Outcomes<'a> {
     }
 
     /// Returns the outcomes that rest on a guess.
-    /// `are_complete` says that no other key may have outcomes.
-    pub(super) fn doubts(&self, operations: &[Whole], are_complete: bool) -> Vec<Doubt> {
-        let signals = self.signals.iter().zip(0..);
-        let guessed = signals.filter(|(signal, _)| signal.is_guessed);
-        let mut doubts: Vec<Doubt> = guessed
-            .filter_map(|(signal, number)| self.doubt_of_success(signal, number))
-            .collect();
-        // If a read that found nothing may have failed, it does not show how the log says "no value".
-        if !(self.has_nil_read && are_complete) {
-            doubts.extend(self.errors_of_reads(operations));
+    pub(super) fn doubts(&self) -> Vec<Doubt> {
+        let guessed = self.signals.iter();
+        let guessed = guessed.filter_map(|it| Some((it, (it.key, it.guess.as_ref()?.1.as_str()))));
+        let mut similar: FxHashMap<(&str, &str), Vec<&Signal<'_>>> = FxHashMap::default();
+        for (signal, group) in guessed.clone() {
+            similar.entry(group).or_default().push(signal);
         }
-        doubts.extend(self.errors_of_all_writes());
-        doubts
+        let doubts = guessed.filter_map(|(signal, group)| match similar[&group].as_slice() {
+            all if all.len() <= SIMILAR || !group.1.contains(char::is_alphabetic) => {
+                self.doubt(signal)
+            }
+            all @ [first, ..] if std::ptr::eq(*first, signal) => self.doubt(&Signal {
+                word: group.1.to_owned(),
+                functions: all.iter().flat_map(|it| it.functions.clone()).collect(),
+                has_value: all.iter().any(|it| it.has_value),
+                ..signal.clone()
+            }),
+            _ => None,
+        });
+        doubts.chain(self.doubt_of_deletions()).collect()
     }
 
-    /// Returns the doubt about a word whose operations count as done.
-    fn doubt_of_success(&self, signal: &Signal<'_>, number: u32) -> Option<Doubt> {
-        if signal.endings[Ending::Nil as usize] > 0 && signal.meaning > Meaning::Unclear {
-            let readings = [(Effect::None, NIL), (Effect::Relaxes, INFO)];
-            return signal.doubt("a read of no value", &readings);
-        }
-        let is_unclear = signal.meaning == Meaning::Unclear;
-        let (info, fail) = if is_unclear && self.is_on_all_successes(number) {
-            (Effect::None, Effect::None)
-        } else if is_unclear
-            && !signal.is_result
-            && (!self.successes.is_empty() || self.has_rival(signal))
-        {
-            (Effect::Relaxes, Effect::Tightens)
-        } else {
-            // Without a known word for success, this word may well be that one.
-            (Effect::Relaxes, Effect::None)
+    /// Returns the doubt about a word, with each meaning that it can have.
+    fn doubt(&self, signal: &Signal<'_>) -> Option<Doubt> {
+        let any = |test: &dyn Fn(&str) -> bool| signal.functions.iter().any(|f| test(f));
+        let when = |holds: bool, effect: Effect| if holds { effect } else { Effect::None };
+        let writes = any(&|f| !is_reader(f) || f == "dequeue");
+        let may_be_nil = any(&|f| may_find_nothing(f) || is_delete(f));
+        let nil = may_be_nil.then_some((when(!signal.has_value, Effect::Tightens), NIL));
+        let (counts_as, readings) = match signal.meaning {
+            Meaning::UnclearError => {
+                // If no such write succeeded, the word may mean "no error".
+                let is_on_all = any(&|f| words::needs_argument(f) && !self.done.contains(f));
+                let ok = is_on_all.then_some((Effect::Changes, OK));
+                let fail = (when(writes, Effect::Tightens), FAIL);
+                (
+                    "an unknown outcome",
+                    [Some((Effect::None, INFO)), nil, Some(fail), ok],
+                )
+            }
+            _ if signal.endings[Ending::Nil as usize] > 0 && signal.meaning > Meaning::Unclear => {
+                let (nil, info) = ((Effect::None, NIL), (Effect::Relaxes, INFO));
+                ("a read of no value", [Some(nil), Some(info), None, None])
+            }
+            meaning => {
+                let is_unclear = meaning == Meaning::Unclear;
+                let (ok, info) = ((Effect::None, OK), (Effect::Relaxes, INFO));
+                let fail = (when(writes && is_unclear, Effect::Changes), FAIL);
+                (
+                    "success",
+                    [Some(ok), Some(info), Some(fail), nil.filter(|_| is_unclear)],
+                )
+            }
         };
+        let readings = readings.into_iter().flatten();
+        let readings = readings
+            .map(|(effect, (name, case))| Reading::new(effect, case).word(name, &signal.word));
+        let (label, (first, _)) = (signal.label(), signal.guess.as_ref()?);
         Some(Doubt {
-            needs_warning: !signal.is_result || !is_unclear,
-            ..signal.doubt("success", &[(Effect::None, OK), (info, INFO), (fail, FAIL)])?
+            guess: format!("{label} (first in {first}) counts as {counts_as}"),
+            readings: readings.collect(),
+            needs_warning: true,
         })
     }
 
-    /// Returns whether reads returned values, and all of them or all writes have a signal. A single
-    /// operation shows nothing.
-    fn is_on_all_successes(&self, signal: u32) -> bool {
-        let is_on_all = |counts: &FxHashMap<Option<u32>, usize>| {
-            counts.len() == 1 && counts.get(&Some(signal)).is_some_and(|count| *count > 1)
-        };
-        is_on_all(&self.of_results) || !self.of_results.is_empty() && is_on_all(&self.of_writes)
-    }
-
-    /// Returns whether no read has a word, and reads share another one with the same writes. That
-    /// other word then is the likely one for success.
-    fn has_rival(&self, signal: &Signal<'_>) -> bool {
-        let has_reads = |signal: &Signal<'_>| signal.functions.iter().any(|f| is_reader(f));
-        !has_reads(signal)
-            && self.signals.iter().any(|other| {
-                other.key == signal.key
-                    && has_reads(other)
-                    && !other.functions.is_disjoint(&signal.functions)
-            })
-    }
-
-    /// Returns whether a word counts as an error only because of the key that has it.
-    fn is_unknown_error(&self, signal: &Signal<'_>) -> bool {
-        let word = &signal.word;
-        let known = self.mapping.named.known_meaning(word);
-        signal.meaning == Meaning::Info
-            && word != "true"
-            && known
-                .or(words::meaning_of_part(word))
-                .or(words::http_meaning(word))
-                .is_none()
-    }
-
-    /// Returns the doubts about unknown errors of writes that never succeeded, because these may mean
-    /// "no error".
-    fn errors_of_all_writes(&self) -> impl Iterator<Item = Doubt> {
-        let never_succeeded =
-            |f: &String| words::needs_argument(f) && f != "cas" && !self.done.contains(f);
-        let signals = self.signals.iter().filter(move |signal| {
-            signal.functions.iter().any(never_succeeded) && self.is_unknown_error(signal)
-        });
-        signals.filter_map(|signal| {
-            signal.doubt(
-                "an unknown outcome, but then no such write succeeded",
-                &[(Effect::None, INFO), (Effect::Tightens, OK)],
-            )
+    /// Returns the doubt about results such as 1 and `true`, which may only mean success.
+    fn doubt_of_deletions(&self) -> Option<Doubt> {
+        let first = self
+            .first_deletion
+            .filter(|_| self.mapping.lacks(Field::Found))?;
+        let name = &self.mapping.column(Field::Result)?.name;
+        Some(Doubt {
+            guess: format!(
+                "the result of a deletion (first in {first}) counts as whether the key had a value"
+            ),
+            readings: vec![
+                Reading::new(Effect::None, "that is right").field("found", name),
+                Reading::new(Effect::Relaxes, "it says nothing about the value").field("found", ""),
+            ],
+            needs_warning: false,
         })
     }
 
@@ -461,43 +503,6 @@ impl<'a> Outcomes<'a> {
         let signals = self.signals.iter();
         let signals = signals.filter(|it| it.endings[Ending::Nil as usize] > 0);
         signals.map(|signal| signal.word.as_str().into())
-    }
-
-    /// Returns the doubts about unknown errors that only reads have, because these may mean "no value".
-    fn errors_of_reads(&self, operations: &[Whole]) -> Vec<Doubt> {
-        let is_of_write = |signal: &&Signal<'_>| {
-            signal
-                .functions
-                .iter()
-                .any(|f| !is_reader(f) && !is_delete(f) && f != "cas")
-        };
-        let of_writes = self.signals.iter().filter(is_of_write);
-        let of_writes: FxHashSet<String> = of_writes.map(|it| without_numbers(&it.word)).collect();
-        let signals = self.signals.iter().filter(|signal| {
-            signal.functions.iter().any(|f| may_find_nothing(f))
-                && !of_writes.contains(&without_numbers(&signal.word))
-                && self.is_unknown_error(signal)
-        });
-        let signals: Vec<&Signal<'_>> = signals.collect();
-        if signals.is_empty() {
-            return Vec::new();
-        }
-        let transient = transient_errors(operations, |end| {
-            let signal = &self.signals[self.said[end.index].signal? as usize];
-            (end.kind == OpType::Info && may_find_nothing(&end.f))
-                .then(|| without_numbers(&signal.word))
-        });
-        let doubts = signals.into_iter().filter_map(|signal| {
-            let nil = match transient.contains(&without_numbers(&signal.word)) {
-                true => Effect::None,
-                false => Effect::Tightens,
-            };
-            signal.doubt(
-                "an unknown outcome, but no write has it",
-                &[(Effect::None, INFO), (nil, NIL)],
-            )
-        });
-        doubts.collect()
     }
 
     /// Describes how many operations have each outcome, and by which words.
@@ -530,22 +535,6 @@ impl<'a> Outcomes<'a> {
 }
 
 impl Signal<'_> {
-    /// Returns the doubt whether the word rightly counts as something.
-    fn doubt(&self, counts_as: &str, readings: &[(Effect, Sense)]) -> Option<Doubt> {
-        let readings = readings
-            .iter()
-            .map(|&(effect, (name, case))| Reading::new(effect, case).word(name, &self.word));
-        Some(Doubt {
-            guess: format!(
-                "{} (first in {}) counts as {counts_as}",
-                self.label(),
-                self.first?
-            ),
-            readings: readings.collect(),
-            needs_warning: true,
-        })
-    }
-
     fn label(&self) -> String {
         let (key, word) = (words::some_of([self.key]), &self.word);
         match word.as_str() {
@@ -560,7 +549,21 @@ impl Signal<'_> {
 
 /// Returns the text of any value, also of an error that is a map.
 fn whole_text(value: &Edn) -> String {
-    text(value).map_or_else(|| value.to_string(), |word| word.trim().to_owned())
+    text(value).map_or_else(|| value.to_string(), |word| words::tidy(&word))
+}
+
+/// Returns a word with `*` for each part that has a digit, and for the key of its operation.
+fn pattern(word: &str, key: Option<&Edn>) -> String {
+    let key = key.and_then(text).filter(|key| !key.is_empty());
+    let parts = word.split(' ').map(|part| {
+        let is_key = key.as_deref() == Some(part.trim_matches(|c| "\"'`:,.()".contains(c)));
+        if is_key || part.contains(|c: char| c.is_ascii_digit()) {
+            "*"
+        } else {
+            part
+        }
+    });
+    parts.collect::<Vec<&str>>().join(" ")
 }
 
 fn may_find_nothing(f: &str) -> bool {

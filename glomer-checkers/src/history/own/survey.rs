@@ -2,6 +2,7 @@
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use super::names::among;
 use super::times::TimeRange;
 use super::words::{some_of, text, usual_meaning};
 use crate::edn::Edn;
@@ -12,7 +13,7 @@ use crate::history::origins::Place;
 use crate::history::source::Source;
 
 /// The maximum depth of a key in nested maps.
-const DEPTH: usize = 4;
+const DEPTH: usize = 5;
 /// The maximum number of keys of one map. Values may be maps with ever new keys.
 const KEYS: usize = 200;
 /// The number of different words that a column keeps.
@@ -29,6 +30,10 @@ pub(super) struct Column {
     /// The number of values other than null.
     pub(super) count: usize,
     pub(super) maps: usize,
+    /// The number of maps with a single key.
+    pub(super) single_keys: usize,
+    /// Whether the words are the variants of an enum.
+    pub(super) has_variants: bool,
     pub(super) lists: usize,
     pub(super) transactions: usize,
     /// The first plain values and all usual words for outcomes, with their counts.
@@ -94,7 +99,10 @@ impl Column {
         self.count += 1;
         self.times.add(value);
         match value {
-            Edn::Map(_) => self.maps += 1,
+            Edn::Map(fields) => {
+                self.maps += 1;
+                self.single_keys += usize::from(fields.len() == 1);
+            }
             Edn::List(_) | Edn::Vector(_) | Edn::Set(_) => {
                 self.lists += 1;
                 self.transactions += usize::from(is_transaction(value));
@@ -121,13 +129,11 @@ impl Column {
 
 /// Returns whether a value is a flag or a usual word for an outcome.
 fn may_be_outcome(value: &Edn) -> bool {
-    let is_short = |word: &&str| word.len() < 20 && !word.contains(|c: char| c.is_ascii_digit());
-    value.as_bool().is_some()
-        || value
-            .name()
-            .filter(is_short)
-            .and_then(usual_meaning)
-            .is_some()
+    let is_usual = |word: &str| {
+        let is_short = word.len() < 40 && !word.contains(|c: char| c.is_ascii_digit());
+        is_short && (among(word, "true false") || usual_meaning(word).is_some())
+    };
+    value.as_bool().is_some() || value.name().is_some_and(is_usual)
 }
 
 /// The columns of a log.
@@ -214,8 +220,27 @@ impl Survey {
     /// Returns the columns, the outer ones first.
     pub(super) fn columns(&self) -> Vec<&Column> {
         let mut columns: Vec<&Column> = self.columns[1..].iter().collect();
-        columns.sort_by_key(|column| column.path.len());
+        columns.sort_by_key(|column| (column.path.len(), column.outer_keys().count()));
         columns
+    }
+
+    /// Returns the column of the entries themselves.
+    pub(super) fn root(&self) -> &Column {
+        &self.columns[0]
+    }
+
+    /// Returns the keys of the maps in a column, each with its column.
+    pub(super) fn children<'s>(
+        &'s self,
+        column: &'s Column,
+    ) -> impl Iterator<Item = (&'s str, &'s Column)> {
+        let children = column.children.iter();
+        children.map(|(key, child)| (key.as_str(), &self.columns[*child]))
+    }
+
+    pub(super) fn mark_variants(&mut self, name: &str) {
+        let columns = self.columns.iter_mut().filter(|column| column.name == name);
+        columns.for_each(|column| column.has_variants = true);
     }
 
     /// Lists the keys for a message.

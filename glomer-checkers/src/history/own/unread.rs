@@ -1,26 +1,27 @@
 //! Watches the keys that no field reads, because one of them may be a field with an unusual name.
 
 use std::hash::BuildHasher;
-use std::num::NonZeroU32;
 
 use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 
 use super::doubt::{Doubt, Effect, Reading};
-use super::evidence::Split;
 use super::mapping::{Form, Mapping};
 use super::names::{Field, among, words};
 use super::survey::Column;
 use super::words::{
-    Meaning, http_meaning, is_blank, is_increment, is_reader, meaning_of_part, text, usual_meaning,
+    Meaning, http_meaning, is_blank, is_increment, is_reader, some_of, text, usual_meaning,
 };
 use crate::edn::Edn;
 use crate::history::entry::Op;
-use crate::history::order::Whole;
 
 /// The maximum number of watched keys.
 const KEYS: usize = 32;
 /// The maximum number of kept values of a key, and of words in a field for outcomes.
 const FEW: usize = 8;
+
+/// The words in the names of keys that describe how a request was served, and not what it did.
+const CIRCUMSTANCES: &str = "node server replica host endpoint peer leader region addr address attempt \
+    attempts retry retries term epoch revision rev version seq level";
 
 /// A key that no field reads.
 pub(super) struct Unread<'a> {
@@ -38,8 +39,8 @@ pub(super) struct Unread<'a> {
     varies: bool,
     /// Whether one function has ends with and without the key.
     is_optional: bool,
-    /// A hash of the value at each origin. Empty if the values cannot be names.
-    names: Vec<Option<NonZeroU32>>,
+    /// The hashes of the different values. Empty if the values cannot be names.
+    names: FxHashSet<u64>,
     /// Whether a read that returned a value has the key.
     is_in_success: bool,
 }
@@ -55,7 +56,7 @@ impl<'a> Unread<'a> {
             first_words: FxHashMap::default(),
             varies: false,
             is_optional: false,
-            names: Vec::new(),
+            names: FxHashSet::default(),
             is_in_success: false,
         });
         watched.collect()
@@ -67,9 +68,7 @@ impl<'a> Unread<'a> {
         let is_read = is_end && (op.f.is_empty() || is_reader(&op.f));
         if let Some(value) = value.filter(|value| value.name() != Some("")) {
             if has_names(self.column) {
-                self.names.resize(op.index + 1, None);
-                self.names[op.index] =
-                    NonZeroU32::new(FxBuildHasher.hash_one(value) as u32 | 1 << 31);
+                self.names.insert(FxBuildHasher.hash_one(value));
             }
             if self.functions.len() < KEYS && !self.functions.contains(&op.f) {
                 self.functions.insert(op.f.clone());
@@ -102,22 +101,26 @@ impl<'a> Unread<'a> {
     /// client after those of another.
     pub(super) fn doubt(
         &self,
-        operations: &[Whole],
         mapping: &Mapping<'_>,
+        operations: usize,
         has_locks: bool,
         is_by_client: bool,
     ) -> Option<Doubt> {
         let name = &self.column.name;
         let entries = mapping.survey.entries();
+        let mut guess = format!("the key `{name}` is not read");
         let mut readings = self.as_outcome();
-        if self.may_be_error() {
-            readings = vec![Reading::new(Effect::Explains, "it is the error").field("error", name)];
+        let unknown = self.words.iter().map(|(word, ..)| word);
+        let unknown = unknown.filter(|word| mapping.named.outcome(word) == Meaning::Unclear);
+        let unknown = some_of(unknown.filter(|word| !word.is_empty()));
+        if !readings.is_empty() && !unknown.is_empty() {
+            guess += &format!(
+                ". As the outcome, each of its words {unknown} needs one of `--word ok=WORD`, \
+                 `--word nil=WORD`, `--word fail=WORD` and `--word info=WORD`"
+            );
         }
-        if let Some(word) = self.flag_for_failure() {
-            let failure = Reading::new(Effect::Changes, "such operations had no effect");
-            let success = if word == "true" { "false" } else { "true" };
-            let failure = failure.field("outcome", name).word("fail", word);
-            readings.push(failure.word("ok", success));
+        if self.may_be_error() {
+            readings.push(Reading::new(Effect::Explains, "it is the error").field("error", name));
         }
         let adding = |field: Field, effect, case| {
             let keys = mapping.names_with(field, self.column).into_iter();
@@ -125,9 +128,7 @@ impl<'a> Unread<'a> {
                 reading.field(field.name(), key)
             })
         };
-        let (as_object, needs_warning) = self.as_object(operations, mapping, has_locks);
-        // An option that is not tried is still good advice.
-        if let Some(effect) = as_object.filter(|it| *it != Effect::None || !readings.is_empty()) {
+        if let Some(effect) = self.as_object(mapping, operations, has_locks) {
             let object = "it names the object of an operation";
             readings.push(adding(Field::Key, effect, object));
         }
@@ -161,59 +162,42 @@ impl<'a> Unread<'a> {
         }
         readings.push(Reading::new(Effect::None, "it does not matter").field("ignore", name));
         Some(Doubt {
-            guess: format!("the key `{name}` is not read"),
+            guess,
             readings,
-            needs_warning,
+            needs_warning: false,
         })
     }
 
-    /// Returns the effect of the reading in which this key names the object, if it may, and whether the
-    /// key needs a warning.
+    /// Returns the effect of the reading in which this key names the object, if it may.
     fn as_object(
         &self,
-        operations: &[Whole],
         mapping: &Mapping<'_>,
+        operations: usize,
         has_locks: bool,
-    ) -> (Option<Effect>, bool) {
-        let (column, has_key) = (self.column, mapping.has(Field::Key));
+    ) -> Option<Effect> {
+        let has_key = mapping.has(Field::Key);
         if !has_key && !mapping.lacks(Field::Key) {
-            return (None, false);
+            return None;
         }
         if self.names_object() {
-            return (Some(Effect::Changes), false);
+            return Some(Effect::Changes);
         }
-        if self.is_telling() || !self.may_be_name(mapping.survey.entries(), has_locks) {
-            return (None, false);
+        if !self.may_be_name(mapping.survey.entries(), has_locks) {
+            return None;
         }
-        let name_of = |op: &Op| Some(self.names.get(op.index).copied()??.get());
-        // Numbers are more often attempts or terms, and texts that never repeat identify requests.
-        let has_texts = column.times.count < column.count && column.words.len() < column.count;
-        // Any key that does not matter would split a valid history into invalid ones.
-        let (effect, needs_warning) = match Split::of(operations, name_of) {
-            Split::Likely => (Effect::Changes, false),
-            Split::Open { .. } if has_texts && !has_key => (Effect::Changes, false),
-            _ if !has_key => {
-                let is_read = |f: &String| is_reader(f) && f != "generate";
-                (
-                    Effect::Explains,
-                    !column.has_more_words && self.functions.iter().any(is_read),
-                )
-            }
-            Split::Open { is_crossed } if has_texts => (Effect::Explains, is_crossed),
-            Split::Open { .. } => (Effect::None, false),
-            Split::Unlikely => return (None, false),
-        };
-        (Some(effect), needs_warning)
+        // Identifiers of requests and measurements rarely repeat, and would split any valid log.
+        let is_shared = 3 * self.names.len() <= 2 * operations;
+        let is_of_all = self.column.count >= operations;
+        match is_shared && is_of_all {
+            true => Some(Effect::Changes),
+            false => (!has_key).then_some(Effect::Explains),
+        }
     }
 
-    pub(super) fn may_have_outcomes(&self) -> bool {
-        self.may_be_error() || !self.as_outcome().is_empty()
-    }
-
-    /// Returns whether the key has one of these names, perhaps as in `queue_id` or `is_applied`.
+    /// Returns whether the key has one of these names, perhaps as in `queue_id`.
     fn is_named(&self, names: &str) -> bool {
         let mut words = words(self.column.key());
-        words.retain(|word| !among(word, "is was id name key"));
+        words.retain(|word| !among(word, "id name key"));
         matches!(words.as_slice(), [word] if among(word, names))
     }
 
@@ -224,13 +208,6 @@ impl<'a> Unread<'a> {
         has_names(column) && column.words.len() > 1 && self.is_named(objects)
     }
 
-    /// Returns the value of a flag such as `committed` that says that an operation had no effect.
-    fn flag_for_failure(&self) -> Option<&'static str> {
-        let flags = [("committed applied", "false"), ("aborted rejected", "true")];
-        let (_, word) = flags.into_iter().find(|(names, _)| self.is_named(names))?;
-        (self.varies && self.column.words.contains_key(word)).then_some(word)
-    }
-
     /// Returns whether the key has numbers, and only in increments.
     fn may_be_amount(&self) -> bool {
         self.column.times.count == self.column.count
@@ -238,10 +215,14 @@ impl<'a> Unread<'a> {
             && self.functions.iter().all(|f| is_increment(f))
     }
 
-    fn names_server(&self) -> bool {
-        let servers = "node server replica host endpoint peer leader region addr address";
-        let words = words(self.column.key());
-        words.iter().any(|word| among(word, servers))
+    /// Returns whether the name of the key is a known one for something that does not matter.
+    fn is_circumstance(&self) -> bool {
+        let key = self.column.key();
+        words(key).iter().any(|word| among(word, CIRCUMSTANCES))
+            || Field::Duration
+                .rank(key)
+                .or(Field::Time.rank(key))
+                .is_some()
     }
 
     /// Returns whether the key has texts in some ends of a function, and in no read that succeeded.
@@ -249,7 +230,7 @@ impl<'a> Unread<'a> {
         let column = self.column;
         let has_texts = column.booleans() == 0 && column.times.count < column.count;
         let is_omitted = self.words.iter().any(|(word, ..)| word.is_empty());
-        has_texts && is_omitted && self.varies && !self.is_in_success && !self.names_server()
+        has_texts && is_omitted && self.varies && !self.is_in_success && !self.is_circumstance()
     }
 
     /// Returns whether the values may be the names of objects or clients.
@@ -258,24 +239,25 @@ impl<'a> Unread<'a> {
         // Only locks are worth checking with one operation each.
         let repeats = has_locks || column.has_more_words || column.words.len() < column.count;
         let varies = column.words.len() > 1 || column.count < entries;
-        has_names(column) && !self.names_server() && repeats && varies && 4 * column.count > entries
+        has_names(column)
+            && !self.is_circumstance()
+            && repeats
+            && varies
+            && 4 * column.count > entries
     }
 
     /// Returns whether the name or the words of the key suggest an outcome.
     fn is_telling(&self) -> bool {
         let column = self.column;
-        let is_code = words(column.key())
-            .iter()
-            .any(|word| among(word, "code rc errno status err error exit"));
+        let is_code = |word: &String| among(word, "code rc errno status err error exit");
+        let is_name = |word: &str| !word.starts_with(char::is_numeric);
         column.booleans() == column.count
-            || is_code
+            || words(column.key()).iter().any(is_code)
             || column.count_words(|word| meaning(word).is_some()) == column.count
-            || column
-                .count_words(|word| !word.starts_with(char::is_numeric) && meaning(word).is_some())
-                > 0
+            || column.count_words(|word| is_name(word) && meaning(word).is_some()) > 0
     }
 
-    /// Returns the readings in which some words of this key mark failures.
+    /// Returns the readings in which some words of this key mark errors, or failures.
     fn as_outcome(&self) -> Vec<Reading> {
         let column = self.column;
         // A flag that only some functions have, such as `cached`, says nothing about the others.
@@ -293,49 +275,41 @@ impl<'a> Unread<'a> {
             (returned.next(), returned.next()),
             (Some((_, 2.., _)), None)
         );
-        if !(self.is_telling() || has_one_success && self.varies && !self.names_server()) {
+        if !(self.is_telling() || has_one_success && self.varies && !self.is_circumstance()) {
             return Vec::new();
         }
-        // A read that returned a value succeeded. Without such a read, any one word may mean success.
+        // A read that returned a value succeeded. Any other word may mean an error or a failure.
         let is_success = |(word, _, returned): &&(String, usize, bool)| {
             *returned || meaning(word) == Some(Meaning::Ok)
         };
-        let certain: Vec<&str> = words
-            .iter()
-            .copied()
-            .filter(is_success)
-            .map(|(word, ..)| word.as_str())
-            .collect();
-        let choices: Vec<Vec<&str>> = match certain.len() {
-            0 => words.iter().map(|(word, ..)| vec![word.as_str()]).collect(),
-            count if count == words.len() => Vec::new(),
-            _ => vec![certain],
-        };
-        let readings = choices.into_iter().map(|successes| {
-            let reading =
-                Reading::new(Effect::Explains, "it is the outcome").field("outcome", &column.name);
-            words.iter().fold(reading, |reading, (word, ..)| {
-                match successes.contains(&word.as_str()) {
-                    true if word.is_empty() => reading,
-                    false if meaning(word) == Some(Meaning::Nil) => reading,
-                    true => reading.word("ok", word),
-                    false => reading.word("info", word),
+        if words.iter().all(is_success) {
+            return Vec::new();
+        }
+        let reading = |effect, other| {
+            let reading = Reading::new(effect, "it is the outcome").field("outcome", &column.name);
+            words.iter().fold(reading, |reading, it| {
+                match (is_success(it), meaning(&it.0)) {
+                    (true, _) => reading.assuming("ok", &it.0),
+                    (false, None) => reading.assuming(other, &it.0),
+                    (false, Some(_)) => reading,
                 }
             })
-        });
-        readings.collect()
+        };
+        let failures = self.varies.then(|| reading(Effect::Changes, "fail"));
+        [reading(Effect::Explains, "info")]
+            .into_iter()
+            .chain(failures)
+            .collect()
     }
 }
 
 /// Returns whether the values of a column are of a kind that names have.
 fn has_names(column: &Column) -> bool {
     let times = &column.times;
-    let has_flags = column.words.contains_key("true") || column.words.contains_key("false");
+    let has_flags = column.booleans() == column.count;
     column.is_plain() && !has_flags && !times.has_fractions && !times.has_stamps
 }
 
 fn meaning(word: &str) -> Option<Meaning> {
-    usual_meaning(word)
-        .or(http_meaning(word))
-        .or(meaning_of_part(word))
+    usual_meaning(word).or(http_meaning(word))
 }

@@ -7,8 +7,7 @@ use super::mapping::Mapping;
 use super::names::Field;
 use super::unread::Unread;
 use super::words::{
-    Meaning, is_blank, is_increment, is_reader, is_write, meaning_of_part, needs_argument, some_of,
-    text, usual_meaning,
+    Meaning, is_blank, is_increment, is_reader, is_write, needs_argument, text, usual_meaning,
 };
 use crate::edn::Edn;
 use crate::history::entry::{KEY, Op, OpType, is_transaction};
@@ -43,30 +42,21 @@ pub(super) fn require_values(
     origins: &Origins,
 ) -> Result<(), HistoryError> {
     let refuse = |op: &Op, what: &str, field: Field, likely: Vec<&Unread<'_>>| {
-        let name = field.name();
-        let advice = match likely.as_slice() {
-            [only] => {
-                let keys = match field {
-                    Field::Value => mapping.names_with(field, only.column),
-                    _ => vec![only.column.name.as_str()],
-                };
-                let options = keys
-                    .iter()
-                    .map(|key| option("field", &format!("{name}={key}")));
-                options.collect::<Vec<String>>().join(" ")
-            }
-            _ => format!("--field {name}=KEY"),
+        let options = likely.iter().map(|key| {
+            let mut names = mapping.names_with(field, key.column);
+            names.truncate(if field == Field::Value { 2 } else { 1 });
+            let options = names
+                .iter()
+                .map(|key| option("field", &format!("{}={key}", field.name())));
+            options.collect::<Vec<String>>().join(" ")
+        });
+        let options = match options.collect::<Vec<String>>().join("` or `") {
+            none if none.is_empty() => format!("--field {}=KEY", field.name()),
+            options => options,
         };
-        let keys = match likely.len() {
-            0 | 1 => format!("the keys are {}", mapping.survey.keys()),
-            _ => format!(
-                "the keys that are not read are {}",
-                some_of(likely.iter().map(|key| &key.column.name))
-            ),
-        };
-        Err(origins.place(op.index).error(format!(
-            "{what}. Name the key that has it, `{advice}`: {keys}"
-        )))
+        let keys = mapping.survey.keys();
+        let message = format!("{what}. Name the key that has it, `{options}`: the keys are {keys}");
+        Err(mapping.asking(&origins.place(op.index).error(message)))
     };
     let having = |f: &str| {
         unread
@@ -162,13 +152,13 @@ fn first_without<'o>(
     firsts
 }
 
-/// Replaces the words for no value in results by null. Returns these words, and a doubt about a
-/// result that may be another such word.
+/// Replaces the words for no value in results by null. Returns these words, and doubts about the
+/// first results that may be other such words, or errors.
 pub(super) fn find_nil(
     operations: &mut [Whole],
     mapping: &Mapping<'_>,
     origins: &Origins,
-) -> (Vec<Edn>, Option<Doubt>) {
+) -> (Vec<Edn>, Vec<Doubt>) {
     let named = mapping.named;
     // Appends and sums return values that nobody wrote.
     let computes = |operation: &Whole| {
@@ -177,7 +167,7 @@ pub(super) fn find_nil(
     };
     let may_guess = !operations.iter().any(computes);
     let may_be_nil = |value: &Edn| match value {
-        Edn::String(word) => !word.contains(|c: char| c.is_ascii_digit()) && word.len() < 40,
+        Edn::String(word) => word.contains(' ') || !word.contains(|c: char| c.is_ascii_digit()),
         value => matches!(value, Edn::Int(-1 | 0) | Edn::Bool(false)),
     };
     let mut unwritten: FxHashSet<&Edn> = reads(operations)
@@ -194,14 +184,14 @@ pub(super) fn find_nil(
         .map(|value| (*value).clone())
         .collect();
     let has_word = named.words.iter().any(|(word, _)| named.is_nil(word));
-    let unclear =
-        reads(operations).find(|end| unwritten.contains(&end.value) && !usual.contains(&end.value));
-    let doubt = unclear.filter(|_| may_guess).and_then(|end| {
+    let unclear = reads(operations).filter(|end| may_guess && unwritten.remove(&end.value));
+    let unclear = unclear.filter(|end| !usual.contains(&end.value));
+    let doubts = unclear.filter_map(|end| {
         let word = text(&end.value).filter(|word| !named.is_nil(word) && !named.is_nil("null"))?;
         let mut readings =
             vec![Reading::new(Effect::Relaxes, "it stands for no value").word("nil", &word)];
-        if meaning_of_part(&word) == Some(Meaning::Info) && mapping.has(Field::Result) {
-            readings = vec![Reading::new(Effect::Relaxes, "it is an error").word("info", &word)];
+        if mapping.has(Field::Result) && word.starts_with(char::is_alphabetic) {
+            readings.push(Reading::new(Effect::Relaxes, "it is an error").word("info", &word));
         }
         readings
             .push(Reading::new(Effect::None, "only null stands for no value").word("nil", "null"));
@@ -212,10 +202,11 @@ pub(super) fn find_nil(
             needs_warning: false,
         })
     });
+    let doubts: Vec<Doubt> = doubts.take(4).collect();
 
     let mut words: Vec<Edn> = Vec::new();
     if usual.is_empty() && !has_word {
-        return (words, doubt);
+        return (words, doubts);
     }
     let mut clear = |value: &mut Edn| {
         if !value.is_nil()
@@ -249,7 +240,7 @@ pub(super) fn find_nil(
             }
         }
     }
-    (words, doubt)
+    (words, doubts)
 }
 
 /// Returns a doubt if the values of increments may be their results.

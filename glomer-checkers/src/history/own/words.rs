@@ -20,9 +20,9 @@ pub(super) enum Meaning {
     False,
     /// The operation may have taken effect, because an error may come too late.
     Info,
+    /// The word is not known, but stands in a field for errors.
+    UnclearError,
     Fail,
-    /// Something was not found: perhaps the key, perhaps a leader.
-    MaybeNil,
     /// The key has no value.
     Nil,
 }
@@ -34,14 +34,13 @@ const STARTS: &str =
     "invoke invoked invocation call called start started begin began request req sent";
 const SUCCESSES: &str = "ok return returned response success succeeded complete completed done end \
                          ended finish finished reply committed";
-const ERRORS: &str = "info error failed failure timeout timedout unknown indeterminate";
+const ERRORS: &str = "info err error failed failure timeout timedout unknown indeterminate";
+/// Errors that name a cause, and say nothing about a value or an effect.
+const CAUSES: &str = "requesttimeout requesttimedout iotimeout deadlineexceeded contextdeadlineexceeded \
+    connectionrefused connectionreset connectionresetbypeer connectionclosed brokenpipe eof canceled \
+    cancelled contextcanceled unavailable unreachable notleader noleader errwrongleader errmaybe \
+    serviceunavailable gatewaytimeout badgateway internalservererror";
 const NO_VALUE: &str = "notfound keynotfound nosuchkey nokey errnokey keydoesnotexist empty";
-/// Parts of errors that may say that a key has no value.
-const NO_VALUE_PARTS: &str =
-    "notfound nosuchkey nokey notexist missing absent novalue enoent keyerror redisnil";
-/// Parts of errors that say nothing about a value.
-const ERROR_PARTS: &str = "timeout timedout deadline refused reset unavailable connect eof cancel \
-                           leader quorum network unreachable brokenpipe overload";
 
 /// Returns the text of a plain value, or `None` for a collection.
 pub(super) fn text(value: &Edn) -> Option<Cow<'_, str>> {
@@ -54,6 +53,11 @@ pub(super) fn text(value: &Edn) -> Option<Cow<'_, str>> {
                 .map_or_else(|| value.to_string().into(), Cow::Borrowed),
         ),
     }
+}
+
+/// Returns a word as an option can name it.
+pub(super) fn tidy(word: &str) -> String {
+    word.replace(char::is_control, " ").trim().to_owned()
 }
 
 /// Returns whether a value is one that programs write for nothing.
@@ -112,32 +116,52 @@ pub(super) fn is_outcome_name(name: &str) -> bool {
 pub(super) fn usual_meaning(word: &str) -> Option<Meaning> {
     match plain(word).as_str() {
         "fail" => Some(Meaning::Fail),
-        word if among(word, SUCCESSES) => Some(Meaning::Ok),
-        word if among(word, ERRORS) => Some(Meaning::Info),
+        "errversion" => Some(Meaning::Declined),
+        word if among(word, SUCCESSES) || is_acknowledgement(word) => Some(Meaning::Ok),
+        word if among(word, ERRORS) || among(word, CAUSES) => Some(Meaning::Info),
         word if among(word, NO_VALUE) => Some(Meaning::Nil),
         _ => None,
     }
 }
 
-/// Returns the meaning of an HTTP status. 202 only promises to try.
-pub(super) fn http_meaning(word: &str) -> Option<Meaning> {
-    match word.split(' ').next()?.parse::<u16>().ok()? {
-        200 | 201 | 204 => Some(Meaning::Ok),
-        404 => Some(Meaning::Nil),
-        400..600 => Some(Meaning::Info),
-        _ => None,
-    }
+/// Returns whether a word is a function with its success, as `read_ok` and `WriteSuccess` are.
+fn is_acknowledgement(word: &str) -> bool {
+    let f = word.strip_suffix("ok").or(word.strip_suffix("success"));
+    f.is_some_and(is_known)
 }
 
-/// Returns the meaning that a part of a text suggests.
-pub(super) fn meaning_of_part(text: &str) -> Option<Meaning> {
-    let text = plain(text);
-    let has = |parts: &str| parts.split(' ').any(|part| text.contains(part));
-    if has(ERROR_PARTS) {
-        Some(Meaning::Info)
-    } else {
-        has(NO_VALUE_PARTS).then_some(Meaning::MaybeNil)
-    }
+/// Returns whether a flag with this name marks an error, as in `"timeout": true`.
+pub(super) fn is_error_flag(key: &str) -> bool {
+    among(&plain(key), ERRORS)
+}
+
+/// Returns the meaning of an HTTP status, alone or with a known word that agrees. 202 only promises to
+/// try.
+pub(super) fn http_meaning(word: &str) -> Option<Meaning> {
+    let (code, phrase) = word.split_once(' ').unwrap_or((word, ""));
+    let meaning = match code.parse::<u16>().ok()? {
+        200 | 201 | 204 => Meaning::Ok,
+        404 => Meaning::Nil,
+        400..600 => Meaning::Info,
+        _ => return None,
+    };
+    (phrase.is_empty() || usual_meaning(phrase) == Some(meaning)).then_some(meaning)
+}
+
+/// Returns whether a word is the given one, in which `*` stands for any text. Without a letter, `*`
+/// stands for itself, because logs use it as a word, too.
+pub(super) fn matches(given: &str, word: &str) -> bool {
+    let ends = given.split_once('*').zip(given.rsplit_once('*'));
+    let Some(((first, _), (_, last))) = ends.filter(|_| given.contains(char::is_alphabetic)) else {
+        return given == word;
+    };
+    let inner = word
+        .strip_prefix(first)
+        .and_then(|it| it.strip_suffix(last));
+    let mut parts = given[first.len()..given.len() - last.len()].split('*');
+    inner
+        .and_then(|inner| parts.try_fold(inner, |rest, part| Some(rest.split_once(part)?.1)))
+        .is_some()
 }
 
 impl Named {
@@ -176,9 +200,16 @@ impl Named {
         self.names_of(word).find_map(meaning_of_name)
     }
 
+    /// Returns the outcome that the user gave to a pattern with `*` that fits a word.
+    fn patterned_meaning(&self, word: &str) -> Option<Meaning> {
+        let mut fitting = self.words.iter().filter(|(given, _)| matches(given, word));
+        fitting.find_map(|(_, name)| meaning_of_name(name))
+    }
+
     /// Returns the outcome that the user gave to a word, or else its usual one.
     pub(super) fn known_meaning(&self, word: &str) -> Option<Meaning> {
-        self.given_meaning(word).or_else(|| usual_meaning(word))
+        let known = self.given_meaning(word).or_else(|| usual_meaning(word));
+        known.or_else(|| self.patterned_meaning(word))
     }
 
     /// Returns whether the user said that a word stands for no value.
@@ -190,13 +221,11 @@ impl Named {
     /// Returns the meaning of a word in the field for outcomes.
     pub(super) fn outcome(&self, word: &str) -> Meaning {
         let known = self.known_meaning(word).or_else(|| http_meaning(word));
-        known
-            .or_else(|| meaning_of_part(word))
-            .unwrap_or(match word {
-                "true" => Meaning::Ok,
-                "false" => Meaning::False,
-                _ => Meaning::Unclear,
-            })
+        known.unwrap_or(match word {
+            "true" => Meaning::Ok,
+            "false" => Meaning::False,
+            _ => Meaning::Unclear,
+        })
     }
 
     /// Returns the meaning of a text in the field for errors.
@@ -207,11 +236,16 @@ impl Named {
         if word == "-" || among(&plain(word), "ok success none nil null nan na noerror") {
             return Meaning::Ok;
         }
-        let usual = usual_meaning(word).filter(|meaning| *meaning == Meaning::Nil);
-        let known = usual.or_else(|| http_meaning(word));
-        known
-            .or_else(|| meaning_of_part(word))
-            .unwrap_or(Meaning::Info)
+        match usual_meaning(word).or_else(|| http_meaning(word)) {
+            Some(Meaning::Fail) => Meaning::Info,
+            // Of the words for success, only a status and those above mean "no error".
+            Some(Meaning::Ok) if http_meaning(word).is_none() => Meaning::UnclearError,
+            Some(meaning) => meaning,
+            None if word == "true" => Meaning::Info,
+            None => self
+                .patterned_meaning(word)
+                .unwrap_or(Meaning::UnclearError),
+        }
     }
 }
 

@@ -1,0 +1,793 @@
+//! Tests which meaning the reader gives to the words and keys of a log, and what it asks.
+
+use crate::log_support::{
+    INVALID, REFUSED, VALID, expect, expect_advice, judge, log, reader, stale,
+};
+
+#[test]
+fn values_under_an_unknown_key_are_refused() {
+    expect_advice(
+        &stale().replace("value", "blob"),
+        "--field value=blob",
+        INVALID,
+    );
+    expect(
+        &stale(),
+        "--field value=Value",
+        REFUSED,
+        "no entry has the key `Value`",
+    );
+    let results = log(&[r#"put "value": 1"#, r#"get "seen": 1"#]);
+    expect_advice(&results, "--field result=seen", VALID);
+    let ids = log(&[r#"generate "id": 4"#, r#"generate "id": 5"#]);
+    expect_advice(&ids, "--field result=id", VALID);
+}
+
+#[test]
+fn outcomes_have_many_forms() {
+    let with = |ok: &str, other: &str| {
+        let [one, two] = [
+            format!(r#""value": 1, {ok}"#),
+            format!(r#""value": 2, {other}"#),
+        ];
+        log(&[
+            &format!("put {one}"),
+            &format!("put {two}"),
+            &format!("get {one}"),
+        ])
+    };
+    let flags = with(r#""ok": true"#, r#""ok": false"#);
+    expect(
+        &flags,
+        "",
+        VALID,
+        "2 ok (ok true), 0 failed, 1 unknown (ok false)",
+    );
+    expect(
+        &flags,
+        "--field type=ok --word ok=true --word fail=false",
+        VALID,
+        "1 failed",
+    );
+    expect(
+        &with(r#""status": 200"#, r#""status": 503"#),
+        "",
+        VALID,
+        "1 unknown (status 503)",
+    );
+    expect(
+        &with(r#""err": "OK""#, r#""err": "OK""#),
+        "",
+        INVALID,
+        "3 ok",
+    );
+    expect_advice(
+        &with(r#""status": "ok""#, r#""status": "busy""#),
+        "--word info=busy",
+        VALID,
+    );
+    let moods = with(r#""mood": "sunny""#, r#""mood": "grim""#);
+    expect(&moods, "", REFUSED, "`--field outcome=mood`");
+    expect(
+        &moods,
+        "--field outcome=mood --word ok=sunny --word info=grim",
+        VALID,
+        "",
+    );
+    expect_advice(&moods, "--field ignore=mood", INVALID);
+    expect(
+        &flags,
+        "--word sucess=true",
+        VALID,
+        "`--word sucess=true` has no effect",
+    );
+}
+
+#[test]
+fn a_missing_value_has_many_forms() {
+    for missing in [
+        r#""result": "NotFound""#,
+        r#""result": "", "found": false"#,
+        r#""error": "key not found""#,
+    ] {
+        let (put, get) = (r#"put "value": "x""#, format!("get {missing}"));
+        expect(&log(&[&get, put, "delete", &get]), "", VALID, "");
+        expect(&log(&[put, &get]), "", INVALID, "read nil");
+    }
+    let word = log(&[r#"put "value": "x""#, "delete", r#"get "value": "gone""#]);
+    expect_advice(&word, "--word nil=gone", VALID);
+    // The error may be a timeout, or a lost key.
+    let error = log(&[
+        r#"put "value": 1"#,
+        r#"get "value": 1"#,
+        r#"get "error": "vacant""#,
+    ]);
+    expect_advice(&error, "--word nil=vacant", INVALID);
+    expect_advice(&error, "--word info=vacant", VALID);
+}
+
+#[test]
+fn each_key_has_an_object_of_its_own() {
+    let objects: [&[&str]; 4] = [
+        &[r#"acquire "key": "a""#, r#"acquire "key": "b""#],
+        &[
+            r#"add "key": "a", "value": 2"#,
+            r#"add "key": "b", "value": 3"#,
+            r#"read "key": "a", "value": 2"#,
+            r#"read "key": "b", "value": 3"#,
+        ],
+        &[
+            r#"add "key": "a", "value": 2"#,
+            r#"add "key": "b", "value": 3"#,
+            r#"read "key": "a", "value": [2]"#,
+            r#"read "key": "b", "value": [3]"#,
+        ],
+        &[
+            r#"enqueue "key": "a", "value": 2"#,
+            r#"dequeue "key": "a", "value": 2"#,
+            r#"enqueue "key": "b", "value": 3"#,
+            r#"dequeue "key": "b", "value": 3"#,
+        ],
+    ];
+    for operations in objects {
+        expect(&log(operations), "", VALID, "one object for each key");
+        // The last operation now concerns the other key.
+        let (last, first) = operations.split_last().unwrap();
+        let last = last.replace(r#""b""#, r#""a""#);
+        expect(&log(&[first, &[&last]].concat()), "", INVALID, "Why: ");
+    }
+}
+
+#[test]
+fn an_unread_key_may_name_the_object() {
+    let queues = log(&[
+        r#"enqueue "queue": "a", "value": 1"#,
+        r#"dequeue "queue": "b", "value": 1"#,
+    ]);
+    expect_advice(&queues, "--field key=queue", INVALID);
+    expect_advice(&queues, "--field ignore=queue", VALID);
+    let tables = |read: u64| {
+        log(&[
+            r#"put "table": "t", "key": "a", "value": 1"#,
+            r#"put "table": "u", "key": "a", "value": 2"#,
+            &format!(r#"get "table": "t", "key": "a", "value": {read}"#),
+        ])
+    };
+    expect_advice(&tables(1), "--field key=table --field key=key", VALID);
+    expect_advice(&tables(2), "--field key=table --field key=key", INVALID);
+    let shelves = tables(2)
+        .replace("table", "shelf")
+        .replace(r#""key": "a", "#, "");
+    expect_advice(&shelves, "--field key=shelf", INVALID);
+    expect_advice(&shelves, "--field ignore=shelf", VALID);
+    let beside = |read| tables(read).replace("table", "shelf");
+    expect_advice(&beside(2), "--field key=shelf --field key=key", INVALID);
+    expect_advice(&beside(1), "--field key=shelf --field key=key", VALID);
+}
+
+#[test]
+fn only_its_name_shows_that_an_unread_key_does_not_matter() {
+    // Each get follows its put. `names` returns their values under `odd`.
+    let with = |key: &str, names: &dyn Fn(u64) -> [u64; 2]| {
+        let operations = (0..20).flat_map(|value| {
+            let [put, get] = names(value);
+            [("put", put), ("get", get)]
+                .map(|(f, name)| format!(r#"{f} {key}"odd": {name}, "value": {value}"#))
+        });
+        let operations: Vec<String> = operations.collect();
+        log(&operations.iter().map(String::as_str).collect::<Vec<&str>>())
+    };
+    for (key, advice) in [
+        ("", "--field key=odd"),
+        (r#""key": "a", "#, "--field key=odd --field key=key"),
+    ] {
+        let one_leak = with(key, &|n| [n % 3, (n + u64::from(n == 15)) % 3]);
+        expect_advice(&one_leak, advice, INVALID);
+        expect(
+            &with(key, &|n| [2 * n, 2 * n + 1]),
+            "",
+            VALID,
+            "not read: odd",
+        );
+        let (any_route, terms) = (|n| [n % 3, n / 3 % 3], |n| [n / 7, (n + 1) / 7]);
+        for harmless in [with(key, &any_route), with(key, &terms)] {
+            expect_advice(&harmless, "--field ignore=odd", VALID);
+            expect(
+                &harmless.replace("odd", "term"),
+                "",
+                VALID,
+                "not read: term",
+            );
+        }
+    }
+}
+
+#[test]
+fn only_two_unread_keys_together_may_explain_a_log() {
+    let table = "op,shelf,value,rc,start,end\n\
+        put,a,1,0,1,2\nput,b,2,0,3,4\nget,a,1,0,5,6\nput,b,3,5,7,8\nget,b,2,0,9,10\n";
+    let (key, outcome) = (
+        "--field key=shelf",
+        "--field outcome=rc --word ok=0 --word info=5",
+    );
+    expect(table, "", REFUSED, key);
+    expect(table, key, REFUSED, "`--field outcome=rc`");
+    expect(table, &format!("{key} {outcome}"), VALID, "");
+}
+
+#[test]
+fn a_flag_of_some_functions_is_not_the_outcome_of_the_others() {
+    for (f, flag) in [("get", "cached"), ("put", "sync")] {
+        let flagged = stale().replace(&format!(r#""{f}""#), &format!(r#""{f}", "{flag}": true"#));
+        expect(&flagged, "", INVALID, &format!("not read: {flag}"));
+    }
+}
+
+#[test]
+fn an_unknown_error_is_a_warning_unless_it_can_change_the_verdict() {
+    let (put, get) = (r#"put "value": 1"#, r#"get "value": 1"#);
+    let (lost_get, lost_put) = (
+        r#"get "error": "busy""#,
+        r#"put "value": 2, "error": "busy""#,
+    );
+    for harmless in [[lost_get, put, get], [put, lost_put, get]] {
+        expect(&log(&harmless), "", VALID, "Warning: error \"busy\"");
+    }
+    expect_advice(&log(&[put, lost_get, get]), "--word nil=busy", INVALID);
+    expect_advice(&log(&[put, lost_get, get]), "--word info=busy", VALID);
+    let seen = log(&[put, lost_put, r#"get "value": 2"#]);
+    expect_advice(&seen, "--word fail=busy", INVALID);
+    expect_advice(&seen, "--word info=busy", VALID);
+    // Each word alone changes nothing.
+    let both = log(&[put, get, r#"delete "error": "shed""#, lost_get]);
+    expect(&both, "", REFUSED, "`--word fail=shed`");
+    expect(&both, "--word fail=shed --word nil=busy", INVALID, "");
+}
+
+#[test]
+fn a_part_of_a_text_has_no_meaning() {
+    let with = |field: &str, text: &str| {
+        log(&[
+            r#"put "value": 1"#,
+            r#"get "value": 1"#,
+            &format!(r#"get "{field}": "{text}""#),
+        ])
+    };
+    for text in [
+        "key not found: leader",
+        "key not found: color",
+        "no timeout set",
+        "500 keys searched",
+    ] {
+        for field in ["error", "status"] {
+            expect_advice(&with(field, text), &format!("--word 'nil={text}'"), INVALID);
+            expect_advice(&with(field, text), &format!("--word 'info={text}'"), VALID);
+        }
+    }
+    for whole in [
+        "context deadline exceeded",
+        "Connection refused",
+        "503 Service Unavailable",
+    ] {
+        expect(&with("error", whole), "", VALID, "1 unknown");
+    }
+    expect(&with("status", "404 Not Found"), "", INVALID, "read nil");
+    expect_advice(
+        &with("error", r"gone\nfor good"),
+        "--word 'nil=gone for good'",
+        INVALID,
+    );
+}
+
+#[test]
+fn a_word_of_all_writes_is_a_guess() {
+    let with = |read: u64| {
+        log(&[
+            r#"put "value": 1, "status": "stored""#,
+            r#"put "value": 2, "status": "stored""#,
+            &format!(r#"get "value": {read}, "status": "ok""#),
+        ])
+    };
+    expect_advice(&with(2), "--word ok=stored", VALID);
+    expect_advice(&with(2), "--word fail=stored", INVALID);
+    expect_advice(&with(1), "--word ok=stored", INVALID);
+    expect_advice(
+        &with(1).replace("ok", "stored"),
+        "--word info=stored",
+        VALID,
+    );
+}
+
+/// A question or a trial for each word would take quadratic time.
+#[test]
+fn similar_words_get_one_question() {
+    let with = |entry: &dyn Fn(u64) -> [String; 2]| {
+        let operations: Vec<String> = (0..200).flat_map(entry).collect();
+        log(&operations.iter().map(String::as_str).collect::<Vec<&str>>())
+    };
+    let revisions = with(&|n| {
+        [("put", "stored"), ("get", "served")]
+            .map(|(f, word)| format!(r#"{f} "value": {n}, "status": "{word} at revision {n}""#))
+    });
+    let (_, said) = judge(&reader(""), &revisions);
+    assert_eq!(said.matches("counts as success").count(), 2, "{said}");
+    expect_advice(&revisions, "--word 'ok=stored at revision *'", VALID);
+    let failed = "--word 'fail=stored at revision *' --word 'ok=served at *'";
+    expect(&revisions, failed, INVALID, "200 failed");
+    let keys = with(&|n| {
+        let key = "x".repeat(n as usize + 1);
+        [
+            r#"put "value": 1"#.to_owned(),
+            format!(r#"get "error": "no key {key} here""#),
+        ]
+        .map(|operation| format!(r#"{operation}, "key": "{key}""#))
+    });
+    expect_advice(&keys, "--word 'nil=no key * here'", INVALID);
+    let codes =
+        with(&|n| ["put", "get"].map(|f| format!(r#"{f} "value": 1, "status": {}"#, 1000 + n)));
+    expect(&codes, "", REFUSED, "too many guesses");
+}
+
+#[test]
+fn advice_leaves_the_meaning_of_each_word_to_the_user() {
+    let lost = log(&[
+        r#"set "value": "x", "result": {"type": "ok"}"#,
+        r#"get "result": {"type": "value", "value": "x"}"#,
+        r#"get "result": {"type": "nil"}"#,
+    ]);
+    let outcome = "--field outcome=result.type";
+    expect(
+        &lost,
+        "",
+        REFUSED,
+        &format!("`{outcome}` if it is the outcome"),
+    );
+    expect(&lost, "", REFUSED, "its words value, nil");
+    for name in ["ok", "nil", "fail", "info"] {
+        expect(&lost, outcome, REFUSED, &format!("`--word {name}=nil`"));
+    }
+    expect(
+        &lost,
+        &format!("{outcome} --word ok=value --word nil=nil"),
+        INVALID,
+        "read nil",
+    );
+}
+
+#[test]
+fn a_sum_may_be_read_as_a_text() {
+    let with = |last: &str| {
+        log(&[
+            r#"SET "value": "5""#,
+            r#"GET "result": "5""#,
+            r#"INCR "result": 6"#,
+            last,
+        ])
+    };
+    expect(
+        &with(r#"GET "result": "6""#),
+        "",
+        VALID,
+        r#"reads returned "6" for 6"#,
+    );
+    expect(
+        &with(r#"GET "result": 6.0"#),
+        "",
+        VALID,
+        "reads returned 6.0 for 6",
+    );
+    expect(&with(r#"cas "expected": "6", "value": "7""#), "", VALID, "");
+    expect(
+        &with(r#"GET "result": "5""#),
+        "",
+        INVALID,
+        "the state before it is 6",
+    );
+    expect(&with(r#"GET "result": "06""#), "", INVALID, "");
+    let joined = |read| {
+        log(&[
+            r#"incr "value": "4", "result": 4"#,
+            r#"append "value": "2""#,
+            &format!(r#"get "result": "{read}""#),
+        ])
+    };
+    expect(&joined(42), "", VALID, "");
+    expect(&joined(2), "", INVALID, "");
+}
+
+#[test]
+fn a_write_with_an_expected_value_is_a_cas() {
+    let with = |last: &str| {
+        log(&[
+            r#"put "value": 0"#,
+            r#"put "value": 1, "expected": 0"#,
+            last,
+        ])
+    };
+    expect(
+        &with(r#"put "value": 2, "expected": 1"#),
+        "",
+        VALID,
+        "2 cas, 1 put",
+    );
+    expect(
+        &with(r#"put "value": 2, "expected": 0"#),
+        "",
+        INVALID,
+        "cas 0 to 2",
+    );
+    expect(
+        &with(r#"put "value": 2, "expected": 0, "result": false"#),
+        "",
+        VALID,
+        "1 failed",
+    );
+    expect(
+        &with(r#"put "value": 2, "expected": 1, "result": false"#),
+        "",
+        INVALID,
+        "returned false",
+    );
+    expect(
+        &with(r#"delete "expected": 0"#),
+        "",
+        INVALID,
+        "cas 0 to nil",
+    );
+    let named = with(r#"put "value": 2, "expected": 0"#).replace("expected", "from");
+    expect(&named, "--field expected=from", INVALID, "cas 0 to 2");
+    // Go writes a zero for a missing value.
+    let zeros = log(&[
+        r#"put "value": 1, "expected": 0"#,
+        r#"cas "value": 0, "expected": 1"#,
+    ]);
+    expect(&zeros, "", VALID, "1 cas, 1 put");
+    let of_read = log(&[r#"put "value": 1"#, r#"get "value": 1, "expected": 2"#]);
+    expect(&of_read, "", VALID, "end=end, value=value");
+    expect(&of_read, "", VALID, "not read: expected");
+}
+
+#[test]
+fn a_write_may_expect_a_version() {
+    let with = |last: &[&str]| log(&[&[r#"put "value": "x", "version": 0"#], last].concat());
+    let lost = with(&[
+        r#"put "value": "y", "version": 0"#,
+        r#"get "value": "y", "version": 1"#,
+    ]);
+    expect_advice(&lost, "--field version=version", INVALID);
+    expect_advice(&lost, "--field ignore=version", VALID);
+    for options in ["--field version=version", "--field expected=version"] {
+        expect(
+            &lost,
+            options,
+            INVALID,
+            r#"the state before it is "x" at version 1"#,
+        );
+        for (last, verdict) in [
+            (
+                &[
+                    r#"put "value": "y", "version": 1"#,
+                    r#"get "value": "y", "version": 2"#,
+                ][..],
+                VALID,
+            ),
+            (&[r#"get "value": "x", "version": 2"#], INVALID),
+            (
+                &[r#"put "value": "y", "version": 0, "err": "ErrVersion""#],
+                VALID,
+            ),
+            (
+                &[r#"put "value": "y", "version": 1, "err": "ErrVersion""#],
+                INVALID,
+            ),
+            (
+                &[
+                    r#"put "value": "x", "version": 1, "err": "ErrMaybe""#,
+                    r#"get "value": "x", "version": 2"#,
+                ],
+                VALID,
+            ),
+            (
+                &[
+                    r#"delete "version": 1"#,
+                    r#"put "value": "y", "version": 0"#,
+                ],
+                VALID,
+            ),
+            (&[r#"delete "version": 2"#], INVALID),
+        ] {
+            expect(&with(last), options, verdict, "");
+        }
+    }
+    expect(
+        &with(&[r#"put "value": 1, "version": "b""#]),
+        "--field version=version",
+        REFUSED,
+        "line 2",
+    );
+    // Revisions of a whole store rise by any amount.
+    let revisions = |expected: u64, returned: u64| {
+        log(&[
+            r#"put "value": 1, "expected_revision": 0, "revision": 7"#,
+            &format!(r#"put "value": 2, "expected_revision": {expected}, "revision": {returned}"#),
+        ])
+    };
+    let both = "--field expected=expected_revision --field version=revision";
+    expect(&revisions(7, 12), both, VALID, "not read: nothing");
+    expect_advice(&revisions(0, 12), both, INVALID);
+    expect_advice(&revisions(7, 7), both, INVALID);
+}
+
+#[test]
+fn the_result_of_a_write_is_checked_or_listed_as_not_read() {
+    let with = |first: &str, second: &str| {
+        let deletions = [first, second].map(|result| format!("DEL {result}"));
+        log(&[
+            r#"SET "value": "x""#,
+            r#"GET "result": "x""#,
+            &deletions[0],
+            &deletions[1],
+        ])
+    };
+    for (yes, no) in [
+        (r#""result": 1"#, r#""result": 0"#),
+        (r#""result": true"#, r#""result": false"#),
+    ] {
+        expect(&with(yes, no), "", VALID, "not read: nothing");
+        expect_advice(&with(yes, yes), "--field found=result", INVALID);
+        expect_advice(&with(no, no), "--field found=result", INVALID);
+        expect_advice(&with(yes, yes), "--field found=", VALID);
+    }
+    let (found, absent) = (r#""found": true"#, r#""error": "not found""#);
+    expect(&with(found, absent), "", VALID, "");
+    expect(
+        &with(found, found),
+        "",
+        INVALID,
+        "delete, which found a value",
+    );
+    expect(
+        &with(absent, absent),
+        "",
+        INVALID,
+        "delete, which found no value",
+    );
+    let old = r#""result": "x""#;
+    expect(&with(old, old), "", VALID, "not read: the result of `del`");
+    let length = log(&[
+        r#"append "value": "x", "result": 9"#,
+        r#"get "result": "x""#,
+    ]);
+    expect(&length, "", VALID, "not read: the result of `append`");
+}
+
+#[test]
+fn the_only_key_of_an_enum_is_its_word() {
+    // Each log writes 1, fails to write 2, and reads `READ`.
+    let whole = |entries: [(&str, &str); 3]| {
+        let lines = entries.iter().zip(1..).map(|((kind, result), n)| {
+            format!(r#"{{"kind": {kind}, "result": {result}, "start": {n}0, "end": {n}5}}"#) + "\n"
+        });
+        lines.collect::<String>()
+    };
+    let structs = whole([
+        (r#"{"Write": {"value": 1}}"#, r#""WriteOk""#),
+        (r#"{"Write": {"value": 2}}"#, r#"{"Timeout": {"ms": 5}}"#),
+        (r#""Read""#, r#"{"ReadOk": READ}"#),
+    ]);
+    let results = whole([
+        (r#"{"put": {"key": "a", "value": 1}}"#, r#"{"Ok": null}"#),
+        (
+            r#"{"put": {"key": "a", "value": 2}}"#,
+            r#"{"Err": "Timeout"}"#,
+        ),
+        (r#"{"get": {"key": "a"}}"#, r#"{"Ok": READ}"#),
+    ]);
+    let tuples = whole([
+        (r#"{"Put": ["a", 1]}"#, r#"{"Ok": "Done"}"#),
+        (r#"{"Put": ["a", 2]}"#, r#"{"Err": {"Timeout": 5}}"#),
+        (r#"{"Get": "a"}"#, r#"{"Ok": {"GetOk": READ}}"#),
+    ]);
+    let events = r#"{"event": {"Start": {"Write": {"value": 1}}}, "client": 0}
+        {"event": {"Finish": "WriteSuccess"}, "client": 0}
+        {"event": {"Start": {"Write": {"value": 2}}}, "client": 0}
+        {"event": {"Start": "Read"}, "client": 1}
+        {"event": {"Finish": {"ReadSuccess": {"value": READ}}}, "client": 1}"#;
+    let entries = r#"{"Invoke": {"client": 0, "op": {"Write": 1}}}
+        {"Return": {"client": 0}}
+        {"Invoke": {"client": 0, "op": {"Write": 2}}}
+        {"Invoke": {"client": 1, "op": "Read"}}
+        {"Return": {"client": 1, "result": READ}}"#;
+    for (log, options) in [
+        (structs.as_str(), ""),
+        (
+            &structs,
+            "--field f=kind --field value=kind.Write.value --field result=result.ReadOk",
+        ),
+        (
+            &structs
+                .replace("Write\"", "Save\"")
+                .replace("Read\"", "Load\""),
+            "--word write=Save --word read=Load",
+        ),
+        (&results, ""),
+        (&tuples, ""),
+        (events, ""),
+        (events, "--field f=event.Start"),
+        (entries, ""),
+    ] {
+        for (read, verdict) in [("1", VALID), ("2", VALID), ("null", INVALID)] {
+            expect(&log.replace("READ", read), options, verdict, "1 unknown");
+        }
+    }
+    let lost = results.replace(r#"{"Ok": READ}"#, r#"{"Err": "NotFound"}"#);
+    expect(&lost, "", INVALID, "read nil");
+    let data = |read| {
+        log(&[
+            r#"put "value": {"Ok": 1}"#,
+            &format!(r#"get "result": {{"Ok": {read}}}"#),
+        ])
+    };
+    expect(&data(1), "", VALID, "");
+    expect(&data(2), "", INVALID, "");
+}
+
+#[test]
+fn a_bank_may_read_a_vector() {
+    let with = |balances: &str| {
+        log(&[
+            r#"read "value": [10, 10]"#,
+            r#"transfer "from": 0, "to": 1, "amount": 3"#,
+            r#"read "value": [7, 13]"#,
+            &format!(r#"read "value": {balances}"#),
+        ])
+    };
+    expect(&with("[7, 13]"), "", VALID, "Checking as bank");
+    expect(&with("[7, 10]"), "", INVALID, "a total of 17 instead of 20");
+}
+
+#[test]
+fn equal_times_get_a_warning() {
+    let at_once = "op,value,start,end\nput,1,0,1\nput,2,0,2\nget,1,0,3\n";
+    expect(at_once, "", VALID, "all operations start at the same time");
+}
+
+#[test]
+fn the_arguments_may_be_a_list() {
+    for (key, comma) in [(r#""a""#, ", "), ("", "")] {
+        let with = |last: &str| {
+            log(&[
+                &format!(r#"put "args": [{key}{comma}1], "result": "OK""#),
+                &format!(r#"cas "args": [{key}{comma}1, true], "result": true"#),
+                &format!(r#"get "args": [{key}], "result": true"#),
+                &format!(r#"delete "args": [{key}]"#),
+                &format!(r#"get "args": [{key}], "result": {last}"#),
+            ])
+        };
+        expect(&with("null"), "", VALID, "arguments: each list in args");
+        expect(&with("1"), "", INVALID, "read 1");
+    }
+    let other_key = log(&[
+        r#"put "args": ["a", [1, 2]]"#,
+        r#"put "args": ["b", [3, 4]]"#,
+        r#"get "args": ["a"], "result": [1, 2]"#,
+    ]);
+    expect(&other_key, "", VALID, "one object for each key");
+    let own_name = log(&[
+        r#"put "args": ["a", "a"]"#,
+        r#"get "args": "a", "result": "a""#,
+    ]);
+    expect(&own_name, "", VALID, "one object for each key");
+    let lists = log(&[r#"put "value": [1]"#, r#"get "value": [], "result": [1]"#]);
+    expect(&lists, "", VALID, "");
+}
+
+#[test]
+fn a_mutex_may_have_lock_and_unlock() {
+    expect(&log(&["lock", "lock"]), "", INVALID, "Checking as mutex");
+    let alone = log(&["Lock", "Unlock", "Lock"]).replace("ben", "anna");
+    expect(&alone, "", VALID, "Checking as mutex");
+    let routed = log(&[r#"lock "via": "r0""#, r#"unlock "via": "r1""#]).replace("ben", "anna");
+    expect(&routed, "", VALID, "not read: via");
+}
+
+#[test]
+fn a_reason_has_the_unit_of_a_duration() {
+    let table = "op,value,start_s,latency_ms\nput,1,1,2\nget,3,4,5\n";
+    expect(table, "", INVALID, "ended at 4 + 5 ms");
+}
+
+#[test]
+fn a_read_of_a_rejected_write_is_not_valid() {
+    let with = |ok: &str, rejected: &str| {
+        log(&[
+            &format!(r#"put "value": 1, {ok}"#),
+            &format!(r#"put "value": 2, {rejected}"#),
+            &format!(r#"get "value": 2, {ok}"#),
+        ])
+    };
+    let flags = with(r#""applied": true"#, r#""applied": false"#);
+    expect(&flags, "", REFUSED, "`--field outcome=applied`");
+    expect(
+        &flags,
+        "--field outcome=applied --word fail=false",
+        INVALID,
+        "",
+    );
+    let aborted = with(r#""aborted": false"#, r#""aborted": true"#);
+    expect(&aborted, "", REFUSED, "`--field outcome=aborted`");
+    let words = with(r#""status": "fine""#, r#""status": "shed""#);
+    let transactions = log(&[
+        r#"txn "ops": [["w", "x", 2]], "status": "aborted""#,
+        r#"txn "ops": [["r", "x", 2]], "status": "committed""#,
+    ]);
+    // Each of the two unknown words gets its question.
+    expect(&words, "", REFUSED, "`--word fail=shed`");
+    expect(&words, "", REFUSED, "`--word ok=fine`");
+    expect(&words, "--word fail=shed --word ok=fine", INVALID, "Why: ");
+    expect_advice(&transactions, "--word fail=aborted", INVALID);
+}
+
+#[test]
+fn the_field_for_errors_may_say_that_there_is_none() {
+    let with = |word: &str| stale().replace(r#""put""#, &format!(r#""put", "error": "{word}""#));
+    for word in ["-", "NaN", "N/A"] {
+        expect(&with(word), "", INVALID, "3 ok");
+    }
+    expect_advice(&with("fine"), "--word ok=fine", INVALID);
+    expect_advice(&with("fine"), "--word info=fine", VALID);
+}
+
+#[test]
+fn an_increment_may_have_its_amount_under_any_key() {
+    let with = |add: &str, read: u64| log(&[add, &format!(r#"read "value": {read}"#)]);
+    let both = "--field value=by --field value=value";
+    for add in [r#"incr "by": 5"#, r#"add "by": 5"#] {
+        expect_advice(&with(add, 5), both, VALID);
+        expect_advice(&with(add, 1), both, INVALID);
+    }
+    let results = log(&[
+        r#"incr "value": 1"#,
+        r#"incr "value": 2"#,
+        r#"get "value": 2"#,
+    ]);
+    expect_advice(&results, "--field result=value --field value=", VALID);
+    expect_advice(&results, "--field value=value", INVALID);
+}
+
+#[test]
+fn a_read_may_return_an_integer_as_a_float() {
+    let table =
+        |read: &str| format!("op,arg,result,start,end\nput,1,,1,2\nput,2,,3,4\nget,,{read},5,6\n");
+    expect(&table("2.0"), "", VALID, "reads returned 2.0 for 2");
+    expect(&table("1.0"), "", INVALID, "Why: ");
+}
+
+#[test]
+fn cells_and_pairs_keep_their_values() {
+    let ids =
+        |second: &str| format!("op,result,start,end\ngenerate,2.5,1,2\ngenerate,{second},3,4\n");
+    expect(&ids("2.50"), "", VALID, "unique-ids");
+    expect(&ids("2.5"), "", INVALID, "unique-ids");
+    let pairs = log(&[
+        r#"put "value": [5, 6]"#,
+        r#"put "value": [7, 8]"#,
+        r#"get "value": [5, 6]"#,
+    ]);
+    expect_advice(&pairs, "--field key=", INVALID);
+    expect_advice(&pairs, "--field key=value", VALID);
+}
+
+#[test]
+fn other_lines_are_left_out_with_a_warning() {
+    let valid = log(&[r#"put "value": 1"#, r#"get "value": 1"#]);
+    for line in [
+        r#"{"event": "partition"}"#,
+        r#"{"client": "nemesis", "op": "stop"}"#,
+        "restarting n3",
+        r#"{"client": "an"#,
+    ] {
+        expect(&(valid.clone() + line), "", VALID, "left out line 3");
+        expect(&(stale() + line), "", INVALID, "left out line 4");
+    }
+}
