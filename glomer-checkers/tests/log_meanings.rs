@@ -552,13 +552,48 @@ fn the_result_of_a_write_is_checked_or_listed_as_not_read() {
         INVALID,
         "delete, which found no value",
     );
+    // Go writes `false` for a field that only reads use.
+    let unused = r#""found": false"#;
+    expect(
+        &with(unused, unused),
+        "",
+        VALID,
+        "not read: the field `found` of `del`",
+    );
+    let value = r#""value": "y""#;
+    expect(
+        &with(value, value),
+        "",
+        VALID,
+        "not read: the field `value` of `del`",
+    );
+    let tags = log(&[
+        r#"put "value": 1, "result": "a9f3""#,
+        r#"get "value": 2, "result": 1"#,
+    ]);
+    expect(
+        &tags,
+        "",
+        VALID,
+        "not read: the field `result` of `put`, the field `value` of `get`",
+    );
     let old = r#""result": "x""#;
-    expect(&with(old, old), "", VALID, "not read: the result of `del`");
+    expect(
+        &with(old, old),
+        "",
+        VALID,
+        "not read: the field `result` of `del`",
+    );
     let length = log(&[
         r#"append "value": "x", "result": 9"#,
         r#"get "result": "x""#,
     ]);
-    expect(&length, "", VALID, "not read: the result of `append`");
+    expect(
+        &length,
+        "",
+        VALID,
+        "not read: the field `result` of `append`",
+    );
 }
 
 #[test]
@@ -588,6 +623,16 @@ fn the_only_key_of_an_enum_is_its_word() {
         (r#"{"Put": ["a", 2]}"#, r#"{"Err": {"Timeout": 5}}"#),
         (r#"{"Get": "a"}"#, r#"{"Ok": {"GetOk": READ}}"#),
     ]);
+    let values = whole([
+        (r#"{"Put": 1}"#, r#""Ok""#),
+        (r#"{"Put": 2}"#, r#"{"Timeout": 5}"#),
+        (r#""Get""#, r#"{"Value": READ}"#),
+    ]);
+    let replies = whole([
+        (r#"{"Put": 1}"#, r#"{"Put": {"ms": 1}}"#),
+        (r#"{"Put": 2}"#, r#"null, "error": {"Timeout": 5}"#),
+        (r#""Get""#, r#"{"Get": {"value": READ}}"#),
+    ]);
     let events = r#"{"event": {"Start": {"Write": {"value": 1}}}, "client": 0}
         {"event": {"Finish": "WriteSuccess"}, "client": 0}
         {"event": {"Start": {"Write": {"value": 2}}}, "client": 0}
@@ -612,6 +657,8 @@ fn the_only_key_of_an_enum_is_its_word() {
         ),
         (&results, ""),
         (&tuples, ""),
+        (&values, "--word ok=Value"),
+        (&replies, "--word ok=Put --word ok=Get"),
         (events, ""),
         (events, "--field f=event.Start"),
         (entries, ""),
@@ -628,6 +675,11 @@ fn the_only_key_of_an_enum_is_its_word() {
             &format!(r#"get "result": {{"Ok": {read}}}"#),
         ])
     };
+    let wrapped = log(&[
+        r#"put "in": {"request": {"value": 1}}"#,
+        r#"get "out": {"response": {"value": 2}}"#,
+    ]);
+    expect(&wrapped, "", INVALID, "read 2");
     expect(&data(1), "", VALID, "");
     expect(&data(2), "", INVALID, "");
 }

@@ -192,7 +192,10 @@ fn refusal(because: &str, trial: &Trial<'_>, doubts: &[Doubt]) -> String {
         text += &format!("\n  {doubt}.");
     }
     if let Some(more @ 1..) = doubts.len().checked_sub(SHOWN) {
-        text += &format!("\n  And {more} more. In a word for an outcome, `*` stands for any text.");
+        text += &format!(
+            "\n  And {more} more. In a word for an outcome, `*` stands for any text. If a key does not \
+             matter, add `--field ignore=KEY`."
+        );
     }
     text
 }

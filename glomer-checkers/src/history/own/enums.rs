@@ -94,6 +94,7 @@ impl Enums {
                     }
                 }
             }
+            Edn::Tagged(_, value) if !self.is_empty() => self.add(*value, flat),
             value => flat.push((self.name.as_str().into(), value)),
         }
     }
@@ -133,37 +134,35 @@ fn is_enum(column: &Column, is_content: bool, survey: &Survey, named: &Named) ->
         given.any(|it| fields.contains(&it.field) && it.key == column.name)
     };
     let keys = || survey.children(column).map(|(key, _)| key);
-    let is_data = |key: &str| among(&plain(key), "value val v key result");
+    let is_value = |key: &str| among(&plain(key), "value val v");
     let is_written = |key: &str| {
         let mut values = survey.columns().into_iter();
-        values.any(|other| {
-            is_data(other.key()) && plain(other.key()) != "result" && other.has_child(key)
-        })
+        values.any(|other| is_value(other.key()) && other.has_child(key))
     };
     if column.maps == 0
         || column.single_keys < column.maps
-        || column
-            .name
-            .split('.')
-            .any(|key| among(&plain(key), "value val v"))
+        || column.name.split('.').any(is_value)
         || is(&[Field::Value, Field::Result, Field::Key, Field::Ignore])
-        || keys().any(|key| is_data(key) || is_written(key))
+        || keys().any(is_written)
     {
         return false;
     }
+    let is_usual = |fields: &[Field], key: &str| fields.iter().any(|it| it.rank(key).is_some());
     let is_capital = |key: &str| key.starts_with(char::is_uppercase);
-    let is_result = Field::Result.rank(column.key()).is_some();
+    let has_data = keys().any(|key| is_value(key) || among(&plain(key), "key result"));
+    let varies = keys().count() + column.words.len() > 1;
     let is_variant = |key: &str| {
-        let is_request = named.is_start(key) || named.function(key).is_some_and(|f| is_known(&f));
-        // In lower case, `ok` and `error` are more often fields.
-        let is_field = [Field::Outcome, Field::Error]
-            .iter()
-            .any(|it| it.rank(key).is_some());
-        is_request && !is_result
-            || named.known_meaning(key).is_some() && (is_capital(key) || !is_field)
+        let is_request =
+            named.is_start(key) && varies || named.function(key).is_some_and(|f| is_known(&f));
+        // A single `response` is more often a map around fields.
+        let is_outcome =
+            named.known_meaning(key).is_some() && (varies || !is_usual(&[Field::Result], key));
+        // These may be the fields of a struct, too: `ok`, `error`, or `read` in a result.
+        let may_be_field = is_usual(&[Field::Outcome, Field::Error], key)
+            || is_request && is_usual(&[Field::Result], column.key());
+        (is_request || is_outcome) && (!may_be_field || is_capital(key) && !has_data)
     };
     let of_words = [Field::F, Field::Type, Field::Outcome];
-    let has_words = is_content || of_words.iter().any(|it| it.rank(column.key()).is_some());
-    let varies = keys().count() + column.words.len() > 1;
-    is(&of_words) || keys().any(is_variant) || has_words && varies && keys().all(is_capital)
+    let has_words = (is_content || is_usual(&of_words, column.key())) && varies && !has_data;
+    is(&of_words) || keys().any(is_variant) || has_words && keys().all(is_capital)
 }

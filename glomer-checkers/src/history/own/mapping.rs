@@ -452,10 +452,9 @@ impl<'a> Mapping<'a> {
             let rank = field.rank(column.key()).or_else(|| field.rank(key?));
             // A variant is a word under any name, and never data.
             let rank = match field {
-                _ if !column.has_variants => rank,
-                Field::Type | Field::F => rank.or(Some(usize::MAX)),
-                Field::Outcome => Field::Error.rank(column.key()).is_none().then_some(0),
-                _ => rank.filter(|_| field == Field::Error),
+                _ if !column.has_variants || Field::Error.rank(column.key()).is_some() => rank,
+                Field::Type | Field::F | Field::Outcome => rank.or(Some(usize::MAX)),
+                _ => None,
             };
             Some((rank.filter(|_| is_free)?, *column))
         });

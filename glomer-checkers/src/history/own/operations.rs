@@ -503,7 +503,7 @@ impl<'a> Operations<'a> {
         let unread = self.mapping.unread().into_iter().chain(idle);
         let unread = unread.map(|column| column.name.clone());
         let dropped = self.dropped.iter();
-        let dropped = dropped.map(|(field, f)| format!("the {} of `{f}`", field.name()));
+        let dropped = dropped.map(|(field, f)| format!("the field `{}` of `{f}`", field.name()));
         let unread = some_of(unread.chain(dropped));
         lines.push(format!(
             "not read: {}",

@@ -84,6 +84,8 @@ pub(super) struct Outcomes<'a> {
     written: FxHashSet<Edn>,
     /// The first deletion whose result counts as whether it found a value.
     first_deletion: Option<Place>,
+    /// Whether the field `found` is true for any deletion. Go writes `false` into all other entries.
+    has_found_deletion: bool,
     /// Whether a read without a value is marked as a success.
     has_nil_success: bool,
     /// The number of operations by [`Ending`].
@@ -106,6 +108,7 @@ impl<'a> Outcomes<'a> {
             done: FxHashSet::default(),
             written: FxHashSet::default(),
             first_deletion: None,
+            has_found_deletion: false,
             has_nil_success: false,
             endings: [0; 4],
             without_end: 0,
@@ -214,6 +217,7 @@ impl<'a> Outcomes<'a> {
     /// Notes what an end shows about its function. Call it for all ends before [`settle`](Self::settle).
     pub(super) fn observe(&mut self, end: &Op) {
         let said = self.said[end.index];
+        self.has_found_deletion |= is_delete(&end.f) && said.found == Some(true);
         if said.has_result && !self.with_results.contains(&end.f) {
             self.with_results.insert(end.f.clone());
         }
@@ -269,7 +273,15 @@ impl<'a> Outcomes<'a> {
         // A write that expects a version ends as a `cas` does.
         let is_versioned = end.beside(EXPECTED_VERSION).is_some();
         let f = &if is_versioned { "cas" } else { &end.f }.to_owned();
-        let found = match is_delete(f) && argument.is_nil() {
+        let is_argument_unused =
+            is_delete(f) || is_reader(f) && said.has_result && end.value != *argument;
+        if is_argument_unused && !is_blank(argument) && argument.as_seq().is_none() {
+            dropped.insert((Field::Value, end.f.clone()));
+        }
+        if is_delete(f) && !self.has_found_deletion && said.found.take().is_some() {
+            dropped.insert((Field::Found, end.f.clone()));
+        }
+        let found = match is_delete(f) && argument.as_seq().is_none() {
             true => self.found_by_deletion(said, end, place),
             false => None,
         };
@@ -366,7 +378,10 @@ impl<'a> Outcomes<'a> {
             return false;
         };
         let named = self.mapping.named;
-        let meaning = match (named.given_meaning(&word), result) {
+        let given = named
+            .given_meaning(&word)
+            .or(named.patterned_meaning(&word));
+        let meaning = match (given, result) {
             (Some(given), _) if given != Meaning::Nil => given,
             (_, Edn::Bool(true)) => Meaning::Ok,
             (_, Edn::Bool(false)) if is_conditional => Meaning::Declined,
@@ -379,9 +394,7 @@ impl<'a> Outcomes<'a> {
             _ if f != "acquire" && words::http_meaning(&word) == Some(Meaning::Info) => {
                 Meaning::Unclear
             }
-            (_, Edn::String(_) | Edn::Keyword(_)) if word.parse::<f64>().is_err() => {
-                Meaning::Unclear
-            }
+            _ if result.name().is_some_and(words::is_phrase) => Meaning::Unclear,
             _ => return false,
         };
         let signal = self.signal(column, &words::tidy(&word), || meaning);

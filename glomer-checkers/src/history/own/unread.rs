@@ -47,7 +47,9 @@ pub(super) struct Unread<'a> {
 
 impl<'a> Unread<'a> {
     pub(super) fn all(mapping: &Mapping<'a>) -> Vec<Unread<'a>> {
-        let columns = mapping.unread().into_iter().take(KEYS);
+        // The details of an error are not fields.
+        let is_free = |it: &&Column| it.outer_keys().all(|key| Field::Error.rank(key).is_none());
+        let columns = mapping.unread().into_iter().filter(is_free).take(KEYS);
         let watched = columns.map(|column| Unread {
             column,
             functions: FxHashSet::default(),

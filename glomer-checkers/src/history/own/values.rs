@@ -7,7 +7,8 @@ use super::mapping::Mapping;
 use super::names::Field;
 use super::unread::Unread;
 use super::words::{
-    Meaning, is_blank, is_increment, is_reader, is_write, needs_argument, text, usual_meaning,
+    Meaning, is_blank, is_increment, is_phrase, is_reader, is_write, needs_argument, text,
+    usual_meaning,
 };
 use crate::edn::Edn;
 use crate::history::entry::{KEY, Op, OpType, is_transaction};
@@ -167,7 +168,7 @@ pub(super) fn find_nil(
     };
     let may_guess = !operations.iter().any(computes);
     let may_be_nil = |value: &Edn| match value {
-        Edn::String(word) => word.contains(' ') || !word.contains(|c: char| c.is_ascii_digit()),
+        Edn::String(word) => is_phrase(word),
         value => matches!(value, Edn::Int(-1 | 0) | Edn::Bool(false)),
     };
     let mut unwritten: FxHashSet<&Edn> = reads(operations)

@@ -55,6 +55,11 @@ pub(super) fn text(value: &Edn) -> Option<Cow<'_, str>> {
     }
 }
 
+/// Returns whether a text may be a word or a sentence, and not a number or an identifier.
+pub(super) fn is_phrase(text: &str) -> bool {
+    text.contains(' ') || !text.contains(|c: char| c.is_ascii_digit())
+}
+
 /// Returns a word as an option can name it.
 pub(super) fn tidy(word: &str) -> String {
     word.replace(char::is_control, " ").trim().to_owned()
@@ -201,7 +206,7 @@ impl Named {
     }
 
     /// Returns the outcome that the user gave to a pattern with `*` that fits a word.
-    fn patterned_meaning(&self, word: &str) -> Option<Meaning> {
+    pub(super) fn patterned_meaning(&self, word: &str) -> Option<Meaning> {
         let mut fitting = self.words.iter().filter(|(given, _)| matches(given, word));
         fitting.find_map(|(_, name)| meaning_of_name(name))
     }
