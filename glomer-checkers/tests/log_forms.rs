@@ -578,41 +578,21 @@ impl Form {
         let asked = [" not read: ", " not known: ", "each of its words "]
             .map(listed)
             .concat();
-        let offers: Vec<String> = refusal
-            .split('`')
-            .map(|part| part.replace('\'', ""))
+        let offers = refusal.split('`').flat_map(|part| part.split("--").skip(1));
+        let offers: Vec<String> = offers
+            .map(|offer| format!("--{}", offer.trim().replace('\'', "")))
             .collect();
         let mut answer = Vec::new();
         for option in self.options(log) {
             let without_unit = option.split(':').next().unwrap();
-            let is_offer = |offer: &&String| match option.split_once('*') {
+            let (_, subject) = without_unit.split_once('=').unwrap();
+            let fits = |offer: &&String| match option.split_once('*') {
                 Some((first, last)) => offer.starts_with(first) && offer.ends_with(last),
-                None => {
-                    **offer == option
-                        || offer.split(':').next() == Some(without_unit)
-                            && option.starts_with("--field")
-                }
+                None => **offer == option,
             };
-            let is_part = |offer: &String| {
-                offer.contains(&format!("{option} --")) || offer.ends_with(&format!(" {option}"))
-            };
-            answer.extend(
-                offers
-                    .iter()
-                    .find(is_offer)
-                    .filter(|_| !option.contains('*'))
-                    .map(|_| option.clone()),
-            );
-            answer.extend(
-                offers
-                    .iter()
-                    .filter(is_offer)
-                    .filter(|_| option.contains('*'))
-                    .cloned(),
-            );
-            if asked.contains(&without_unit.split_once('=').unwrap().1)
-                || offers.iter().any(is_part)
-            {
+            answer.extend(offers.iter().filter(fits).cloned());
+            let asks_for_unit = offers.contains(&format!("{without_unit}:UNIT"));
+            if asked.contains(&subject) || asks_for_unit {
                 answer.push(option);
             }
         }

@@ -677,7 +677,7 @@ fn the_only_key_of_an_enum_is_its_word() {
     };
     let wrapped = log(&[
         r#"put "in": {"request": {"value": 1}}"#,
-        r#"get "out": {"response": {"value": 2}}"#,
+        r#"get "result": 2"#,
     ]);
     expect(&wrapped, "", INVALID, "read 2");
     expect(&data(1), "", VALID, "");
@@ -842,4 +842,13 @@ fn other_lines_are_left_out_with_a_warning() {
         expect(&(valid.clone() + line), "", VALID, "left out line 3");
         expect(&(stale() + line), "", INVALID, "left out line 4");
     }
+}
+
+#[test]
+fn a_table_may_have_flattened_maps() {
+    let table = |read: u64| {
+        format!("input.op,input.value,output.value,start,end\nput,1,,1,2\nget,,{read},3,4\n")
+    };
+    expect(&table(1), "", VALID, "result=output.value");
+    expect(&table(2), "", INVALID, "read 2");
 }

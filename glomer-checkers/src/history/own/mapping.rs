@@ -181,10 +181,11 @@ impl<'a> Mapping<'a> {
             || self.column(Field::Expected).is_some_and(names_condition)
     }
 
-    /// Returns whether the user said that the results of deletions say whether they found a value.
-    pub(super) fn has_found_in_results(&self) -> bool {
-        let found = self.named.field(Field::Found).map(|named| &named.key);
-        found.is_some() && found == self.column(Field::Result).map(|column| &column.name)
+    /// Returns whether the user named the key of another field for this one: the values are pairs with
+    /// their keys, or the results say whether a deletion found a value.
+    pub(super) fn is_within(&self, field: Field, other: Field) -> bool {
+        let key = self.named.field(field).map(|named| &named.key);
+        key.is_some() && key == self.column(other).map(|column| &column.name)
     }
 
     /// Returns the part of a transfer with this name, if it has a column of its own.
@@ -224,12 +225,6 @@ impl<'a> Mapping<'a> {
             );
         }
         text
-    }
-
-    /// Returns whether the user said that each value is a pair of a key and a value.
-    pub(super) fn has_keys_in_values(&self) -> bool {
-        let key = self.named.field(Field::Key).map(|named| &named.key);
-        key.is_some() && key == self.column(Field::Value).map(|column| &column.name)
     }
 
     /// Returns whether a word of the field `type` marks a start. Porcupine's events have `false`.

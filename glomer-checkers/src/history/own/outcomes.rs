@@ -350,7 +350,8 @@ impl<'a> Outcomes<'a> {
                 .as_str()
                 .into(),
         };
-        let is_open = self.mapping.lacks(Field::Found) || self.mapping.has_found_in_results();
+        let is_open =
+            self.mapping.lacks(Field::Found) || self.mapping.is_within(Field::Found, Field::Result);
         if !is_open || self.mapping.named.given_meaning(&result).is_some() {
             return None;
         }
@@ -413,7 +414,10 @@ impl<'a> Outcomes<'a> {
                 (Ending::Fail, false)
             }
             // The key was absent already, or the element present.
-            Meaning::Declined if is_delete(f) => (Ending::Ok, !self.mapping.has_found_in_results()),
+            Meaning::Declined if is_delete(f) => (
+                Ending::Ok,
+                !self.mapping.is_within(Field::Found, Field::Result),
+            ),
             Meaning::Declined if f == "add" => (Ending::Ok, true),
             Meaning::Declined | Meaning::False if may_be_nil && !self.has_nil_success => {
                 (Ending::Nil, true)

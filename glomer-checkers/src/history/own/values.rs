@@ -276,7 +276,7 @@ pub(super) fn settle_pairs(operations: &mut [Whole], mapping: &Mapping<'_>) -> O
     // Lists of arguments have given up their keys by now.
     if mapping.has(Field::Key)
         || writes().any(|start| start.key().is_some())
-        || mapping.has_keys_in_values()
+        || mapping.is_within(Field::Key, Field::Value)
         || !writes().any(|start| is_pair(&start.value))
     {
         return None;
