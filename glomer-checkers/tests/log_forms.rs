@@ -530,6 +530,9 @@ impl Form {
         if !reply.is_empty() || self.result != self.value {
             fields.push(format!("result={reply}{}", self.result));
         }
+        if self.cas == self.put && log.contains("expected") {
+            fields.push(format!("expected={request}expected"));
+        }
         match (self.entries, self.times) {
             (Entries::StartsAndEnds, _) => {}
             (Entries::Whole, _) => {

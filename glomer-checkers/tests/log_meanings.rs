@@ -430,7 +430,7 @@ fn a_write_with_an_expected_value_is_a_cas() {
     );
     expect(
         &with(r#"delete "expected": 0"#),
-        "",
+        "--word cas=0",
         INVALID,
         "cas 0 to nil",
     );
@@ -851,4 +851,113 @@ fn a_table_may_have_flattened_maps() {
     };
     expect(&table(1), "", VALID, "result=output.value");
     expect(&table(2), "", INVALID, "read 2");
+}
+
+#[test]
+fn only_the_user_knows_whether_an_empty_expectation_is_a_condition() {
+    let with = |empty: &str, first: u64| {
+        log(&[
+            &format!(r#"put "value": {first}, "expected": {empty}"#),
+            &format!(r#"put "value": 2, "expected": {empty}"#),
+            r#"put "value": 3, "expected": 2"#,
+            r#"get "value": 3"#,
+        ])
+    };
+    for (empty, first) in [("null", 1), ("0", 1), ("0", 0)] {
+        let log = with(empty, first);
+        expect_advice(&log, &format!("--word cas={empty}"), INVALID);
+        expect_advice(&log, &format!("--word write={empty}"), VALID);
+        let (_, said) = judge(&reader(&format!("--word write={empty}")), &log);
+        assert!(!said.contains("Warning"), "{said}");
+    }
+    let created = with(r#""""#, 1).replace(r#"2, "expected": """#, r#"2, "expected": 1"#);
+    expect_advice(&created, r#"--word 'cas=""' --word nil="#, VALID);
+    // A write without the key shows that the others mean it.
+    let late = log(&[r#"put "value": 1"#, r#"put "value": 2, "expected": null"#]);
+    expect(&late, "", INVALID, "cas nil to 2");
+    let table = "op,value,expected,start,end\nput,1,,1,2\nput,2,,3,4\nput,3,2,5,6\nget,3,,7,8\n";
+    expect(table, "", VALID, "1 cas");
+}
+
+#[test]
+fn an_expectation_that_nobody_wrote_may_be_a_version() {
+    let with = |last: u64| {
+        log(&[
+            r#"put "value": "x""#,
+            r#"put "value": "y", "expected": 1"#,
+            &format!(r#"put "value": "z", "expected": {last}"#),
+        ])
+    };
+    expect_advice(&with(2), "--field version=expected", VALID);
+    expect_advice(&with(1), "--field version=expected", INVALID);
+    expect_advice(&with(2), "--field expected=expected", INVALID);
+    expect_advice(&with(1), "--field ignore=expected", VALID);
+}
+
+#[test]
+fn a_write_may_only_return_its_version() {
+    let with = |second: u64| {
+        log(&[
+            r#"put "value": "w", "version": 1"#,
+            r#"put "value": "x", "version": 2"#,
+            &format!(r#"put "value": "y", "version": {second}"#),
+            &format!(r#"get "value": "y", "version": {second}"#),
+        ])
+    };
+    let returns = "--field version=version --field expected=";
+    expect_advice(&with(3), returns, VALID);
+    expect_advice(&with(2), returns, INVALID);
+}
+
+#[test]
+fn a_conditional_write_may_show_a_lost_key() {
+    let absent = r#"cas "value": 2, "expected": 1, "error": "not found""#;
+    expect(&log(&[absent, r#"put "value": 1"#]), "", VALID, "1 failed");
+    expect(&log(&[r#"put "value": 1"#, absent]), "", INVALID, "cas 1");
+    let created = r#"put "value": 1, "version": 0"#;
+    let absent = r#"put "value": 2, "version": 1, "err": "ErrNoKey""#;
+    let versions = "--field version=version";
+    expect(&log(&[absent, created]), versions, VALID, "1 failed");
+    expect(&log(&[created, absent]), versions, INVALID, "refused");
+}
+
+#[test]
+fn versions_of_a_queue_are_listed_as_not_read() {
+    let queue = log(&[
+        r#"enqueue "value": 1, "version": 1"#,
+        r#"dequeue "value": 1, "version": 7"#,
+    ]);
+    let (_, said) = judge(&reader("--field version=version"), &queue);
+    assert!(!said.contains("version=version"), "{said}");
+    assert!(said.lines().any(|it| it == "not read: version"), "{said}");
+}
+
+#[test]
+fn an_unread_key_of_writes_may_be_their_condition() {
+    let with = |last: u64| {
+        log(&[
+            r#"put "value": 1"#,
+            r#"put "value": 2, "prev": 1"#,
+            &format!(r#"put "value": 3, "prev": {last}"#),
+            r#"get "value": 3"#,
+        ])
+    };
+    expect(&with(2), "", VALID, "not read: prev");
+    expect_advice(&with(1), "--field expected=prev", INVALID);
+    expect_advice(&with(1), "--field ignore=prev", VALID);
+    expect(&with(9).replace("prev", "ttl"), "", VALID, "not read: ttl");
+}
+
+#[test]
+fn a_removal_is_a_deletion() {
+    let with = |last| log(&[r#"put "value": 1"#, "remove", last]);
+    expect(&with("get"), "", VALID, "Checking as lin-kv");
+    expect(&with(r#"get "value": 1"#), "", INVALID, "read 1");
+}
+
+#[test]
+fn a_second_meaning_of_a_word_gets_a_warning() {
+    let shed = stale().replace(r#""op""#, r#""status": "shed", "op""#);
+    let warning = "`--word fail=shed` has no effect, because `--word ok=shed` comes first";
+    expect(&shed, "--word ok=shed --word fail=shed", INVALID, warning);
 }

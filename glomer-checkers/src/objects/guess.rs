@@ -107,7 +107,7 @@ pub fn is_known_function(f: &str) -> bool {
 }
 
 /// The operations on registers, first those that only read.
-const REGISTERS: [&str; 13] = [
+const REGISTERS: [&str; 14] = [
     "read",
     "get",
     "write",
@@ -117,6 +117,7 @@ const REGISTERS: [&str; 13] = [
     "append",
     "delete",
     "del",
+    "remove",
     "incr",
     "increment",
     "decr",

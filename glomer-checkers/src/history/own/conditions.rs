@@ -1,66 +1,99 @@
 //! Reads the conditions of writes: the value or the version that a write expects.
 
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::doubt::{Doubt, Effect, Reading};
 use super::mapping::{Dropped, Mapping};
 use super::names::{Field, among, plain, words};
 use super::survey::Column;
+use super::values::written;
 use super::words::{is_blank, is_delete, is_reader, is_write, text};
 use crate::edn::Edn;
-use crate::history::entry::{EXPECTED_VERSION, RETURNED_VERSION};
+use crate::history::entry::{EXPECTED_VERSION, OpType, RETURNED_VERSION};
 use crate::history::error::HistoryError;
+use crate::history::excerpt::Excerpt;
 use crate::history::order::Whole;
-use crate::history::origins::Origins;
+use crate::history::origins::{Origins, Place};
 
 const FIELDS: [Field; 3] = [Field::Expected, Field::New, Field::Version];
 
-/// The values of [`FIELDS`] by origin. A start or an end may have them.
+/// The expected value, the new value and the version of an operation.
+type Values = [Option<Edn>; 3];
+
+/// The conditions of the entries of a log.
 #[derive(Default)]
-pub(super) struct Conditions(FxHashMap<usize, [Option<Edn>; 3]>);
+pub(super) struct Conditions {
+    /// By origin. A start or an end may have them.
+    values: FxHashMap<usize, Values>,
+    /// The origins of the entries that expect null.
+    nulls: FxHashSet<usize>,
+    /// The first empty expectation that counts as none, if that is a guess.
+    first_empty: Option<(Place, Edn)>,
+    /// The origins of the writes that became a `cas`.
+    converted: FxHashSet<usize>,
+}
 
 impl Conditions {
     pub(super) fn watch(&mut self, mapping: &Mapping<'_>, entry: &Edn, origin: usize) {
         let values = FIELDS.map(|field| mapping.get(field, entry).cloned());
         if values.iter().any(Option::is_some) {
-            self.0.insert(origin, values);
+            self.values.insert(origin, values);
+        }
+        let column = mapping.column(Field::Expected);
+        if column.is_some_and(|it| it.is_null_in(entry)) && !mapping.is_table {
+            self.nulls.insert(origin);
+        }
+    }
+
+    fn of(&self, operation: &Whole) -> Values {
+        let (start, end) = (&operation.invocation, &operation.completion);
+        let origins = [Some(start.index), end.as_ref().map(|end| end.index)];
+        let mut both = origins.map(|origin| self.values.get(&origin?));
+        // A request has the condition, and a reply has the version that a read returned.
+        if is_reader(&start.f) {
+            both.reverse();
+        }
+        [0, 1, 2].map(|field| both.iter().find_map(|values| (*values)?[field].clone()))
+    }
+
+    /// Returns how much an operation says about its expected value: nothing, null, or a value.
+    fn fullness(&self, operation: &Whole) -> u8 {
+        match self.of(operation) {
+            [Some(_), ..] => 2,
+            _ => self.nulls.contains(&operation.invocation.index).into(),
         }
     }
 
     /// Gives each operation its condition. A write that expects a value becomes a `cas`.
     pub(super) fn apply(
-        &self,
+        &mut self,
         operations: &mut [Whole],
         mapping: &Mapping<'_>,
         origins: &Origins,
         dropped: &mut Dropped,
     ) -> Result<(), HistoryError> {
+        if !FIELDS.into_iter().any(|field| mapping.has(field)) {
+            return Ok(());
+        }
         let has_versions =
             mapping.has(Field::Version) || mapping.column(Field::Expected).is_some_and(is_version);
         let has_cas = operations.iter().any(|it| it.invocation.f == "cas");
-        // Go writes a zero for a missing value.
-        let is_condition = |value: &Edn| {
-            let is_written = || text(value).is_some_and(|word| mapping.is_written(&word));
-            mapping.has_conditions() && (!is_blank(value) || !has_cas && is_written())
-        };
+        // Programs write null or a zero for "no condition", so only the emptiest form may mean that.
+        let mut emptiest: FxHashMap<String, u8> = FxHashMap::default();
+        for operation in &*operations {
+            let least = emptiest.entry(operation.invocation.f.clone()).or_insert(2);
+            *least = self.fullness(operation).min(*least);
+        }
         for operation in operations {
+            let [mut expected, mut new, mut version] = self.of(operation);
+            let fullness = self.fullness(operation);
             let (start, end) = (&mut operation.invocation, &mut operation.completion);
-            let origins_of_both = [Some(start.index), end.as_ref().map(|end| end.index)];
-            let [first, last] = origins_of_both.map(|origin| self.0.get(&origin?));
-            let [mut expected, mut new, mut version] = [0, 1, 2].map(|field| {
-                let mut values = [first, last].map(|values| values?[field].clone());
-                // A request has the condition, and a reply has the version that a read returned.
-                if is_reader(&start.f) {
-                    values.reverse();
-                }
-                values.into_iter().flatten().next()
-            });
             let f = start.f.clone();
             let writes = is_write(&f) || is_delete(&f) || f == "cas";
-            if has_versions && (writes || is_reader(&f)) {
+            if has_versions && (writes || among(&f, "read get")) {
                 let (expects, returns) = match mapping.column(Field::Expected) {
                     // A single key has both versions.
-                    None if writes => (version.take(), None),
+                    None if writes && mapping.lacks(Field::Expected) => (version.take(), None),
                     Some(column)
                         if !writes && plain(column.key()) == "version" && version.is_none() =>
                     {
@@ -86,10 +119,19 @@ impl Conditions {
                     let pair = [expected.take(), new.take().or(Some(start.value.clone()))];
                     start.value = Edn::vector(pair.map(Option::unwrap_or_default));
                 }
-            } else if let Some(old) = expected.take_if(|old| writes && is_condition(old)) {
-                let new = new.take().unwrap_or_else(|| start.value.clone());
-                let new = if is_delete(&f) { Edn::Nil } else { new };
-                (start.f, start.value) = ("cas".to_owned(), Edn::vector([old, new]));
+            } else if writes && fullness > 0 && mapping.has_conditions() {
+                let old = expected.take().unwrap_or_default();
+                let is_clear = !is_blank(&old) || fullness > emptiest[&f];
+                let given = is_blank(&old).then(|| mapping.named.is_condition(&word_of(&old)));
+                if given.flatten().unwrap_or(is_clear) {
+                    let new = new.take().unwrap_or_else(|| start.value.clone());
+                    let new = if is_delete(&f) { Edn::Nil } else { new };
+                    (start.f, start.value) = ("cas".to_owned(), Edn::vector([old, new]));
+                    self.converted.insert(start.index);
+                } else if given == Some(None) && !has_cas {
+                    let place = origins.place(start.index);
+                    self.first_empty.get_or_insert((place, old));
+                }
             }
             for (field, left) in FIELDS.into_iter().zip([expected, new, version]) {
                 if left.is_some_and(|left| !is_blank(&left) || writes && !has_cas) {
@@ -102,6 +144,68 @@ impl Conditions {
             }
         }
         Ok(())
+    }
+
+    /// Returns a doubt if writes that expect null or a zero may have a condition.
+    pub(super) fn doubt_of_empty(&self, mapping: &Mapping<'_>) -> Option<Doubt> {
+        // A key that is always null is not in use.
+        let is_used = mapping.column(Field::Expected)?.count > 0;
+        let (first, value) = self.first_empty.as_ref().filter(|_| is_used)?;
+        let word = word_of(value);
+        let mut readings = vec![
+            Reading::new(Effect::None, "such a write has none").word("write", &word),
+            Reading::new(Effect::Tightens, "it is the condition").word("cas", &word),
+        ];
+        if let Some(nil) = text(value).filter(|_| !value.is_nil()) {
+            let absent = Reading::new(Effect::None, "the key must have no value");
+            readings.push(absent.word("cas", &word).word("nil", &nil));
+        }
+        Some(Doubt {
+            guess: format!("the expected {word} (first in {first}) does not count as a condition"),
+            readings,
+            needs_warning: false,
+        })
+    }
+
+    /// Returns a doubt if a write succeeded although nobody wrote the value that it expects.
+    pub(super) fn doubt_of_unwritten(
+        &self,
+        operations: &[Whole],
+        mapping: &Mapping<'_>,
+    ) -> Option<Doubt> {
+        let name = &mapping.column(Field::Expected)?.name;
+        if self.converted.is_empty() || mapping.named.field(Field::Expected).is_some() {
+            return None;
+        }
+        let values: FxHashSet<&Edn> = written(operations).collect();
+        let ends = operations
+            .iter()
+            .filter(|it| self.converted.contains(&it.invocation.index))
+            .filter_map(|it| it.completion.as_ref());
+        let unwritten = ends
+            .filter(|end| end.kind == OpType::Ok)
+            .filter_map(|end| end.value.as_seq()?.first())
+            .find(|old| !is_blank(old) && !values.contains(old))?;
+        Some(Doubt {
+            guess: format!(
+                "the expected {} counts as a value, although no operation wrote it",
+                Excerpt(unwritten)
+            ),
+            readings: vec![
+                Reading::new(Effect::None, "that is right").field("expected", name),
+                Reading::new(Effect::None, "it is a version").field("version", name),
+                Reading::new(Effect::Relaxes, "it is not a condition").field("ignore", name),
+            ],
+            needs_warning: false,
+        })
+    }
+}
+
+/// Returns an empty value as `--word` names it.
+fn word_of(empty: &Edn) -> String {
+    match empty {
+        Edn::Nil => "null".to_owned(),
+        empty => empty.to_string(),
     }
 }
 
@@ -146,9 +250,14 @@ pub(super) fn versions(mapping: &Mapping<'_>) -> Option<Doubt> {
             names.push(name.as_str());
         }
     }
+    let mut readings = vec![reading, ignoring];
+    if let Some(Column { name, .. }) = returned.filter(|_| !is_paired) {
+        let returning = Reading::new(Effect::None, "each write returns its new version");
+        readings.insert(1, returning.field("version", name).field("expected", ""));
+    }
     (!names.is_empty()).then(|| Doubt {
         guess: format!("the versions in `{}` are not read", names.join("` and `")),
-        readings: vec![reading, ignoring],
+        readings,
         needs_warning: false,
     })
 }

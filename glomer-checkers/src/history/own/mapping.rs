@@ -43,6 +43,8 @@ pub(super) struct Mapping<'a> {
     pub(super) named: &'a Named,
     pub(super) survey: &'a Survey,
     pub(super) form: Form,
+    /// In a table, null is the only way to omit a field.
+    pub(super) is_table: bool,
     columns: Vec<&'a Column>,
     /// A log may have several fields for outcomes and errors.
     fields: Vec<(Field, &'a Column)>,
@@ -53,11 +55,16 @@ pub(super) struct Mapping<'a> {
 impl<'a> Mapping<'a> {
     /// # Errors
     /// Returns an error that names the keys if the log lacks a field that it needs.
-    pub(super) fn find(survey: &'a Survey, named: &'a Named) -> Result<Mapping<'a>, HistoryError> {
+    pub(super) fn find(
+        survey: &'a Survey,
+        named: &'a Named,
+        is_table: bool,
+    ) -> Result<Mapping<'a>, HistoryError> {
         let mut mapping = Mapping {
             named,
             survey,
             form: Form::Ends,
+            is_table,
             columns: survey.columns(),
             fields: Vec::new(),
             units: Vec::new(),
@@ -162,14 +169,23 @@ impl<'a> Mapping<'a> {
         };
         let outcomes = [Field::Type, Field::Outcome, Field::Error, Field::Result];
         let unused = self.named.words.iter().filter_map(|(word, name)| {
-            let place = match name.as_str() {
-                _ if word.is_empty() || self.named.is_nil(word) => return None,
-                _ if words::is_outcome_name(name) => (!has(&outcomes, word)).then_some("outcome"),
-                _ => (!has(&[Field::F, Field::Type], word)).then_some("operation"),
-            }?;
-            let option = option("word", &format!("{name}={word}"));
+            let shown = |name: &str| option("word", &format!("{name}={word}"));
+            let is_outcome = words::is_outcome_name(name);
+            let mut rivals = self.named.names_of(word);
+            let first = rivals.find(|other| words::is_outcome_name(other) == is_outcome)?;
+            let is_expectation = self.has(Field::Expected) && among(word, words::EMPTY);
+            let because = match is_outcome {
+                _ if first != name => format!("`{}` comes first", shown(first)),
+                _ if word.is_empty() || is_expectation || self.named.is_nil(word) => return None,
+                true if !has(&outcomes, word) => "no outcome has that word".to_owned(),
+                false if !has(&[Field::F, Field::Type], word) => {
+                    "no operation has that word".to_owned()
+                }
+                _ => return None,
+            };
             Some(format!(
-                "`{option}` has no effect, because no {place} has that word"
+                "`{}` has no effect, because {because}",
+                shown(name)
             ))
         });
         unused.collect()

@@ -46,7 +46,8 @@ pub(super) fn read(
         enums.mark(&mut flat);
     }
     let named = enums.rename(named);
-    let mapping = Mapping::find(if enums.is_empty() { survey } else { &flat }, &named)?;
+    let survey = if enums.is_empty() { survey } else { &flat };
+    let mapping = Mapping::find(survey, &named, !source.is_json() && !source.is_edn())?;
     let mut operations = Operations::new(&mapping);
     each(&mut |place, entry| operations.push(place, entry))?;
     operations.finish()

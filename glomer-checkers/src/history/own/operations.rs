@@ -15,7 +15,7 @@ use super::words::{FAULT, is_known, is_write, some_of, text};
 use crate::edn::Edn;
 use crate::history::clock::{Time, time_text};
 use crate::history::entry::{
-    EXPECTED_VERSION, KEY, Op, OpType, Process, is_transaction, plain_name,
+    EXPECTED_VERSION, KEY, Op, OpType, Process, RETURNED_VERSION, is_transaction, plain_name,
 };
 use crate::history::error::HistoryError;
 use crate::history::excerpt::Excerpt;
@@ -342,6 +342,8 @@ impl<'a> Operations<'a> {
         let mut doubts = self.outcomes.doubts();
         doubts.extend(nil_doubts);
         doubts.extend(versions(mapping));
+        doubts.extend(self.conditions.doubt_of_empty(mapping));
+        doubts.extend(self.conditions.doubt_of_unwritten(&self.whole, mapping));
         doubts.extend(settle_pairs(&mut self.whole, mapping));
         doubts.extend(increments(&self.whole, mapping));
         let operations = self.whole.len() + self.halves.len();
@@ -472,6 +474,13 @@ impl<'a> Operations<'a> {
         if !any(|op| op.f == "cas" || op.beside(EXPECTED_VERSION).is_some()) {
             idle.extend([Field::Expected, Field::New]);
         }
+        if !any(|op| {
+            op.beside(EXPECTED_VERSION)
+                .or(op.beside(RETURNED_VERSION))
+                .is_some()
+        }) {
+            idle.push(Field::Version);
+        }
         idle
     }
 
@@ -499,10 +508,13 @@ impl<'a> Operations<'a> {
                 some_of(nil_words.iter().map(Edn::to_string))
             ));
         }
-        let idle = idle.iter().flat_map(|field| self.mapping.all(*field));
-        let unread = self.mapping.unread().into_iter().chain(idle);
+        let unused = idle.iter().flat_map(|field| self.mapping.all(*field));
+        let unread = self.mapping.unread().into_iter().chain(unused);
         let unread = unread.map(|column| column.name.clone());
-        let dropped = self.dropped.iter();
+        let dropped = self
+            .dropped
+            .iter()
+            .filter(|(field, _)| !idle.contains(field));
         let dropped = dropped.map(|(field, f)| format!("the field `{}` of `{f}`", field.name()));
         let unread = some_of(unread.chain(dropped));
         lines.push(format!(

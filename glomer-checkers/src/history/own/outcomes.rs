@@ -311,7 +311,11 @@ impl<'a> Outcomes<'a> {
         if ending == Ending::Nil {
             (end.value, end.error) = (Edn::Nil, None);
         }
-        if meaning == Meaning::Declined && f == "cas" {
+        // A key without a value differs from any expectation but an empty one.
+        let expected = end.beside(EXPECTED_VERSION);
+        let expected = expected.or_else(|| argument.as_seq()?.first());
+        let is_missed = meaning == Meaning::Nil && expected.is_some_and(|it| !is_blank(it));
+        if f == "cas" && (meaning == Meaning::Declined || is_missed) {
             end.error = Some(Edn::vector([Edn::kw(REFUSED)]));
         }
         if let Some(found) = found.filter(|_| end.kind == OpType::Ok) {

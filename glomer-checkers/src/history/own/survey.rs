@@ -48,11 +48,16 @@ pub(super) struct Column {
 impl Column {
     /// Returns the value of an entry, unless it is missing or null.
     pub(super) fn of<'e>(&self, entry: &'e Edn) -> Option<&'e Edn> {
-        let value = self
-            .path
-            .iter()
-            .try_fold(entry, |value, key| value.get(key));
-        value.filter(|value| !value.is_nil())
+        self.cell(entry).filter(|value| !value.is_nil())
+    }
+
+    pub(super) fn is_null_in(&self, entry: &Edn) -> bool {
+        self.cell(entry).is_some_and(Edn::is_nil)
+    }
+
+    fn cell<'e>(&self, entry: &'e Edn) -> Option<&'e Edn> {
+        let mut keys = self.path.iter();
+        keys.try_fold(entry, |value, key| value.get(key))
     }
 
     /// Returns the last key. The columns of a table may have the dots of flattened maps.

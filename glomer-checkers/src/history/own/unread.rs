@@ -9,7 +9,8 @@ use super::mapping::{Form, Mapping};
 use super::names::{Field, among, words};
 use super::survey::Column;
 use super::words::{
-    Meaning, http_meaning, is_blank, is_increment, is_reader, some_of, text, usual_meaning,
+    Meaning, http_meaning, is_blank, is_increment, is_reader, is_write, some_of, text,
+    usual_meaning,
 };
 use crate::edn::Edn;
 use crate::history::entry::Op;
@@ -135,11 +136,11 @@ impl<'a> Unread<'a> {
             readings.push(adding(Field::Key, effect, object));
         }
         if self.may_be_amount() {
-            let effect = match self.is_named("by step delta amount") {
-                true => Effect::Changes,
-                false => Effect::Explains,
-            };
-            readings.push(adding(Field::Value, effect, "it is the amount"));
+            readings.push(adding(Field::Value, Effect::Changes, "it is the amount"));
+        }
+        if mapping.lacks(Field::Expected) && self.may_be_condition() {
+            let condition = Reading::new(Effect::Tightens, "it is the value that a write expects");
+            readings.push(condition.field("expected", name));
         }
         if mapping.lacks(Field::Process) && self.may_be_name(entries, has_locks) {
             // Only the holder may release a lock.
@@ -196,18 +197,14 @@ impl<'a> Unread<'a> {
         }
     }
 
-    /// Returns whether the key has one of these names, perhaps as in `queue_id`.
-    fn is_named(&self, names: &str) -> bool {
-        let mut words = words(self.column.key());
-        words.retain(|word| !among(word, "id name key"));
-        matches!(words.as_slice(), [word] if among(word, names))
-    }
-
-    /// Returns whether the name of the key suggests an object, and its values differ.
+    /// Returns whether the name of the key suggests an object, as `queue_id` does, and its values differ.
     fn names_object(&self) -> bool {
         let objects = "queue lock table bucket collection namespace object resource";
         let column = self.column;
-        has_names(column) && column.words.len() > 1 && self.is_named(objects)
+        let mut words = words(column.key());
+        words.retain(|word| !among(word, "id name key"));
+        let is_object = matches!(words.as_slice(), [word] if among(word, objects));
+        is_object && has_names(column) && column.words.len() > 1
     }
 
     /// Returns whether the key has numbers, and only in increments.
@@ -215,6 +212,12 @@ impl<'a> Unread<'a> {
         self.column.times.count == self.column.count
             && !self.functions.is_empty()
             && self.functions.iter().all(|f| is_increment(f))
+    }
+
+    /// Returns whether writes have the key, and its name is that of the old value of a `cas`.
+    fn may_be_condition(&self) -> bool {
+        let has_writes = self.functions.iter().any(|f| is_write(f));
+        has_writes && Field::Expected.rank(self.column.key()).is_some()
     }
 
     /// Returns whether the name of the key is a known one for something that does not matter.
@@ -272,10 +275,11 @@ impl<'a> Unread<'a> {
             return Vec::new();
         }
         // Unknown words count, too, if one of them is in all reads that returned a value, and in more.
+        // A key that such reads omit can only be an error.
         let mut returned = words.iter().filter(|(.., returned)| *returned);
         let has_one_success = matches!(
             (returned.next(), returned.next()),
-            (Some((_, 2.., _)), None)
+            (Some((word, 2.., _)), None) if !word.is_empty() || self.is_optional && self.may_be_error()
         );
         if !(self.is_telling() || has_one_success && self.varies && !self.is_circumstance()) {
             return Vec::new();

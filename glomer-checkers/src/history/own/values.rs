@@ -26,7 +26,7 @@ fn reads(operations: &[Whole]) -> impl Iterator<Item = &Op> {
 }
 
 /// Returns the values that operations write.
-fn written(operations: &[Whole]) -> impl Iterator<Item = &Edn> {
+pub(super) fn written(operations: &[Whole]) -> impl Iterator<Item = &Edn> {
     operations
         .iter()
         .filter_map(|Whole { invocation, .. }| match invocation.f.as_str() {

@@ -30,6 +30,9 @@ pub(super) enum Meaning {
 /// The name of entries that are not operations.
 pub(super) const FAULT: &str = "fault";
 
+/// The empty values that a write may expect, as `--word` names them.
+pub(super) const EMPTY: &str = r#"null 0 false "" [] {}"#;
+
 const STARTS: &str =
     "invoke invoked invocation call called start started begin began request req sent";
 const SUCCESSES: &str = "ok return returned response success succeeded complete completed done end \
@@ -221,6 +224,12 @@ impl Named {
     pub(super) fn is_nil(&self, word: &str) -> bool {
         self.names_of(word)
             .any(|name| meaning_of_name(name) == Some(Meaning::Nil))
+    }
+
+    /// Returns whether a write that expects this empty value has a condition, if the user said so.
+    pub(super) fn is_condition(&self, empty: &str) -> Option<bool> {
+        let name = self.names_of(empty).find(|name| among(name, "cas write"));
+        name.map(|name| name == "cas")
     }
 
     /// Returns the meaning of a word in the field for outcomes.
