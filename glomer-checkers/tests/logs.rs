@@ -5,6 +5,8 @@ use glomer_checkers::internal::VerdictExt;
 use glomer_checkers::objects::{Expected, Object};
 use glomer_checkers::verdict::Validity;
 
+const SECOND: i64 = 1_000_000_000;
+
 fn read(text: &str) -> Result<Recording, HistoryError> {
     Reader::new().read(text)
 }
@@ -12,6 +14,10 @@ fn read(text: &str) -> Result<Recording, HistoryError> {
 fn validity(object: &str, history: &History) -> Validity {
     let verdict = Object::named(object).unwrap();
     verdict.check(history, &Expected::default()).validity()
+}
+
+fn times(history: &History) -> Vec<i64> {
+    history.client_ops().map(|op| op.time).collect()
 }
 
 /// Asserts the validity of a log of registers, and returns the warnings.
@@ -104,6 +110,68 @@ fn times_have_any_unit() {
     assert!(
         error.to_string().contains("\"noon\", expected a time"),
         "{error}"
+    );
+}
+
+#[test]
+fn times_are_read_in_their_unit() {
+    let start = |text: &str, unit: &str| {
+        // The first operation keeps dates from becoming times since the start.
+        let log = format!(
+            r#"{{"client": 0, "op": "put", "value": 1, "start": 0, "end": null}}
+            {{"client": 1, "op": "put", "value": 2, "start": "{text}", "end": null}}"#
+        );
+        let reader = Reader::new().field(&format!("start=start:{unit}")).unwrap();
+        let recording = reader.read(&log).map_err(|error| error.to_string())?;
+        Ok::<i64, String>(times(&recording.history)[1])
+    };
+    let date = 1_798_077_104_125_000_000;
+    for (text, unit, time) in [
+        ("2026-12-24T01:51:44.125Z", "ns", date),
+        ("2026-12-24 02:51:44,125+01:00", "ns", date),
+        ("2026-12-23T20:51:44.125-0500", "ns", date),
+        ("2026/12/24 1:51:44.125", "ns", date),
+        ("2026-12-24 01:51:44.1250000001 UTC", "ns", date),
+        ("2026-12-24 02:51:44.125 +0100 CET m=+0.01", "ns", date),
+        ("1798077104.125", "s", date),
+        ("1798077104125", "ms", date),
+        ("1798077104125000", "us", date),
+        ("1798077104125000000", "ns", date),
+        ("1970-01-01T00:00:01Z", "ns", SECOND),
+        ("2000-03-01T00:00Z", "ns", 951_868_800 * SECOND),
+        ("2000-03-01 00:00", "ns", 951_868_800 * SECOND),
+        ("17", "ns", 17),
+        ("1.5", "s", 1_500_000_000),
+        ("1,50", "s", 1_500_000_000),
+    ] {
+        assert_eq!(start(text, unit), Ok(time), "{text}");
+    }
+    for text in [
+        "yesterday",
+        "2026-13-01T00:00Z",
+        "2026-02-30T00:00Z",
+        "12:30",
+        "2026-12-24T01:51:44 CET",
+    ] {
+        let error = start(text, "ns").unwrap_err();
+        assert!(error.contains("which is not a time"), "{error}");
+    }
+}
+
+#[test]
+fn a_fraction_shows_that_earlier_times_were_seconds() {
+    let starts = |texts: &[&str]| {
+        let entries = texts.iter().zip(["0", "1", "2"]);
+        let log: String = entries
+            .map(|(time, process)| entry(process, "invoke", "write", 1, time))
+            .collect();
+        times(&read(&log).unwrap().history)
+    };
+    assert_eq!(starts(&["1"]), [1]);
+    assert_eq!(starts(&["1", "1.5"]), [SECOND, 1_500_000_000]);
+    assert_eq!(
+        starts(&["1", "1.5", "2"]),
+        [SECOND, 1_500_000_000, 2 * SECOND]
     );
 }
 
