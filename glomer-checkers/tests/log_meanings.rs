@@ -895,6 +895,16 @@ fn an_expectation_that_nobody_wrote_may_be_a_version() {
 }
 
 #[test]
+fn a_version_that_never_rises_gets_a_question() {
+    let stuck = log(&[
+        r#"put "value": 1, "version": 0"#,
+        r#"put "value": 2, "version": 0"#,
+    ]);
+    expect_advice(&stuck, "--field version=version", INVALID);
+    expect_advice(&stuck, "--field ignore=version", VALID);
+}
+
+#[test]
 fn a_write_may_only_return_its_version() {
     let with = |second: u64| {
         log(&[
@@ -946,6 +956,9 @@ fn an_unread_key_of_writes_may_be_their_condition() {
     expect_advice(&with(1), "--field expected=prev", INVALID);
     expect_advice(&with(1), "--field ignore=prev", VALID);
     expect(&with(9).replace("prev", "ttl"), "", VALID, "not read: ttl");
+    // Reads have no condition.
+    let sender = with(2).replace(r#""op""#, r#""from": "n1", "op""#);
+    expect(&sender, "", VALID, "not read: from");
 }
 
 #[test]

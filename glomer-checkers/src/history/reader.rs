@@ -79,7 +79,8 @@ impl Reader {
 
     /// Translates a word of the log, such as `read=GET`, `ok=200` or `invoke=sending`. `nil=WORD`
     /// names the word for no value, and `fault=WORD` marks entries that are not operations. In a word
-    /// for an outcome, `*` stands for any text: `nil=no such key: *`.
+    /// for an outcome, `*` stands for any text: `nil=no such key: *`. `cas=0` says that a write that
+    /// expects 0 has a condition, and `write=0` that it has none; the same holds for `null` and `""`.
     ///
     /// # Errors
     /// Returns an error if the text has no `=`.

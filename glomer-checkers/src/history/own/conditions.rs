@@ -217,7 +217,6 @@ fn is_version(column: &Column) -> bool {
 
 /// Returns a doubt if unread keys may have the versions that writes expect.
 pub(super) fn versions(mapping: &Mapping<'_>) -> Option<Doubt> {
-    let entries = mapping.survey.entries();
     let mut columns = mapping.unread();
     columns.retain(|column| is_version(column));
     let is_expected = |column: &&Column| {
@@ -229,10 +228,8 @@ pub(super) fn versions(mapping: &Mapping<'_>) -> Option<Doubt> {
         columns.into_iter().partition(is_expected);
     // A revision alone is mostly that of the whole store.
     let is_paired = !expected.is_empty() || mapping.has(Field::Expected);
-    // The same version in all entries is that of the program.
-    let is_of_key =
-        |it: &Column| plain(it.key()) == "version" && (it.words.len() > 1 || it.count < entries);
-    let returned = others.into_iter().find(|it| is_paired || is_of_key(it));
+    let mut others = others.into_iter();
+    let returned = others.find(|it| is_paired || plain(it.key()) == "version");
     let fields = [
         (Field::Expected, expected.first().copied()),
         (Field::Version, returned),

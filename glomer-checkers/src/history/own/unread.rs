@@ -139,7 +139,7 @@ impl<'a> Unread<'a> {
             readings.push(adding(Field::Value, Effect::Changes, "it is the amount"));
         }
         if mapping.lacks(Field::Expected) && self.may_be_condition() {
-            let condition = Reading::new(Effect::Tightens, "it is the value that a write expects");
+            let condition = Reading::new(Effect::Changes, "it is the value that a write expects");
             readings.push(condition.field("expected", name));
         }
         if mapping.lacks(Field::Process) && self.may_be_name(entries, has_locks) {
@@ -214,10 +214,10 @@ impl<'a> Unread<'a> {
             && self.functions.iter().all(|f| is_increment(f))
     }
 
-    /// Returns whether writes have the key, and its name is that of the old value of a `cas`.
+    /// Returns whether only writes have the key, and its name is that of the old value of a `cas`.
     fn may_be_condition(&self) -> bool {
         let has_writes = self.functions.iter().any(|f| is_write(f));
-        has_writes && Field::Expected.rank(self.column.key()).is_some()
+        has_writes && !self.is_in_success && Field::Expected.rank(self.column.key()).is_some()
     }
 
     /// Returns whether the name of the key is a known one for something that does not matter.
