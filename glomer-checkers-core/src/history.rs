@@ -10,8 +10,10 @@ pub(crate) mod parsers;
 mod recorded;
 pub mod typed;
 
+pub(crate) use self::entry::{
+    EXPECTED_VERSION, HAD_NO_VALUE, HAD_VALUE, REFUSED, RETURNED_VERSION, is_transaction,
+};
 pub use self::entry::{Op, OpType, Process};
-pub(crate) use self::entry::{REFUSED, is_transaction};
 pub use self::error::HistoryError;
 pub(crate) use self::excerpt::Excerpt;
 pub use self::recorded::History;

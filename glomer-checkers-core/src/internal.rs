@@ -20,7 +20,10 @@ pub mod counter {
 }
 
 pub mod entries {
-    pub use crate::history::entry::{CLIENT, KEY, REFUSED, is_transaction};
+    pub use crate::history::entry::{
+        CLIENT, EXPECTED_VERSION, HAD_NO_VALUE, HAD_VALUE, KEY, REFUSED, RETURNED_VERSION,
+        is_transaction,
+    };
     pub use crate::history::parsers::Parsers;
 }
 

@@ -5,6 +5,8 @@ mod edn;
 mod history;
 mod input;
 mod log_forms;
+mod log_meanings;
+mod log_support;
 mod logs;
 mod notation;
 mod objects;

@@ -13,6 +13,15 @@ pub const CLIENT: &str = "client";
 /// The name of the error of a `cas` that returned `false`, because the register had another value.
 pub const REFUSED: &str = "returned-false";
 
+/// The keywords that a deletion returns if its key had a value, and if it had none.
+pub const HAD_VALUE: &str = "had-a-value";
+pub const HAD_NO_VALUE: &str = "had-no-value";
+
+/// The names under which an entry has the version that its operation expected, and the version that it
+/// returned.
+pub const EXPECTED_VERSION: &str = "expected-register-version";
+pub const RETURNED_VERSION: &str = "returned-register-version";
+
 /// The type of a history entry.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -137,8 +146,13 @@ impl Op {
 
     /// Returns the key that the entry has beside its value, if any.
     pub fn key(&self) -> Option<&Edn> {
+        self.beside(KEY)
+    }
+
+    /// Returns what the entry has under a name beside its value.
+    pub fn beside(&self, name: &str) -> Option<&Edn> {
         let mut extra = self.extra.iter();
-        extra.find_map(|(name, key)| (name == KEY).then_some(key))
+        extra.find_map(|(other, value)| (other == name).then_some(value))
     }
 
     /// Returns the operation as results print it: `#jepsen.history.Op{…}`.
@@ -148,8 +162,7 @@ impl Op {
 
     /// Returns the name of the client that the process belongs to, if it has one.
     pub fn client(&self) -> Option<&Edn> {
-        let mut extra = self.extra.iter();
-        extra.find_map(|(name, client)| (name == CLIENT).then_some(client))
+        self.beside(CLIENT)
     }
 }
 

@@ -4,7 +4,7 @@ use super::clock::Clock;
 pub(super) use super::{Op, OpType, Process};
 use crate::edn::Edn;
 use crate::internal::Excerpt;
-pub(super) use crate::internal::entries::{KEY, REFUSED, is_transaction};
+pub(super) use crate::internal::entries::*;
 
 /// Reads an operation from its map, and returns which fields the map has.
 ///
