@@ -25,13 +25,3 @@ pub use glomer_checkers_core::history::{notation, typed};
 
 pub use self::reader::Reader;
 pub use self::recording::Recording;
-
-mod error {
-    pub(super) use super::HistoryError;
-}
-mod excerpt {
-    pub(super) use crate::internal::Excerpt;
-}
-mod recorded {
-    pub(super) use super::History;
-}

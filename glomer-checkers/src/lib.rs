@@ -47,4 +47,3 @@ pub mod history;
 pub use glomer_checkers_core::internal;
 #[doc(inline)]
 pub use glomer_checkers_core::{checker, edn, input, objects, verdict};
-use internal as words;

@@ -13,13 +13,14 @@ pub const CLIENT: &str = "client";
 /// The name of the error of a `cas` that returned `false`, because the register had another value.
 pub const REFUSED: &str = "returned-false";
 
-/// The keywords that a deletion returns if its key had a value, and if it had none.
+/// The keyword that a deletion returns if its key had a value.
 pub const HAD_VALUE: &str = "had-a-value";
+/// The keyword that a deletion returns if its key had no value.
 pub const HAD_NO_VALUE: &str = "had-no-value";
 
-/// The names under which an entry has the version that its operation expected, and the version that it
-/// returned.
+/// The name under which an entry has the version that its operation expected.
 pub const EXPECTED_VERSION: &str = "expected-register-version";
+/// The name under which an entry has the version that its operation returned.
 pub const RETURNED_VERSION: &str = "returned-register-version";
 
 /// The type of a history entry.

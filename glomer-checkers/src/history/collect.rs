@@ -2,14 +2,14 @@
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use super::HistoryError;
 use super::clock::{Clock, time_text};
-use super::entry::{Op, OpType, Process};
-use super::error::HistoryError;
-use super::excerpt::Excerpt;
+use super::entry::{self, Op, OpType, Process};
 use super::order::{CLIENT, in_order};
 use super::origins::{Origins, Place};
 use super::pairing::{are_finished_transactions, ids_fit, ordered_by_time, paired, sort_by_time};
 use crate::edn::Edn;
+use crate::internal::Excerpt;
 
 /// The entries read so far.
 #[derive(Debug)]
@@ -54,7 +54,7 @@ impl Collector {
         let position = self.ops.len();
         let wrong = |message| HistoryError::Op { position, message };
         let next = self.ops.last().map_or(0, |op| op.index + 1);
-        let (mut op, found) = super::entry::read(map, next, &mut self.clock).map_err(wrong)?;
+        let (mut op, found) = entry::read(map, next, &mut self.clock).map_err(wrong)?;
         if op.index < next {
             let index = op.index;
             return Err(wrong(format!("index {index} after index {}", next - 1)));

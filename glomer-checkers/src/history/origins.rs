@@ -4,8 +4,8 @@ use std::fmt;
 use std::ops::Range;
 use std::time::Duration;
 
+use super::HistoryError;
 use super::entry::{Op, OpType, Process};
-use super::error::HistoryError;
 use super::typed::Moment;
 
 /// The place of an entry in its file, from 1.

@@ -4,12 +4,12 @@ use std::fmt;
 use std::io;
 use std::path::Path;
 
+use super::History;
+use super::HistoryError;
 use super::collect::Collector;
 use super::entry::{OpType, is_transaction, plain_name};
-use super::error::HistoryError;
 use super::origins::Place;
 use super::own::{self, Named, Survey};
-use super::recorded::History;
 use super::recording::Recording;
 use super::source::Source;
 use super::{etcd, log};

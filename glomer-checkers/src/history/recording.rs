@@ -4,13 +4,13 @@ use std::cell::OnceCell;
 
 use rustc_hash::FxHashSet;
 
+use super::History;
+use super::HistoryError;
 use super::collect::Collected;
 use super::entry::{KEY, OpType};
-use super::error::HistoryError;
 use super::order::CLIENT;
 use super::origins::{Origins, Style};
 use super::own::{self, Doubt, Named, Survey};
-use super::recorded::History;
 use super::source::{LeftOut, Source};
 use crate::edn::Edn;
 use crate::verdict::Validity;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use serde_json::value::RawValue;
 
-use super::error::HistoryError;
+use super::HistoryError;
 use super::origins::Place;
 use super::table::Table;
 use crate::edn::Edn;

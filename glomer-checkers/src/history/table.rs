@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use csv::{ReaderBuilder, StringRecord};
 
-use super::error::HistoryError;
+use super::HistoryError;
 use crate::edn::Edn;
 
 const SEPARATORS: [u8; 4] = *b",;\t|";

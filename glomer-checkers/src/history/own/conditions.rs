@@ -9,11 +9,11 @@ use super::survey::Column;
 use super::values::written;
 use super::words::{is_blank, is_delete, is_reader, is_write, text};
 use crate::edn::Edn;
+use crate::history::HistoryError;
 use crate::history::entry::{EXPECTED_VERSION, OpType, RETURNED_VERSION};
-use crate::history::error::HistoryError;
-use crate::history::excerpt::Excerpt;
 use crate::history::order::Whole;
 use crate::history::origins::{Origins, Place};
+use crate::internal::Excerpt;
 
 const FIELDS: [Field; 3] = [Field::Expected, Field::New, Field::Version];
 

@@ -11,7 +11,7 @@ use super::survey::{Column, Survey};
 use super::times::{TimeRange, any_unit, date_unit, duration_with_unit};
 use super::words::{self, FAULT, is_known, some_of};
 use crate::edn::Edn;
-use crate::history::error::HistoryError;
+use crate::history::HistoryError;
 
 /// The form of a log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

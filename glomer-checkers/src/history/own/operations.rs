@@ -13,15 +13,15 @@ use super::unread::Unread;
 use super::values::{find_nil, increments, require_values, settle_pairs};
 use super::words::{FAULT, is_known, is_write, some_of, text};
 use crate::edn::Edn;
+use crate::history::HistoryError;
 use crate::history::clock::{Time, time_text};
 use crate::history::entry::{
     EXPECTED_VERSION, KEY, Op, OpType, Process, RETURNED_VERSION, is_transaction, plain_name,
 };
-use crate::history::error::HistoryError;
-use crate::history::excerpt::Excerpt;
 use crate::history::order::{CLIENT, Whole, in_order};
 use crate::history::origins::{Origins, Place};
 use crate::history::pairing::{ordered_by_time, paired, sort_by_time};
+use crate::internal::Excerpt;
 
 /// The history of a log, and what the reader understood.
 pub(in crate::history) struct Log {

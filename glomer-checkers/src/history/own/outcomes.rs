@@ -8,11 +8,11 @@ use super::names::Field;
 use super::survey::Column;
 use super::words::{self, Meaning, is_blank, is_delete, is_reader, text};
 use crate::edn::Edn;
+use crate::history::HistoryError;
 use crate::history::entry::{EXPECTED_VERSION, HAD_NO_VALUE, HAD_VALUE, Op, OpType, REFUSED};
-use crate::history::error::HistoryError;
-use crate::history::excerpt::Excerpt;
 use crate::history::origins::{Origins, Place};
 use crate::history::pairing::repeats_request;
+use crate::internal::Excerpt;
 
 /// The number of words that the mapping shows for each outcome.
 const SHOWN: usize = 4;

@@ -6,11 +6,11 @@ use super::names::among;
 use super::times::TimeRange;
 use super::words::{some_of, text, usual_meaning};
 use crate::edn::Edn;
+use crate::history::HistoryError;
 use crate::history::entry::is_transaction;
-use crate::history::error::HistoryError;
-use crate::history::excerpt::Excerpt;
 use crate::history::origins::Place;
 use crate::history::source::Source;
+use crate::internal::Excerpt;
 
 /// The maximum depth of a key in nested maps.
 const DEPTH: usize = 5;

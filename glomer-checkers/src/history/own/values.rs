@@ -11,11 +11,11 @@ use super::words::{
     usual_meaning,
 };
 use crate::edn::Edn;
+use crate::history::HistoryError;
 use crate::history::entry::{KEY, Op, OpType, is_transaction};
-use crate::history::error::HistoryError;
-use crate::history::excerpt::Excerpt;
 use crate::history::order::Whole;
 use crate::history::origins::Origins;
+use crate::internal::Excerpt;
 
 /// Returns the ends of the reads that succeeded.
 fn reads(operations: &[Whole]) -> impl Iterator<Item = &Op> {
