@@ -77,10 +77,11 @@ impl Storage {
     /// Panics for a value that the node cannot store, before the set has it.
     pub(super) fn check<T: Serialize>(&self, value: &T) {
         // A message nests the value five levels deep, which is more than an entry of the log does.
-        if self.is_on_disk()
-            && let Err(error) = Disk::check(&[[[[[value]]]]])
-        {
-            panic!("{}", error.text());
+        if self.is_on_disk() && Disk::check(&[[[[[value]]]]]).is_err() {
+            match Disk::check(value) {
+                Err(error) => panic!("{}", error.text()),
+                Ok(()) => panic!("the value nests more than 122 arrays and objects; flatten it"),
+            }
         }
     }
 

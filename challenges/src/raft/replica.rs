@@ -1,13 +1,13 @@
 //! The state that every node computes from the log: the state machine, the voting members, and the
 //! answers to changes that may be repeated.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt::Debug;
 use std::sync::{Arc, Weak};
 
-use glomer_runtime::Error;
+use glomer_runtime::{Disk, Error};
 use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer};
 
 use super::roster::Roster;
 
@@ -22,7 +22,8 @@ pub trait StateMachine: Data + Default {
     type Change: Data;
     /// A request that only reads.
     type Query: Data;
-    /// The result of a change or a query.
+    /// The result of a change or a query. It must pass [`Disk::check`] and fit in a message. Otherwise,
+    /// the request may take effect and end with an indefinite error.
     type Answer: Data;
 
     /// Applies a committed change.
@@ -100,11 +101,42 @@ pub(super) struct Replica<M: StateMachine> {
 
 /// The answers to changes that may be repeated. Messages can be duplicated, and a node repeats a
 /// request without an answer.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Deserialize)]
 struct Session<A> {
     /// No node repeats changes with lower numbers.
     oldest: u64,
     answers: BTreeMap<u64, A>,
+    /// The applied changes whose answers a snapshot has left out.
+    #[serde(default)]
+    unstorable: BTreeSet<u64>,
+}
+
+/// Leaves out the answers that no disk accepts. The last answers of a session stay forever, so one such
+/// answer would prevent all later snapshots.
+impl<A: Serialize> Serialize for Session<A> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        #[derive(Serialize)]
+        struct Stored<'a, A> {
+            oldest: u64,
+            answers: BTreeMap<u64, &'a A>,
+            #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+            unstorable: BTreeSet<u64>,
+        }
+        let mut stored = Stored {
+            oldest: self.oldest,
+            answers: BTreeMap::new(),
+            unstorable: self.unstorable.range(self.oldest..).copied().collect(),
+        };
+        for (number, answer) in &self.answers {
+            // A snapshot nests an answer five levels deep.
+            if Disk::check(&[[[[[answer]]]]]).is_ok() {
+                stored.answers.insert(*number, answer);
+            } else {
+                stored.unstorable.insert(*number);
+            }
+        }
+        stored.serialize(serializer)
+    }
 }
 
 impl<M: StateMachine> Default for Replica<M> {
@@ -126,6 +158,7 @@ impl<M: StateMachine> Replica<M> {
                 let session = self.sessions.entry(id.session).or_insert(Session {
                     oldest: 0,
                     answers: BTreeMap::new(),
+                    unstorable: BTreeSet::new(),
                 });
                 session
                     .answers
@@ -141,6 +174,10 @@ impl<M: StateMachine> Replica<M> {
         let session = self.sessions.get(&id.session)?;
         if id.number < session.oldest {
             return Some(Err(Error::crash("the sender no longer waits for this")));
+        }
+        if session.unstorable.contains(&id.number) {
+            let text = "the change took effect, but the disk cannot store its answer";
+            return Some(Err(Error::crash(text)));
         }
         session.answers.get(&id.number).cloned().map(Ok)
     }

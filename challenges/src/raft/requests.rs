@@ -85,7 +85,11 @@ impl<M: StateMachine> Raft<M> {
 /// Refuses a change that would keep a node from starting, or from reading its messages.
 fn check<C: Data>(change: &C) -> Result<(), Error> {
     // Entries, messages and snapshots nest the data of a change up to eight levels deeper.
-    Disk::check(&[[[[[[[[change]]]]]]]])?;
+    if Disk::check(&[[[[[[[[change]]]]]]]]).is_err() {
+        Disk::check(change)?;
+        let text = "the change nests more than 119 arrays and objects; flatten it";
+        return Err(Error::abort(text));
+    }
     let json = serde_json::to_vec(change).or_abort()?;
     if json.len() > MAX_CHANGE {
         return Err(Error::abort(format!(

@@ -98,6 +98,7 @@ fn a_change_that_a_node_could_not_load_is_refused() {
     for node in [leader, follower] {
         let error = cluster.call(node, added(nested(120))).unwrap_err();
         assert_eq!(error.code(), Error::ABORT, "{error}");
+        assert!(error.text().contains("more than 119"), "{error}");
     }
     let error = cluster
         .call(leader, added("x".repeat(15 << 20)))
@@ -161,4 +162,55 @@ fn an_infinite_change_is_refused_and_an_infinite_state_gets_no_snapshot() {
     cluster.restart("n0");
     cluster.run_for(secs(3));
     assert_eq!(cluster.call("n0", raise(1.0)), Ok(false));
+}
+
+/// Counts its changes, and answers with their reciprocals.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+struct Reciprocals(u64);
+
+impl StateMachine for Reciprocals {
+    type Change = f64;
+    type Query = ();
+    type Answer = f64;
+
+    fn apply(&mut self, value: &f64) -> f64 {
+        self.0 += 1;
+        1.0 / value
+    }
+
+    fn query(&self, (): &()) -> f64 {
+        self.0 as f64
+    }
+}
+
+#[derive(Default, Parts)]
+struct Calculator(#[part] Raft<Reciprocals>);
+
+#[handler("invert")]
+async fn invert(state: &Shared<Calculator>, cx: &Context, value: f64) -> Result<(), Error> {
+    let answer = Raft::change(&state.as_part(), cx, value, ms(800)).await;
+    answer.map(drop)
+}
+
+#[test]
+fn an_infinite_answer_does_not_keep_a_node_from_catching_up() {
+    let mut cluster = builder::<Calculator>().start();
+    cluster.run_for(secs(3));
+    // No later change of its session lets the nodes forget this answer.
+    let _ = cluster.call("n2", Invert { value: 0.0 });
+    cluster.crash("n2");
+    cluster.run_for(secs(4));
+    let calls = [(); 1100].map(|()| cluster.invoke("n0", Invert { value: 1.0 }));
+    for call in calls {
+        cluster.wait(call).unwrap();
+    }
+    cluster.restart("n2");
+    cluster.run_for(secs(3));
+    // The snapshot still shows that the change took effect.
+    let snapshot = cluster.disk("n2").value("machine").expect("no snapshot");
+    assert!(snapshot.contains(r#""unstorable":[1]"#), "{snapshot}");
+    cluster.restart("n2");
+    cluster.crash("n1");
+    cluster.run_for(secs(4));
+    assert_eq!(cluster.call("n2", Invert { value: 1.0 }), Ok(()));
 }
