@@ -14,6 +14,7 @@ mod lines;
 mod mock;
 mod part_names;
 mod part_panics;
+mod part_prefixes;
 mod parts;
 mod periodic;
 mod replies;

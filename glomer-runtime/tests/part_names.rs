@@ -8,7 +8,7 @@ use super::support::{ask, feed, log, start};
 
 /// A number on the disk, which nodes copy to each other.
 #[derive(Default)]
-struct Register {
+pub(super) struct Register {
     value: u64,
 }
 
@@ -57,7 +57,7 @@ impl Register {
 
 impl Register {
     /// Uses the context of its caller.
-    fn clear(&mut self, cx: &Context) {
+    pub(super) fn clear(&mut self, cx: &Context) {
         self.value = 0;
         cx.disk().put("value", &0);
     }

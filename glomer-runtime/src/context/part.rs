@@ -12,7 +12,8 @@ impl Context {
     /// any other method of a part with `let cx = cx.of(self);`, if it sends or uses the disk. With
     /// `this: &Shared<Self>`, write `this.read(|this| cx.of(this))`.
     ///
-    /// Returns this context if `part` is not a part of the node's state, such as in a unit test.
+    /// Returns this context if `part` is not a part of the node's state, such as in a unit test. A clone
+    /// of a part, a part that is moved out of its field, and a `Shared` are not parts.
     ///
     /// ```
     /// use glomer_runtime::prelude::*;

@@ -1,15 +1,27 @@
-//! Which place of a state uses each name on the disk, so that a node finds clashes.
+//! Which place of a state uses each name on the disk, so that a node finds clashes, and data under a
+//! wrong prefix.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 use std::panic::Location;
 
-use super::places::Places;
+use super::contents::Contents;
+use super::places::{Places, WHOLE};
 
 /// The two kinds of names. A key and a log may have the same name.
 #[derive(Clone, Copy)]
 pub(crate) enum NameKind {
     Key,
     Log,
+}
+
+impl fmt::Display for NameKind {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Key => "key",
+            Self::Log => "log",
+        })
+    }
 }
 
 /// A read or a write of a name.
@@ -22,9 +34,9 @@ pub(crate) struct Access {
     pub(crate) is_during_init: bool,
 }
 
-/// Two places use one name. The text names both.
+/// Two places use one name, or a write lacks the prefix of its part. The text names both places.
 pub(crate) enum Clash {
-    /// Both write it.
+    /// Both write the name, or the write is in a file of the part.
     Certain(String),
     /// One only reads it, or the call of the owner may be that of a method of its part.
     Possible(String),
@@ -32,16 +44,101 @@ pub(crate) enum Clash {
 
 struct Claim {
     by: Access,
-    /// Whether `init` used the name, so that the claim outlasts a removal of the key.
+    /// Whether the claim outlasts a removal of the key: `init` used the name, or it got a warning.
     is_lasting: bool,
     is_reported: bool,
 }
 
 /// The claims of this incarnation: at most one for each name on the disk or in `init`.
 #[derive(Default)]
-pub(crate) struct Claims([BTreeMap<Box<str>, Claim>; 2]);
+pub(crate) struct Claims {
+    by_kind: [BTreeMap<Box<str>, Claim>; 2],
+    /// The names that the whole state read during `init`. They are no claims, because an owner may
+    /// read the data of its parts.
+    read_by_whole: [BTreeSet<Box<str>>; 2],
+    /// The names that parts with a prefix read during `init`, and that the disk lacked.
+    missing: Vec<(usize, NameKind, Box<str>)>,
+}
 
 impl Claims {
+    /// Notes a read during `init`, in a node with prefixes.
+    pub(crate) fn note_load(
+        &mut self,
+        places: &Places,
+        contents: &Contents,
+        (kind, name): (NameKind, &str),
+        place: usize,
+    ) {
+        if place == WHOLE {
+            self.read_by_whole[kind as usize].insert(name.into());
+        } else if !places.prefix(place).is_empty() && !contents.has(kind, name) {
+            self.missing.push((place, kind, name.into()));
+        }
+    }
+
+    /// Returns a warning for each part whose data seems to be on the disk under another prefix.
+    pub(crate) fn end_init(&mut self, places: &Places, contents: &Contents) -> Vec<String> {
+        let mut warnings = BTreeMap::new();
+        for (part, kind, name) in std::mem::take(&mut self.missing) {
+            let bare = &name[places.prefix(part).len()..];
+            let is_lost = |other: &&str| {
+                let prefix = other.strip_suffix(bare);
+                prefix.is_some_and(|it| it.is_empty() || it.ends_with('.'))
+                    && !self.is_used(kind, other)
+            };
+            if !warnings.contains_key(&part)
+                && let Some(other) = contents.names(kind).find(is_lost)
+            {
+                let text = format!(
+                    "{} finds no {kind} `{name}`, but the disk has `{other}`, which no `init` \
+                     reads; if the part stored it, restore the prefix that the part had then",
+                    places.describe(part)
+                );
+                warnings.insert(part, text);
+            }
+        }
+        warnings.into_values().collect()
+    }
+
+    fn is_used(&self, kind: NameKind, name: &str) -> bool {
+        self.by_kind[kind as usize].contains_key(name)
+            || self.read_by_whole[kind as usize].contains(name)
+    }
+
+    /// Checks the first write to a name. If only a part loads the name, under its prefix, then the
+    /// write may be code of that part with the context of its owner. A restart would lose the data.
+    fn lacks_prefix(
+        &self,
+        places: &Places,
+        (kind, name): (NameKind, &str),
+        write: Access,
+    ) -> Option<Clash> {
+        let Access { place, call, .. } = write;
+        if !places.has_prefixes() || self.is_used(kind, name) || places.is_own_code(place, call) {
+            return None;
+        }
+        let bare = &name[places.prefix(place).len()..];
+        let users = places.parts_of(place).filter_map(|part| {
+            let name = [places.prefix(part), bare].concat();
+            let claim = self.by_kind[kind as usize].get(&*name)?;
+            (claim.by.place == part).then_some((part, name))
+        });
+        let (part, prefixed) = users.min_by_key(|(part, _)| !places.is_in_file_of(*part, call))?;
+        let text = format!(
+            "the write at {}:{} uses the {kind} `{name}`, which no `init` reads, but {} uses \
+             `{prefixed}`; if the write is code of a part, call it on the field of the part, and \
+             begin it with `let cx = cx.of(self);`; otherwise, read the {kind} in the `init` of {}",
+            call.file(),
+            call.line(),
+            places.describe(part),
+            places.describe(place),
+        );
+        if places.is_in_file_of(part, call) && !places.is_in_file_of(place, call) {
+            return Some(Clash::Certain(text));
+        }
+        Some(Clash::Possible(text))
+    }
+
     /// Notes an access. Returns each certain clash, and the first possible one of a name.
     pub(crate) fn note(
         &mut self,
@@ -49,15 +146,18 @@ impl Claims {
         (kind, name): (NameKind, &str),
         new: Access,
     ) -> Option<Clash> {
-        let claims = &mut self.0[kind as usize];
-        let Some(claim) = claims.get_mut(name) else {
-            let claim = Claim {
-                by: new,
-                is_lasting: new.is_during_init,
-                is_reported: false,
-            };
-            claims.insert(name.into(), claim);
-            return None;
+        let Some(claim) = self.by_kind[kind as usize].get_mut(name) else {
+            let check = || self.lacks_prefix(places, (kind, name), new);
+            let clash = new.is_write.then(check).flatten();
+            if !matches!(clash, Some(Clash::Certain(_))) {
+                let claim = Claim {
+                    by: new,
+                    is_lasting: new.is_during_init || clash.is_some(),
+                    is_reported: false,
+                };
+                self.by_kind[kind as usize].insert(name.into(), claim);
+            }
+            return clash;
         };
         let old = claim.by;
         let may_be_of = |access: Access, part: usize| {
@@ -78,7 +178,7 @@ impl Claims {
 
     /// Frees the name of a removed key.
     pub(crate) fn release(&mut self, key: &str) {
-        let claims = &mut self.0[NameKind::Key as usize];
+        let claims = &mut self.by_kind[NameKind::Key as usize];
         if claims.get(key).is_some_and(|claim| !claim.is_lasting) {
             claims.remove(key);
         }
@@ -91,10 +191,6 @@ fn explain(
     accesses: [Access; 2],
     is_borrowed: bool,
 ) -> String {
-    let kind = match kind {
-        NameKind::Key => "key",
-        NameKind::Log => "log",
-    };
     let [old, new] = accesses.map(|access| {
         let verb = if access.is_write { "writes" } else { "reads" };
         let (file, line) = (access.call.file(), access.call.line());

@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
 
+use super::claims::NameKind;
+
 /// A change of the [contents of a disk](Contents). Values and entries are JSON.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -217,6 +219,22 @@ impl Contents {
             .into_iter()
             .flat_map(move |log| log.entries.range(places.clone()));
         (start..).zip(entries.map(Box::as_ref))
+    }
+
+    /// Returns the names of all keys, or of all logs.
+    pub(super) fn names(&self, kind: NameKind) -> Box<dyn Iterator<Item = &str> + '_> {
+        match kind {
+            NameKind::Key => Box::new(self.values.keys().map(Box::as_ref)),
+            NameKind::Log => Box::new(self.logs.keys().map(Box::as_ref)),
+        }
+    }
+
+    /// Returns whether a key or a log exists.
+    pub(super) fn has(&self, kind: NameKind, name: &str) -> bool {
+        match kind {
+            NameKind::Key => self.values.contains_key(name),
+            NameKind::Log => self.logs.contains_key(name),
+        }
     }
 
     /// Returns whether the disk has no values and never had a log.

@@ -417,6 +417,12 @@ impl Core {
     pub(crate) fn become_ready(&self) {
         self.life.is_ready.set(true);
         self.timers.resume();
+        if let Some(contents) = self.storage.borrow().contents() {
+            let warnings = self.claims.borrow_mut().end_init(&self.places, contents);
+            for warning in warnings {
+                self.log(Level::Warn, || warning);
+            }
+        }
     }
 
     /// Fails all rpcs, because the input has ended.

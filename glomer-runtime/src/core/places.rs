@@ -73,18 +73,25 @@ impl Places {
         std::iter::successors(self.0[part].owner, |it| self.0[*it].owner).any(|it| it == owner)
     }
 
+    /// Returns the parts of `owner`, at any depth.
+    pub(super) fn parts_of(&self, owner: usize) -> impl Iterator<Item = usize> {
+        (0..self.0.len()).filter(move |part| self.owns(owner, *part))
+    }
+
+    /// Returns whether a call is in a file with annotated functions of `place`.
+    pub(super) fn is_in_file_of(&self, place: usize, call: &Location<'_>) -> bool {
+        let mut functions = self.0[place].functions.iter();
+        functions.any(|(file, _)| *file == call.file())
+    }
+
     /// Returns whether a call with the context of `place` is certainly the code of that place.
     ///
     /// Otherwise, it may be a method of a part that uses the context of its caller.
     pub(super) fn is_own_code(&self, place: usize, call: &Location<'_>) -> bool {
-        let in_file = |place: usize| {
-            let functions = self.0[place].functions.iter();
-            functions.filter(|(file, _)| *file == call.file())
-        };
-        let has_file = |place| in_file(place).next().is_some();
-        let mut parts = (0..self.0.len()).filter(|part| self.owns(place, *part));
-        in_file(place).any(|(_, lines)| lines.contains(&call.line()))
-            || (has_file(place) && !parts.any(has_file))
+        let has_file = |place| self.is_in_file_of(place, call);
+        let mut functions = self.0[place].functions.iter();
+        functions.any(|(file, lines)| *file == call.file() && lines.contains(&call.line()))
+            || (has_file(place) && !self.parts_of(place).any(has_file))
     }
 
     /// Names a place for people.

@@ -33,8 +33,16 @@ impl Disk<'_> {
     #[track_caller]
     pub(super) fn name_to_read<'n>(&self, kind: NameKind, name: &'n str) -> Cow<'n, str> {
         let name = self.name(name);
-        if self.place != WHOLE && !self.core.life.is_ready.get() {
+        let core = self.core;
+        if core.life.is_ready.get() {
+            return name;
+        }
+        if self.place != WHOLE {
             self.claim(kind, &name, false);
+        }
+        if core.places.has_prefixes() {
+            let (mut claims, contents) = (core.claims.borrow_mut(), core.disk_contents());
+            claims.note_load(&core.places, &contents, (kind, &name), self.place);
         }
         name
     }
