@@ -9,6 +9,6 @@ pub mod outcome {
     pub use crate::outcome::*;
 }
 
-pub mod store {
-    pub use crate::store::*;
+pub mod stored {
+    pub use crate::stored::*;
 }

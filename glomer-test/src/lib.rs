@@ -20,7 +20,7 @@ mod former;
 #[doc(hidden)]
 pub mod internal;
 mod outcome;
-mod store;
+mod stored;
 mod test;
 
 #[doc(inline)]

@@ -39,9 +39,15 @@ fn from_the_packages() {
     fs::create_dir(place.path().join(".cargo")).unwrap();
     fs::write(place.path().join(".cargo/config.toml"), patch()).unwrap();
     let version = env!("CARGO_PKG_VERSION");
+    // Within the clone, Cargo would take the package for a member of its workspace.
+    let package = format!("{PACKAGES}/glomer-workbench-{version}");
+    let copied = Command::new("cp")
+        .args(["-R", &package])
+        .arg(place.path())
+        .status();
+    assert!(copied.unwrap().success());
     // With `--path`, Cargo reads no configuration of the current folder.
-    let source =
-        format!("--config .cargo/config.toml --path {PACKAGES}/glomer-workbench-{version}");
+    let source = format!("--config .cargo/config.toml --path glomer-workbench-{version}");
     let manifest = install_and_create(place.path(), &source);
     let dependency = format!("glomer-test = {{ version = {version:?} }}");
     assert!(manifest.contains(&dependency), "{manifest}");

@@ -27,11 +27,11 @@ use crate::outcome::findings::Findings;
 use crate::outcome::incident;
 use crate::outcome::results::{Ending, Results};
 use crate::outcome::verdicts::{WARNINGS, WHY, with_verdict};
-use crate::store::folder::NODE_LOGS;
-use crate::store::logs::write_records;
-use crate::store::page_input::{FailedTurn, PageWriter, ReportInput, logs_of};
-use crate::store::summary::RunSummary;
-use crate::store::{events, exports, stand_in};
+use crate::stored::folder::NODE_LOGS;
+use crate::stored::logs::write_records;
+use crate::stored::page_input::{FailedTurn, PageWriter, ReportInput, logs_of};
+use crate::stored::summary::RunSummary;
+use crate::stored::{events, exports, stand_in};
 use crate::verdict::{Reason, Validity, Verdict};
 
 inventory::submit! { FailureReport(|failed| stored_run::store(|dir| write(dir, failed))) }

@@ -9,10 +9,10 @@ use glomer_runtime::sim::command_for;
 use super::Tested;
 use super::search_cache::place_of_test;
 use crate::outcome::shrink::Shrunk;
-use crate::store::folder::{self, NODE_LOGS, SMALLEST};
-use crate::store::logs;
-use crate::store::page_input::PageWriter;
-use crate::store::summary::RunSummary;
+use crate::stored::folder::{self, NODE_LOGS, SMALLEST};
+use crate::stored::logs;
+use crate::stored::page_input::PageWriter;
+use crate::stored::summary::RunSummary;
 
 const FOLDER: &str = "glomer-reports";
 

@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use glomer_runtime::driver::NodeName;
-use glomer_test::internal::store::logs::times_text;
-pub use glomer_test::internal::store::logs::{LOG, TIMES, write_records};
+use glomer_test::internal::stored::logs::times_text;
+pub use glomer_test::internal::stored::logs::{LOG, TIMES, write_records};
 
 use super::node_errors::NodeErrors;
 use super::stderr::{Follower, last_lines};

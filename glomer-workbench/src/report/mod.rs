@@ -20,10 +20,10 @@ mod why;
 use std::io;
 use std::path::Path;
 
-pub(crate) use glomer_test::internal::store::page_input::FailedTurn;
-use glomer_test::internal::store::page_input::PageWriter;
-pub use glomer_test::internal::store::page_input::ReportInput;
-pub(crate) use glomer_test::internal::store::{events, exports, node_output, stand_in, summary};
+pub(crate) use glomer_test::internal::stored::page_input::FailedTurn;
+use glomer_test::internal::stored::page_input::PageWriter;
+pub use glomer_test::internal::stored::page_input::ReportInput;
+pub(crate) use glomer_test::internal::stored::{events, exports, node_output, stand_in, summary};
 
 pub(crate) use self::text::address;
 use crate::internal::period;

@@ -5,7 +5,7 @@ use std::io::{self, BufWriter, ErrorKind};
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 
-pub(crate) use glomer_test::internal::store::folder::*;
+pub(crate) use glomer_test::internal::stored::folder::*;
 use jiff::{ToSpan, Zoned};
 
 /// Time format for the names of directories, as in Jepsen.

@@ -11,7 +11,7 @@ use glomer_runtime::driver::NodeName;
 
 use super::folder;
 use crate::drivers::states;
-use crate::store::logs::{LOG, TIMES};
+use crate::stored::logs::{LOG, TIMES};
 
 /// Maximum size of a log that becomes events, in bytes. A larger log stays in its file alone.
 const MOST_LOG_BYTES: u64 = 4 << 20;

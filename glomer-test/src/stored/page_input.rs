@@ -17,7 +17,7 @@ use crate::internal::period::{FaultPeriod, periods};
 use crate::outcome::incident;
 use crate::outcome::results::{Ending, Results};
 use crate::outcome::tested::Tested;
-use crate::store::logs::LOG;
+use crate::stored::logs::LOG;
 
 /// The input of a report.
 #[derive(Clone, Copy, Debug)]
