@@ -25,4 +25,5 @@ jobs:
       - name: Install the rust-version of Cargo.toml
         run: rustup default "$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)"
       - uses: Swatinem/rust-cache@v2
-      - run: cargo check --locked --workspace --all-targets
+      - run: cargo check --locked --workspace --all-targets --test '*'
+      - run: cargo check --locked --manifest-path examples/libraries/Cargo.toml --all-targets

@@ -36,5 +36,6 @@ jobs:
       - uses: actions/checkout@v6
       - run: rustup toolchain install stable --profile minimal
       - uses: Swatinem/rust-cache@v2
+      - run: cargo check --locked --workspace --all-targets --test '*'
       - run: cargo test --locked
       - run: cargo glomer challenge all --clock virtual

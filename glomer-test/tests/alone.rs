@@ -81,6 +81,12 @@ fn a_run_that_cannot_be_stored_is_still_explained() {
 }
 
 #[test]
+fn a_run_on_another_thread_says_why_it_has_no_report() {
+    let text = std::thread::spawn(failure).join().unwrap();
+    assert!(text.contains("not on the thread of a #[test]"), "{text}");
+}
+
+#[test]
 fn reading_a_history_names_the_crate_that_is_missing() {
     let error = History::from_edn("[]").unwrap_err().to_string();
     assert!(error.contains("add the crate glomer-checkers"), "{error}");

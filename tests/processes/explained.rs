@@ -1,5 +1,6 @@
 //! The command explains, replays and shrinks a stored run later, also that of a test.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::panic::catch_unwind;
 use std::path::{Path, PathBuf};
@@ -9,6 +10,9 @@ use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Cluster, Latency, ms, secs};
 use glomer_workbench::checker::Availability;
 use glomer_workbench::faults::{Kill, OneMessage, Partition, SlowDisk};
+use glomer_workbench::prelude::{
+    Client, Deserialize, OpContext, Reason, Serialize, TypedHistory, Verdict, Workload,
+};
 use glomer_workbench::workloads::{Broadcast, Topology, UniqueIds};
 use glomer_workbench::{Test, Tests};
 use serde_json::Value;
@@ -67,6 +71,58 @@ fn the_run_of_a_test_is_explained_again() {
         ));
         assert!(page.contains(">7 per s<") && page.contains(" ms exponential<"));
     }
+}
+
+/// A stricter workload with the name and the operations of one of Maelstrom's.
+#[derive(Clone)]
+struct NoIds;
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+enum IdOp {
+    Generate,
+}
+
+impl Workload for NoIds {
+    const NAME: &'static str = "unique-ids";
+    const ABOUT: &'static str = "No id is right";
+    type Op = IdOp;
+    type Output = u64;
+    type Session = u64;
+
+    fn next(&mut self, _: &mut OpContext<'_, Self>) -> Option<IdOp> {
+        Some(IdOp::Generate)
+    }
+
+    async fn perform(last: &mut u64, _: &Client, _: &IdOp) -> Result<u64, Error> {
+        *last += 1;
+        Ok(*last)
+    }
+
+    fn check(&self, _: &TypedHistory<IdOp, u64>) -> Verdict {
+        Verdict::new(false).because(Reason::new("the ids are too small"))
+    }
+}
+
+#[test]
+fn a_workload_of_a_test_is_not_mistaken_for_one_of_the_same_name() {
+    let test = Test::new(NoIds).nodes(1).concurrency(1).time_limit(secs(2));
+    let folder = stored(test.rate(5.0).shrink(secs(0)).run::<Flood>());
+    let (place, path) = (Place::new(), folder.to_str().unwrap());
+    let (code, text) = place.glomer(&["explain", path]);
+    assert_eq!(code, Some(1), "{text}");
+    assert!(text.contains("the ids are too small"), "{text}");
+    let (code, text) = place.glomer(&["shrink", path, "--bin", FLOOD]);
+    assert_eq!(code, Some(255), "{text}");
+    assert!(text.contains("use `cargo glomer shrink`"), "{text}");
+}
+
+#[test]
+fn shrinking_says_that_only_the_test_checks_eventually() {
+    let test = flooding().eventually(|_: &BTreeMap<&str, &Flood>| panic!("never enough"));
+    let folder = stored(test.rate(5.0).shrink(secs(0)).run::<Flood>());
+    let (code, text) = Place::new().glomer(&["shrink", folder.to_str().unwrap(), "--bin", FLOOD]);
+    assert_eq!(code, Some(255), "{text}");
+    assert!(text.contains("Only the test objected"), "{text}");
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! A workload without its types, as the engine uses it.
 
+use std::any::Any;
 use std::fmt;
 use std::sync::Arc;
 
@@ -17,7 +18,7 @@ use crate::verdict::Verdict;
 #[derive(Clone)]
 pub struct AnyWorkload(Arc<dyn Erased>, &'static str);
 
-trait Erased: Send + Sync {
+trait Erased: Any + Send + Sync {
     fn about(&self) -> &'static str;
     fn stale_reads_matter(&self) -> bool;
     fn availability(&self) -> Option<Availability>;
@@ -43,6 +44,12 @@ impl AnyWorkload {
     #[must_use]
     pub fn renamed(self, name: &'static str) -> AnyWorkload {
         AnyWorkload(self.0, name)
+    }
+
+    /// Returns whether both workloads have the same type.
+    pub(super) fn has_type_of(&self, other: &AnyWorkload) -> bool {
+        let [own, other]: [&dyn Any; 2] = [&*self.0, &*other.0];
+        own.type_id() == other.type_id()
     }
 
     /// Returns the name of the workload.

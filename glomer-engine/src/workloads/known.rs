@@ -59,4 +59,9 @@ impl AnyWorkload {
     pub fn is_maelstroms(&self) -> bool {
         Workloads::default().get(self.name()).is_ok()
     }
+
+    /// Returns whether this is a user's workload. Its name may still be one of Maelstrom's.
+    pub fn is_own(&self) -> bool {
+        !Workloads::default().iter().any(|it| it.has_type_of(self))
+    }
 }

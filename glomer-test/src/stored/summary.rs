@@ -12,6 +12,7 @@ use super::folder;
 use crate::edn::Edn;
 use crate::engine::journal::MissingReply;
 use crate::history::History;
+use crate::internal::Workloads;
 use crate::outcome::findings::Findings;
 use crate::outcome::results::{self, Results};
 use crate::outcome::tested::Tested;
@@ -65,6 +66,9 @@ pub struct RunSummary {
     /// Name of the workload.
     #[serde(default)]
     pub workload: Option<String>,
+    /// Whether the workload is a user's own, whatever its name. Earlier versions did not store it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub own_workload: bool,
     /// What a replay needs besides the schedule. `None` for a run that has no schedule and cannot be
     /// checked again, such as that of a `Cluster`.
     #[serde(default)]
@@ -118,6 +122,7 @@ impl RunSummary {
             faults: case.faults().into_iter().map(str::to_owned).collect(),
             clock: Some(case.turn_latency.map_or("real", |_| "virtual").to_owned()),
             seed: Some(tested.seed),
+            own_workload: case.plan.workload.is_own(),
             lacks_final_phase: Some(run.lacks_final_phase),
             remedy: results.why.remedy.as_ref().map(ToString::to_string),
             missing_replies: run.journal.missing_replies().to_vec(),
@@ -167,6 +172,12 @@ impl RunSummary {
             verdict: Some("running".to_owned()),
             ..RunSummary::default()
         }
+    }
+
+    /// Returns whether a command with these workloads has the one of the run, whose name this is.
+    pub fn has_workload(&self, name: &str, workloads: &Workloads) -> bool {
+        let found = workloads.get(name);
+        found.is_ok_and(|workload| !self.own_workload || workload.is_own())
     }
 
     /// Writes the summary to the directory of the run.

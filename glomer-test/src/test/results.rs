@@ -162,10 +162,8 @@ impl Tests {
         let warnings = warnings.filter(|warning| kinds.insert(without_numbers(warning)));
         let warnings: String = warnings.map(|it| format!("Warning: {it}\n")).collect();
         text += &screen.cut(&warnings, WARNING_LINES);
-        if let Some(line) = stored_run::store(|dir| stored_run::write(dir, tested, self.smallest()))
-        {
-            let _ = writeln!(text, "{line}");
-        }
+        let report = stored_run::store(|dir| stored_run::write(dir, tested, self.smallest()));
+        let _ = writeln!(text, "{report}");
         let shown = self.smallest().map_or(tested, |it| &it.outcome);
         if let Some(smallest) = &self.smallest {
             let _ = writeln!(

@@ -34,7 +34,7 @@ use crate::stored::summary::RunSummary;
 use crate::stored::{events, exports, stand_in};
 use crate::verdict::{Reason, Validity, Verdict};
 
-inventory::submit! { FailureReport(|failed| stored_run::store(|dir| write(dir, failed))) }
+inventory::submit! { FailureReport(|failed| Some(stored_run::store(|dir| write(dir, failed)))) }
 
 const KEEP_ALL: &str = "To keep all events, call `.record_all()` before `.start()`.";
 

@@ -16,28 +16,32 @@ use crate::stored::summary::RunSummary;
 
 const FOLDER: &str = "glomer-reports";
 
+const NOT_INSTALLED: &str = "\n  The PATH has no `glomer`: install glomer-workbench, or use `cargo glomer` where that exists.";
+
 /// Returns whether the PATH has a `glomer`.
 pub fn is_installed() -> bool {
     let path = std::env::var_os("PATH").unwrap_or_default();
     std::env::split_paths(&path).any(|folder| folder.join("glomer").is_file())
 }
 
-/// Lets `fill` store a run in an empty folder for the test on this thread. Returns the line that leads to
-/// its report, or `None` for a program that `cargo test` did not build.
-pub(super) fn store(fill: impl FnOnce(&Path) -> io::Result<()>) -> Option<String> {
-    let dir = place_of_test(FOLDER)?;
+/// Lets `fill` store a run in an empty folder for the test on this thread. Returns the text that leads to
+/// its report, or says why it has none.
+pub(super) fn store(fill: impl FnOnce(&Path) -> io::Result<()>) -> String {
+    let Some(dir) = place_of_test(FOLDER) else {
+        return "The run has no report, because it is not on the thread of a #[test].".to_owned();
+    };
     let stored = folder::make_dir(&dir)
         .and_then(|()| folder::make_empty_dir(&dir))
         .and_then(|()| fill(&dir));
-    Some(match (stored, PageWriter::registered()) {
+    match (stored, PageWriter::registered()) {
         (Err(error), _) => format!("The run has no report: {error}"),
         (Ok(()), Some(_)) => format!("Report: {}", dir.join("index.html").display()),
         (Ok(()), None) => {
-            let cargo = if is_installed() { "" } else { "cargo " };
             let dir = quoted(&dir.display().to_string());
-            format!("For a report, run: {cargo}glomer explain {dir}")
+            let missing = if is_installed() { "" } else { NOT_INSTALLED };
+            format!("For a report, run: glomer explain {dir}{missing}")
         }
-    })
+    }
 }
 
 /// Writes a run and the smallest one that fails in the same way to `dir`.

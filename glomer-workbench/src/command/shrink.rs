@@ -73,6 +73,14 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
             dir.display()
         )));
     }
+    if !summary.has_workload(&schedule.workload, workloads) {
+        return Err(io::Error::other(format!(
+            "{}: this command lacks the workload {} of this run; use `cargo glomer shrink` in the crate \
+             of the workload",
+            dir.display(),
+            schedule.workload
+        )));
+    }
     let mut options = TestOptions {
         clock: ClockKind::Virtual,
         no_shrink: false,
@@ -129,7 +137,10 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     let attempt = job.attempt(schedule.seed, logs, Some(&mut progress))?;
     progress.clear();
     if attempt.ending() == Ending::Valid {
-        if let Some(objection) = summary.objections.first().filter(|_| is_of_test) {
+        let is_unsettled = stored.is_some_and(|stored| stored.run.unsettled.is_some());
+        let unsettled = summary.reason.as_ref().filter(|_| is_unsettled);
+        let objection = summary.objections.first().or(unsettled);
+        if let Some(objection) = objection.filter(|_| is_of_test) {
             return Err(io::Error::other(format!(
                 "{}: the checkers accept this run with the program. Only the test objected, and the \
                  command cannot run its code: {objection}",

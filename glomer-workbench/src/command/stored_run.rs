@@ -140,7 +140,7 @@ impl Folder<'_> {
         let schedule = stored_options::schedule(dir)?;
         let recorded = self.results()?;
         let history = self.whole_history(&summary, &recorded)?;
-        let is_known = self.workloads.get(&schedule.workload).is_ok();
+        let is_known = summary.has_workload(&schedule.workload, self.workloads);
         let mut workloads = self.workloads.clone();
         if !is_known {
             let verdict = recorded_verdict(&recorded, &summary);
@@ -200,8 +200,8 @@ impl Folder<'_> {
         if !is_known {
             keep_results(&mut attempt, &recorded, &summary);
             let warning = format!(
-                "This command lacks the workload {}, so it shows the stored results. To check the run \
-                 again, type `cargo glomer` in the crate of the workload.",
+                "This command lacks the workload {} of this run, so it shows the stored results. To check \
+                 the run again, use `cargo glomer explain` in the crate of the workload.",
                 attempt.plan.workload
             );
             warn(&mut attempt.results, warning);
