@@ -147,6 +147,37 @@ fn all_ways_to_run_a_test_agree_with_the_reference() {
     }
 }
 
+#[test]
+fn check_blames_no_node_for_a_run_that_ended_early() {
+    let place = Place::new();
+    // The nodes would gossip after 9 s, but one of them ends the run after 5 s.
+    let node = place.node(&[
+        ("GOSSIP = 200_000_000", "GOSSIP = 9_000_000_000"),
+        (
+            "    do_what_is_due()\n",
+            "    assert now < 5_000_000_000\n    do_what_is_due()\n",
+        ),
+    ]);
+    let ended = place.test(&node, "--seed 1 --time-limit 20 --rate 20");
+    assert_eq!(ended.status.code(), Some(255), "{ended:?}");
+    let history = place.0.path().join("copy.edn");
+    fs::write(history, place.kept("history.edn")).unwrap();
+    for (what, expected, part) in [
+        ("store/latest", 255, "Why: n"),
+        ("store -w broadcast", 255, "Why: n"),
+        ("store/latest --availability 0", 2, "time to agree"),
+        ("store/latest/history.edn", 2, "time to agree"),
+        // Nothing says that this file is only the start of a run.
+        ("copy.edn", 1, "is lost"),
+    ] {
+        let words: Vec<&str> = ["check"].into_iter().chain(what.split(' ')).collect();
+        let (code, text) = place.glomer(&words);
+        assert_eq!(code, Some(expected), "{what}: {text}");
+        assert!(text.contains(part), "{what}: {text}");
+        assert_eq!(text.contains("is lost."), expected == 1, "{what}: {text}");
+    }
+}
+
 fn assert_has(text: &str, parts: &[&str]) {
     for part in parts {
         assert!(text.contains(part), "{part:?} is not in:\n{text}");

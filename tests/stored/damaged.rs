@@ -43,6 +43,44 @@ fn a_missing_or_cut_file_is_an_error_that_names_it() {
 }
 
 #[test]
+fn check_refuses_a_cut_history() {
+    for store in WHOLE {
+        let place = Place::with(store);
+        let file = format!("{RUN}/history.edn");
+        let start: String = place.read(&file).split_inclusive('\n').take(8).collect();
+        fs::write(place.path(&file), start).unwrap();
+        for what in [RUN, &file, &format!("{RUN} --availability 0")] {
+            place.expect(&format!("check {what}"), 255, "the file is cut or changed");
+        }
+    }
+}
+
+#[test]
+fn a_half_written_run_is_called_that() {
+    let place = Place::with(WHOLE[1]);
+    // The limit on the size of files stands for a disk that fills up.
+    let test = "trap '' XFSZ; ulimit -f 8; exec \"$0\" test -w broadcast --clock virtual --node-count 1 \
+        --time-limit 9 --rate 20 --seed 1 --store own --bin planted -- broadcast-does-not-retry";
+    let mut shell = std::process::Command::new("sh");
+    shell.args(["-c", test, env!("CARGO_BIN_EXE_workbench")]);
+    shell.env("GLOMER_HOME", place.path("home"));
+    let output = shell.current_dir(place.path("")).output().unwrap();
+    assert_eq!(output.status.code(), Some(255), "{output:?}");
+    for command in [
+        "explain own/latest",
+        "check own/latest",
+        "check own",
+        "shrink own/latest",
+    ] {
+        place.expect(command, 255, "this run is half-written");
+    }
+    let server = place.serve("own");
+    assert!(server.get("/").contains(">half-written</span>broadcast"));
+    let page = server.get("/latest/index.html");
+    assert!(page.contains("this run is half-written"), "{page}");
+}
+
+#[test]
 fn a_file_of_a_newer_version_is_an_error_that_names_it() {
     for file in ["run.json", "results.json"] {
         let place = Place::with(WHOLE[1]);

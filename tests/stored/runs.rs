@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use super::place::Place;
+use super::place::{Place, WHOLE};
 use super::support::stored;
 
 const VALID: &str = "store/broadcast/20261218T021628.669+0000";
@@ -194,5 +194,27 @@ fn a_schedule_of_version_2_can_be_replayed() {
              --bin planted -- broadcast-does-not-retry"
         ));
         assert_eq!(found, Some(code), "{name}: {text}");
+    }
+}
+
+/// The replay of a smallest run is not shrunk again, and `latest` still leads to its schedule.
+#[test]
+fn the_schedule_of_a_smallest_run_is_known_in_any_place() {
+    let place = Place::with(WHOLE[1]);
+    let old = "store/broadcast/lost/smallest/schedule.json";
+    let new = stored("").join("../version-4/smallest.json");
+    fs::copy(new, place.path("new.json")).unwrap();
+    fs::copy(place.path(old), place.path("old.json")).unwrap();
+    for (file, is_smallest) in [("new.json", true), (old, true), ("old.json", false)] {
+        let (code, text) = place.glomer(&format!(
+            "test -w broadcast --clock virtual --schedule {file} --latency 10 --recovery-time 1 \
+             --bin planted -- broadcast-does-not-retry"
+        ));
+        assert_eq!(code, Some(1), "{file}: {text}");
+        let says_so = |file: &str| place.read(file).contains("\"shrunk\": true");
+        assert_eq!(says_so("store/latest/schedule.json"), is_smallest, "{file}");
+        assert!(says_so("store/latest/smallest/schedule.json"), "{file}");
+        let is_shrunk_again = place.path("store/latest/smallest/run.json").exists();
+        assert_eq!(is_shrunk_again, !is_smallest, "{file}: {text}");
     }
 }

@@ -1,10 +1,16 @@
 //! Runs open whole from their data: with their messages, states and related runs.
 
 use std::fs;
+use std::os::unix::fs::{MetadataExt, PermissionsExt};
+use std::os::unix::process::CommandExt;
+use std::path::Path;
+use std::process::Command;
 
 use serde_json::Value;
 
 use super::place::{Place, WHOLE, between};
+
+const NOBODY: u32 = 65_534;
 
 const RUNS: [&str; 6] = [
     "broadcast/lost",
@@ -56,6 +62,88 @@ fn explain_finds_the_stored_verdicts_and_states() {
                 .contains("had been lost?")
         );
     }
+}
+
+#[test]
+fn check_agrees_with_the_stored_runs() {
+    for store in WHOLE {
+        let place = Place::with(store);
+        for run in RUNS.map(|run| format!("store/{run}")) {
+            let output = place.command(&format!("check {run} --json")).output();
+            let today: Value = serde_json::from_slice(&output.unwrap().stdout).unwrap();
+            let stored: Value =
+                serde_json::from_str(&place.read(&format!("{run}/results.json"))).unwrap();
+            for key in ["/valid?", "/net", "/stats/count", "/why/0/what"] {
+                assert_eq!(
+                    today.pointer(key),
+                    stored.pointer(key),
+                    "{store}/{run}: {key}"
+                );
+            }
+        }
+    }
+}
+
+/// Returns the exit code and the output of a command that can write no file.
+fn without_space(place: &Place, command: &str) -> (Option<i32>, String) {
+    let output = Command::new("sh")
+        .args([
+            "-c",
+            &format!("trap '' XFSZ; ulimit -f 0; exec \"$0\" {command}"),
+        ])
+        .arg(env!("CARGO_BIN_EXE_workbench"))
+        .current_dir(place.path(""))
+        .output()
+        .unwrap();
+    let text = String::from_utf8([output.stdout, output.stderr].concat());
+    (output.status.code(), text.unwrap())
+}
+
+#[test]
+fn explain_gives_the_verdict_although_it_can_write_nothing() {
+    for store in WHOLE {
+        let place = Place::with(store);
+        for options in ["", "--json"] {
+            let (code, text) = without_space(&place, &format!("explain store/test {options}"));
+            assert_eq!(code, Some(1), "{store}: {text}");
+            assert!(
+                text.contains(" is lost") && text.contains("gets no report"),
+                "{text}"
+            );
+        }
+        assert!(!place.path("store/test/explained").exists());
+    }
+}
+
+#[test]
+fn explain_puts_the_page_of_a_read_only_run_elsewhere() {
+    let place = Place::with(WHOLE[1]);
+    let allow = |path: &str, mode: u32| {
+        fs::set_permissions(place.path(path), fs::Permissions::from_mode(mode)).unwrap();
+    };
+    fs::create_dir(place.path("tmp")).unwrap();
+    // Another user may not reach the folder of the build.
+    fs::copy(env!("CARGO_BIN_EXE_workbench"), place.path("glomer")).unwrap();
+    for (path, mode) in [("", 0o755), ("tmp", 0o777), ("store/test", 0o555)] {
+        allow(path, mode);
+    }
+    let mut explain = Command::new("sh");
+    explain.args(["-c", "./glomer explain store/test"]);
+    explain
+        .current_dir(place.path(""))
+        .env("TMPDIR", place.path("tmp"));
+    // Permissions do not stop root.
+    if place.path("tmp").metadata().unwrap().uid() == 0 {
+        explain.uid(NOBODY);
+    }
+    let output = explain.output().unwrap();
+    allow("store/test", 0o755);
+    let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+    assert_eq!(output.status.code(), Some(1), "{text}");
+    let page = between(&text, "Full report: ", "\n");
+    assert!(Path::new(page).starts_with(place.path("tmp")), "{text}");
+    assert!(place.read(page).contains("is lost"));
+    assert!(Path::new(page).with_file_name("history.edn").is_file());
 }
 
 #[test]

@@ -26,7 +26,7 @@ pub(crate) mod period;
 pub mod plan;
 pub(crate) mod replay;
 pub mod schedule;
-mod schedule_check;
+pub(crate) mod schedule_check;
 mod skew;
 mod slow;
 mod slow_disk;

@@ -30,7 +30,7 @@
 //! The effects of a fault apply when it begins. A fault without an `end` lasts until the end of the
 //! run, which ends all faults. Everything else, such as latencies and the random numbers of nodes,
 //! follows from the seed. The schedule does not contain the final phase, which follows from the
-//! workload.
+//! workload. The file of a smallest run also has `"shrunk": true`.
 //!
 //! Version 2 of the format also has changes to single messages. They are faults without effects:
 //! `{"fault":"message","value":"\"drop:n1:n4:3\"","begin":0.0,"effects":[]}`. See
@@ -107,7 +107,7 @@ pub struct Schedule {
 /// The content of a file: a schedule and the version of its format.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
-struct ScheduleFile {
+pub(super) struct ScheduleFile {
     #[serde(
         default,
         rename = "version",
@@ -124,6 +124,7 @@ struct ScheduleFile {
     time_limit: Duration,
     #[serde(default)]
     arguments: Vec<String>,
+    pub(super) shrunk: Option<bool>,
     operations: Vec<Planned>,
     faults: Vec<PlannedFault>,
 }
@@ -426,7 +427,7 @@ impl Schedule {
     /// If a number is not finite.
     pub fn to_json(&self) -> serde_json::Result<String> {
         let mut text = Vec::new();
-        self.write_json(&self.arguments, &mut text)
+        self.write_json(&self.arguments, false, &mut text)
             .map_err(serde_json::Error::io)?;
         Ok(String::from_utf8_lossy(&text).into_owned())
     }

@@ -13,7 +13,7 @@ use serde_json::value::RawValue;
 
 use super::effect::Effect;
 use super::limits::{self, MOST_CLIENTS, MOST_FILE_BYTES, MOST_NODES};
-use super::schedule::{Schedule, VERSION};
+use super::schedule::{Schedule, ScheduleFile, VERSION};
 use crate::version;
 
 /// What is wrong with a schedule, and in which part of it.
@@ -79,16 +79,33 @@ impl fmt::Display for ScheduleError {
 
 impl std::error::Error for ScheduleError {}
 
+/// Reads a schedule from a file, and its key `shrunk`.
+///
+/// # Errors
+/// As [`Schedule::open`].
+pub fn open_schedule(file: &Path) -> io::Result<(Schedule, Option<bool>)> {
+    let named = |error: &dyn Display| io::Error::other(format!("{}: {error}", file.display()));
+    let text = read_within(MOST_FILE_BYTES, file).map_err(|error| named(&error))?;
+    read(&text).map_err(|error| named(&error))
+}
+
+fn read(text: &str) -> serde_json::Result<(Schedule, Option<bool>)> {
+    // Check the version first, since a newer format may have unknown fields.
+    version::check(text, VERSION)?;
+    let file: ScheduleFile = serde_json::from_str(text)?;
+    let is_shrunk = file.shrunk;
+    let schedule = Schedule::from(file);
+    schedule.check().map_err(|error| error.in_text(text))?;
+    Ok((schedule, is_shrunk))
+}
+
 impl Schedule {
     /// Reads a schedule from a file.
     ///
     /// # Errors
     /// If the file cannot be read or is not a schedule. The error names the file.
     pub fn open(file: impl AsRef<Path>) -> io::Result<Schedule> {
-        let file = file.as_ref();
-        let named = |error: &dyn Display| io::Error::other(format!("{}: {error}", file.display()));
-        let text = read_within(MOST_FILE_BYTES, file).map_err(|error| named(&error))?;
-        Schedule::from_json(&text).map_err(|error| named(&error))
+        open_schedule(file.as_ref()).map(|(schedule, _)| schedule)
     }
 
     /// Reads a schedule from the JSON of a file.
@@ -97,11 +114,7 @@ impl Schedule {
     /// If the JSON is not a schedule, a newer version of Glomer wrote it in a newer format, or a
     /// name or a number is invalid. The error names the line.
     pub fn from_json(text: &str) -> serde_json::Result<Schedule> {
-        // Check the version first, since a newer format may have unknown fields.
-        version::check(text, VERSION)?;
-        let schedule: Schedule = serde_json::from_str(text)?;
-        schedule.check().map_err(|error| error.in_text(text))?;
-        Ok(schedule)
+        read(text).map(|(schedule, _)| schedule)
     }
 
     /// Checks everything that does not depend on the workload.

@@ -55,7 +55,8 @@ impl Workloads {
 }
 
 impl AnyWorkload {
-    /// Returns whether Maelstrom has a workload of this name.
+    /// Returns whether Maelstrom has a workload of this name. The run of a seed depends on that, so that
+    /// a workload with another checker has the same runs as the one that it extends.
     pub fn is_maelstroms(&self) -> bool {
         Workloads::default().get(self.name()).is_ok()
     }

@@ -27,6 +27,15 @@ pub enum Topology {
 }
 
 impl Topology {
+    /// Returns the topology that `--topology` offers under this name.
+    ///
+    /// # Errors
+    /// If no topology has this name.
+    #[doc(hidden)]
+    pub fn named(name: &str) -> Result<Topology, String> {
+        clap::ValueEnum::from_str(name, false)
+    }
+
     /// Returns the neighbours of each of these nodes.
     pub fn neighbours(self, nodes: &[String]) -> Neighbours {
         let count = nodes.len();

@@ -48,8 +48,7 @@ pub fn ignored_options(
         "without three nodes and a fault such as kill or pause".to_owned(),
     );
     // A workload of another crate may read any setting.
-    let is_other_than =
-        |users: &[&str]| plan.workload.is_maelstroms() && !users.contains(&workload);
+    let is_other_than = |users: &[&str]| !plan.workload.is_own() && !users.contains(&workload);
     let [lists, registers] = ["txn-list-append", "txn-rw-register"];
     for (options, users) in [
         (&["topology"][..], &["broadcast"][..]),

@@ -254,7 +254,7 @@ impl Reader<'_> {
                 (_, 0) => break,
                 _ => self.add(&text),
             };
-            added.map_err(|error| io::Error::other(format!("line {number}: {error}")))?;
+            added.map_err(|it| io::Error::new(it.kind(), format!("line {number}: {it}")))?;
         }
         self.finish_node()?;
         Ok((self.journal.finish()?, self.faults))

@@ -35,16 +35,18 @@ pub fn files_in(dir: &Path) -> Vec<String> {
 
 impl Tested {
     /// Writes the files of the run to `dir`, which has the logs. The schedule gets the `arguments` of the command
-    /// that replays it.
+    /// that replays it, and says whether it is that of a smallest run. The run is half-written until it has its
+    /// summary.
     ///
     /// # Errors
     /// If a file cannot be written.
     #[doc(hidden)]
-    pub fn export(&self, dir: &Path, arguments: &[String]) -> io::Result<()> {
+    pub fn export(&self, dir: &Path, arguments: &[String], is_shrunk: bool) -> io::Result<()> {
         let run = &self.run;
+        folder::mark_unfinished(dir)?;
         write_results(dir, &self.results.map, self.ending())?;
         folder::write_with(&dir.join(SCHEDULE), |file| {
-            run.schedule.write_json(arguments, file)
+            run.schedule.write_json(arguments, is_shrunk, file)
         })?;
         let spooled = HISTORIES.map(|name| dir.join(NODE_LOGS).join(name));
         if spooled.iter().all(|file| file.exists()) {

@@ -11,6 +11,46 @@ pub const SMALLEST: &str = "smallest";
 /// Name of the file with the schedule of a run.
 pub const SCHEDULE: &str = "schedule.json";
 
+/// Name of the empty file that a run has until all of its data is written.
+const UNFINISHED: &str = "unfinished";
+/// Why a run may have that file.
+pub const WHY_UNFINISHED: &str =
+    "the command that stores it was killed, ended with an error such as a full disk, or still runs";
+
+/// Notes that the run in `dir` is half-written, until its `run.json` is written.
+///
+/// # Errors
+/// As [`write`].
+pub fn mark_unfinished(dir: &Path) -> io::Result<()> {
+    write(&dir.join(UNFINISHED), "")
+}
+
+/// Removes that note, if the run has it.
+pub(super) fn mark_finished(dir: &Path) -> io::Result<()> {
+    let file = dir.join(UNFINISHED);
+    match is_unfinished(dir) {
+        true => fs::remove_file(&file).map_err(named(&file)),
+        false => Ok(()),
+    }
+}
+
+/// Returns whether the run in `dir` is half-written.
+pub fn is_unfinished(dir: &Path) -> bool {
+    dir.join(UNFINISHED).is_file()
+}
+
+/// Checks that the run in `dir` is not half-written.
+///
+/// # Errors
+/// If it is. The error names the folder.
+pub fn require_finished(dir: &Path) -> io::Result<()> {
+    if !is_unfinished(dir) {
+        return Ok(());
+    }
+    let text = format!("this run is half-written: {WHY_UNFINISHED}. Repeat the run");
+    Err(named(dir)(io::Error::other(text)))
+}
+
 /// Writes a whole file, or no file. Replaces a symbolic link instead of following it.
 ///
 /// # Errors

@@ -8,5 +8,6 @@ mod journal_loader;
 pub mod logs;
 pub mod node_output;
 pub mod page_input;
+pub mod schedule;
 pub mod stand_in;
 pub mod summary;

@@ -1,7 +1,6 @@
 //! `run.json`: the settings and the verdict of a run. Lists of runs read it instead of the results and
 //! the schedule, which can be long.
 
-use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
 
@@ -13,6 +12,7 @@ use crate::edn::Edn;
 use crate::engine::journal::MissingReply;
 use crate::history::History;
 use crate::internal::Workloads;
+use crate::outcome::case::Case;
 use crate::outcome::findings::Findings;
 use crate::outcome::results::{self, Results};
 use crate::outcome::tested::Tested;
@@ -72,7 +72,7 @@ pub struct RunSummary {
     /// What a replay needs besides the schedule. `None` for a run that has no schedule and cannot be
     /// checked again, such as that of a `Cluster`.
     #[serde(default)]
-    pub case: Option<StoredCase>,
+    pub case: Option<Case>,
     /// Names of the nodes.
     #[serde(default)]
     pub node_names: Vec<String>,
@@ -90,22 +90,6 @@ pub struct RunSummary {
     pub comparison_warning: Option<String>,
 }
 
-/// The settings and the programs of a run.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct StoredCase {
-    /// Exact values by the names of their options, such as `"latency": "0.3"`. Other options have
-    /// their defaults.
-    pub settings: BTreeMap<String, String>,
-    /// The program of the nodes, under `bin`, `package` or `example`. Empty for a test.
-    pub program: BTreeMap<String, String>,
-    /// Arguments of that program.
-    pub args: Vec<String>,
-    /// The program of `--always`.
-    pub always: Option<String>,
-    /// The changes of `--what-if`.
-    pub what_if: Vec<String>,
-}
-
 impl RunSummary {
     /// Name of the file.
     pub const FILE: &str = "run.json";
@@ -113,26 +97,24 @@ impl RunSummary {
 
     /// Returns the summary of a run. `given` has the options that a list may show.
     pub fn of(tested: &Tested, mut given: Vec<(String, String)>) -> RunSummary {
-        let (run, results, case) = (&tested.run, &tested.results, tested.case());
-        let nodes = &case.plan.setting.nodes;
+        let (run, results, plan) = (&tested.run, &tested.results, &tested.plan);
+        let (case, nodes) = (tested.case(), &plan.setting.nodes);
+        let clock = case.settings.turn_latency.map_or("real", |_| "virtual");
         given.retain(|(name, _)| !SHOWN_ELSEWHERE.contains(&name.as_str()));
         RunSummary {
             reason: reason(tested),
             options: given,
-            faults: case.faults().into_iter().map(str::to_owned).collect(),
-            clock: Some(case.turn_latency.map_or("real", |_| "virtual").to_owned()),
+            faults: plan.faults.iter().map(|it| it.name().to_owned()).collect(),
+            clock: Some(clock.to_owned()),
             seed: Some(tested.seed),
-            own_workload: case.plan.workload.is_own(),
+            own_workload: plan.workload.is_own(),
             lacks_final_phase: Some(run.lacks_final_phase),
             remedy: results.why.remedy.as_ref().map(ToString::to_string),
             missing_replies: run.journal.missing_replies().to_vec(),
             objections: tested.objections.clone(),
             findings: Some(Findings::of(tested)),
-            case: Some(StoredCase {
-                settings: case.settings().collect(),
-                ..StoredCase::default()
-            }),
-            ..RunSummary::of_results(case.plan.workload.name(), nodes, &run.history, results)
+            case: Some(case),
+            ..RunSummary::of_results(plan.workload.name(), nodes, &run.history, results)
         }
     }
 
@@ -180,7 +162,7 @@ impl RunSummary {
         found.is_ok_and(|workload| !self.own_workload || workload.is_own())
     }
 
-    /// Writes the summary to the directory of the run.
+    /// Writes the summary to the directory of the run, which is then [whole](folder::mark_unfinished).
     ///
     /// # Errors
     /// If the file cannot be written.
@@ -190,14 +172,16 @@ impl RunSummary {
             object: self,
         };
         let json = serde_json::to_string_pretty(&versioned).map_err(io::Error::other)?;
-        folder::write(&dir.join(Self::FILE), &json)
+        folder::write(&dir.join(Self::FILE), &json)?;
+        folder::mark_finished(dir)
     }
 
     /// Reads `run.json` in `dir`. Returns `None` if it does not exist.
     ///
     /// # Errors
-    /// If the file is damaged or of a newer version. The error names the file.
+    /// If the file is damaged or of a newer version, or the run is half-written. The error names the file.
     pub fn open(dir: &Path) -> io::Result<Option<RunSummary>> {
+        folder::require_finished(dir)?;
         parse_file(dir, Self::FILE, |json| {
             version::check(json, Self::VERSION)?;
             serde_json::from_str(json)
@@ -207,6 +191,13 @@ impl RunSummary {
     /// Reads the summary of the run in `dir` for a list. If `run.json` cannot be read, the verdict
     /// comes from the results, and the reason has the error.
     pub fn read(dir: &Path) -> RunSummary {
+        if folder::is_unfinished(dir) {
+            return RunSummary {
+                verdict: Some("half-written".to_owned()),
+                reason: Some(folder::WHY_UNFINISHED.to_owned()),
+                ..RunSummary::default()
+            };
+        }
         let error = match RunSummary::open(dir) {
             Ok(Some(summary)) => return summary,
             Ok(None) => None,

@@ -25,6 +25,7 @@ use crate::faults::schedule::Schedule;
 use crate::faults::{Faults, MessageChange};
 use crate::outcome::shrink::TURNS;
 use crate::outcome::tested::Tested;
+use crate::stored::schedule::StoredSchedule;
 use crate::workloads::{Topology, Workload};
 
 pub use results::Tests;
@@ -96,6 +97,8 @@ pub struct Test {
     tolerate_unknown: bool,
     seeds: Option<Vec<u64>>,
     schedule: Option<Arc<Schedule>>,
+    /// Whether the file of the schedule is that of a smallest run.
+    is_shrunk: bool,
     /// Changes to single messages of runs that replay no schedule.
     changes: Vec<MessageChange>,
     /// Maximum number of turns of nodes that shrinking may take.
@@ -138,6 +141,7 @@ impl Test {
             tolerate_unknown: false,
             seeds: None,
             schedule: None,
+            is_shrunk: false,
             changes: Vec::new(),
             shrink_turns: TURNS,
             checks: Vec::new(),
@@ -342,8 +346,11 @@ impl Test {
     /// If the file cannot be read or is not a schedule.
     #[track_caller]
     pub fn schedule_file(self, file: impl AsRef<Path>) -> Test {
-        match Schedule::open(file) {
-            Ok(schedule) => self.schedule(schedule),
+        match StoredSchedule::open(file.as_ref()) {
+            Ok(stored) => Test {
+                is_shrunk: stored.is_shrunk,
+                ..self.schedule(stored.schedule)
+            },
             Err(error) => panic!("{error}"),
         }
     }

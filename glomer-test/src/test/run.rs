@@ -337,7 +337,7 @@ impl Test {
                 true => ErrorRule::Tolerate,
                 false => ErrorRule::Fail,
             },
-            is_shrunk: false,
+            is_shrunk: self.is_shrunk,
         }
     }
 

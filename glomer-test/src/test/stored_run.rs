@@ -32,6 +32,7 @@ pub(super) fn store(fill: impl FnOnce(&Path) -> io::Result<()>) -> String {
     };
     let stored = folder::make_dir(&dir)
         .and_then(|()| folder::make_empty_dir(&dir))
+        .and_then(|()| folder::mark_unfinished(&dir))
         .and_then(|()| fill(&dir));
     match (stored, PageWriter::registered()) {
         (Err(error), _) => format!("The run has no report: {error}"),
@@ -50,12 +51,17 @@ pub(super) fn write(
     whole: &Tested,
     smallest: Option<&Shrunk<Tested>>,
 ) -> io::Result<()> {
-    write_run(dir, whole, Some(command_for(whole.seed)))?;
+    write_run(
+        dir,
+        whole,
+        Some(command_for(whole.seed)),
+        whole.rules.is_shrunk,
+    )?;
     let Some(smallest) = smallest else {
         return Ok(());
     };
     // The seed repeats the whole run, whose messages have other numbers.
-    write_run(&dir.join(SMALLEST), &smallest.outcome, None)?;
+    write_run(&dir.join(SMALLEST), &smallest.outcome, None, true)?;
     match PageWriter::registered() {
         Some(pages) => (pages.link_smallest)(dir, &smallest.to_string()),
         None => Ok(()),
@@ -63,20 +69,27 @@ pub(super) fn write(
 }
 
 /// Writes the same files as the command, so that `glomer explain` reads them.
-fn write_run(dir: &Path, tested: &Tested, replay: Option<String>) -> io::Result<()> {
+fn write_run(
+    dir: &Path,
+    tested: &Tested,
+    replay: Option<String>,
+    is_shrunk: bool,
+) -> io::Result<()> {
     folder::make_dir(dir)?;
     if let Some(records) = &tested.records {
         logs::write_records(records, &dir.join(NODE_LOGS), tested.run.startup)?;
     }
-    let options = tested.case().described();
-    tested.export(dir, &tested.case().arguments())?;
-    if let Some(pages) = PageWriter::registered() {
-        let command = replay.as_deref().unwrap_or_default();
-        tested.write_report(pages.write, dir, &tested.fault_periods(), &options, command)?;
-    }
+    let (case, plan) = (tested.case(), &tested.plan);
+    let options = case.described(plan);
+    tested.export(dir, &case.arguments(&plan.workload), is_shrunk)?;
     let summary = RunSummary {
-        test_command: replay,
-        ..RunSummary::of(tested, options)
+        test_command: replay.clone(),
+        ..RunSummary::of(tested, options.clone())
     };
-    summary.write(dir)
+    summary.write(dir)?;
+    let Some(pages) = PageWriter::registered() else {
+        return Ok(());
+    };
+    let command = replay.as_deref().unwrap_or_default();
+    tested.write_report(pages.write, dir, &tested.fault_periods(), &options, command)
 }

@@ -246,18 +246,15 @@ impl CheckedRun {
         }
     }
 
-    /// Returns the settings of the run.
-    pub(super) fn case(&self) -> Case<'_> {
-        Case {
-            turn_latency: self.options.turn_latency(self.seed),
-            ..self.tested.case()
-        }
+    /// Returns the settings and the programs of the run.
+    pub(super) fn case(&self) -> Case {
+        self.options.case(&self.plan)
     }
 
     /// Returns the settings and the program as names and values, for the page.
     pub(super) fn described(&self) -> Vec<(String, String)> {
         let options = &self.options;
-        let mut shown = self.case().described();
+        let mut shown = self.case().described(&self.plan);
         if options.is_given("--concurrency")
             && self.plan.schedule.is_none()
             && let Some((_, clients)) = shown.iter_mut().find(|(name, _)| name == "concurrency")

@@ -4,6 +4,7 @@ pub(super) mod checker;
 mod options;
 mod page;
 mod shown;
+mod stored;
 
 use std::io::{self, IsTerminal};
 use std::path::Path;
@@ -38,6 +39,9 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     if let Some(dir) = &args.report {
         page::require_free(dir)?;
     }
+    if let Some(dir) = stored::run_of(args)? {
+        return stored::check(&dir, args, workloads);
+    }
     let file = history_in(&args.history)?;
     if file != args.history {
         print_error(&format!("Checking {}", file.display()));
@@ -60,6 +64,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         let error = "the history of this run is cut: copy the whole file";
         return Err(refusal(error.to_owned()));
     }
+    let lacks_final_phase = stored::lacks_final_phase(&file, &recording.history)?;
     let name = args.workload.as_deref().or(run);
     let Some(name) = name.or_else(|| guess(&recording.history)) else {
         print_mapping("Read", &recording.mapping());
@@ -88,8 +93,11 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     }
     let mut warnings = [recording.warnings.as_slice(), checker.ignored_options()].concat();
 
-    let checked = checker.check(&recording.history);
+    let mut checked = checker.check(&recording.history);
     let hint = checker.confirm(&recording, &checked);
+    if lacks_final_phase {
+        stored::excuse(&mut checked);
+    }
     // A refusal repeats the warning about its guess.
     warnings.retain(|warning| !hint.as_ref().is_err_and(|error| error.contains(warning)));
     print_warnings(&warnings);
@@ -197,12 +205,12 @@ fn workload_of_run<'a>(file: &Path, workloads: &'a Workloads) -> Option<&'a str>
     if !name.starts_with("history.") || page::is_report(dir) {
         return None;
     }
-    let name = RunSummary::open(dir).ok().flatten();
-    let name = name
-        .and_then(|summary| summary.workload)
-        .or_else(|| Some(stored_options::schedule(dir).ok()?.workload))
+    let summary = RunSummary::open(dir).ok().flatten().unwrap_or_default();
+    let name = (summary.workload.clone())
+        .or_else(|| Some(stored_options::schedule(dir).ok()?.schedule.workload))
         .or_else(|| CheckOptions::of_folder(dir).ok()?.workload)?;
-    Some(workloads.get(&name).ok()?.name())
+    let workload = workloads.get(&name).ok()?;
+    (summary.has_workload(&name, workloads)).then_some(workload.name())
 }
 
 /// Returns the key of a history that Jepsen's independent checker stored in a directory for each

@@ -1,7 +1,7 @@
 //! `glomer explain`: explains a stored run again, also one of another version or machine.
 
 use std::fs::{self, Permissions};
-use std::io;
+use std::io::{self, ErrorKind};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -9,7 +9,7 @@ use std::process::ExitCode;
 use super::brief::{Paint, brief};
 use super::layout::{self, print, print_error};
 use super::stored_page::PageOf;
-use super::stored_run::{StoredRun, is_run};
+use super::stored_run::{self, StoredRun, is_run};
 use crate::drivers::terminal;
 use crate::internal::Workloads;
 use crate::outcome::diagram::diagram_within;
@@ -43,10 +43,9 @@ pub struct Args {
 /// Checks a stored run, prints its results with their explanation, and writes its page.
 ///
 /// # Errors
-/// If a file of the run cannot be read, or the page cannot be written.
+/// If a file of the run cannot be read.
 pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
-    let run = write_pages(&args.dir, args.workload.as_deref(), workloads)?;
-    let page = args.dir.join(EXPLAINED).join("index.html");
+    let (run, page) = read(&args.dir, args.workload.as_deref(), workloads)?;
     let attempt = run.attempt;
     let ending = attempt.ending();
     if args.json {
@@ -71,13 +70,19 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         }
     }
     print(&paint.closing(&Summary::of(&attempt)))?;
-    print_error(&format!("Full report: {}", page.display()));
+    if let Some(page) = page {
+        print_error(&format!("Full report: {}", page.display()));
+    }
     Ok(ending.exit_code())
 }
 
-/// Reads a stored run, and writes its pages to a folder of their own: the page of an earlier version is
-/// the only place of its messages.
-fn write_pages(dir: &Path, workload: Option<&str>, workloads: &Workloads) -> io::Result<StoredRun> {
+/// Reads a stored run. Returns it with the path of its page: in its folder, or else in the temporary
+/// directory. If neither can be written, the run has no page.
+fn read(
+    dir: &Path,
+    workload: Option<&str>,
+    workloads: &Workloads,
+) -> io::Result<(StoredRun, Option<PathBuf>)> {
     if !fs::metadata(dir).map_err(store::named(dir))?.is_dir() {
         let file = dir.display();
         let advice = match dir.parent().filter(|parent| is_run(parent)) {
@@ -88,25 +93,89 @@ fn write_pages(dir: &Path, workload: Option<&str>, workloads: &Workloads) -> io:
         };
         return Err(io::Error::other(format!("{file}: not a folder. {advice}")));
     }
-    // A new folder has no links of another person, and a damaged run keeps its last pages.
-    let mut new = tempfile::Builder::new();
-    let new = new
-        .prefix(".glomer-")
-        .permissions(Permissions::from_mode(0o777));
-    let new = new.tempdir_in(dir)?;
-    let page = PageOf {
+    let pages = Pages {
         dir,
-        into: new.path(),
-        to_run: Path::new(".."),
+        workload,
         workloads,
     };
-    let run = page.write(workload)?;
-    for related in [page.write_comparison(&run), page.write_smallest()] {
-        if let Err(error) = related {
-            print_error(&format!("The report lacks a related run: {error}"));
+    let refusal = match pages.write_within_run() {
+        Err(error) if is_refused_write(&error) => error,
+        written => return written.map(|(run, page)| (run, Some(page))),
+    };
+    match pages.write_elsewhere() {
+        Ok((run, page)) => {
+            let page_shown = page.display();
+            print_error(&format!(
+                "The folder of the run cannot be written ({refusal}), so the report is {page_shown}"
+            ));
+            Ok((run, Some(page)))
         }
+        Err(error) if is_refused_write(&error) => {
+            let run = stored_run::read(dir, workload, workloads, None)?;
+            print_error(&format!(
+                "The run gets no report, and its reasons lack its messages: {error}. Set TMPDIR to a \
+                 folder with free space."
+            ));
+            Ok((run, None))
+        }
+        Err(error) => Err(error),
     }
-    let explained = RunDir::within(dir.join(EXPLAINED))?;
-    fs::rename(new.path(), explained.path()).map_err(store::named(explained.path()))?;
-    Ok(run)
+}
+
+/// Returns whether an error may go away in another folder.
+fn is_refused_write(error: &io::Error) -> bool {
+    matches!(
+        error.kind(),
+        ErrorKind::ReadOnlyFilesystem
+            | ErrorKind::PermissionDenied
+            | ErrorKind::StorageFull
+            | ErrorKind::QuotaExceeded
+            | ErrorKind::FileTooLarge
+    )
+}
+
+/// The pages of a run. They get a folder of their own: the page of an earlier version is the only place of
+/// its messages.
+struct Pages<'a> {
+    dir: &'a Path,
+    workload: Option<&'a str>,
+    workloads: &'a Workloads,
+}
+
+impl Pages<'_> {
+    fn write_within_run(&self) -> io::Result<(StoredRun, PathBuf)> {
+        // A new folder has no links of another person, and a damaged run keeps its last pages.
+        let mut new = tempfile::Builder::new();
+        let new = new
+            .prefix(".glomer-")
+            .permissions(Permissions::from_mode(0o777));
+        let new = new.tempdir_in(self.dir)?;
+        let run = self.write(new.path(), Path::new(".."))?;
+        let explained = RunDir::within(self.dir.join(EXPLAINED))?;
+        fs::rename(new.path(), explained.path()).map_err(store::named(explained.path()))?;
+        Ok((run, explained.path().join("index.html")))
+    }
+
+    fn write_elsewhere(&self) -> io::Result<(StoredRun, PathBuf)> {
+        let new = tempfile::TempDir::with_prefix("glomer-")?;
+        let run = self.write(new.path(), &self.dir.canonicalize()?)?;
+        Ok((run, new.keep().join("index.html")))
+    }
+
+    /// Writes the pages to `into`, from where `to_run` leads to the run.
+    fn write(&self, into: &Path, to_run: &Path) -> io::Result<StoredRun> {
+        let page = PageOf {
+            dir: self.dir,
+            into,
+            to_run,
+            workloads: self.workloads,
+        };
+        let run = page.write(self.workload)?;
+        for related in [page.write_comparison(&run), page.write_smallest()] {
+            if let Err(error) = related {
+                print_error(&format!("The report lacks a related run: {error}"));
+            }
+        }
+        Ok(run)
+    }
 }

@@ -144,7 +144,7 @@ fn write(
     events::write(next.path(), &run.journal, &faults, nodes, &logs)?;
     let summary = RunSummary {
         case: None,
-        ..RunSummary::of(&tested, tested.case().described())
+        ..RunSummary::of(&tested, tested.case().described(&tested.plan))
     };
     summary.write(next.path())?;
     let live = dir.join(LIVE);

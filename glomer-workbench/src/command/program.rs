@@ -9,6 +9,7 @@ use std::process::{Command, Stdio};
 use serde::Deserialize;
 
 use crate::drivers::terminal::print_error;
+use crate::outcome::case::NodeProgram;
 
 /// Makes Cargo show the progress of a build, although `--quiet` hides everything else.
 const SHOW_PROGRESS: [&str; 4] = [
@@ -67,6 +68,27 @@ pub struct ProgramOptions {
 /// Former name of [`ProgramOptions`].
 #[deprecated(note = "renamed to `ProgramOptions`")]
 pub type Program = ProgramOptions;
+
+impl From<NodeProgram> for ProgramOptions {
+    fn from(program: NodeProgram) -> ProgramOptions {
+        ProgramOptions {
+            bin: program.bin.map(PathBuf::from),
+            package: program.package,
+            example: program.example,
+            binary: None,
+        }
+    }
+}
+
+impl From<&ProgramOptions> for NodeProgram {
+    fn from(options: &ProgramOptions) -> NodeProgram {
+        NodeProgram {
+            bin: options.bin.as_ref().map(|path| path.display().to_string()),
+            package: options.package.clone(),
+            example: options.example.clone(),
+        }
+    }
+}
 
 impl ProgramOptions {
     /// Returns this program or, without one, that of a package.

@@ -18,15 +18,14 @@ use crate::drivers::{NodeKind, node_names, spool, states};
 use crate::faults::MessageChange;
 use crate::internal::ScheduleExt;
 use crate::outcome::diagram::diagram_within;
-use crate::report::store::{RunDir, SCHEDULE, SMALLEST};
-use crate::report::summary::{RunSummary, StoredCase};
+use crate::report::store::{self, RunDir, SCHEDULE, SMALLEST};
+use crate::report::summary::RunSummary;
 use crate::report::{self, compare};
 
 impl RunSetup<'_> {
     /// Returns whether the command replays the smallest run of an earlier command.
     pub(super) fn replays_smallest(&self) -> bool {
-        let file = self.options.schedule.as_ref();
-        file.is_some_and(|file| file.ends_with(Path::new(SMALLEST).join(SCHEDULE)))
+        self.options.is_smallest
     }
 
     /// Creates the directory of a run. If the command replays a smallest run, copies its schedule:
@@ -40,10 +39,11 @@ impl RunSetup<'_> {
             consent::remember(options);
         }
         let dir = RunDir::create(&options.store, &options.workload, &Zoned::now())?;
+        store::mark_unfinished(dir.path())?;
         if let Some(schedule) = self.schedule.filter(|_| self.replays_smallest()) {
             let small = RunDir::within(dir.path().join(SMALLEST))?;
             small.write_with(SCHEDULE, |file| {
-                schedule.write_json(&schedule.arguments, file)
+                schedule.write_json(&schedule.arguments, true, file)
             })?;
         }
         Ok(dir)
@@ -71,6 +71,7 @@ impl RunSetup<'_> {
 
     fn save_found(&self, mut found: Smallest, logs: &Path, dir: &Path) -> io::Result<String> {
         let Smallest { size, attempt } = &mut found;
+        attempt.options.is_smallest = true;
         let small = RunDir::within(dir.join(SMALLEST))?;
         attempt.copy_logs_to(logs, &small.logs())?;
         let file = small.path().join(SCHEDULE);
@@ -93,7 +94,9 @@ impl RunSetup<'_> {
         if let NodeKind::Processes(launch) = self.nodes
             && is_built_by_cargo(&launch.program)
             && attempt.options.always.is_none()
-            && let Some(test) = attempt.case().as_test(&file.canonicalize()?)
+            && let Some(test) = attempt
+                .case()
+                .as_test(&attempt.plan.workload, &file.canonicalize()?)
         {
             text += &format!("\nTo repeat it in `cargo test`:\n  {test}");
         }
@@ -295,24 +298,8 @@ impl CheckedRun {
 
     /// Returns the content of `run.json`. `given` has the options that a list may show.
     fn summary(&self, given: Vec<(String, String)>) -> RunSummary {
-        let options = &self.options;
-        let program = options.program.to_args();
-        let program = program.chunks_exact(2).map(|option| {
-            let name = option[0].trim_start_matches('-');
-            (name.to_owned(), option[1].clone())
-        });
-        let traced = options
-            .traced
-            .then(|| ("traced".to_owned(), "true".to_owned()));
-        let case = StoredCase {
-            settings: self.case().settings().chain(traced).collect(),
-            program: program.collect(),
-            args: options.args.clone(),
-            always: options.always.as_ref().map(|it| it.display().to_string()),
-            what_if: options.what_if.iter().map(ToString::to_string).collect(),
-        };
         RunSummary {
-            case: Some(case),
+            case: Some(self.case()),
             comparison_warning: self.original.as_ref().and_then(Original::warning),
             ..RunSummary::of(self, given)
         }
@@ -329,7 +316,8 @@ impl CheckedRun {
             let flag = format!("--{name}");
             arguments.names().any(|given| given.starts_with(&flag))
         });
-        self.export(dir.path(), &self.stored_arguments(arguments))?;
+        let arguments = self.stored_arguments(arguments);
+        self.export(dir.path(), &arguments, self.options.is_smallest)?;
         self.summary(given).write(dir.path())?;
         self.write_report(
             report::write_with_faults,

@@ -18,7 +18,7 @@ use crate::drivers::virtual_processes::DetectedClock;
 use crate::faults::schedule::Schedule;
 use crate::internal::Workloads;
 use crate::outcome::results::Ending;
-use crate::report::store::SCHEDULE;
+use crate::report::store::{self, SCHEDULE};
 use crate::report::summary::RunSummary;
 
 const OTHER_PROGRAM: &str = "To name the program of the nodes, add --bin, --package or --example.";
@@ -58,6 +58,7 @@ pub struct Args {
 /// If the schedule is missing or does not fail in virtual time, or the results cannot be written.
 pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     let dir = &without_links(&args.dir);
+    store::require_finished(dir)?;
     let summary = RunSummary::read(dir);
     if stored_run::is_run(dir) && summary.case.is_none() && !dir.join(SCHEDULE).exists() {
         return Err(io::Error::other(format!(
@@ -66,7 +67,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
             dir.display()
         )));
     }
-    let schedule = Arc::new(stored_options::schedule(dir)?);
+    let schedule = Arc::new(stored_options::schedule(dir)?.schedule);
     if summary.verdict.as_deref() == Some("valid") {
         return Err(io::Error::other(format!(
             "{}: this run was valid, so there is nothing to shrink",
@@ -108,7 +109,10 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         .fit(workloads, Some(&schedule))
         .map_err(io::Error::other)?;
     let stored = match summary.verdict {
-        Some(_) => Some(stored_run::read(dir, None, workloads, Scratch::new()?.path())?.attempt),
+        Some(_) => {
+            let logs = Scratch::new()?;
+            Some(stored_run::read(dir, None, workloads, Some(logs.path()))?.attempt)
+        }
         None => None,
     };
     if names_program && !is_own && !args.yes {

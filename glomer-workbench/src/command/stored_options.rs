@@ -10,7 +10,9 @@ use super::options::TestOptions;
 use super::test;
 use crate::checker::{Availability, ConsistencyModel};
 use crate::faults::schedule::Schedule;
+use crate::internal::stored::schedule::StoredSchedule;
 use crate::internal::{ScheduleExt, Workloads};
+use crate::outcome::case::{Case, Settings};
 use crate::report::exports::JEPSEN_LOG;
 use crate::report::store::{self, SCHEDULE};
 use crate::report::summary::RunSummary;
@@ -21,10 +23,11 @@ const LOG_START: u64 = 64 << 10;
 /// Reads the schedule of the run in `dir`.
 ///
 /// # Errors
-/// If it is missing or damaged. The error names the file.
-pub(super) fn schedule(dir: &Path) -> io::Result<Schedule> {
+/// If it is missing or damaged, or the run is half-written. The error names the file.
+pub(super) fn schedule(dir: &Path) -> io::Result<StoredSchedule> {
+    store::require_finished(dir)?;
     match store::has_file(dir, SCHEDULE)? {
-        true => Schedule::open(dir.join(SCHEDULE)),
+        true => StoredSchedule::open(&dir.join(SCHEDULE)),
         false => Err(store::missing(dir, SCHEDULE)),
     }
 }
@@ -38,42 +41,28 @@ pub(super) fn of_run(
     schedule: &Schedule,
     workloads: &Workloads,
 ) -> io::Result<TestOptions> {
-    let (file, words) = match RunSummary::open(dir)?.as_ref().and_then(command) {
-        Some(words) => (RunSummary::FILE, words),
-        None if schedule.has_command() => (SCHEDULE, schedule.arguments.clone()),
-        None => {
-            let text = "\"arguments\" is missing, the command that created the run";
-            return Err(in_file(dir, SCHEDULE, text));
+    let options = match RunSummary::open(dir)?.and_then(|summary| summary.case) {
+        Some(case) => {
+            let known = workloads.get(&schedule.workload);
+            let workload = known.map_err(|error| in_file(dir, SCHEDULE, error))?;
+            TestOptions::of_case(workload.name(), case)
         }
+        None => migrate(schedule, workloads).map_err(|error| in_file(dir, SCHEDULE, error))?,
     };
-    let options = test::options(&words, workloads).map_err(|error| in_file(dir, file, error))?;
     Ok(TestOptions {
         is_stored: true,
         ..options
     })
 }
 
-/// Returns the arguments of `glomer` for the settings in `run.json`, if it has them.
-fn command(summary: &RunSummary) -> Option<Vec<String>> {
-    let case = summary.case.as_ref()?;
-    let mut words = vec!["test".to_owned()];
-    let mut add = |name: &str, value: &str| match value.starts_with('-') {
-        true => words.push(format!("--{name}={value}")),
-        false => words.extend([format!("--{name}"), value.to_owned()]),
-    };
-    add("workload", summary.workload.as_deref()?);
-    for (name, value) in case.program.iter().chain(&case.settings) {
-        add(name, value);
+/// Returns the options of a run from before `run.json` had a case. Its schedule has the words of its command.
+fn migrate(schedule: &Schedule, workloads: &Workloads) -> io::Result<TestOptions> {
+    match schedule.has_command() {
+        true => test::options(&schedule.arguments, workloads),
+        false => Err(io::Error::other(
+            "\"arguments\" is missing, the command that created the run",
+        )),
     }
-    if let Some(program) = &case.always {
-        add("always", program);
-    }
-    for change in &case.what_if {
-        add("what-if", change);
-    }
-    words.push("--".to_owned());
-    words.extend_from_slice(&case.args);
-    Some(words)
 }
 
 fn in_file(dir: &Path, file: &str, error: impl Display) -> io::Error {
@@ -96,10 +85,20 @@ impl CheckOptions {
     /// # Errors
     /// If a file is damaged, or has a wrong value. The error names the file.
     pub(super) fn of_folder(dir: &Path) -> io::Result<CheckOptions> {
-        let (file, words) = match RunSummary::open(dir)?.as_ref().and_then(command) {
-            Some(words) => (RunSummary::FILE, words),
-            None if store::has_file(dir, SCHEDULE)? => (SCHEDULE, schedule(dir)?.arguments),
-            None => (JEPSEN_LOG, maelstrom_command(dir)?),
+        let summary = RunSummary::open(dir)?.unwrap_or_default();
+        if let Some(Case { settings, .. }) = summary.case {
+            let models = Some(settings.consistency_models);
+            return Ok(CheckOptions {
+                file: RunSummary::FILE,
+                workload: summary.workload,
+                consistency_models: models
+                    .filter(|it| *it != Settings::default().consistency_models),
+                availability: settings.availability,
+            });
+        }
+        let (file, words) = match store::has_file(dir, SCHEDULE)? {
+            true => (SCHEDULE, schedule(dir)?.schedule.arguments),
+            false => (JEPSEN_LOG, maelstrom_command(dir)?),
         };
         let models = value(&words, "--consistency-models").map(|models| {
             let models = models.split(',').map(|model| model.trim().parse());
@@ -119,6 +118,16 @@ impl CheckOptions {
                 .transpose()
                 .map_err(|error| wrong("--availability", &error))?,
         })
+    }
+
+    /// Returns the case of a run of which only these options are known.
+    pub(super) fn case(&self) -> Case {
+        let mut case = Case::default();
+        if let Some(models) = &self.consistency_models {
+            case.settings.consistency_models.clone_from(models);
+        }
+        case.settings.availability = self.availability;
+        case
     }
 
     /// Returns the options of the checkers as arguments of a command.

@@ -37,7 +37,7 @@ impl PageOf<'_> {
             self.dir,
             workload,
             self.workloads,
-            &self.into.join(NODE_LOGS),
+            Some(&self.into.join(NODE_LOGS)),
         )?;
         for file in exports::files_in(self.dir) {
             symlink(self.to_run.join(&file), self.into.join(&file))?;
@@ -117,7 +117,7 @@ impl PageOf<'_> {
         if has_related(self.dir, SMALLEST) {
             // The page of the smallest run shows the error.
             let schedule = stored_options::schedule(&self.dir.join(SMALLEST));
-            let size = schedule.map_or_else(|_| "damaged".to_owned(), |it| it.size());
+            let size = schedule.map_or_else(|_| "damaged".to_owned(), |it| it.schedule.size());
             report::link_smallest(self.into, &size)?;
         }
         Ok(())

@@ -18,7 +18,6 @@ use super::check::checker::confirm_log;
 use super::options::TestOptions;
 use super::recorded_messages::{self, RecordedMessages};
 use super::stored_options::{self, CheckOptions};
-use super::test;
 use super::this_program::shell_command;
 use crate::drivers::logs::LOG;
 use crate::drivers::node_errors::NodeErrors;
@@ -30,6 +29,7 @@ use crate::faults::plan::Plan;
 use crate::history::{History, OpType};
 use crate::internal::{ReasonExt, Workloads};
 use crate::objects::{self, Expected, Object};
+use crate::outcome::case::Case;
 use crate::outcome::explanation::Explanation;
 use crate::outcome::results::{self, Results};
 use crate::outcome::verdicts::{WARNINGS, WHY};
@@ -64,12 +64,13 @@ pub(super) fn is_run(dir: &Path) -> bool {
         "history.edn",
         "history.jsonl",
     ];
-    files.iter().any(|file| dir.join(file).is_file())
+    files.iter().any(|file| dir.join(file).is_file()) || store::is_unfinished(dir)
 }
 
 /// Reads the run in `dir`, which any version of Glomer, Maelstrom or another tool wrote, and checks it
-/// with today's checkers. Writes the logs and states of its nodes to `logs`, a new folder. `workload`
-/// is for a run that does not name its own.
+/// with today's checkers. Writes the logs and states of its nodes to `logs`, a new folder. Without
+/// that folder, writes nothing, and the run lacks its messages. `workload` is for a run that does not name
+/// its own.
 ///
 /// # Errors
 /// If a file is missing, cut, damaged or of a newer version. The error names the file.
@@ -77,9 +78,9 @@ pub(super) fn read(
     dir: &Path,
     workload: Option<&str>,
     workloads: &Workloads,
-    logs: &Path,
+    logs: Option<&Path>,
 ) -> io::Result<StoredRun> {
-    store::make_dir(logs)?;
+    logs.map(store::make_dir).transpose()?;
     let folder = Folder {
         dir,
         workloads,
@@ -130,15 +131,15 @@ struct Folder<'a> {
     dir: &'a Path,
     workloads: &'a Workloads,
     /// The new folder for the logs and states.
-    logs: &'a Path,
+    logs: Option<&'a Path>,
 }
 
 impl Folder<'_> {
     /// Reads a run of the command or of a `Test`.
     fn read_scheduled(&self, mut summary: RunSummary) -> io::Result<StoredRun> {
         let (dir, file) = (self.dir, self.dir.join(SCHEDULE));
-        let schedule = stored_options::schedule(dir)?;
-        let recorded = self.results()?;
+        let schedule = stored_options::schedule(dir)?.schedule;
+        let recorded = read_results(self.dir)?;
         let history = self.whole_history(&summary, &recorded)?;
         let is_known = summary.has_workload(&schedule.workload, self.workloads);
         let mut workloads = self.workloads.clone();
@@ -158,17 +159,13 @@ impl Folder<'_> {
         let plan = options.replay(&workloads, &Arc::new(known));
         let plan = plan.map_err(io::Error::other)?;
         let (journal, faults) = match summary.glomer {
-            Some(_) => {
-                events::read(dir, self.logs).map(|(journal, faults)| (journal, Some(faults)))?
-            }
+            Some(_) => self.events()?,
             None => (self.read_page(&plan.setting.nodes)?, None),
         };
         let mut run = Run {
             node_errors: self.add_logs(&plan.setting.nodes)?,
             problem: recorded.get("problem").map(Problem::of_results),
-            lacks_final_phase: summary
-                .lacks_final_phase
-                .unwrap_or(recorded.get("problem").is_some()),
+            lacks_final_phase: lacks_final_phase(&summary, &recorded),
             timing: timing(&recorded),
             schedule,
             ..Run::recorded(history, journal)
@@ -179,13 +176,13 @@ impl Folder<'_> {
         if let Some(findings) = summary.findings.take() {
             options.rules = findings.restore(&mut run);
         }
-        let mut attempt = CheckedRun::of(plan, run, options);
-        // The checks of a test cannot be repeated without its code.
-        for text in &summary.objections {
-            let validity = Validity::of(&recorded).unwrap_or(Validity::False);
-            attempt.object(validity, text.clone());
-        }
-        if let Some(remedy) = &summary.remedy {
+        let facts = StoredFacts {
+            summary: &summary,
+            recorded: &recorded,
+            has_checker: is_known,
+        };
+        let mut attempt = facts.judge(plan, run, options);
+        if let Some(remedy) = summary.remedy.as_ref().filter(|_| is_known) {
             let mut changes = what_if::changes(&attempt.run).into_iter();
             if let Some(found) = changes.find(|it| it.change.to_string() == *remedy) {
                 let found = if is_of_test {
@@ -196,9 +193,9 @@ impl Folder<'_> {
                 found.explain(&mut attempt.results);
             }
         }
-        add_recorded(&mut attempt.results, &recorded);
-        if !is_known {
-            keep_results(&mut attempt, &recorded, &summary);
+        if is_known {
+            add_recorded(&mut attempt.results, &recorded);
+        } else {
             let warning = format!(
                 "This command lacks the workload {} of this run, so it shows the stored results. To check \
                  the run again, use `cargo glomer explain` in the crate of the workload.",
@@ -220,9 +217,9 @@ impl Folder<'_> {
     /// Reads a run whose verdict cannot be computed again: that of a `Cluster` or of `glomer check`, or
     /// one that has not ended.
     fn read_unscheduled(&self, summary: RunSummary) -> io::Result<StoredRun> {
-        let recorded = self.results()?;
+        let recorded = read_results(self.dir)?;
         let history = self.whole_history(&summary, &recorded)?;
-        let (journal, faults) = events::read(self.dir, self.logs)?;
+        let (journal, faults) = self.events()?;
         let mut run = Run::recorded(history, journal);
         if let Some(findings) = summary.findings.clone() {
             findings.restore(&mut run);
@@ -236,12 +233,15 @@ impl Folder<'_> {
                 recorded_verdict(&recorded, &summary),
             ));
         }
-        let words = ["test".to_owned(), format!("--workload={name}")];
-        let options = test::options(&words, &workloads)?;
+        let options = TestOptions::of_case(name, Case::default());
         let mut plan = plan_of_history(&options, &workloads, &summary.node_names)?;
         plan.seed = summary.seed.unwrap_or_default();
-        let mut attempt = CheckedRun::of(plan, run, options);
-        keep_results(&mut attempt, &recorded, &summary);
+        let facts = StoredFacts {
+            summary: &summary,
+            recorded: &recorded,
+            has_checker: false,
+        };
+        let attempt = facts.judge(plan, run, options);
         let nodes = summary
             .nodes
             .map(|count| ("nodes".to_owned(), count.to_string()));
@@ -257,7 +257,7 @@ impl Folder<'_> {
                 .chain(clock)
                 .chain(summary.options)
                 .collect(),
-            faults: Some(faults),
+            faults,
         })
     }
 
@@ -309,11 +309,7 @@ impl Folder<'_> {
             workloads.add(stand_in::workload(name, object.check(&history, &expected)));
         }
         workloads.get(name).map_err(io::Error::other)?;
-        let words = [
-            vec!["test".to_owned(), format!("--workload={name}")],
-            stored.to_args(),
-        ];
-        let options = test::options(&words.concat(), &workloads)?;
+        let options = TestOptions::of_case(name, stored.case());
         let RecordedMessages { mut journal, nodes } = match has_messages {
             true => recorded_messages::read(dir)?,
             false => RecordedMessages {
@@ -355,13 +351,6 @@ impl Folder<'_> {
         })
     }
 
-    /// Reads the results that the run had when it was stored.
-    fn results(&self) -> io::Result<Edn> {
-        let parse = |text: &str| results::validity(text).and_then(|_| Edn::from_json(text));
-        let results = parse_file(self.dir, results::FILE, parse)?;
-        results.ok_or_else(|| store::missing(self.dir, results::FILE))
-    }
-
     fn history(&self, file: &Path) -> io::Result<History> {
         store::has_file(self.dir, file.file_name().unwrap_or_default())?;
         History::open(file)
@@ -378,31 +367,23 @@ impl Folder<'_> {
             Some(0) => History(Vec::new()),
             _ => self.history(&file)?,
         };
-        let counted = recorded
-            .get("stats")
-            .and_then(|it| it.get("count")?.as_int());
-        let completed = history
-            .client_ops()
-            .filter(|op| op.kind != OpType::Invoke)
-            .count();
-        let (what, found, other, stated) = match (summary.entries, counted) {
-            (Some(stated), _) => ("entries", history.0.len(), RunSummary::FILE, stated as i64),
-            (None, Some(stated)) => ("completed operations", completed, results::FILE, stated),
-            (None, None) => return Ok(history),
+        require_whole(&file, &history, summary, recorded)?;
+        Ok(history)
+    }
+
+    /// Reads the messages and faults, and writes the logs and states.
+    fn events(&self) -> io::Result<(Journal, Option<Vec<StoredFault>>)> {
+        let Some(logs) = self.logs else {
+            return Ok((Journal::default(), None));
         };
-        if found as i64 == stated {
-            return Ok(history);
-        }
-        let verdict = Validity::of(recorded).unwrap_or(Validity::Unknown);
-        Err(io::Error::other(format!(
-            "{}: the file is cut or changed: it has {found} {what}, but {other} counts {stated}. The \
-             stored verdict is {verdict}",
-            file.display()
-        )))
+        events::read(self.dir, logs).map(|(journal, faults)| (journal, Some(faults)))
     }
 
     /// Reads the messages, logs and states of a run that an earlier version stored without events.
     fn read_page(&self, nodes: &[String]) -> io::Result<Journal> {
+        let Some(logs) = self.logs else {
+            return Ok(Journal::default());
+        };
         let journal = stored::journal(self.dir)?;
         // Some versions stored the times of log lines only in the page.
         let times = stored::log_times(self.dir)?;
@@ -411,7 +392,7 @@ impl Folder<'_> {
             if let Some((_, times)) = times.iter().find(|(name, _)| name == node.as_str()) {
                 output.add_times(times);
             }
-            output.write(self.logs, &node)?;
+            output.write(logs, &node)?;
         }
         Ok(journal)
     }
@@ -420,14 +401,15 @@ impl Folder<'_> {
     fn add_logs(&self, nodes: &[String]) -> io::Result<NodeErrors> {
         let mut errors = NodeErrors::default();
         for node in node_names(nodes) {
-            let (log, stored) = (
-                node.file(self.logs, LOG),
-                node.file(Path::new(NODE_LOGS), LOG),
-            );
-            if !log.exists() && store::has_file(self.dir, &stored)? {
-                symlink(self.dir.join(stored).canonicalize()?, &log)?;
+            let name = node.file(Path::new(NODE_LOGS), LOG);
+            let written = self.logs.map(|logs| node.file(logs, LOG));
+            if let Some(log) = written.as_ref().filter(|log| log.exists()) {
+                errors.read(node.as_str(), log)?;
+            } else if store::has_file(self.dir, &name)? {
+                let stored = self.dir.join(name).canonicalize()?;
+                errors.read(node.as_str(), &stored)?;
+                written.map(|log| symlink(stored, log)).transpose()?;
             }
-            errors.read(node.as_str(), &log)?;
         }
         Ok(errors)
     }
@@ -447,6 +429,92 @@ impl Folder<'_> {
         names.sort();
         names
     }
+}
+
+/// What a run stored that its history does not show.
+struct StoredFacts<'a> {
+    summary: &'a RunSummary,
+    recorded: &'a Edn,
+    /// Whether this command can check the run again. Otherwise, the stored results stay.
+    has_checker: bool,
+}
+
+impl StoredFacts<'_> {
+    /// Judges the run. Nothing else decides the verdict of a run that Glomer stored.
+    fn judge(&self, plan: Plan, run: Run, options: TestOptions) -> CheckedRun {
+        let mut attempt = CheckedRun::of(plan, run, options);
+        // The checks of a test cannot be repeated without its code.
+        for text in &self.summary.objections {
+            let validity = Validity::of(self.recorded).unwrap_or(Validity::False);
+            attempt.object(validity, text.clone());
+        }
+        if !self.has_checker {
+            keep_results(&mut attempt, self.recorded, self.summary);
+        }
+        attempt
+    }
+}
+
+/// Returns whether `glomer test` or a `Test` stored the run in `dir`.
+pub(super) fn is_scheduled(dir: &Path) -> bool {
+    dir.join(SCHEDULE).exists() || RunSummary::read(dir).case.is_some()
+}
+
+/// Compares a history with the other files of the run in `dir`, as far as they exist. Returns whether the
+/// run ended before its final phase was over.
+///
+/// # Errors
+/// If the history is cut, or another file is damaged. The error names the file.
+pub(super) fn confirm_history(dir: &Path, file: &Path, history: &History) -> io::Result<bool> {
+    let summary = RunSummary::open(dir)?.unwrap_or_default();
+    let recorded = match store::has_file(dir, results::FILE)? {
+        true => read_results(dir)?,
+        false => Edn::Nil,
+    };
+    require_whole(file, history, &summary, &recorded)?;
+    Ok(lacks_final_phase(&summary, &recorded))
+}
+
+/// Reads the results that the run in `dir` had when it was stored.
+fn read_results(dir: &Path) -> io::Result<Edn> {
+    let parse = |text: &str| results::validity(text).and_then(|_| Edn::from_json(text));
+    let results = parse_file(dir, results::FILE, parse)?;
+    results.ok_or_else(|| store::missing(dir, results::FILE))
+}
+
+fn lacks_final_phase(summary: &RunSummary, recorded: &Edn) -> bool {
+    let has_ended_early = recorded.get("problem").is_some();
+    summary.lacks_final_phase.unwrap_or(has_ended_early)
+}
+
+/// Checks that the history in a file has the size that the other files of its run state.
+fn require_whole(
+    file: &Path,
+    history: &History,
+    summary: &RunSummary,
+    recorded: &Edn,
+) -> io::Result<()> {
+    let counted = recorded
+        .get("stats")
+        .and_then(|it| it.get("count")?.as_int());
+    let completed = history
+        .client_ops()
+        .filter(|op| op.kind != OpType::Invoke)
+        .count();
+    let (what, found, other, stated) = match (summary.entries, counted) {
+        (Some(stated), _) => ("entries", history.0.len(), RunSummary::FILE, stated as i64),
+        (None, Some(stated)) => ("completed operations", completed, results::FILE, stated),
+        (None, None) => return Ok(()),
+    };
+    if found as i64 == stated {
+        return Ok(());
+    }
+    let verdict = Validity::of(recorded).unwrap_or(Validity::Unknown);
+    Err(io::Error::other(format!(
+        "{}: the file is cut or changed: it has {found} {what}, but {other} counts {stated}. The \
+         stored verdict is {verdict}. To check the file as it is, copy it out of the folder",
+        file.display()
+    )))
 }
 
 /// Returns the names that files can have.

@@ -1,7 +1,6 @@
 //! `glomer test`: runs nodes, checks the history, and writes the results.
 
 use std::io;
-use std::path::Path;
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -26,13 +25,14 @@ use crate::drivers::{NodeKind, RemoteNodes};
 use crate::edn::Edn;
 use crate::faults::schedule::Schedule;
 use crate::internal::Workloads;
+use crate::internal::stored::schedule::StoredSchedule;
 use crate::outcome::failures::Failures;
 use crate::outcome::ignored_options::ignored_options;
 use crate::outcome::results::{Ending, FAILURE};
 use crate::outcome::rules::{Role, Rules};
 use crate::outcome::summary::Summary;
 use crate::report::store::RunDir;
-use crate::report::store::{SCHEDULE, SMALLEST};
+use crate::report::store::SCHEDULE;
 
 /// The options of `glomer test`.
 #[derive(Debug, clap::Args)]
@@ -85,16 +85,19 @@ pub fn run_elsewhere(
     runs(options, workloads, NodeKind::Remote(nodes), schedule)
 }
 
+/// A schedule, and whether it is that of a smallest run.
+type Replayed = (Arc<Schedule>, bool);
+
 /// Reads the schedule, if the options name one, and checks that everything fits together.
-fn schedule(options: &TestOptions, workloads: &Workloads) -> io::Result<Option<Arc<Schedule>>> {
+fn schedule(options: &TestOptions, workloads: &Workloads) -> io::Result<Option<Replayed>> {
     let schedule = options
         .schedule
         .as_deref()
-        .map(Schedule::open)
+        .map(StoredSchedule::open)
         .transpose()?;
-    let schedule = schedule.map(Arc::new);
+    let schedule = schedule.map(|it| (Arc::new(it.schedule), it.is_shrunk));
     options
-        .fit(workloads, schedule.as_ref())
+        .fit(workloads, schedule.as_ref().map(|(schedule, _)| schedule))
         .map_err(io::Error::other)?;
     if schedule.is_none()
         && let Some(warning) = options.size_warning(workloads).map_err(io::Error::other)?
@@ -157,8 +160,9 @@ fn runs(
     options: &TestOptions,
     workloads: &Workloads,
     nodes: NodeKind<'_>,
-    schedule: Option<Arc<Schedule>>,
+    schedule: Option<Replayed>,
 ) -> io::Result<ExitCode> {
+    let (schedule, is_smallest) = schedule.map_or((None, false), |it| (Some(it.0), it.1));
     let interrupt = interrupt()?;
 
     let seeds = Seeds::of(options, schedule.as_ref().map(|schedule| schedule.seed))?;
@@ -177,10 +181,10 @@ fn runs(
         states,
         rules: Rules {
             role,
-            is_shrunk: (options.schedule.as_deref())
-                .is_some_and(|file| file.ends_with(Path::new(SMALLEST).join(SCHEDULE))),
+            is_shrunk: is_smallest,
             ..Rules::default()
         },
+        is_smallest,
         is_search: role == Role::Search,
         ..options.clone()
     };

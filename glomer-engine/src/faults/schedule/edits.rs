@@ -44,11 +44,17 @@ pub trait ScheduleExt {
     /// Returns whether the schedule has neither operations nor faults.
     fn is_empty(&self) -> bool;
 
-    /// Writes the JSON of the schedule with these arguments, a line at a time.
+    /// Writes the JSON of the schedule with these arguments, a line at a time. `is_shrunk` marks it as
+    /// that of a smallest run.
     ///
     /// # Errors
     /// As [`to_json`](Schedule::to_json), and if `output` returns an error.
-    fn write_json(&self, arguments: &[String], output: &mut impl Write) -> io::Result<()>;
+    fn write_json(
+        &self,
+        arguments: &[String],
+        is_shrunk: bool,
+        output: &mut impl Write,
+    ) -> io::Result<()>;
 }
 
 impl ScheduleExt for Schedule {
@@ -189,7 +195,12 @@ impl ScheduleExt for Schedule {
         self.operations.is_empty() && self.faults.is_empty()
     }
 
-    fn write_json(&self, arguments: &[String], output: &mut impl Write) -> io::Result<()> {
+    fn write_json(
+        &self,
+        arguments: &[String],
+        is_shrunk: bool,
+        output: &mut impl Write,
+    ) -> io::Result<()> {
         let head = serde_json::to_value(Schedule {
             workload: self.workload.clone(),
             seed: self.seed,
@@ -210,6 +221,9 @@ impl ScheduleExt for Schedule {
         });
         let version = versions.max().unwrap_or(1);
         writeln!(output, "{{\n  \"version\": {version},")?;
+        if is_shrunk {
+            writeln!(output, "  \"shrunk\": true,")?;
+        }
         let names = [
             "workload",
             "seed",

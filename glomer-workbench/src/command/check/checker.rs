@@ -152,9 +152,9 @@ impl<'a> Checker<'a> {
                     expected = Expected::default();
                 }
                 // A workload of another crate may have the name of an object.
-                match Workloads::default().get(workload.name()) {
-                    Ok(_) => object.model(history, &expected),
-                    Err(_) => workload.about().to_owned(),
+                match workload.is_own() {
+                    false => object.model(history, &expected),
+                    true => workload.about().to_owned(),
                 }
             }
             Subject::Object(object) | Subject::Both(_, object) => object.model(history, &expected),

@@ -110,6 +110,19 @@ impl Args {
         self.has_default_models = source == Some(ValueSource::DefaultValue);
     }
 
+    /// Returns whether an option other than the workload changes the check, or asks for a page.
+    pub(super) fn asks_more_than_a_verdict(&self) -> bool {
+        self.availability.is_some()
+            || !self.has_default_models
+            || self.total_amount.is_some()
+            || self.allow_negative_balances
+            || self.initial_value.is_some()
+            || self.unknown_initial_values
+            || !self.field.is_empty()
+            || !self.word.is_empty()
+            || self.report.is_some()
+    }
+
     /// Adds the options of the run in a folder that the user did not give, and prints them.
     pub(super) fn with_options_of_run(mut self, dir: &Path) -> io::Result<Args> {
         let mut stored = CheckOptions::of_folder(dir)?;

@@ -5,6 +5,7 @@ use std::env;
 use clap::{Args as _, Command};
 
 use super::TestOptions;
+use crate::outcome::case::Case;
 
 /// Separates the options from the arguments of the node.
 const END: &str = "--";
@@ -54,6 +55,20 @@ impl GivenArguments {
         read
     }
 
+    /// Returns the arguments with which a user would repeat a case.
+    pub(super) fn of_case(workload: &str, case: &Case) -> GivenArguments {
+        let mut arguments = GivenArguments {
+            command: vec!["test".to_owned()],
+            options: Vec::new(),
+            node: case.args.clone(),
+        };
+        arguments.add("--workload", workload);
+        for (name, value) in case.options() {
+            arguments.add(&format!("--{name}"), value);
+        }
+        arguments
+    }
+
     /// Returns the words of the command.
     pub(in crate::command) fn to_words(&self) -> Vec<String> {
         let options = self.options.iter().flat_map(|option| &option.words);
@@ -72,9 +87,13 @@ impl GivenArguments {
 
     /// Adds an option with its value.
     pub(in crate::command) fn add(&mut self, name: &str, value: impl ToString) {
+        let value = value.to_string();
         self.options.push(GivenOption {
             name: name.to_owned(),
-            words: vec![name.to_owned(), value.to_string()],
+            words: match value.starts_with('-') {
+                true => vec![format!("{name}={value}")],
+                false => vec![name.to_owned(), value],
+            },
         });
     }
 

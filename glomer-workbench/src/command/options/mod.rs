@@ -1,6 +1,7 @@
 //! The options of `glomer test`.
 
 mod arguments;
+mod case;
 mod drawn;
 mod plan;
 mod swarm;
@@ -361,6 +362,10 @@ pub struct TestOptions {
     /// Whether the options come from a stored run, so that the user may not know their programs.
     #[arg(skip)]
     pub(super) is_stored: bool,
+
+    /// Whether the run is a smallest one, or replays one.
+    #[arg(skip)]
+    pub(super) is_smallest: bool,
 
     /// Arguments for the program
     ///

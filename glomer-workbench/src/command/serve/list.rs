@@ -62,12 +62,10 @@ impl ListedRun {
 
     /// Returns the program of the nodes with its arguments, if the run names one.
     fn program(&self) -> Option<String> {
-        let case = self
-            .summary
-            .case
-            .as_ref()
-            .filter(|it| !it.program.is_empty())?;
-        let words: Vec<String> = case.program.values().chain(&case.args).cloned().collect();
+        let case = self.summary.case.as_ref()?;
+        let mut program = case.program.options().map(|(_, value)| value).peekable();
+        program.peek()?;
+        let words: Vec<String> = program.chain(&case.args).cloned().collect();
         Some(shell_command(&words))
     }
 }

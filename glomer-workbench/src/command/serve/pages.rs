@@ -112,9 +112,7 @@ impl<'a> Pages<'a> {
         let page = folder.path().join(file);
         store::write(&page, &content)?;
         let changes = RunSummary::read(dir).case.unwrap_or_default().what_if;
-        let changes: Result<Vec<_>, String> = changes.iter().map(|it| it.parse()).collect();
-        self.page_of(dir, &folder)
-            .link_related(&changes.map_err(io::Error::other)?)?;
+        self.page_of(dir, &folder).link_related(&changes)?;
         fs::read(page)
     }
 

@@ -10,7 +10,6 @@ use tiny_http::Request;
 
 use super::responses::document;
 use crate::command::attempt::RunSetup;
-use crate::command::options::GivenArguments;
 use crate::command::test::{self, SavedRun};
 use crate::command::{consent, stored_options};
 use crate::drivers::NodeKind;
@@ -82,14 +81,14 @@ pub(super) fn run(
     let _running = RUNNING.lock().unwrap_or_else(PoisonError::into_inner);
 
     let change: MessageChange = form.change.parse().map_err(io::Error::other)?;
-    let schedule = Arc::new(stored_options::schedule(dir)?);
-    let mut arguments: GivenArguments =
-        stored_options::of_run(dir, &schedule, workloads)?.arguments;
-    arguments.add("--what-if", &change);
-    let mut options = test::options(&arguments.to_words(), workloads)?;
+    let stored = stored_options::schedule(dir)?;
+    let schedule = Arc::new(stored.schedule);
+    let mut options = stored_options::of_run(dir, &schedule, workloads)?;
+    options.arguments.add("--what-if", &change);
+    options.what_if.push(change);
     options.store = PathBuf::from(store);
     options.schedule = Some(dir.join(SCHEDULE));
-    options.is_stored = true;
+    options.is_smallest = stored.is_shrunk;
     let programs = consent::programs(&options);
     // As JSON, since a form changes line breaks.
     let agreed = serde_json::to_string(&programs)?;
