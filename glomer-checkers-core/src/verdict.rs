@@ -5,6 +5,7 @@ pub(crate) mod internal;
 use std::fmt;
 use std::time::Duration;
 
+use self::internal::{ReasonExt, Subject};
 use crate::edn::Edn;
 use crate::history::History;
 use crate::words::{ENTRY, without_numbers};
@@ -89,7 +90,7 @@ pub struct Reason {
     operations: Vec<usize>,
     messages: Vec<u64>,
     /// The first value that a node lacks, and the place of the line on its messages, if any.
-    missing: Option<(Edn, Option<usize>)>,
+    missing: Option<(Carried, Option<usize>)>,
     is_accepted_by_maelstrom: bool,
 }
 
@@ -99,7 +100,8 @@ const MAELSTROM_ACCEPTS: &str = "Maelstrom would accept this.";
 /// A line of a [`Reason`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Line {
-    Said(String),
+    /// Sentences, and what they are about.
+    Said(String, Vec<Subject>),
     /// A value whose messages explain the error. Only the journal of a run shows them.
     Carried(Carried),
 }
@@ -155,7 +157,8 @@ impl Reason {
             let end = sentences.trim_end_matches('.').len();
             sentences.insert_str(end, &format!(" ({})", unnamed.join(", ")));
         }
-        self.lines.push(Line::Said(sentences));
+        let subjects = cited.iter().copied().map(Subject::Operation).collect();
+        self.lines.push(Line::Said(sentences, subjects));
         self.operations.extend(cited);
         self
     }
@@ -233,21 +236,8 @@ impl Reason {
 
     /// Returns the lines of evidence.
     pub fn lines(&self) -> Vec<String> {
-        let said = self.lines.iter().filter_map(|line| match line {
-            Line::Said(text) => Some(text.clone()),
-            Line::Carried(_) => None,
-        });
-        let mut lines: Vec<String> = said.collect();
-        if let Some(others) = &self.others {
-            match lines.last_mut() {
-                Some(last) => *last = format!("{last} {others}"),
-                None => lines.push(others.clone()),
-            }
-        }
-        if self.is_accepted_by_maelstrom {
-            lines.push(MAELSTROM_ACCEPTS.to_owned());
-        }
-        lines
+        let lines = self.lines_with_subjects().into_iter();
+        lines.map(|(text, _)| text).collect()
     }
 
     /// Returns the operations that the reason cites, by the indices of their invocations.

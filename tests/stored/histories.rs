@@ -52,6 +52,19 @@ fn a_run_of_maelstrom_is_explained_with_its_options() {
 }
 
 #[test]
+fn a_run_without_its_messages_has_no_figures_on_messages() {
+    let place = of_maelstrom("", false);
+    let (_, results) = place.glomer(&format!("explain {RUN} --json"));
+    assert!(results.contains("ok-count"), "{results}");
+    assert!(!results.contains("msgs-per-op"), "{results}");
+    place.expect(&format!("explain {RUN}"), 1, "Why: ");
+    let page = place.read(&format!("{RUN}/explained/index.html"));
+    for figure in ["msgs-per-op", "messages per op", "<dt>messages"] {
+        assert!(!page.contains(figure), "{figure}");
+    }
+}
+
+#[test]
 fn check_uses_the_options_of_the_run_unless_the_user_gives_others() {
     let (weak, check) = (
         "--consistency-models read-committed",

@@ -1,13 +1,49 @@
 //! The methods of reasons and verdicts that only the crates of Glomer call.
 
-use super::{Carried, ERROR, Line, Reason, Validity, Verdict};
+use serde::{Deserialize, Serialize};
+
+use super::{Carried, ERROR, Line, MAELSTROM_ACCEPTS, Reason, Validity, Verdict};
 use crate::edn::Edn;
+
+/// Something in a run that a line of a [`Reason`] is about.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Subject {
+    /// An operation, by the index of its invocation.
+    Operation(usize),
+    /// The sending of the message with this number.
+    Sent(u64),
+    /// The delivery or the loss of a message. The time in ns tells its copies apart.
+    Ended(u64, i64),
+    /// The turn in which an invariant broke, or a node reported its first error.
+    FailedTurn,
+}
+
+impl Subject {
+    /// Returns the number of the message, if the subject has one.
+    pub fn message(self) -> Option<u64> {
+        match self {
+            Subject::Sent(message) | Subject::Ended(message, _) => Some(message),
+            Subject::Operation(_) | Subject::FailedTurn => None,
+        }
+    }
+}
+
+/// A line of a [`Reason`], with its subject if it has one.
+pub type Sentence = (String, Option<Subject>);
 
 /// The methods of [`Reason`] that are not part of the API.
 pub trait ReasonExt {
     /// Adds a line after the evidence. A line about Maelstrom stays the last, so it can still be removed.
     #[must_use]
     fn conclude(self, sentence: &str) -> Reason;
+
+    /// Adds subjects to the last line.
+    #[must_use]
+    fn about(self, subjects: impl IntoIterator<Item = Subject>) -> Reason;
+
+    /// Returns the [`lines`](Reason::lines), each with its subjects. The main subject comes first.
+    fn lines_with_subjects(&self) -> Vec<(String, &[Subject])>;
 
     /// Adds the number of further things with the same error: `18 other` and the plural, or
     /// `another` and the singular. Adds nothing if `count` is 0.
@@ -22,11 +58,11 @@ pub trait ReasonExt {
 
     /// Returns the first value that a node lacks, and the place of the line on its messages among
     /// [`lines`](Reason::lines), if there is such a line.
-    fn missing(&self) -> Option<(&Edn, Option<usize>)>;
+    fn missing(&self) -> Option<(&Carried, Option<usize>)>;
 
     /// Replaces each [`Carried`] by the line that `describe` returns for it, if any, and cites the
     /// messages that it returns.
-    fn with_messages(self, describe: impl Fn(&Carried) -> (Option<String>, Vec<u64>)) -> Reason;
+    fn with_messages(self, describe: impl Fn(&Carried) -> (Option<Sentence>, Vec<u64>)) -> Reason;
 
     /// Cites further messages.
     fn mark(&mut self, messages: impl IntoIterator<Item = u64>);
@@ -35,11 +71,38 @@ pub trait ReasonExt {
 impl ReasonExt for Reason {
     fn conclude(mut self, sentence: &str) -> Reason {
         let is_accepted: bool = std::mem::take(&mut self.is_accepted_by_maelstrom);
-        self.lines = self.lines().into_iter().map(Line::Said).collect();
+        let lines = self.lines_with_subjects().into_iter();
+        let lines = lines.map(|(text, subjects)| Line::Said(text, subjects.to_vec()));
+        self.lines = lines.collect();
         self.others = None;
         self.is_accepted_by_maelstrom = is_accepted;
-        self.lines.push(Line::Said(sentence.to_owned()));
+        self.lines.push(Line::Said(sentence.to_owned(), Vec::new()));
         self
+    }
+
+    fn about(mut self, subjects: impl IntoIterator<Item = Subject>) -> Reason {
+        if let Some(Line::Said(_, own)) = self.lines.last_mut() {
+            own.extend(subjects);
+        }
+        self
+    }
+
+    fn lines_with_subjects(&self) -> Vec<(String, &[Subject])> {
+        let said = self.lines.iter().filter_map(|line| match line {
+            Line::Said(text, subjects) => Some((text.clone(), subjects.as_slice())),
+            Line::Carried(_) => None,
+        });
+        let mut lines: Vec<(String, &[Subject])> = said.collect();
+        if let Some(others) = &self.others {
+            match lines.last_mut() {
+                Some((last, _)) => *last = format!("{last} {others}"),
+                None => lines.push((others.clone(), &[])),
+            }
+        }
+        if self.is_accepted_by_maelstrom {
+            lines.push((MAELSTROM_ACCEPTS.to_owned(), &[]));
+        }
+        lines
     }
 
     fn and_others(self, count: usize, singular: &str) -> Reason {
@@ -58,22 +121,23 @@ impl ReasonExt for Reason {
         self.is_accepted_by_maelstrom = false;
     }
 
-    fn missing(&self) -> Option<(&Edn, Option<usize>)> {
+    fn missing(&self) -> Option<(&Carried, Option<usize>)> {
         self.missing.as_ref().map(|(value, line)| (value, *line))
     }
 
     fn with_messages(
         mut self,
-        describe: impl Fn(&Carried) -> (Option<String>, Vec<u64>),
+        describe: impl Fn(&Carried) -> (Option<Sentence>, Vec<u64>),
     ) -> Reason {
         for line in std::mem::take(&mut self.lines) {
             match line {
-                Line::Said(_) => self.lines.push(line),
+                Line::Said(..) => self.lines.push(line),
                 Line::Carried(what) => {
                     let (text, messages) = describe(&what);
                     let place = text.as_ref().map(|_| self.lines.len());
-                    self.missing.get_or_insert((what.value, place));
-                    self.lines.extend(text.map(Line::Said));
+                    self.missing.get_or_insert((what, place));
+                    let line = text.map(|(text, it)| Line::Said(text, Vec::from_iter(it)));
+                    self.lines.extend(line);
                     self.messages.extend(messages);
                 }
             }

@@ -178,6 +178,13 @@ enum Entries {
 fn read_entries(source: &Source<'_>, named: &Named) -> Result<Recording, HistoryError> {
     let mut entries = None;
     let left_out = source.each(&mut |place, entry| {
+        if entries.is_none() && is_results(&entry) {
+            return Err(HistoryError::Json(
+                "this file has the results of a run, but no history. The history is in history.edn, \
+                 in the folder of the run"
+                    .to_owned(),
+            ));
+        }
         let entries = entries.get_or_insert_with(|| match named.is_empty() {
             true if etcd::is_operation(&entry) => Entries::Etcd(Vec::new()),
             true if is_jepsens(&entry) => Entries::Jepsen(Collector::new()),
@@ -210,6 +217,11 @@ fn read_entries(source: &Source<'_>, named: &Named) -> Result<Recording, History
     };
     recording.leave_out(&left_out);
     Ok(recording)
+}
+
+/// Returns whether an entry is the map of `results.edn`, with which Glomer's `jepsen.log` begins, too.
+fn is_results(entry: &Edn) -> bool {
+    entry.get("valid?").is_some() && entry.get("stats").is_some()
 }
 
 /// Returns whether an entry is in the notation of Jepsen.

@@ -7,7 +7,7 @@ use rustc_hash::FxHashSet;
 use super::History;
 use super::HistoryError;
 use super::collect::Collected;
-use super::entry::{KEY, OpType};
+use super::entry::{KEY, OpType, Process};
 use super::order::CLIENT;
 use super::origins::{Origins, Style};
 use super::own::{self, Doubt, Named, Survey};
@@ -192,7 +192,18 @@ impl Recording {
     pub fn into_timed_history(self) -> (History, Option<String>) {
         const MILLISECOND: i64 = 1_000_000;
         let has_unit = self.own().is_none_or(|log| log.has_unit);
+        let has_clients = self.own().is_some_and(|log| log.has_clients);
         let mut history = self.history;
+        // A client whose name is the number of its process is still a client to the reader.
+        for op in history
+            .0
+            .iter_mut()
+            .filter(|op| has_clients && op.client().is_none())
+        {
+            if op.process != Process::Nemesis {
+                op.extra.push((CLIENT.to_owned(), op.process.into()));
+            }
+        }
         let times = || history.0.iter().map(|op| op.time);
         let (first, last) = (times().min().unwrap_or(0), times().max().unwrap_or(0));
         if first == last {

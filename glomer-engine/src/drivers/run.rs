@@ -87,6 +87,13 @@ impl fmt::Debug for Run {
 }
 
 impl Run {
+    /// Returns the time of the last operation, message or broken invariant, in ns.
+    pub fn end(&self) -> i64 {
+        let operation = self.history.0.last().map_or(0, |op| op.time);
+        let violation = self.violation.as_ref().map_or(0, |it| it.time);
+        operation.max(violation).max(self.journal.last())
+    }
+
     /// Returns the record of an engine whose run has ended.
     pub fn of(mut engine: Engine, node_errors: NodeErrors, timing: Timing) -> Run {
         let startup = engine.origin().unwrap_or_default();

@@ -6,7 +6,7 @@ use glomer_runtime::sim::Dropped;
 use crate::drivers::run::{Incident, Run};
 use crate::engine::journal::{EventKind, NetEvent};
 use crate::engine::problem::Problem;
-use crate::internal::ReasonExt;
+use crate::internal::{ReasonExt, Subject};
 use crate::verdict::Reason;
 
 /// Maximum number of messages before the turn.
@@ -27,7 +27,11 @@ pub(crate) fn of_problem(run: &Run, problem: &Problem) -> Reason {
         Some(step) => format!("At {time}, {node} had just handled {step}."),
         None => format!("That turn of {node} was at {time}."),
     };
-    with_circumstances(reason.because(when, []), run, incident)
+    with_circumstances(
+        reason.because(when, []).about([Subject::FailedTurn]),
+        run,
+        incident,
+    )
 }
 
 /// Returns the reason for the errors that nodes reported.
@@ -41,7 +45,11 @@ pub(super) fn of_errors(run: &Run) -> Reason {
     };
     let (time, node) = (seconds(incident.time), &incident.node);
     let when = format!("The first error of {node} was at {time}.");
-    with_circumstances(reason.because(when, []), run, &incident)
+    with_circumstances(
+        reason.because(when, []).about([Subject::FailedTurn]),
+        run,
+        &incident,
+    )
 }
 
 /// Returns the turn of the first error. If the driver does not know it, the first reply that names a
@@ -102,6 +110,7 @@ fn with_circumstances(mut reason: Reason, run: &Run, incident: &Incident) -> Rea
         }
         let (time, src) = (seconds(event.time), &event.src);
         reason = reason.because(format!("  {time} from {src}{fate}: {body}"), []);
+        reason = reason.about([Subject::Ended(event.id, event.time)]);
     }
     reason.mark(last.iter().map(|event| event.id));
     for (node, state) in &incident.states {

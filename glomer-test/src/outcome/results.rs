@@ -15,6 +15,7 @@ use crate::edn::Edn;
 use crate::engine::journal::{Counts, Journal};
 use crate::engine::problem::Problem;
 use crate::history::OpType;
+use crate::internal::Subject;
 use crate::internal::{VerdictExt, without_numbers};
 use crate::verdict::{Reason, Validity, Verdict, merge_validity};
 use glomer_engine::internal::version::{self, Versioned};
@@ -61,8 +62,8 @@ pub struct Results {
 
 impl Results {
     /// Adds a sentence to the most important reason.
-    pub(crate) fn explain(&mut self, sentence: &str) {
-        self.why.explain(sentence);
+    pub(crate) fn explain(&mut self, sentence: &str, subject: Subject) {
+        self.why.explain(sentence, Some(subject));
         if let Some(why) = self.why.to_edn() {
             self.map.insert(WHY, why);
         }
@@ -158,6 +159,9 @@ pub fn check_run(run: &Run, expected: &Expectations) -> Results {
         timing(&run.timing),
         ("seed", expected.seed.into()),
     ]);
+    if lacks_messages(run) {
+        map.remove("net");
+    }
     if let Some(failures) = Failures::of(&run.history).to_edn() {
         map.insert("failures", failures);
     }
@@ -190,7 +194,7 @@ pub fn check_run(run: &Run, expected: &Expectations) -> Results {
         &expected.faults,
     );
     if asked_nothing {
-        why.explain(ASKED_NOTHING);
+        why.explain(ASKED_NOTHING, None);
     }
     let hides = expected.stale_reads_may_hide && validity == Validity::True;
     let mut results = Results {
@@ -200,7 +204,8 @@ pub fn check_run(run: &Run, expected: &Expectations) -> Results {
         warnings,
         asked_nothing,
         delivery: hides.then_some(STALE_READS_MAY_HIDE),
-        messages_per_operation: per_operation(run.journal.servers(), invocations(run)),
+        messages_per_operation: per_operation(run.journal.servers(), invocations(run))
+            .filter(|_| !lacks_messages(run)),
         map,
     };
     results.update_map();
@@ -327,6 +332,11 @@ impl Ending {
 fn invocations(run: &Run) -> usize {
     let ops = run.history.client_ops();
     ops.filter(|op| op.kind == OpType::Invoke).count()
+}
+
+/// Returns whether a run has a history but not its messages, as a folder of Maelstrom does.
+fn lacks_messages(run: &Run) -> bool {
+    run.journal.total() == 0 && invocations(run) > 0
 }
 
 fn per_operation(these: Counts, invocations: usize) -> Option<f64> {

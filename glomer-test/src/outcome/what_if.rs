@@ -7,7 +7,7 @@ use crate::engine::foreign_kind;
 use crate::engine::journal::{EventKind, NetEvent, involves_client};
 use crate::faults::{ChangedFate, MessageChange};
 use crate::history::OpType;
-use crate::internal::quoted;
+use crate::internal::{Subject, quoted};
 
 /// Maximum number of messages whose other fate is tried.
 const MOST_TRIED: usize = 50;
@@ -18,6 +18,8 @@ pub struct SavingChange {
     /// The change.
     pub change: MessageChange,
     pub(crate) sentence: String,
+    /// The number of the message in the journal.
+    message: u64,
 }
 
 impl SavingChange {
@@ -30,7 +32,7 @@ impl SavingChange {
 
     /// Adds the change to the explanation of a run.
     pub fn explain(self, results: &mut Results) {
-        results.explain(&self.sentence);
+        results.explain(&self.sentence, Subject::Sent(self.message));
         results.why.remedy = Some(self.change);
     }
 }
@@ -91,6 +93,7 @@ pub fn changes(run: &Run) -> Vec<SavingChange> {
         let at = event.time as f64 / 1e9;
         SavingChange {
             change: MessageChange::new(&event.src, &event.dest, *number, fate),
+            message: event.id,
             sentence: format!(
                 "With the {kind} of {at:.3} s from {} to {} {outcome}, the run is valid.",
                 event.src, event.dest

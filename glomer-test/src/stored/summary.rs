@@ -11,7 +11,7 @@ use super::folder;
 use crate::edn::Edn;
 use crate::engine::journal::MissingReply;
 use crate::history::History;
-use crate::internal::Workloads;
+use crate::internal::{ReasonExt, Subject, Workloads};
 use crate::outcome::case::Case;
 use crate::outcome::findings::Findings;
 use crate::outcome::results::{self, Results};
@@ -85,6 +85,9 @@ pub struct RunSummary {
     /// For each reason of the results, the numbers of the messages that it refers to.
     #[serde(default)]
     pub marked: Vec<Vec<u64>>,
+    /// For each of these reasons, the subjects of its lines. Earlier versions did not store them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub subjects: Vec<Vec<Vec<Subject>>>,
     /// Why the original of a run with changed messages differs from the run that was stored earlier.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub comparison_warning: Option<String>,
@@ -108,6 +111,7 @@ impl RunSummary {
             clock: Some(clock.to_owned()),
             seed: Some(tested.seed),
             own_workload: plan.workload.is_own(),
+            seconds: Some(run.end() as f64 / 1e9),
             lacks_final_phase: Some(run.lacks_final_phase),
             remedy: results.why.remedy.as_ref().map(ToString::to_string),
             missing_replies: run.journal.missing_replies().to_vec(),
@@ -126,12 +130,17 @@ impl RunSummary {
         results: &Results,
     ) -> RunSummary {
         let reasons = results.why.reasons();
+        let subjects = reasons.iter().map(|reason| {
+            let lines = reason.lines_with_subjects().into_iter();
+            lines.map(|(_, subjects)| subjects.to_vec()).collect()
+        });
         RunSummary {
             reason: reasons.first().map(|it| it.headline().to_owned()),
             nodes: Some(nodes.len()).filter(|count| *count > 0),
             node_names: nodes.to_vec(),
             warnings: results.warnings.clone(),
             marked: reasons.iter().map(|it| it.messages().to_vec()).collect(),
+            subjects: subjects.collect(),
             ..RunSummary::of_history(workload, history, results.validity)
         }
     }

@@ -61,6 +61,7 @@ fn write(dir: &Path, failed: &FailedCluster<'_>) -> io::Result<()> {
         states: violation.states.clone(),
     });
     let verdict = Verdict::new(false).because(reason(failed, &run));
+    let seconds = run.end() as f64 / 1e9;
     let Run {
         history,
         journal,
@@ -115,6 +116,7 @@ fn write(dir: &Path, failed: &FailedCluster<'_>) -> io::Result<()> {
     let summary = RunSummary {
         clock: Some("virtual".to_owned()),
         seed: Some(failed.seed),
+        seconds: Some(seconds),
         test_command: Some(replay.clone()),
         findings: Some(Findings::of_turn(violation.clone())),
         ..RunSummary::of_results(WORKLOAD, failed.nodes, &history, &results)

@@ -594,8 +594,10 @@ fn recorded_verdict(recorded: &Edn, summary: &RunSummary) -> Verdict {
         let mut reason = Reason::new(stored.get("what").and_then(Edn::name).unwrap_or_default());
         let operations = items(stored, "operations");
         reason = reason.citing(operations.filter_map(|it| usize::try_from(it.as_int()?).ok()));
+        let mut subjects = summary.subjects.get(place).into_iter().flatten();
         for line in items(stored, "because").filter_map(Edn::name) {
-            reason = reason.because(line, []);
+            let own = subjects.next().into_iter().flatten();
+            reason = reason.because(line, []).about(own.copied());
         }
         reason.mark(summary.marked.get(place).into_iter().flatten().copied());
         verdict = verdict.because(reason);

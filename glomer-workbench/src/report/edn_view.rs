@@ -4,8 +4,10 @@ use std::collections::BTreeSet;
 
 use maud::{Markup, html};
 
+use super::clients::ClientNames;
 use super::text::{count, duration, printable, shorten};
 use crate::edn::Edn;
+use crate::history::Process;
 
 /// Maximum length of a value that fits in a line.
 const LINE: usize = 124;
@@ -19,41 +21,44 @@ const FOLDED: usize = 20;
 const WORD: usize = 24;
 const LONGEST_SCALAR: usize = 2_000;
 
-/// The limits for a value.
+/// The limits for a value, and the names in it.
 #[derive(Clone, Copy)]
-struct View {
+struct View<'a> {
     /// Maximum number of elements of nested collections.
     most: usize,
     /// A collection with more elements than this starts folded.
     folded: usize,
+    clients: &'a ClientNames,
 }
 
 /// Returns the view of a value.
-pub(super) fn view(value: &Edn) -> Markup {
+pub(super) fn view(value: &Edn, clients: &ClientNames) -> Markup {
     let whole = View {
         most: MOST,
         folded: FOLDED,
+        clients,
     };
     html! { div.edn { (block(value, whole)) } }
 }
 
 /// Returns the view of a value that shows a failure. Nothing is folded, and a list of evidence has
 /// only its first elements, each of them whole.
-pub(super) fn evidence(value: &Edn) -> Markup {
+pub(super) fn evidence(value: &Edn, clients: &ClientNames) -> Markup {
     let sample = View {
         most: SAMPLES,
         folded: usize::MAX,
+        clients,
     };
-    html! { div.edn { @if fits(value) { (inline(value)) } @else { (block(value, sample)) } } }
+    html! { div.edn { @if fits(value) { (inline(value, sample)) } @else { (block(value, sample)) } } }
 }
 
 /// Returns the view of a value that has lines of its own.
-fn block(value: &Edn, view: View) -> Markup {
+fn block(value: &Edn, view: View<'_>) -> Markup {
     let (entries, elements): (&[(Edn, Edn)], &[Edn]) = match value {
         Edn::Map(entries) => (entries, &[]),
         Edn::List(elements) | Edn::Vector(elements) | Edn::Set(elements) => (&[], elements),
         Edn::Tagged(_, value) => return block(value, view),
-        _ => return inline(value),
+        _ => return inline(value, view),
     };
     let flowing = elements.iter().all(is_inline);
     let most = if flowing { MOST } else { view.most };
@@ -64,11 +69,11 @@ fn block(value: &Edn, view: View) -> Markup {
             @for (key, value) in entries.iter().take(MOST) { (entry(key, value, view)) }
             @if flowing {
                 @if !elements.is_empty() {
-                    li { @for element in elements.iter().take(MOST) { (inline(element)) " " } }
+                    li { @for element in elements.iter().take(MOST) { (inline(element, view)) " " } }
                 }
             } @else {
                 @for element in elements.iter().take(most) {
-                    li.element { @if fits(element) { (inline(element)) } @else { (block(element, part)) } }
+                    li.element { @if fits(element) { (inline(element, view)) } @else { (block(element, part)) } }
                 }
             }
             @if left > 0 { li.more { "… and " (count(left)) " more in results.edn" } }
@@ -76,14 +81,14 @@ fn block(value: &Edn, view: View) -> Markup {
     }
 }
 
-fn entry(key: &Edn, value: &Edn, view: View) -> Markup {
+fn entry(key: &Edn, value: &Edn, view: View<'_>) -> Markup {
     html! {
         li {
             @if fits(value) {
-                (inline(key)) " " (inline(value))
+                (inline(key, view)) " " (inline(value, view))
             } @else {
                 details open[size(value) <= view.folded] {
-                    summary { (inline(key)) " " span.size { (shape(value)) " " (count(size(value))) } }
+                    summary { (inline(key, view)) " " span.size { (shape(value)) " " (count(size(value))) } }
                     (block(value, view))
                 }
             }
@@ -195,12 +200,16 @@ pub(super) fn operations(value: &Edn) -> BTreeSet<usize> {
     indices
 }
 
-fn inline(value: &Edn) -> Markup {
+fn inline(value: &Edn, view: View<'_>) -> Markup {
     if let Some(op) = operation(value) {
+        let client = match op.process.as_int().and_then(|it| u64::try_from(it).ok()) {
+            Some(process) => view.clients.get(Process::Client(process)),
+            None => format!("process {}", op.process),
+        };
         return html! {
             span.op title={ "index " (op.index) ", at " (duration(op.time)) } {
                 a href={ "#op-" (op.index) } { "#" (op.index) }
-                " process " (op.process) " "
+                " " (printable(&client)) " "
                 span class=(op.kind) { (op.kind) } " " (op.f) " "
                 (printable(&shorten(&op.value.to_string(), LONGEST_SCALAR)))
                 @if let Some(error) = op.error { " " span.fail { (printable(&error.to_string())) } }
@@ -212,14 +221,14 @@ fn inline(value: &Edn) -> Markup {
             "{"
             @for (i, (key, value)) in entries.iter().enumerate() {
                 @if i > 0 { ", " }
-                (inline(key)) " " (inline(value))
+                (inline(key, view)) " " (inline(value, view))
             }
             "}"
         },
-        Edn::List(elements) => sequence("(", elements, ")"),
-        Edn::Vector(elements) => sequence("[", elements, "]"),
-        Edn::Set(elements) => sequence("#{", elements, "}"),
-        Edn::Tagged(tag, value) => html! { "#" (printable(tag)) (inline(value)) },
+        Edn::List(elements) => sequence("(", elements, ")", view),
+        Edn::Vector(elements) => sequence("[", elements, "]", view),
+        Edn::Set(elements) => sequence("#{", elements, "}", view),
+        Edn::Tagged(tag, value) => html! { "#" (printable(tag)) (inline(value, view)) },
         scalar => html! {
             span class=(class(scalar)) {
                 (printable(&shorten(&scalar.to_string(), LONGEST_SCALAR)))
@@ -228,12 +237,12 @@ fn inline(value: &Edn) -> Markup {
     }
 }
 
-fn sequence(open: &str, elements: &[Edn], close: &str) -> Markup {
+fn sequence(open: &str, elements: &[Edn], close: &str, view: View<'_>) -> Markup {
     html! {
         (open)
         @for (i, element) in elements.iter().enumerate() {
             @if i > 0 { " " }
-            (inline(element))
+            (inline(element, view))
         }
         (close)
     }

@@ -1,6 +1,7 @@
 //! The report of a run: the plots `latency.svg` and `rate.svg`, and the page `index.html`. The
 //! messages of a long run are in `messages/`.
 
+mod clients;
 pub mod compare;
 mod edn_view;
 mod lamport;
@@ -110,11 +111,13 @@ fn write_files(
     store::write(&dir.join("latency.svg"), &latency)?;
     store::write(&dir.join("rate.svg"), &rate)?;
     let opening = playback::Opening::of(run, &diagram);
-    let scene = playback::scene(dir, run, &operations, faults, &diagram, &opening)?;
+    let clients = clients::ClientNames::of(run.history, run.journal);
+    let scene = playback::scene(dir, run, &operations, &clients, faults, &diagram, &opening)?;
     let shown = page::PageParts {
         scene: &scene,
         opening: &opening,
         operations: &operations,
+        clients: &clients,
         faults,
         diagram: &diagram,
         latency: &latency,

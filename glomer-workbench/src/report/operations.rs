@@ -1,5 +1,6 @@
 //! Operations of clients: each invocation with its completion.
 
+use crate::edn::Edn;
 use crate::history::{History, Op, OpType};
 
 /// The outcome of an operation. Plots and lists use this order.
@@ -30,9 +31,11 @@ impl Ended {
 pub(super) struct Pair<'a> {
     pub(super) invocation: &'a Op,
     pub(super) completion: Option<&'a Op>,
+    /// The key of the operation's object, if the history has keys.
+    pub(super) key: Option<&'a Edn>,
 }
 
-impl Pair<'_> {
+impl<'a> Pair<'a> {
     /// Returns the outcome. An operation without a completion has an unknown outcome.
     pub(super) fn outcome(&self) -> Ended {
         match self.completion.map(|op| op.kind) {
@@ -42,15 +45,11 @@ impl Pair<'_> {
         }
     }
 
-    /// Returns the process, with the name that a log has for its client.
-    pub(super) fn process(&self) -> String {
-        let Op { process, extra, .. } = self.invocation;
-        match extra.iter().find(|(key, _)| key == "client") {
-            Some((_, client)) => match client.name() {
-                Some(name) => format!("{process} ({name})"),
-                None => format!("{process} (client {client})"),
-            },
-            None => process.to_string(),
+    /// Returns the value of an entry of the operation, without the key.
+    pub(super) fn value(&self, entry: &'a Op) -> &'a Edn {
+        match entry.value.as_seq() {
+            Some([key, value]) if self.key == Some(key) && self.invocation.key().is_none() => value,
+            _ => &entry.value,
         }
     }
 
@@ -62,12 +61,27 @@ impl Pair<'_> {
 
 /// Returns the operations of clients, ordered by invocation.
 pub(super) fn operations(history: &History) -> Vec<Pair<'_>> {
-    (history.pairs().into_iter())
+    let pairs = history.pairs();
+    let are_keys_beside = pairs.iter().any(|(op, _)| op.key().is_some());
+    let are_keys_within = pairs.iter().all(|(op, _)| key_within(op).is_some());
+    (pairs.into_iter())
         .map(|(invocation, completion)| Pair {
             invocation,
             completion,
+            key: match are_keys_beside {
+                true => Some(invocation.key().unwrap_or(&Edn::Nil)),
+                false => key_within(invocation).filter(|_| are_keys_within),
+            },
         })
         .collect()
+}
+
+/// Returns the key in a value of the form `[key value]`, as in `lin-kv`.
+fn key_within(op: &Op) -> Option<&Edn> {
+    match op.value.as_seq()? {
+        [key, _] if key.as_seq().is_none() && key.as_map().is_none() => Some(key),
+        _ => None,
+    }
 }
 
 /// Returns the names of the functions, ordered by their first use.

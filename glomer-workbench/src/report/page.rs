@@ -7,6 +7,7 @@ use std::path::Path;
 
 use maud::{Markup, PreEscaped, html};
 
+use super::clients::ClientNames;
 use super::lamport::{self, Diagram};
 use super::operations::{Ended, Pair, functions, quantile};
 use super::playback::Opening;
@@ -32,6 +33,7 @@ const MAX_TAILS: usize = 50;
 /// The parts of the page that are computed from the run.
 pub(super) struct PageParts<'a> {
     pub(super) operations: &'a [Pair<'a>],
+    pub(super) clients: &'a ClientNames,
     pub(super) faults: &'a [FaultPeriod<'a>],
     pub(super) diagram: &'a Diagram,
     pub(super) latency: &'a str,
@@ -89,10 +91,10 @@ pub(super) fn plot(title: &str, file: &str, svg: &str) -> Markup {
 }
 
 /// Returns the tree of the results.
-pub(super) fn results(run: &ReportInput<'_>) -> Markup {
+pub(super) fn results(run: &ReportInput<'_>, clients: &ClientNames) -> Markup {
     html! {
         (heading("Results", "results.edn"))
-        (edn_view::view(&run.results.map))
+        (edn_view::view(&run.results.map, clients))
     }
 }
 
@@ -130,13 +132,18 @@ pub(super) fn overview(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
     }
 }
 
+/// Returns the time of the last operation or event.
+pub(super) fn end(run: &ReportInput<'_>, diagram: &Diagram) -> i64 {
+    let last = run.history.0.last().map_or(0, |op| op.time);
+    last.max(run.journal.last()).max(diagram.end)
+}
+
 fn tiles(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
     let ok = shown
         .operations
         .iter()
         .filter(|o| o.outcome() == Ended::Ok)
         .count();
-    let until = run.history.0.last().map_or(0, |op| op.time);
     let latencies = latencies(shown.operations.iter());
     let last = shown.operations.iter().filter(|o| o.invocation.is_final);
     let last = last.count();
@@ -157,14 +164,17 @@ fn tiles(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
         tiles.extend(stable(q).map(|ms| (name, duration((ms * 1e6) as i64))));
     }
     let messages = run.journal.clients().sent + run.journal.servers().sent;
-    tiles.push((
-        "messages",
-        count(usize::try_from(messages).unwrap_or(usize::MAX)),
-    ));
+    // A history without messages does not show how many the run had.
+    if messages > 0 || shown.operations.is_empty() {
+        tiles.push((
+            "messages",
+            count(usize::try_from(messages).unwrap_or(usize::MAX)),
+        ));
+    }
     if let Some(per_operation) = run.results.messages_per_operation {
         tiles.push(("server messages per op", format!("{per_operation:.2}")));
     }
-    tiles.push(("run time", duration(until)));
+    tiles.push(("run time", duration(end(run, shown.diagram))));
     html! {
         dl.tiles {
             @for (name, figure) in tiles { div { dt { (name) } dd { (figure) } } }
@@ -260,7 +270,9 @@ impl Row<'_> {
     }
 }
 
-pub(super) fn history(run: &ReportInput<'_>, operations: &[Pair<'_>]) -> Markup {
+pub(super) fn history(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
+    let operations = shown.operations;
+    let has_keys = operations.iter().any(|it| it.key.is_some());
     let nemesis = run
         .history
         .0
@@ -314,38 +326,42 @@ pub(super) fn history(run: &ReportInput<'_>, operations: &[Pair<'_>]) -> Markup 
         div.scroll.table-view tabindex="0" {
             table {
                 thead { tr {
-                    th.figure { "operation" } th.figure { "time" } th { "process" } th { "function" }
+                    th.figure { "operation" } th.figure { "time" } th { "client" } th { "function" }
+                    @if has_keys { th { "key" } }
                     th { "value" } th { "outcome" } th.figure { "latency" }
                 } }
-                tbody { @for row in &rows { (history_row(row)) } }
+                tbody { @for row in &rows { (history_row(row, shown.clients, has_keys)) } }
             }
         }
     }
 }
 
-fn history_row(row: &Row<'_>) -> Markup {
+fn history_row(row: &Row<'_>, clients: &ClientNames, has_keys: bool) -> Markup {
     let op = row.op();
-    let (process, outcome, completion, latency) = match row {
+    let (client, outcome, completion, latency) = match row {
         Row::Client(operation) => (
-            operation.process(),
+            clients.get(op.process),
             operation.outcome().name(),
             operation.completion,
             operation.latency(),
         ),
         Row::Nemesis(_) => ("nemesis".to_string(), "nemesis", None, None),
     };
+    let (key, value, result) = match row {
+        Row::Client(it) => (it.key, it.value(op), completion.map(|op| it.value(op))),
+        Row::Nemesis(_) => (None, &op.value, None),
+    };
     html! {
         tr id={ "op-" (op.index) } data-f=(op.f) data-outcome=(outcome) {
             td.figure { (op.index) }
             td.figure { (moment(op.time)) }
-            td { (process) }
+            td title={ ":process " (op.process) " in history.edn" } { (printable(&client)) }
             td { (op.f) }
+            @if has_keys { td.key { (cell(key)) } }
             td.value {
-                (cell((!op.value.is_nil()).then_some(&op.value)))
-                @if let Some(completion) = completion {
-                    @if completion.value != op.value { span.arrow { " → " } (cell(Some(&completion.value))) }
-                    @if let Some(error) = &completion.error { " " span.fail { (cell(Some(error))) } }
-                }
+                (cell((!value.is_nil()).then_some(value)))
+                @if result.is_some_and(|it| it != value) { span.arrow { " → " } (cell(result)) }
+                @if let Some(error) = completion.and_then(|op| op.error.as_ref()) { " " span.fail { (cell(Some(error))) } }
             }
             td id=[completion.map(|op| format!("op-{}", op.index))] { span class=(outcome) { (outcome) } }
             td.figure { (latency.map_or(String::new(), duration)) }

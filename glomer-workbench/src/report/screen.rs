@@ -72,6 +72,7 @@ fn keys() -> Markup {
         ("Shift ← →", "Where the message was sent, or ended"),
         ("Home End", "First or last event"),
         ("N n", "Previous or next marked message"),
+        ("+ - 0", "Zoom in, zoom out, or show the whole run"),
         ("Space", "Play or pause"),
     ];
     html! {
@@ -136,7 +137,7 @@ fn sections(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Vec<(&'static str, 
         sections.push(("film", film));
     }
     if !run.history.0.is_empty() {
-        sections.push(("history", page::history(run, shown.operations)));
+        sections.push(("history", page::history(run, shown)));
     }
     sections.push(("overview", page::overview(run, shown)));
     if shown.operations.iter().any(|it| it.completion.is_some()) {
@@ -147,7 +148,7 @@ fn sections(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Vec<(&'static str, 
     if !shown.faults.is_empty() {
         sections.push(("faults", page::faults(shown)));
     }
-    sections.push(("results", page::results(run)));
+    sections.push(("results", page::results(run, shown.clients)));
     sections.push(("logs", page::logs(shown.logs)));
     sections
 }

@@ -3,6 +3,7 @@
 use maud::{Markup, html};
 
 use super::ReportInput;
+use super::clients::ClientNames;
 use super::edn_view;
 use super::lamport;
 use super::page::PageParts;
@@ -11,7 +12,7 @@ use crate::checker::Validity;
 use crate::drivers::node_errors::Cause;
 use crate::edn::Edn;
 use crate::faults::MessageChange;
-use crate::internal::{AnyWorkload, ReasonExt};
+use crate::internal::{AnyWorkload, ReasonExt, Subject};
 use crate::verdict::Reason;
 
 /// Maximum number of parts of the results that are shown as not valid.
@@ -23,18 +24,20 @@ pub(super) fn view(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
     let why = &results.why;
     let mut doubts = Vec::new();
     if results.validity != Validity::True {
-        find_doubts(run.workload, &results.map, &mut Vec::new(), &mut doubts);
+        find_doubts(
+            run.workload,
+            shown.clients,
+            &results.map,
+            &mut Vec::new(),
+            &mut doubts,
+        );
     }
     let mut reasons: Vec<Markup> = Vec::new();
     for reason in why.reasons() {
-        // The opening of the page and the change that saves the run are about the first reason.
-        let (decisive, remedy) = match reasons.is_empty() {
-            true => (shown.opening.step, why.remedy.as_ref()),
-            false => (None, None),
-        };
-        // Its button copies the command of the run.
-        let remedy = remedy.filter(|_| !run.replay.is_empty());
-        reasons.push(reason_view(reason, shown, decisive, remedy));
+        // The change that saves the run is about the first reason. Its button copies the command.
+        let has_remedy = reasons.is_empty() && !run.replay.is_empty();
+        let remedy = why.remedy.as_ref().filter(|_| has_remedy);
+        reasons.push(reason_view(reason, shown, remedy));
     }
     html! {
         @if let Some(problem) = run.problem {
@@ -81,32 +84,19 @@ fn limited(parts: Vec<Markup>) -> Markup {
     }
 }
 
-/// Returns a reason, with links to its operations and messages, and to the moments of its sentences.
-/// `decisive` is the event of the sentence on messages or on the failed turn, and `remedy` the change to
-/// a message that the last sentence names.
-fn reason_view(
-    reason: &Reason,
-    shown: &PageParts<'_>,
-    decisive: Option<usize>,
-    remedy: Option<&MessageChange>,
-) -> Markup {
+/// Returns a reason, with links to its operations and messages, and to the subjects of its sentences.
+/// `remedy` is the change to a message that the last sentence names.
+fn reason_view(reason: &Reason, shown: &PageParts<'_>, remedy: Option<&MessageChange>) -> Markup {
     let first = (reason.messages().iter()).find_map(|message| shown.diagram.marked.get(message));
-    let on_decisive = match shown.diagram.failure {
-        Some((_, time)) => {
-            let time = format!(" {:.3} s", time as f64 / 1e9);
-            reason.lines().iter().position(|line| line.contains(&time))
-        }
-        None => reason.missing().and_then(|(_, line)| line),
-    };
-    let moment = |place: usize, line: &str| match decisive {
-        Some(step) if on_decisive == Some(place) => Some(format!("#moment-{step}")),
-        _ => moment_of(line),
+    let address = |subject: &Subject| match subject {
+        Subject::Operation(index) => Some(format!("#op-{index}")),
+        _ => (shown.diagram.step_of(*subject)).map(|(step, _)| format!("#moment-{step}")),
     };
     html! {
         div.reason {
             p.headline { b { (printable(reason.headline())) "." } }
-            @for (place, line) in reason.lines().iter().enumerate() {
-                p.because { (linked(line, moment(place, line).as_deref())) }
+            @for (line, subjects) in reason.lines_with_subjects() {
+                p.because { (linked(&line, subjects.iter().find_map(address).as_deref())) }
             }
             @if let Some(change) = remedy { div.remedy data-change=(change) {} }
             @if let Some(step) = first {
@@ -121,25 +111,6 @@ fn reason_view(
 
 /// Stands before the index of an operation in a sentence, after `o` or `O`.
 const OPERATION: &str = "peration ";
-
-/// Returns the address of the first operation that a sentence names or, without one, of its first time.
-fn moment_of(sentence: &str) -> Option<String> {
-    let mut after = sentence.split(OPERATION).skip(1);
-    let index = after.find_map(|rest| {
-        let digits = rest.split(|c: char| !c.is_ascii_digit()).next()?;
-        digits.parse::<usize>().ok()
-    });
-    if let Some(index) = index {
-        return Some(format!("#op-{index}"));
-    }
-    let words: Vec<&str> = sentence.split([' ', ',', ':', ';', ')']).collect();
-    let seconds = words.windows(2).find_map(|pair| match pair {
-        [number, "s" | "s."] if number.contains('.') => number.parse::<f64>().ok(),
-        _ => None,
-    })?;
-    // Sentences round times to milliseconds.
-    Some(format!("#time-{:.0}", (seconds * 1e9 - 5e5).max(0.0)))
-}
 
 /// Returns a sentence in which `operation 75` is a link to that operation, and the text before it one
 /// to `moment`.
@@ -164,7 +135,7 @@ fn linked(text: &str, moment: Option<&str>) -> Markup {
                 Some(moment) => a.moment href=(moment) title="Show this moment" { (printable(text)) },
                 None => { (printable(text)) }
             }
-            @if let Some(operation) = operation { a href=[moment_of(operation)] { (operation) } }
+            @if let Some(operation) = operation { a href={ "#op-" (operation[1 + OPERATION.len()..]) } { (operation) } }
         }
     }
 }
@@ -189,6 +160,7 @@ fn node_errors(causes: &[Cause]) -> Markup {
 /// part within them. Each has its path and its figures that are not empty.
 fn find_doubts(
     workload: &AnyWorkload,
+    clients: &ClientNames,
     value: &Edn,
     path: &mut Vec<String>,
     doubts: &mut Vec<Markup>,
@@ -203,7 +175,7 @@ fn find_doubts(
     let before = doubts.len();
     for (key, value) in entries {
         path.push(key.to_string());
-        find_doubts(workload, value, path, doubts);
+        find_doubts(workload, clients, value, path, doubts);
         path.pop();
     }
     if doubts.len() > before || path.is_empty() || verdict.is_none() {
@@ -225,7 +197,7 @@ fn find_doubts(
         dl.facts {
             @for (key, value) in facts() {
                 dt { (key) }
-                dd { (edn_view::evidence(value)) }
+                dd { (edn_view::evidence(value, clients)) }
             }
         }
         @if !meanings.is_empty() {

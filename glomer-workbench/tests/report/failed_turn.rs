@@ -150,6 +150,38 @@ fn the_invariant_of_a_program_fits_one_screen_and_the_last_messages_are_not_lost
 }
 
 #[test]
+fn a_run_lasts_until_its_invariant_breaks() {
+    let test = || echo_test().nodes(1).rate(0.01).time_limit(secs(5));
+    let report = report_of(|| test().always(is_dark).run::<Lamp>().assert_valid());
+    let summary: Value = serde_json::from_str(&report.file("run.json")).unwrap();
+    assert_eq!(summary["entries"], 2);
+    assert_eq!(summary["seconds"].as_f64().unwrap().round(), 1.0);
+    assert!(report.file("index.html").contains("run time</dt><dd>1.0"));
+}
+
+#[test]
+fn a_click_on_one_of_the_last_messages_selects_its_delivery() {
+    let report = report_of(|| {
+        let mut cluster = Cluster::<Lamp>::new(1).always(is_dark).start();
+        cluster.run_for(ms(5));
+        for echo in [1, 2] {
+            cluster.call("n0", Switch { echo: json!(echo) }).unwrap();
+        }
+        cluster.run_for(secs(2));
+    });
+    let script = r#"const opened = texts('.because.current').length;
+        all('.because').find((it) => it.textContent.includes('"echo":2')).click();
+        await until(() => find('.event .tag'));
+        return [opened, texts('.event .tag'), JSON.parse(texts('.event pre')).echo]"#;
+    for report in [&explained(&report), &report] {
+        let Some([seen]) = look(report, [("", script)]) else {
+            return;
+        };
+        assert_eq!(seen, json!([1, ["received"], 2]));
+    }
+}
+
+#[test]
 fn the_page_opens_at_a_panic() {
     let fragile = |_: &glomer_runtime::Init| Lamp {
         is_fragile: true,

@@ -60,7 +60,8 @@ fn arrows(svg: &Document<'_>) -> Vec<Arrow> {
                 class: node.attribute("class").unwrap().to_string(),
                 tooltip: child(node, "title").unwrap(),
                 label: child(node, "text"),
-                label_y: (node.children()).find_map(|child| child.attribute("y")?.parse().ok()),
+                label_y: (node.children().filter(|it| it.has_tag_name("text")))
+                    .find_map(|child| child.attribute("y")?.parse().ok()),
                 path: path
                     .split(['M', 'L', 'C', ' '])
                     .filter(|number| !number.is_empty())

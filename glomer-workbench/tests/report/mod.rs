@@ -1,5 +1,6 @@
 //! The report of a run, its diagrams, and the list of runs that `glomer serve` shows.
 
+mod bars;
 mod browser;
 mod compare;
 mod failed_turn;
@@ -13,3 +14,5 @@ mod screen;
 mod serve;
 mod state;
 mod stored;
+mod subjects;
+mod zoom;

@@ -417,14 +417,14 @@ fn the_history_has_a_row_per_operation() {
     );
     assert_eq!(
         rows[0],
-        ["0", "1.000 s", "0", "broadcast", "7", "ok", "10.0 ms"]
+        ["0", "1.000 s", "c10", "broadcast", "7", "ok", "10.0 ms"]
     );
     assert_eq!(
         rows[3],
         [
             "4",
             "3.000 s",
-            "1",
+            "process 1",
             "read",
             r#"[:unavailable "cut <b>off</b>"]"#,
             "fail",
@@ -433,7 +433,15 @@ fn the_history_has_a_row_per_operation() {
     );
     assert_eq!(
         rows[7],
-        ["10", "9.990 s", "1", "read", "→ [7 8]", "ok", "10.0 ms"]
+        [
+            "10",
+            "9.990 s",
+            "process 1",
+            "read",
+            "→ [7 8]",
+            "ok",
+            "10.0 ms"
+        ]
     );
 }
 

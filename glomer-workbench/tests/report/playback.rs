@@ -145,7 +145,7 @@ fn the_playback_plays_steps_and_jumps_to_moments() {
         find('[name=play]').click();
         await until(() => /event 9/.test(now()));
         return [find('[name=play]').textContent, all('.flight').length > 0, find('.lamport .here').dataset.end]";
-    let sentence = "await until(() => /event/.test(find('.now').value));
+    let sentence = "await until(() => /operation 0/.test(find('.now').value));
         const sentences = all('.because .moment');
         sentences.at(-1).click();
         await until(() => /operation 10/.test(find('.now').value));
@@ -319,7 +319,10 @@ fn too_many_messages(parts: &mut Parts) {
     for id in 0..10_000 {
         ping(&mut net, 10 + id / 100, 1_000 + id as u64);
     }
-    net.0.merge(journal().events().iter().skip(2).cloned());
+    let request = r#"{"type":"broadcast","message":7,"msg_id":1}"#;
+    net.send((1000, 1), ("c10", "n0"), request);
+    net.recv((1001, 1), ("c10", "n0"), request);
+    net.0.merge(journal().events().iter().skip(4).cloned());
     for id in 0..10_000 {
         ping(&mut net, 4_000 + id / 100, 50_000 + id as u64);
     }
@@ -358,7 +361,7 @@ fn a_page_with_too_many_messages_keeps_those_of_the_explanation() {
         results,
         [
             // The playback opens where the value was lost. Steps without messages are skipped.
-            json!(["20,000", "18,000", "23,999", 2]),
+            json!(["20,001", "18,000", "23,999", 2]),
             json!(["14,000 events are not on this page", found, has]),
         ]
     );

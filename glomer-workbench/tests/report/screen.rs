@@ -160,7 +160,7 @@ fn a_run_that_is_not_linearizable_shows_the_conflict_and_its_messages() {
 
 /// Returns the page of a history without messages. After this number of correct writes, a read of key 1
 /// returns an overwritten value.
-fn stale_read(writes: usize) -> Report {
+pub(super) fn stale_read(writes: usize) -> Report {
     let before = (0..writes).map(|i| (i % 3, "write", i % 2, i.to_string()));
     let conflict = [
         (0, "write", 1, "70000"),
@@ -218,7 +218,7 @@ fn a_history_without_messages_shows_its_conflict_as_bars() {
             ["write 70000", "write 70001"],
             ["process 0", "process 1", "process 2"],
             ["Operations", "History"],
-            ["[1 nil]", "[1 70000]"]
+            ["1", "70000"]
         ])
     );
     assert_eq!(
@@ -247,6 +247,31 @@ fn a_late_conflict_has_its_neighbours_and_the_time_line_has_all_operations() {
         "write 70002",
     ];
     assert_eq!(seen, json!([[], last, 100]));
+}
+
+#[test]
+fn no_arrow_of_the_diagram_strikes_through_a_label() {
+    let report = failing(
+        "-w broadcast --node-count 5 --time-limit 2 --rate 8 --latency 90 --nemesis partition --nemesis-interval 1 --seed 1",
+    );
+    // The line of an arrow is on top at a point unless something opaque and later covers it.
+    let script = "const shapes = all('.lamport .message > :is(path:not(.reach), rect)');
+        const covers = (shape, point) => shape.tagName === 'rect' && shape.isPointInFill(point);
+        let [crossed, struck] = [0, 0];
+        for (const label of all('.lamport .message text')) {
+            const { x, y, width, height } = label.getBBox();
+            const points = Array.from({ length: width / 2 }, (_, i) => new window.DOMPoint(x + 2 * i, y + height / 2));
+            const near = shapes.filter((it) => { const box = it.getBBox(); return box.y < y + height && y < box.y + box.height; });
+            const isLine = (shape, point) => shape.tagName === 'path' && shape.isPointInStroke(point);
+            const onLines = points.filter((point) => near.some((it) => isLine(it, point)));
+            crossed += onLines.length > 0;
+            struck += onLines.some((point) => near.findLast((it) => isLine(it, point) || covers(it, point)).tagName === 'path');
+        }
+        return [crossed > 10, struck]";
+    let Some([seen]) = look(&report, [("", script)]) else {
+        return;
+    };
+    assert_eq!(seen, json!([true, 0]));
 }
 
 #[test]

@@ -80,3 +80,42 @@ fn damaged_files_are_named() {
     let found = stored::journal(report.0.path()).unwrap_err().to_string();
     assert!(found.contains("messages/1.js"), "{found}");
 }
+
+#[test]
+fn the_name_of_a_run_has_the_offset_of_a_named_time_zone() {
+    let home = tempfile::tempdir().unwrap();
+    // A zone file of version 1 (RFC 8536) without transitions, 9 hours east of UTC.
+    let counts = [0u32, 0, 0, 0, 1, 4].map(u32::to_be_bytes).concat();
+    let offset = (9u32 * 3600).to_be_bytes();
+    let zone = [&b"TZif"[..], &[0; 16], &counts, &offset, b"\0\0JST\0"].concat();
+    std::fs::create_dir(home.path().join("Far")).unwrap();
+    std::fs::write(home.path().join("Far/East"), zone).unwrap();
+    let store = home.path().join("runs");
+    let options =
+        "test -w broadcast --clock virtual --bin tests/nodes/one_try.py --time-limit 1 --store";
+    let output = std::process::Command::new(env!("CARGO_BIN_EXE_glomer"))
+        .args(options.split(' '))
+        .arg(&store)
+        .env("TZDIR", home.path())
+        .env("TZ", "Far/East")
+        .output()
+        .unwrap();
+    let run = store.join("latest").canonicalize().unwrap();
+    assert!(run.to_str().unwrap().ends_with("+0900"), "{output:?}");
+}
+
+#[test]
+fn check_names_the_history_of_a_run_for_a_file_with_its_results() {
+    let report = super::screen::failing(
+        "-w lin-kv --node-count 2 --concurrency 4 --time-limit 2 --rate 20 --latency 300 --seed 2",
+    );
+    for name in ["jepsen.log", "results.edn", "results.json"] {
+        let file = report.0.path().join(name);
+        let output = crate::check_command::check(&[file.to_str().unwrap()], "");
+        let error = String::from_utf8_lossy(&output.stderr);
+        assert!(
+            error.contains("but no history. The history is in history.edn"),
+            "{error}"
+        );
+    }
+}

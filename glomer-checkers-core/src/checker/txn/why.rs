@@ -10,7 +10,7 @@ use crate::words::{capital, listed};
 use super::meaning::meaning;
 use super::transactions::{Entry, Mop, Transaction};
 use super::txn_history::TxnHistory;
-use crate::verdict::internal::ReasonExt;
+use crate::verdict::internal::{ReasonExt, Subject};
 
 /// The anomalies, the most important first. Cycles come last, the most informative ones first.
 const ORDER: [&str; 18] = [
@@ -82,7 +82,8 @@ pub(super) fn reason(case: &Case, txns: &TxnHistory<'_>, who: &dyn Fn(u64) -> St
     let reason = match &case.what {
         Evidence::Text(text, ends) => {
             let reason = names.introduce(reason, ends);
-            reason.because(format!("{}.", capital(&names.rename(text, ends))), [])
+            let reason = reason.because(format!("{}.", capital(&names.rename(text, ends))), []);
+            reason.about(names.subjects(ends))
         }
         Evidence::Cycle(steps) => {
             let ends: Vec<usize> = steps.iter().map(|step| step.from).collect();
@@ -101,7 +102,9 @@ pub(super) fn reason(case: &Case, txns: &TxnHistory<'_>, who: &dyn Fn(u64) -> St
                         "realtime" => names.ended_before(step, &ends),
                         _ => names.rename(&step.why, &ends),
                     };
-                    reason.because(format!("{but}{from} came before {to}: {why}."), [])
+                    let reason =
+                        reason.because(format!("{but}{from} came before {to}: {why}."), []);
+                    reason.about(names.subjects(&[step.from, step.to]))
                 })
         }
         Evidence::Reads(key, values) => names.reads(reason, key, values),
@@ -133,6 +136,14 @@ impl<'a> Names<'a> {
     fn name(&self, end: usize, ends: &[usize]) -> String {
         let place = ends.iter().position(|other| *other == end);
         place.map_or_else(|| format!("T{end}"), |place| format!("T{}", place + 1))
+    }
+
+    /// Returns the operations of the transactions with these ends.
+    fn subjects(&self, ends: &[usize]) -> Vec<Subject> {
+        let known = ends.iter().filter_map(|end| self.by_end.get(end));
+        known
+            .map(|it| Subject::Operation(it.invocation.at.index))
+            .collect()
     }
 
     /// Replaces each `T17` in a text by this name.

@@ -14,7 +14,7 @@ use crate::edn::Edn;
 use crate::engine::journal::{EventKind, Journal, NetEvent, involves_client};
 use crate::history::{History, Process};
 use crate::internal::period::FaultPeriod;
-use crate::internal::{Cast, capital, counted, listed};
+use crate::internal::{Cast, Sentence, Subject, capital, counted, listed};
 use crate::outcome::journal_body::JournalBody;
 use crate::verdict::Carried;
 
@@ -49,6 +49,16 @@ struct ValueMessage<'a> {
 impl ValueMessage<'_> {
     fn is_request(&self) -> bool {
         is_request(&self.sent)
+    }
+
+    fn sending(&self) -> Subject {
+        Subject::Sent(self.sent.id)
+    }
+
+    /// Returns the first delivery or, without one, the sending.
+    fn arrival(&self) -> Subject {
+        let time = self.received.first();
+        time.map_or(self.sending(), |time| Subject::Ended(self.sent.id, *time))
     }
 }
 
@@ -182,7 +192,7 @@ impl<'a> Messages<'a> {
 
     /// Describes what happened to a value on its way to a node that lacks it, if the journal shows
     /// that. Also returns the numbers of the messages that carried the value.
-    pub(super) fn describe(&self, what: &Carried) -> (Option<String>, Vec<u64>) {
+    pub(super) fn describe(&self, what: &Carried) -> (Option<Sentence>, Vec<u64>) {
         let until = until(what);
         let Some((_, all)) = self.carrying.iter().find(|(value, _)| value == what) else {
             return (None, Vec::new());
@@ -200,7 +210,7 @@ impl<'a> Messages<'a> {
                     seconds(journal_end)
                 )
             });
-            return (text, ids);
+            return (text.map(|text| (text, None)), ids);
         };
         if carrying.is_empty() {
             // The value may travel in a form that only the nodes understand.
@@ -216,8 +226,8 @@ impl<'a> Messages<'a> {
                 return (None, ids);
             }
         }
-        let text = self.describe_path(what, until, &origins, &requests, &carrying);
-        (text, ids)
+        let path = self.describe_path(what, until, &origins, &requests, &carrying);
+        (path.map(|(text, subject)| (text, Some(subject))), ids)
     }
 
     fn describe_path(
@@ -227,7 +237,7 @@ impl<'a> Messages<'a> {
         origins: &BTreeSet<&str>,
         requests: &[&ValueMessage<'_>],
         carrying: &[&ValueMessage<'_>],
-    ) -> Option<String> {
+    ) -> Option<(String, Subject)> {
         let node = what.node.as_str();
         let to_node: Vec<&ValueMessage<'_>> = carrying
             .iter()
@@ -248,15 +258,19 @@ impl<'a> Messages<'a> {
         arrivals.sort_by_key(|arrival| arrival.0);
         let Some((last, message)) = arrivals.last().copied() else {
             return Some(if carrying.is_empty() {
-                self.in_no_message(node, until, requests[0])
+                (
+                    self.in_no_message(node, until, requests[0]),
+                    requests[0].arrival(),
+                )
             } else if to_node.is_empty() {
                 self.never_sent(node, until, origins, carrying)
             } else {
-                format!(
+                let text = format!(
                     "{} {}",
                     self.attempts(node, until, &to_node),
                     self.not_sent_again(node, until)
-                )
+                );
+                (text, to_node[0].sending())
             });
         };
         // The node still had the value when it sent it.
@@ -269,7 +283,8 @@ impl<'a> Messages<'a> {
                 "{node} received it from {source} at {}, but does not have it.",
                 seconds(last)
             );
-            return (!message.is_request()).then_some(text);
+            return (!message.is_request())
+                .then_some((text, Subject::Ended(message.sent.id, last)));
         };
         // An earlier kill may have lost what arrived before it.
         let since = self.kills(node, i64::MIN, last - 1).max();
@@ -286,20 +301,20 @@ impl<'a> Messages<'a> {
             seconds(arrived_at),
             seconds(killed)
         );
+        let arrival = Subject::Ended(message.sent.id, arrived_at);
         let in_vain = to_node.into_iter().filter(|message| {
             let mut dropped = message.dropped.iter();
             message.received.is_empty() && dropped.all(|(time, _)| *time >= killed)
         });
         let in_vain: Vec<&ValueMessage<'_>> = in_vain.collect();
         if carrying.is_empty() && self.has_other_messages(node, killed, until) {
-            return Some(
-                text + &format!("No later message to {node} shows the value in plain form."),
-            );
+            text += &format!("No later message to {node} shows the value in plain form.");
+            return Some((text, arrival));
         }
         if !in_vain.is_empty() {
             text += &format!("{} ", self.attempts(node, until, &in_vain));
         }
-        Some(text + &self.not_sent_again(node, until))
+        Some((text + &self.not_sent_again(node, until), arrival))
     }
 
     /// Returns whether nodes or services sent anything to a node between two times.
@@ -352,9 +367,9 @@ impl<'a> Messages<'a> {
         until: i64,
         origins: &BTreeSet<&str>,
         carrying: &[&ValueMessage<'_>],
-    ) -> String {
-        if let Some(text) = self.lost_on_its_way(node, until, origins, carrying) {
-            return text;
+    ) -> (String, Subject) {
+        if let Some(lost) = self.lost_on_its_way(node, until, origins, carrying) {
+            return lost;
         }
         let receivers: BTreeSet<&str> = carrying
             .iter()
@@ -362,12 +377,14 @@ impl<'a> Messages<'a> {
             .map(|message| &*message.sent.dest)
             .collect();
         let nobody = self.within_journal(until, &format!("nobody sent it to {node}."));
-        if receivers.is_empty() {
+        let text = if receivers.is_empty() {
             format!("No other node got it, either. {}", capital(&nobody))
         } else {
             let receivers: Vec<&str> = receivers.into_iter().collect();
             format!("{} got it; {nobody}", listed(&receivers))
-        }
+        };
+        let arrived = carrying.iter().find(|it| !it.received.is_empty());
+        (text, arrived.unwrap_or(&carrying[0]).arrival())
     }
 
     /// Explains that the value did not reach a node which would have passed it on. Returns `None`
@@ -378,7 +395,7 @@ impl<'a> Messages<'a> {
         until: i64,
         origins: &BTreeSet<&str>,
         carrying: &[&ValueMessage<'_>],
-    ) -> Option<String> {
+    ) -> Option<(String, Subject)> {
         let distances = self.neighbours.as_ref()?.distances(node);
         let mut informed = origins.clone();
         let arrived =
@@ -403,9 +420,8 @@ impl<'a> Messages<'a> {
             .filter(|message| &*message.sent.dest == nearest);
         let to_nearest: Vec<&ValueMessage<'_>> = to_nearest.collect();
         let attempts = self.attempts(nearest, until, &to_nearest);
-        Some(format!(
-            "{attempts} So {nearest} could not pass it on to {node}."
-        ))
+        let text = format!("{attempts} So {nearest} could not pass it on to {node}.");
+        Some((text, to_nearest[0].sending()))
     }
 
     /// Describes what happened to messages to the node, none of which arrived.
@@ -629,6 +645,10 @@ mod tests {
 
         /// Returns the text about 7 on its way to n1 until 1 s.
         fn explained(&self, history: &str) -> Option<String> {
+            self.sentence(history).map(|(text, _)| text)
+        }
+
+        fn sentence(&self, history: &str) -> Option<Sentence> {
             let history: History = history.parse().unwrap();
             let faults = Faults::built_in();
             let periods = period::periods(&history, &faults);
@@ -788,6 +808,23 @@ mod tests {
             text.contains(" n0 sent it to n1 at 0.500 s, but the network lost the message. "),
             "{text}"
         );
+    }
+
+    #[test]
+    fn a_sentence_is_about_the_message_that_it_names_first() {
+        let subject = |net: &Net, history: &str| net.sentence(history).unwrap().1.unwrap();
+        let lost = EventKind::Drop(Dropped::Loss);
+        let mut net = Net::adding();
+        assert_eq!(subject(&net, ""), Subject::Ended(1, 10_000_000));
+        net.message(20, ("n0", "n2"), SPREAD, (30, EventKind::Recv));
+        assert_eq!(subject(&net, ""), Subject::Ended(2, 30_000_000));
+        net.message(40, TO_N1, SPREAD, (50, lost));
+        net.message(60, ("n2", "n0"), SPREAD, (70, lost));
+        assert_eq!(subject(&net, ""), Subject::Sent(3));
+        net.message(80, TO_N1, SPREAD, (90, EventKind::Recv));
+        net.event(95, EventKind::Recv, TO_N1, SPREAD);
+        assert_eq!(subject(&net, ""), Subject::Ended(5, 95_000_000));
+        assert_eq!(subject(&net, KILLED), Subject::Ended(5, 90_000_000));
     }
 
     /// For example in a bitmap.

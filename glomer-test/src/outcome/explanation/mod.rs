@@ -23,7 +23,7 @@ use crate::drivers::run::Run;
 use crate::edn::Edn;
 use crate::faults::{Faults, MessageChange};
 use crate::history::{OpType, Process};
-use crate::internal::{AnyWorkload, Cast, ReasonExt, SettingExt, period};
+use crate::internal::{AnyWorkload, Cast, ReasonExt, SettingExt, Subject, period};
 use crate::verdict::{Reason, Validity, Verdict};
 use crate::workloads::Setting;
 
@@ -160,7 +160,7 @@ impl Explanation {
         let node = cast.node(process)?;
         let stale = StaleRead::find(&run.journal, node, read.time..=end.time)?;
         first.mark([stale.message]);
-        self.explain(&stale.describe(node));
+        self.explain(&stale.describe(node), Some(Subject::Sent(stale.message)));
         Some(())
     }
 
@@ -185,14 +185,14 @@ impl Explanation {
             .collect();
         let copied = CopiedRequest::find(&run.journal, &suspects)?;
         first.mark([copied.message()]);
-        self.explain(&copied.describe());
+        self.explain(&copied.describe(), Some(Subject::Sent(copied.message())));
         Some(())
     }
 
     /// Adds a sentence to the first reason.
-    pub(crate) fn explain(&mut self, sentence: &str) {
+    pub(crate) fn explain(&mut self, sentence: &str, subject: Option<Subject>) {
         if let Some(first) = self.reasons.first_mut() {
-            *first = first.clone().conclude(sentence);
+            *first = first.clone().conclude(sentence).about(subject);
         }
     }
 
@@ -320,7 +320,7 @@ mod tests {
     fn the_line_about_maelstrom_can_be_removed_after_another_sentence() {
         let mut why = Explanation::default();
         why.insert(0, Reason::new("a sum is wrong").accepted_by_maelstrom());
-        why.explain("A read was stale.");
+        why.explain("A read was stale.", None);
         let text: &str = "Why: a sum is wrong.\n  A read was stale.";
         assert_eq!(
             why.brief(),

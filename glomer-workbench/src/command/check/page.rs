@@ -8,7 +8,7 @@ use crate::drivers::node_errors::NodeErrors;
 use crate::engine::journal::Journal;
 use crate::faults::Faults;
 use crate::history::Recording;
-use crate::internal::{VerdictExt, capital};
+use crate::internal::{ReasonExt, VerdictExt, capital};
 use crate::objects::Object;
 use crate::outcome::explanation::Explanation;
 use crate::outcome::results::{Ending, Results};
@@ -111,8 +111,9 @@ pub(super) fn explanation(recording: &Recording, checked: &Verdicts) -> Explanat
     let mut cited = Verdict::new(checked.validity());
     for reason in Explanation::of_history(checked.by_importance()).reasons() {
         let mut new = Reason::new(recording.annotate(reason.headline()));
-        for line in reason.lines() {
+        for (line, subjects) in reason.lines_with_subjects() {
             new = new.because(recording.annotate(&line), []);
+            new = new.about(subjects.iter().copied());
         }
         cited = cited.because(new.citing(reason.operations().iter().copied()));
     }

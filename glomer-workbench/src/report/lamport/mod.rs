@@ -28,6 +28,7 @@ use super::legend::{self, Swatch};
 use super::text::{count, moment};
 use crate::engine::journal::{Journal, NetEvent};
 use crate::internal::period::FaultPeriod;
+use crate::internal::{ReasonExt, Subject};
 use crate::outcome::journal_body::JournalBody;
 use crate::verdict::Reason;
 
@@ -67,6 +68,8 @@ pub(super) struct Diagram {
     pub(super) marked: BTreeMap<u64, usize>,
     /// These steps with their times, in order.
     pub(super) marks: Vec<(usize, i64)>,
+    /// The steps at which the marked messages ended, by their numbers and the times of the ends.
+    marked_ends: HashMap<(u64, i64), usize>,
     /// The first steps of the faults during which an event took place.
     pub(super) faults: Vec<Option<usize>>,
 }
@@ -187,8 +190,10 @@ pub(super) fn diagram(
     most: u64,
     mut write: impl FnMut(&str, &str) -> io::Result<()>,
 ) -> io::Result<Diagram> {
-    let reasons = reasons.iter().flat_map(Reason::messages);
-    let marked: Vec<u64> = reasons.copied().collect();
+    let lines = reasons.iter().flat_map(Reason::lines_with_subjects);
+    let named = lines.flat_map(|(_, subjects)| subjects.iter().filter_map(|it| it.message()));
+    let cited = reasons.iter().flat_map(Reason::messages);
+    let marked: Vec<u64> = named.chain(cited.copied()).collect();
     let of_nodes = node_events::of(journal, failed.map(|it| &it.incident));
     let survey = Survey::of(journal, &of_nodes, faults, &marked);
     let wanted = survey.fitting(&marked, most);
@@ -255,6 +260,7 @@ pub(super) fn diagram(
         faults: survey.faults,
         marks: survey.marks,
         marked: survey.marked,
+        marked_ends: survey.marked_ends,
     })
 }
 
@@ -267,6 +273,19 @@ impl Diagram {
     /// Returns the last step, if the diagram has one.
     pub(super) fn last(&self) -> Option<usize> {
         self.steps.checked_sub(1)
+    }
+
+    /// Returns the step of a subject with its time, if the diagram has it. An operation is not a step.
+    pub(super) fn step_of(&self, subject: Subject) -> Option<(usize, i64)> {
+        match subject {
+            Subject::Operation(_) => None,
+            Subject::Sent(message) => {
+                let step = self.marked.get(&message)?;
+                self.marks.iter().copied().find(|(it, _)| it == step)
+            }
+            Subject::Ended(message, time) => Some((*self.marked_ends.get(&(message, time))?, time)),
+            Subject::FailedTurn => self.failure,
+        }
     }
 
     /// Returns the HTML, which the scripts fill.

@@ -6,7 +6,7 @@ const BOTTOM = 24;
 // Width of the times at the left edge.
 const GUTTER = 72;
 // Minimum and maximum distance between columns.
-const [NARROWEST, WIDEST] = [26, 190];
+const [NARROWEST, WIDEST] = [21, 190];
 // Height of the line that names a fault or a gap.
 const NOTE = 22;
 // Approximate width of a letter.
@@ -153,7 +153,8 @@ function draw(into, rows, { names, lanes, lane, faults, gaps, isClients, mark, r
   const heightOf = new Map(rows.map(({ step }, row) => [step, heights[row]]));
   const drawn = new Set();
   const labelled = new Set();
-  for (const arrow of rows.flatMap(({ arrows }) => arrows)) {
+  // An arrow crosses only the labels of later messages, which so lie above it.
+  for (const arrow of rows.flatMap(({ arrows }) => arrows).sort((a, b) => a.sent - b.sent)) {
     const key = `${arrow.sent}-${arrow.ended}`;
     if (drawn.has(key)) continue;
     drawn.add(key);
@@ -183,7 +184,16 @@ function draw(into, rows, { names, lanes, lane, faults, gaps, isClients, mark, r
   if (!rows.length) add("text", { class: "time", x: width / 2, y: TOP }, "no messages");
   into.replaceChildren(into.querySelector("style"), group);
   resize(into, width, height);
+  backLabels(group);
   return { width, heights, places: lanes.map((_, column) => x(column)) };
+}
+
+// Puts a piece of paper behind each label, so that no arrow strikes through it.
+function backLabels(group) {
+  const labels = [...group.querySelectorAll(".message text")];
+  // Measuring all before any change needs only one layout.
+  labels.map((text) => text.getBBox()).forEach(({ x, y, width, height }, i) =>
+    labels[i].before(svg("rect", { class: "backing", x: x - 2, y, width: width + 4, height: height - 1, rx: 3 })));
 }
 
 // The line with its arrowhead, or its broken end, unless that is below the picture.
@@ -212,6 +222,6 @@ function label(text, [x, y], across, width, isAtNode) {
   const [left, right] = [x - GUTTER, width - x].map((room) => Math.floor((room - margin) / LETTER));
   const wanted = Math.min(text.length, LONGEST);
   const isLeft = across < 0 ? left >= Math.min(wanted, right) : right < Math.min(wanted, left);
-  const place = { class: isLeft ? "left" : undefined, x: x + (isLeft ? -margin : margin), y: y + (isAtNode ? 4 : -3) };
+  const place = { class: isLeft ? "left" : undefined, x: x + (isLeft ? -margin : margin), y: y + (isAtNode ? 4 : -4) };
   return svg("text", place, shorten(text, Math.min(isLeft ? left : right, LONGEST)));
 }

@@ -44,6 +44,8 @@ pub(super) struct Survey<'a> {
     pub(super) marked: BTreeMap<u64, usize>,
     /// These steps with their times, in order.
     pub(super) marks: Vec<(usize, i64)>,
+    /// The steps at which the marked messages ended, by their numbers and the times of the ends.
+    pub(super) marked_ends: HashMap<(u64, i64), usize>,
     /// For each fault, its first step, if an event took place during it.
     pub(super) faults: Vec<Option<usize>>,
     /// Number of messages whose bodies are cut off.
@@ -130,6 +132,9 @@ impl<'a> Survey<'a> {
                     survey.marks.push((step, event.time));
                 }
             } else {
+                if marked.contains(&event.id) {
+                    survey.marked_ends.insert((event.id, event.time), step);
+                }
                 let sent = open.remove(&event.id);
                 if sent.is_none() {
                     // A duplicate.

@@ -81,6 +81,7 @@ function showDiagram(root, run, player) {
     const heads = find(".names");
     heads.style.width = `${layout.width}px`;
     heads.classList.toggle("tight", layout.places[1] - layout.places[0] < 44);
+    heads.classList.toggle("crowded", layout.places[1] - layout.places[0] < 30);
     heads.replaceChildren(...lanes.map((lane, i) => {
       const head = element("span", lane, kinds[names.indexOf(lane)] ?? "client");
       head.style.left = `${layout.places[i]}px`;
@@ -166,8 +167,11 @@ function showDiagram(root, run, player) {
     const [arrow] = rows[row]?.arrows ?? [];
     if (!arrow) return;
     const lanes = allLanes().filter((lane) => !hidden.has(lane));
-    const x = layout.places[lanes.indexOf(laneOf(arrow.sent === rows[row].step ? arrow.src : arrow.dest))];
-    if (x < scrollLeft + NARROWEST / 2 || x > scrollLeft + clientWidth - NARROWEST / 2) view.scrollLeft = x - clientWidth / 2;
+    const [src, dest] = [arrow.src, arrow.dest].map((it) => layout.places[lanes.indexOf(laneOf(it))]);
+    // Both ends of the message are in sight if they fit, or else the end at which the event happens.
+    const ends = Math.abs(src - dest) <= clientWidth - NARROWEST ? [src, dest] : [arrow.sent === rows[row].step ? src : dest];
+    const [left, right] = [Math.min(...ends) - NARROWEST / 2, Math.max(...ends) + NARROWEST / 2];
+    if (left < scrollLeft || right > scrollLeft + clientWidth) view.scrollLeft = (left + right - clientWidth) / 2;
   }
 
   async function reopen() {

@@ -9,7 +9,9 @@ class Bars {
   static AXIS = 24;
   // Minimum distance between two entries of the history.
   static STEP = 7;
+  // Number of letters for which a bar makes room, and one of the conflict.
   static LETTERS = 32;
+  static CONFLICT_LETTERS = 80;
   #root;
   #view;
   #operations;
@@ -28,6 +30,8 @@ class Bars {
     this.#conflict = [...new Set(conflict.map((entry) => operations.find(entry)).filter(Boolean))];
     const only = root.querySelector(".only-key");
     only.hidden = !operations.hasKeys;
+    // A conflict across keys needs all of them.
+    only.querySelector("input").checked = new Set(this.#conflict.map(({ key }) => key)).size <= 1;
     only.addEventListener("input", () => this.redraw());
   }
 
@@ -58,7 +62,7 @@ class Bars {
   }
 
   // Returns the entries of the history that belong to operations, in order, each with its place on the axis.
-  #layOut(operations, widthOf) {
+  #layOut(operations, widthOf, step = Bars.STEP) {
     const entries = operations.flatMap((operation) => [
       { operation, order: operation.index, time: operation.start },
       ...(operation.end === null ? [] : [{ operation, order: operation.completion, time: operation.end, isEnd: true }]),
@@ -67,7 +71,7 @@ class Bars {
     let x = 8;
     for (const entry of entries) {
       const { operation, isEnd } = entry;
-      x = Math.max(x + Bars.STEP, isEnd ? places.get(operation).left + widthOf(operation) : 0);
+      x = Math.max(x + step, isEnd ? places.get(operation).left + widthOf(operation) : 0);
       entry.x = x;
       if (isEnd) places.get(operation).right = x;
       else places.set(operation, { left: x });
@@ -85,27 +89,29 @@ class Bars {
   }
 
   // Returns the layout. If the conflict fits only so, the bars within it give up their labels, the failed
-  // ones first.
+  // ones first. A few bars get more distance.
   #fitted(operations, room) {
-    const label = (it) => Math.min(this.#operations.label(it).length, Bars.LETTERS) * LETTER + 14;
+    const letters = (it) => (this.#conflict.includes(it) ? Bars.CONFLICT_LETTERS : Bars.LETTERS);
+    const label = (it) => Math.min(this.#operations.label(it).length, letters(it)) * LETTER + 14;
     const together = this.#together.filter((it) => operations.includes(it));
     const fits = ({ places }) => together.every((one) => together.every((other) => places.get(one).right - places.get(other).left < room));
     const [first, last] = [Math.min, Math.max].map((pick) => pick(...together.map(({ index }) => index)));
     const isWithin = (it) => !this.#conflict.includes(it) && it.completion > first && it.index < last;
     const layouts = [() => false, (it) => isWithin(it) && it.outcome === "fail", isWithin]
       .map((isBare) => this.#layOut(operations, (it) => (isBare(it) ? Bars.STEP : label(it))));
-    return layouts.find(fits) ?? layouts[0];
+    const airy = this.#layOut(operations, label, 4 * Bars.STEP);
+    return airy.end <= room ? airy : layouts.find(fits) ?? layouts[0];
   }
 
   #draw(operations) {
     const { LANE, HEIGHT, AXIS } = Bars;
-    const lanes = [...new Set(operations.map(({ process }) => process))].sort(new Intl.Collator("en", { numeric: true }).compare);
+    const lanes = [...new Set(operations.map(({ client }) => client))].sort(new Intl.Collator("en", { numeric: true }).compare);
     const names = this.#view.querySelector(".processes");
-    names.replaceChildren(...lanes.map((lane) => element("div", `process ${lane}`)));
+    names.replaceChildren(...lanes.map((lane) => element("div", lane)));
     const room = this.#view.clientWidth - names.offsetWidth;
     const { entries, places, end } = this.#fitted(operations, room - 30);
     const [width, height] = [Math.max(end + 8, room), AXIS + lanes.length * LANE];
-    places.forEach((place, { process }) => (place.top = AXIS + lanes.indexOf(process) * LANE + (LANE - HEIGHT) / 2));
+    places.forEach((place, { client }) => (place.top = AXIS + lanes.indexOf(client) * LANE + (LANE - HEIGHT) / 2));
     this.#drawn = operations;
     this.#places = places;
 

@@ -93,12 +93,12 @@ class Film {
     if (!wanted) return Infinity;
     const { run } = this;
     const hasValue = matcher(wanted);
-    const begun = run.scene.operations.find((operation) => hasValue({ body: `${operation[3]}` }));
+    const begun = run.scene.operations.find((operation) => hasValue({ body: `${operation[3]} ${operation[11] ?? ""}` }));
     try {
       const journey = await Journey.of(wanted, run, run.scene, begun?.[4], (progress) => (output.value = progress));
       output.value = journey.summary();
       figure.hidden = false;
-      figure.replaceChildren(journey.draw(figure.clientWidth, (step) => this.#player.look(step, this)));
+      figure.replaceChildren(journey.draw(figure.clientWidth, wanted === run.scene.follow ? run.scene.lacking : null, (step) => this.#player.look(step, this)));
       this.#journey = journey;
       return journey.begin;
     } catch (error) {

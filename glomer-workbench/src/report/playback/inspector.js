@@ -42,13 +42,13 @@ class Inspector {
   showOperation(operation) {
     this.#fill(".operation-now", operation, () => {
       if (!operation) return [];
-      const { index, process, f, value, result, error, outcome, start, end } = operation;
+      const { index, client, f, key, value, result, error, outcome, start, end } = operation;
       const heading = element("h3", f);
       heading.append(element("span", outcome, `tag ${outcome}`));
-      const line = element("p", `Operation ${index} of process ${process}, ${moment(start)} to ${end === null ? "the end" : moment(end)}. `);
+      const line = element("p", `Operation ${index} of ${client}, ${moment(start)} to ${end === null ? "the end" : moment(end)}. `);
       line.append(Object.assign(element("a", "In the history"), { href: "#history" }));
       const facts = element("dl", "", "facts");
-      for (const [name, text] of Object.entries({ value, result: result !== value && result, error })) {
+      for (const [name, text] of Object.entries({ key, value, result: result !== value && result, error })) {
         if (text) facts.append(element("dt", name), element("dd", text));
       }
       return [heading, line, facts];

@@ -5,7 +5,8 @@ const ROWS = 22;
 const [NAMES, TIMES] = [40, 128];
 // Dropped messages to a node that lacks the value: so many are shown.
 const DROPS = 3;
-const NARROWEST_EVENT = 5;
+// With more nodes, the picture is higher than its pane.
+const FITTING_ROWS = 8;
 // The cross of a dropped message stands so far before the row of its receiver.
 const BEFORE_ROW = 8;
 
@@ -87,16 +88,18 @@ class Journey {
   }
 
   // A picture: a row for each node, in the order in which they learned of the value; arrows lead
-  // from who sent it first. It is `room` wide if that is enough. `choose` is called with the step of
-  // an arrow that is clicked.
-  draw(room, choose) {
+  // from who sent it first. `lacking` is the node that the explanation names, if any. `choose` is called
+  // with the step of an arrow that is clicked.
+  draw(room, lacking, choose) {
     const { names } = this.#run;
-    const nodes = [...this.#nodes].sort((a, b) => (this.#learned.get(a)?.ended ?? Infinity) - (this.#learned.get(b)?.ended ?? Infinity));
+    // In a high picture, that node comes first, to be in sight.
+    const rank = (name) => (name === lacking && this.#nodes.length > FITTING_ROWS ? -1 : this.#learned.get(name)?.ended ?? Infinity);
+    const nodes = [...this.#nodes].sort((a, b) => rank(a) - rank(b));
     const drops = nodes.flatMap((name) => (this.#drops.get(name) ?? []).slice(0, DROPS));
     const arrows = [...this.#learned.values(), ...drops];
     // A column for each event: also messages that take no time have a length.
     const events = [...new Set(arrows.flatMap(({ sent, ended }) => [sent, ended]))].sort((a, b) => a - b);
-    const width = Math.max(room, NAMES + TIMES + 20 + events.length * NARROWEST_EVENT);
+    const width = Math.max(room, NAMES + TIMES + 60);
     const height = nodes.length * ROWS + 12;
     const x = (step) => NAMES + 6 + ((width - NAMES - TIMES - 20) * events.indexOf(step)) / Math.max(events.length - 1, 1);
     const y = (name) => nodes.indexOf(name) * ROWS + 18;

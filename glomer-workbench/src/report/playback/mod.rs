@@ -4,6 +4,7 @@
 //! This module has their HTML. The scripts beside it draw them from the messages of the
 //! [diagram](super::lamport) and from the [`scene()`].
 
+mod labels;
 mod logs;
 mod opening;
 mod scene;
@@ -46,6 +47,11 @@ pub(super) fn controls(marked: &str) -> Markup {
                 @for speed in [1, 4, 16, 64] { option value=(speed) selected[speed == 1] { (speed) "×" } }
             }
             output.now {}
+            div.buttons.zoom {
+                button type="button" name="out" title="Zoom out (-)" { "–" }
+                button type="button" name="in" title="Zoom in (+, the wheel, or drag along the times)" { "+" }
+                button type="button" name="whole" title="Show the whole run (0)" { "Whole run" }
+            }
             (legend::view(&[
                 (Swatch::Box, "ok", "ok"),
                 (Swatch::Box, "info", "unknown"),
@@ -133,8 +139,8 @@ pub(super) fn bars() -> Markup {
             (legend::view(&[
                 (Swatch::Box, "ok", "ok"),
                 (Swatch::Box, "info", "unknown"),
-                (Swatch::Box, "failed", "failed"),
-                (Swatch::Outline, "fail", "conflict"),
+                (Swatch::Box, "fail", "failed"),
+                (Swatch::Outline, "conflict", "conflict"),
                 (Swatch::Outline, "cited", "in Why"),
             ]))
             label.only-key hidden { input type="checkbox" checked; span {} }

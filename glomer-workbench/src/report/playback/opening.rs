@@ -1,19 +1,18 @@
-//! Finds the moment that decided a run. The page opens there.
+//! Finds the moment that decided a run, and the time around it. The page opens there.
 
-use std::collections::BTreeSet;
-
-use crate::engine::journal::EventKind;
-use crate::internal::ReasonExt;
+use crate::internal::{ReasonExt, Subject};
 use crate::report::ReportInput;
 use crate::report::lamport::Diagram;
 use crate::report::operations::Pair;
-use crate::verdict::Reason;
+
+/// The time line opens zoomed if all that matters lies within this part of the run: a fifth.
+const SMALL_PART: i64 = 5;
 
 /// The place at which the page opens. Default: the start of the run.
 #[derive(Default)]
 pub(in crate::report) struct Opening<'a> {
-    /// The decisive event.
-    pub(in crate::report) step: Option<usize>,
+    /// The decisive event, with its time.
+    pub(in crate::report) event: Option<(usize, i64)>,
     /// The operations that contradict one another, if they explain more than a message does. The page
     /// opens at the first one.
     pub(in crate::report) conflict: &'a [usize],
@@ -21,47 +20,60 @@ pub(in crate::report) struct Opening<'a> {
 
 impl<'a> Opening<'a> {
     pub(in crate::report) fn of(run: &ReportInput<'a>, diagram: &Diagram) -> Opening<'a> {
-        let at = |step: Option<usize>| Opening {
-            step,
+        let at = |event: Option<(usize, i64)>| Opening {
+            event,
             conflict: &[],
         };
-        if let Some((step, _)) = diagram.failure {
-            return at(Some(step));
+        if diagram.failure.is_some() {
+            return at(diagram.failure);
         }
+        let last = diagram.last().map(|step| (step, diagram.end));
         let Some(reason) = run.results.why.reasons().first() else {
             // A problem ends the run.
-            return at(run.problem.and(diagram.last()));
+            return at(run.problem.and(last));
         };
-        let message = decisive_message(run, reason, diagram);
+        let lines = reason.lines_with_subjects();
+        let event_of = |(_, subjects): &(String, &[Subject])| diagram.step_of(*subjects.first()?);
+        let on_value = (reason.missing()).and_then(|(_, line)| event_of(lines.get(line?)?));
         match reason.operations() {
-            _ if reason.missing().is_some() && message.is_some() => at(message),
-            [] => at(message.or(diagram.last())),
+            _ if on_value.is_some() => at(on_value),
+            [] => at(lines.iter().find_map(event_of).or(last)),
             conflict => Opening {
-                step: None,
+                event: None,
                 conflict,
             },
         }
     }
 
-    /// Returns the time of this place, if an operation, a failure or a cited message has it.
-    pub(super) fn time(&self, diagram: &Diagram, operations: &[Pair<'_>]) -> Option<i64> {
-        if let Some(index) = self.conflict.first() {
-            let pair = operations.iter().find(|it| it.invocation.index == *index)?;
-            return Some(pair.completion.unwrap_or(pair.invocation).time);
-        }
-        let mut marks = diagram.marks.iter().chain(&diagram.failure);
-        let (_, time) = marks.find(|(step, _)| Some(*step) == self.step)?;
-        Some(*time)
+    /// Returns the time of this place, unless it is the start of the run.
+    pub(super) fn time(&self, operations: &[Pair<'_>]) -> Option<i64> {
+        let Some(index) = self.conflict.first() else {
+            return self.event.map(|(_, time)| time);
+        };
+        let pair = operations.iter().find(|it| it.invocation.index == *index)?;
+        Some(pair.completion.unwrap_or(pair.invocation).time)
     }
-}
 
-/// Returns the sending of the last dropped message that a reason cites or, without one, of its last
-/// message.
-fn decisive_message(run: &ReportInput<'_>, reason: &Reason, diagram: &Diagram) -> Option<usize> {
-    let messages: BTreeSet<u64> = reason.messages().iter().copied().collect();
-    let last = *messages.last()?;
-    let dropped = (run.journal.all())
-        .filter(|event| matches!(event.kind, EventKind::Drop(_)) && messages.contains(&event.id));
-    let decisive = dropped.last().map_or(last, |event| event.id);
-    diagram.marked.get(&decisive).copied()
+    /// Returns the times between which the time line opens, if they are only a small part of a run that
+    /// lasts until `end`. In a smallest run, all but the final operations often take a few milliseconds.
+    pub(super) fn zoom(
+        &self,
+        diagram: &Diagram,
+        operations: &[Pair<'_>],
+        end: i64,
+    ) -> Option<(i64, i64)> {
+        if self.event.is_none() && self.conflict.is_empty() {
+            return None;
+        }
+        let main = || operations.iter().filter(|it| !it.invocation.is_final);
+        let needed = main().map(|it| it.invocation.time);
+        let needed = needed.chain(self.event.map(|(_, time)| time));
+        let (from, to) = (needed.clone().min()?, needed.max()?);
+        let latest = from + end / SMALL_PART;
+        // Timeouts and the messages of final operations are too late to be in the picture.
+        let ends = main().filter_map(|it| Some(it.completion?.time));
+        let wanted = ends.chain(diagram.marks.iter().map(|(_, time)| *time));
+        let to = wanted.filter(|time| *time <= latest).fold(to, i64::max);
+        (to <= latest).then_some((from, to))
+    }
 }

@@ -4,14 +4,13 @@ class Operations {
   // The key to which `shown` is limited, or null.
   key = null;
   all;
-  // Whether each value is a pair of a key and the value of that key, as in lin-kv.
+  // Whether each operation has a key, as in lin-kv.
   hasKeys;
 
   constructor(operations) {
-    const keyed = /^\[("[^"]*"|[^\s"()[\]{}]+) (.*)\]$/s;
-    this.all = operations.map(([index, process, f, value, start, end, outcome, result, isCited, completion, error]) =>
-      ({ index, process, f, value, start, end, outcome, result, isCited, completion, error, key: keyed.exec(value)?.[1] }));
-    this.hasKeys = this.all.length > 0 && this.all.every(({ key }) => key !== undefined);
+    this.all = operations.map(([index, client, f, value, start, end, outcome, result, isCited, completion, error, key = null, text = f]) =>
+      ({ index, client, f, value, start, end, outcome, result, isCited, completion, error, key, text }));
+    this.hasKeys = this.all.length > 0 && this.all.every(({ key }) => key !== null);
   }
 
   get shown() {
@@ -34,24 +33,24 @@ class Operations {
   }
 
   // Returns the function, argument and result of an operation, without the key that `shown` is limited to.
-  label({ f, value, result, key }) {
-    const bare = (text) => (this.key !== null && text.startsWith(`[${key} `) ? text.slice(key.length + 2, -1) : text);
-    const [argument, returned] = [value, result].map(bare);
-    return [f, argument !== "nil" && argument, returned && returned !== argument && `→ ${returned}`].filter(Boolean).join(" ");
+  label({ text, key }) {
+    return key === null || key === this.key ? text : `key ${key}: ${text}`;
   }
 
   // Returns the step at which the client got the reply to an operation or, without one, sent the request.
   // Returns undefined if the run has no such event.
-  async stepOf(operation, { parts, steps, kinds }) {
+  async stepOf(operation, { parts, steps, kinds, names }) {
     const hasReply = (it) => it.end !== null && !/timeout/.test(it.error ?? "");
     const isReply = hasReply(operation);
     const time = isReply ? operation.end : operation.start;
+    const client = names.indexOf(operation.client);
+    const isClient = (place) => (client < 0 ? kinds[place] === "client" : place === client);
     // Operations of the same time have the order of their messages.
-    const rank = this.all.filter((it) =>
+    const rank = this.all.filter((it) => client < 0 || it.client === operation.client).filter((it) =>
       isReply ? hasReply(it) && it.end === time && it.completion < operation.completion : it.start === time && it.index < operation.index).length;
     const candidates = [];
     for (let step = await parts.from(time); step < steps && (await parts.time(step)) === time; step = parts.nearest(step + 1)) {
-      const isOwn = (arrow) => (isReply ? arrow.ended === step && kinds[arrow.dest] === "client" : arrow.sent === step && kinds[arrow.src] === "client");
+      const isOwn = (arrow) => (isReply ? arrow.ended === step && isClient(arrow.dest) : arrow.sent === step && isClient(arrow.src));
       if ((await parts.at(step)).some(isOwn) && candidates.push(step) > rank) break;
     }
     return candidates.at(-1);

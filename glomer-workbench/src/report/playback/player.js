@@ -39,7 +39,7 @@ class Player extends EventTarget {
     const differences = root.dataset.difference?.split(" ");
     this.#differences = new Map(this.#films.map((film, i) => [film, Number(differences?.[i] ?? Infinity)]));
     this.operations = new Operations(run.scene.operations);
-    this.timeline = new Timeline(this.#find(".timeline"), run, this.operations, this);
+    this.timeline = new Timeline(this.#find(".controls"), run, this.operations, this);
 
     this.#find("[name=play]").addEventListener("click", () => this.toggle());
     this.#find("[name=back]").addEventListener("click", () => this.stepOn(-1));
@@ -279,6 +279,9 @@ class Player extends EventTarget {
       ArrowLeft: shiftKey ? across("sent") : () => this.stepOn(-1),
       Home: () => this.look(0),
       End: () => this.look(Infinity),
+      "+": () => this.timeline.zoomBy(2),
+      "-": () => this.timeline.zoomBy(1 / 2),
+      0: () => this.timeline.showWhole(),
     }[key];
   }
 
@@ -314,13 +317,15 @@ class Player extends EventTarget {
       const difference = this.#differences.get(this.#lead);
       const isCompared = difference < Infinity;
       const ends = this.#films.map((film) => film.run.scene.end ?? film.timeOf(film.run.steps - 1));
-      this.timeline.draw(Math.max(...(await Promise.all(ends))));
+      this.timeline.open(Math.max(...(await Promise.all(ends))), this.#films.length === 1 && scene.zoom);
       if (isCompared) await this.#markDifference();
       else this.timeline.mark("cited", [...(failure ? [failure] : []), ...(scene.marks ?? []).map(([step, time]) => ({ step, time }))]);
 
       const operation = this.#films.length === 1 && this.operations.find(scene.conflict?.[0]);
       const decisive = () => (operation ? this.#momentOfOperation(operation) : this.#momentNear(isCompared ? difference : scene.opening ?? 0));
-      await (this.recall(location.hash) ?? this.#go(decisive(), false));
+      const recalled = this.recall(location.hash);
+      await (recalled ?? this.#go(decisive(), false));
+      if (recalled) this.timeline.reveal();
       const value = this.#films.map(({ run }) => run.scene.follow).find((it) => it !== undefined && it !== null);
       if (value && steps && !this.#following) await this.#follow(value, false);
     } catch (error) {

@@ -7,6 +7,7 @@ use std::path::Path;
 use maud::{Markup, PreEscaped, html};
 use serde::Serialize;
 
+use super::labels::label;
 use super::logs::{self, TimedLog};
 use super::opening::Opening;
 use super::states;
@@ -14,10 +15,11 @@ use crate::edn::Edn;
 use crate::internal::ReasonExt;
 use crate::internal::period::FaultPeriod;
 use crate::outcome::explanation::fields::ValueFields;
+use crate::report::clients::ClientNames;
 use crate::report::lamport::{Diagram, json};
 use crate::report::operations::Pair;
 use crate::report::text::excerpt;
-use crate::report::{ReportInput, edn_view};
+use crate::report::{ReportInput, edn_view, page};
 use crate::verdict::Reason;
 
 /// Maximum number of operations in the page, without those that the verdict refers to.
@@ -44,6 +46,8 @@ struct Scene<'a> {
     operations: Vec<Operation<'a>>,
     /// Numbers of ok, unknown and failed operations over time, if there are many.
     activity: Vec<[usize; 3]>,
+    /// The time up to which the page has all operations.
+    whole_until: i64,
     /// The steps of the messages that the explanation cites, with their times.
     marks: &'a [(usize, i64)],
     /// The first reason why the run is not valid.
@@ -51,8 +55,11 @@ struct Scene<'a> {
     /// The step at which the page opens, unless it has a conflict.
     opening: Option<usize>,
     conflict: &'a [usize],
-    /// The value that a node lacks, which the page follows.
+    /// The times between which the time line opens. Default: the whole run.
+    zoom: Option<(i64, i64)>,
+    /// The value that a node lacks, which the page follows, and that node.
     follow: Option<String>,
+    lacking: Option<&'a str>,
     fields: ValueFields,
     /// The command that repeats the run, if messages have stable names, as in virtual time.
     replay: Option<&'a str>,
@@ -72,8 +79,8 @@ struct Fault<'a> {
     struck: Vec<(&'a str, &'a str)>,
 }
 
-/// An operation. The fields are: index, process, function, value, start, end, outcome, result,
-/// whether the explanation cites it, the index of its completion, and its error.
+/// An operation. The fields are: index, client, function, value, start, end, outcome, result,
+/// whether the explanation cites it, the index of its completion, its error, its key, and its label.
 #[derive(Serialize)]
 struct Operation<'a>(
     usize,
@@ -87,6 +94,8 @@ struct Operation<'a>(
     bool,
     Option<usize>,
     String,
+    Option<String>,
+    String,
 );
 
 /// Returns the data as an element of the page. `dir` has the logs.
@@ -97,6 +106,7 @@ pub(in crate::report) fn scene(
     dir: &Path,
     run: &ReportInput<'_>,
     operations: &[Pair<'_>],
+    clients: &ClientNames,
     faults: &[FaultPeriod<'_>],
     diagram: &Diagram,
     opening: &Opening<'_>,
@@ -104,23 +114,26 @@ pub(in crate::report) fn scene(
     let clock = run.options.iter().find(|(name, _)| name == "clock");
     let is_virtual = clock.is_some_and(|(_, clock)| clock == "virtual");
     let first = run.results.why.reasons().first();
-    let last = run.history.0.last().map_or(0, |op| op.time);
-    let end = last.max(run.journal.last()).max(diagram.end);
+    let missing = first.and_then(|reason| Some(reason.missing()?.0));
+    let end = page::end(run, diagram);
     let scene = Scene {
         workload: run.workload.name(),
         verdict: run.results.validity.to_string(),
         end,
         faults: faults.iter().map(fault).collect(),
-        operations: chosen(run, operations, opening.conflict),
+        operations: chosen(run, operations, clients, opening.conflict),
         activity: activity(operations, end),
+        whole_until: (operations.get(MOST_OPERATIONS)).map_or(end, |it| it.invocation.time),
         marks: &diagram.marks,
         reason: first.map(Reason::headline),
-        opening: opening.step,
+        opening: opening.event.map(|(step, _)| step),
         conflict: opening.conflict,
-        follow: first.and_then(|reason| followed(reason.missing()?.0)),
+        zoom: opening.zoom(diagram, operations, end),
+        follow: missing.and_then(|it| followed(&it.value)),
+        lacking: missing.map(|it| it.node.as_str()),
         fields: ValueFields::new(run.workload.value_fields(), run.journal),
         replay: is_virtual.then_some(run.replay),
-        logs: logs::timed(dir, run.logs, opening.time(diagram, operations))?,
+        logs: logs::timed(dir, run.logs, opening.time(operations))?,
         states: states::files(dir, run.logs),
     };
     Ok(html! { script #scene type="application/json" { (PreEscaped(json(&scene))) } })
@@ -169,6 +182,7 @@ fn fault<'a>(period: &FaultPeriod<'a>) -> Fault<'a> {
 fn chosen<'a>(
     run: &ReportInput<'_>,
     operations: &[Pair<'a>],
+    clients: &ClientNames,
     conflict: &[usize],
 ) -> Vec<Operation<'a>> {
     let reasons = run.results.why.reasons().iter();
@@ -186,6 +200,10 @@ fn chosen<'a>(
         .take(MOST_CONFLICTING)
         .map(place_of)
         .collect();
+    let conflicting: Vec<&Pair<'_>> = conflict
+        .iter()
+        .filter_map(|it| operations.get(*it))
+        .collect();
     let shown = operations.iter().enumerate().filter(|(place, pair)| {
         *place < MOST_OPERATIONS
             || is_among(&cited, pair)
@@ -193,11 +211,16 @@ fn chosen<'a>(
             || conflict.iter().any(|it| it.abs_diff(*place) <= AROUND)
     });
     shown
-        .map(|(_, pair)| operation(pair, is_among(&cited, pair)))
+        .map(|(_, pair)| operation(pair, clients, is_among(&cited, pair), &conflicting))
         .collect()
 }
 
-fn operation<'a>(pair: &Pair<'a>, is_cited: bool) -> Operation<'a> {
+fn operation<'a>(
+    pair: &Pair<'a>,
+    clients: &ClientNames,
+    is_cited: bool,
+    conflict: &[&Pair<'_>],
+) -> Operation<'a> {
     let most = if is_cited {
         LONGEST_CITED
     } else {
@@ -210,18 +233,21 @@ fn operation<'a>(pair: &Pair<'a>, is_cited: bool) -> Operation<'a> {
     let Pair {
         invocation,
         completion,
+        key,
     } = *pair;
     Operation(
         invocation.index,
-        pair.process(),
+        clients.get(invocation.process),
         &invocation.f,
-        text(Some(&invocation.value)),
+        text(Some(pair.value(invocation))),
         invocation.time,
         completion.map(|op| op.time),
         pair.outcome().name(),
-        text(completion.map(|op| &op.value)),
+        text(completion.map(|op| pair.value(op))),
         is_cited,
         completion.map(|op| op.index),
         text(completion.and_then(|op| op.error.as_ref())),
+        key.map(|key| excerpt(key, LONGEST_CITED)),
+        label(pair, conflict),
     )
 }

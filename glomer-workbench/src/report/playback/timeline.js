@@ -1,4 +1,5 @@
-// The whole run on one axis of time: faults, operations, marked events, and the selected moment.
+// The run on one axis of time: faults, operations, marked events, and the selected moment. While the axis
+// shows a part of the run, a strip below it shows where that part is.
 
 class Timeline {
   static LEFT = 84;
@@ -7,37 +8,99 @@ class Timeline {
   static MARKS = 12;
   static FAULT = 13;
   static OPERATIONS = 24;
+  static STRIP = 12;
+  // The shortest part of the run, in ns.
+  static SHORTEST = 1e4;
+  // With more operations, columns show their numbers. scene.rs has the same limit.
+  static MOST_BARS = 1000;
   #root;
+  #buttons;
   #run;
   #operations;
   #end = 1;
+  // The times at the left and the right edge.
+  #from = 0;
+  #to = 1;
   #width = 0;
+  #height = 0;
   #time = 0;
+  // Whether the cursor has had its first time.
+  #hasTime = false;
   #marks = new Map();
 
   // `player` has `lookNear` for a time, `look` for an event, and `select` for an operation.
-  constructor(root, run, operations, player) {
-    this.#root = root;
+  constructor(controls, run, operations, player) {
+    const root = (this.#root = controls.querySelector(".timeline"));
     this.#run = run;
     this.#operations = operations;
-    const seek = ({ clientX }) => {
-      const share = (clientX - root.getBoundingClientRect().left - Timeline.LEFT) / this.#width;
-      player.lookNear(Math.min(Math.max(share, 0), 1) * this.#end);
-    };
-    let isDragged = false;
+    this.#buttons = ["in", "out", "whole"].map((name) => controls.querySelector(`[name=${name}]`));
+    [() => this.zoomBy(2), () => this.zoomBy(1 / 2), () => this.showWhole()].forEach((act, i) => this.#buttons[i].addEventListener("click", act));
+
+    let drag = null;
     root.addEventListener("pointerdown", (event) => {
       const { step, operation } = event.target.dataset;
       if (step) return player.look(Number(step));
       if (operation) return player.select(operations.find(Number(operation)));
-      isDragged = true;
-      seek(event);
+      drag = this.#dragFrom(event, player);
+      drag.move(event);
     });
-    window.addEventListener("pointermove", (event) => isDragged && seek(event));
-    for (const end of ["pointerup", "pointercancel"]) window.addEventListener(end, () => (isDragged = false));
+    window.addEventListener("pointermove", (event) => drag?.move(event));
+    for (const end of ["pointerup", "pointercancel"]) {
+      window.addEventListener(end, (event) => {
+        drag?.end?.(event);
+        drag = null;
+      });
+    }
+    root.addEventListener("wheel", (event) => {
+      event.preventDefault();
+      // Some browsers count lines instead of pixels.
+      const [x, y] = [event.deltaX, event.deltaY].map((it) => it * (event.deltaMode ? 30 : 1));
+      if (Math.abs(x) > Math.abs(y)) this.#centre((this.#from + this.#to) / 2 + (x * this.#span) / this.#width);
+      else this.zoomBy(2 ** (-y / 150), this.#timeAt(event));
+    }, { passive: false });
+  }
+
+  // Returns the effect of a drag: along the times it chooses the part to show, in the strip it moves that
+  // part, and elsewhere it moves the cursor.
+  #dragFrom(start, player) {
+    const seek = (event) => player.lookNear(this.#timeAt(event));
+    if (start.target.closest(".strip")) return { move: (event) => this.#centre(this.#shareAt(event) * this.#end) };
+    if (!start.target.closest(".axis")) return { move: seek };
+    const range = (event) => [start, event].map((it) => this.#timeAt(it)).sort((a, b) => a - b);
+    const unmark = () => this.#root.querySelector(".chosen")?.remove();
+    return {
+      move: (event) => {
+        unmark();
+        this.#root.querySelector("svg").append(this.#band({ class: "chosen", height: this.#height }, ...range(event)));
+      },
+      end: (event) => {
+        unmark();
+        if (event.type === "pointercancel") return;
+        if (Math.abs(event.clientX - start.clientX) < 4) seek(event);
+        else this.#showPart(...range(event));
+      },
+    };
+  }
+
+  get #span() {
+    return this.#to - this.#from;
+  }
+
+  #shareAt({ clientX }) {
+    return Math.min(Math.max((clientX - this.#root.getBoundingClientRect().left - Timeline.LEFT) / this.#width, 0), 1);
+  }
+
+  #timeAt(event) {
+    return this.#from + this.#shareAt(event) * this.#span;
   }
 
   #x(time) {
-    return Timeline.LEFT + this.#width * Math.min(Math.max(time / this.#end, 0), 1);
+    return Timeline.LEFT + this.#width * Math.min(Math.max((time - this.#from) / this.#span, 0), 1);
+  }
+
+  // Returns whether a time, or a part of a period, is in sight. The start-up counts as the time 0.
+  #shows(from, to = from) {
+    return from <= this.#to && Math.max(to, 0) >= this.#from;
   }
 
   // Returns a rectangle from one time to another, at least 2 pixels wide.
@@ -45,77 +108,125 @@ class Timeline {
     return svg("rect", { x: this.#x(from), width: Math.max(this.#x(to) - this.#x(from), 2), ...attributes }, ...children);
   }
 
-  // Draws the time line up to this time.
-  draw(end = this.#end) {
-    const { LEFT, RIGHT, AXIS, MARKS, FAULT, OPERATIONS } = Timeline;
+  // Shows a run that lasts until `end`: the part around these two times or, without them, all of it.
+  open(end, zoom) {
     this.#end = end > 0 ? end : 1e6;
+    if (!zoom) return this.showWhole();
+    const [from, to] = zoom;
+    const margin = Math.max((to - from) / 8, 5e5);
+    this.#showPart(Math.max(from - margin, 0), to + margin);
+  }
+
+  showWhole() {
+    this.#showPart(0, this.#end);
+  }
+
+  // Magnifies the axis. The time `fixed` keeps its place. Default: the cursor if it is in sight.
+  zoomBy(factor, fixed = this.#shows(this.#time) ? Math.max(this.#time, 0) : (this.#from + this.#to) / 2) {
+    const scale = Math.max(1 / factor, Timeline.SHORTEST / this.#span);
+    this.#showPart(fixed - (fixed - this.#from) * scale, fixed + (this.#to - fixed) * scale);
+  }
+
+  #centre(time) {
+    this.#showPart(time - this.#span / 2, time + this.#span / 2);
+  }
+
+  // Shows the part between two times, moved into the run.
+  #showPart(from, to) {
+    const span = Math.min(Math.max(Math.round(to - from), Timeline.SHORTEST), this.#end);
+    this.#from = Math.min(Math.max(Math.round(from), 0), this.#end - span);
+    this.#to = this.#from + span;
+    this.draw();
+  }
+
+  draw() {
+    const { LEFT, RIGHT, AXIS, MARKS, FAULT, OPERATIONS, STRIP } = Timeline;
     this.#width = Math.max(this.#root.clientWidth - LEFT - RIGHT, 1);
     const { scene, parts, times } = this.#run;
     const faults = [...Map.groupBy(scene.faults, ({ kind }) => kind)];
     const top = AXIS + MARKS + FAULT * faults.length + 2;
-    const height = top + OPERATIONS + 2;
+    const height = (this.#height = top + OPERATIONS + 2);
     const name = (text, y, kind = "") => svg("text", { class: `row ${kind}`, x: LEFT - 8, y }, svg("title", {}, text), shorten(text, 13));
     const timeOf = (step) => times[this.#run.starts.indexOf(step)] ?? this.#end;
+    const shown = this.#operations.all.filter(({ start, end }) => this.#shows(start, end ?? Infinity));
+    const hasBars = !scene.activity?.length || (shown.length <= Timeline.MOST_BARS && this.#to <= scene.whole_until);
+    const isWhole = this.#span === this.#end;
     const picture = this.#root.querySelector("svg");
-    resize(picture, this.#root.clientWidth, height);
+    resize(picture, this.#root.clientWidth, height + (isWhole ? 0 : STRIP));
     picture.replaceChildren(
-      this.#band({ class: "track", y: AXIS, height: height - AXIS }, 0, this.#end),
+      this.#band({ class: "track", y: AXIS, height: height - AXIS }, this.#from, this.#to),
       ...this.#ticks(height),
-      ...parts.gaps.map(([from, past]) => this.#band({ class: "gap", y: AXIS, height: height - AXIS }, timeOf(from), timeOf(past),
-        svg("title", {}, `${count(past - from)} events are not on this page`))),
+      svg("rect", { class: "axis", x: LEFT, width: this.#width, height: AXIS }, svg("title", {}, "Drag to zoom")),
+      ...parts.gaps.filter(([from, past]) => this.#shows(timeOf(from), timeOf(past))).map(([from, past]) =>
+        this.#band({ class: "gap", y: AXIS, height: height - AXIS }, timeOf(from), timeOf(past),
+          svg("title", {}, `${count(past - from)} events are not on this page`))),
       ...faults.flatMap(([kind, periods], row) => {
         const y = AXIS + MARKS + FAULT * row;
         const band = (it) => this.#band({ class: "fault", y: y + 1, height: FAULT - 3, rx: 2 }, it.start, it.stop ?? this.#end,
           svg("title", {}, `${faultName(it)}, ${moment(it.start)} to ${it.stop === null ? "the end" : moment(it.stop)}`));
-        return [name(kind, y + 10, "fault-name"), ...periods.map(band)];
+        return [name(kind, y + 10, "fault-name"), ...periods.filter((it) => this.#shows(it.start, it.stop ?? Infinity)).map(band)];
       }),
       name("operations", top + 15),
-      ...(scene.activity?.length ? this.#activity(scene.activity, top) : this.#bars(top)),
-      ...this.#operations.all.filter(({ isCited }) => isCited).slice(0, 200).map((it) =>
+      ...(hasBars ? this.#bars(shown, top) : this.#activity(scene.activity, top)),
+      ...shown.filter(({ isCited }) => isCited).slice(0, 200).map((it) =>
         svg("circle", { class: "cited", cx: this.#x(it.start), cy: top + OPERATIONS / 2, r: 4, "data-operation": it.index },
           svg("title", {}, `operation ${it.index}: ${this.#operations.label(it)}`))),
       svg("g", { class: "marks" }),
-      svg("path", { class: "cursor", d: `M0 ${AXIS - 3}V${height}M-3 ${AXIS - 5}h6l-3 4z` }),
+      ...(isWhole ? [] : [name("whole run", height + STRIP - 1), this.#strip(height + 3)]),
+      svg("path", { class: "cursor" }),
     );
+    const [closer, ...wider] = this.#buttons;
+    closer.disabled = this.#span <= Timeline.SHORTEST;
+    wider.forEach((it) => (it.disabled = isWhole));
     this.#drawMarks();
-    this.show(this.#time);
+    this.#drawCursor();
+  }
+
+  // Returns the whole run in small, with the cited operations and a frame around the part in sight.
+  #strip(y) {
+    const height = Timeline.STRIP - 4;
+    const x = (time) => Timeline.LEFT + (this.#width * time) / this.#end;
+    const box = (kind, from, to) => svg("rect", { class: kind, x: x(from), y, width: Math.max(x(to) - x(from), 3), height });
+    const cited = this.#operations.all.filter(({ isCited }) => isCited).slice(0, 200);
+    return svg("g", { class: "strip" }, svg("title", {}, `${moment(this.#from)} to ${moment(this.#to)} of ${moment(this.#end)}. Drag to move.`),
+      box("all", 0, this.#end), ...cited.map(({ start }) => box("cited", start, start)), box("part", this.#from, this.#to));
   }
 
   // Returns lines at round times, with their labels.
   #ticks(height) {
-    const least = Math.max((this.#end * 90) / this.#width, 1);
+    const least = Math.max((this.#span * 90) / this.#width, 1);
     const power = 10 ** Math.floor(Math.log10(least));
     const step = [1, 2, 5, 10].map((it) => it * power).find((it) => it >= least);
-    const [unit, size] = this.#end >= 1e9 ? ["s", 1e9] : ["ms", 1e6];
-    return Array.from({ length: Math.floor(this.#end / step) + 1 }, (_, i) => i * step).flatMap((time) => [
+    const [unit, size] = this.#to >= 1e9 ? ["s", 1e9] : ["ms", 1e6];
+    const first = Math.ceil(this.#from / step);
+    return Array.from({ length: Math.floor(this.#to / step) - first + 1 }, (_, i) => (first + i) * step).flatMap((time) => [
       svg("line", { class: "tick", x1: this.#x(time), x2: this.#x(time), y1: Timeline.AXIS, y2: height }),
-      svg("text", { class: this.#x(time) > this.#x(this.#end) - 20 ? "time last" : "time", x: this.#x(time), y: 10 },
+      svg("text", { class: this.#x(time) > this.#x(this.#to) - 20 ? "time last" : "time", x: this.#x(time), y: 10 },
         `${(time / size).toLocaleString("en", { maximumFractionDigits: 6 })} ${unit}`),
     ]);
   }
 
-  // Returns a bar for each operation. Many clients share lanes.
-  #bars(top) {
-    const { all } = this.#operations;
-    const processes = new Map([...new Set(all.map(({ process }) => process))].map((process, i) => [process, i]));
-    const lanes = Math.min(processes.size, 4);
+  // Returns a bar for each of these operations. Many clients share lanes.
+  #bars(shown, top) {
+    const clients = new Map([...new Set(this.#operations.all.map(({ client }) => client))].map((client, i) => [client, i]));
+    const lanes = Math.min(clients.size, 4);
     const height = Math.min(Timeline.OPERATIONS / lanes, 8);
-    const bar = ({ process, start, end }) => {
-      const y = top + (Timeline.OPERATIONS - lanes * height) / 2 + (processes.get(process) % lanes) * height;
+    const bar = ({ client, start, end }) => {
+      const y = top + (Timeline.OPERATIONS - lanes * height) / 2 + (clients.get(client) % lanes) * height;
       return `M${this.#x(start)} ${y}h${Math.max(this.#x(end ?? this.#end) - this.#x(start), 3)}v${height - 1}H${this.#x(start)}z`;
     };
-    return ["info", "fail", "ok"].map((outcome) => svg("path", { class: outcome, d: all.filter((it) => it.outcome === outcome).map(bar).join("") }));
+    return ["info", "fail", "ok"].map((outcome) => svg("path", { class: outcome, d: shown.filter((it) => it.outcome === outcome).map(bar).join("") }));
   }
 
   // Returns columns with the numbers of operations by outcome, for runs with too many for bars.
   #activity(columns, top) {
     const sum = (counts) => counts.reduce((one, other) => one + other, 0);
     const unit = Timeline.OPERATIONS / Math.max(...columns.map(sum));
-    const width = (this.#x(this.#run.scene.end) - Timeline.LEFT) / columns.length;
+    const left = (i) => this.#x((this.#run.scene.end * i) / columns.length);
     return ["ok", "info", "fail"].map((outcome, layer) => {
       const column = (counts, i) => {
         const height = counts[layer] && Math.max(counts[layer] * unit, 1);
-        return `M${Timeline.LEFT + i * width} ${top + Timeline.OPERATIONS - sum(counts.slice(0, layer)) * unit}v${-height}h${width}v${height}z`;
+        return `M${left(i)} ${top + Timeline.OPERATIONS - sum(counts.slice(0, layer)) * unit}v${-height}H${left(i + 1)}v${height}z`;
       };
       return svg("path", { class: outcome, d: columns.map(column).join("") });
     });
@@ -129,14 +240,31 @@ class Timeline {
 
   #drawMarks() {
     this.#root.querySelector(".marks")?.replaceChildren(...[...this.#marks].flatMap(([kind, events]) =>
-      [...Map.groupBy(events, ({ time }) => Math.round(this.#x(time)))].map(([x, [{ step }]]) =>
+      [...Map.groupBy(events.filter(({ time }) => this.#shows(time)), ({ time }) => Math.round(this.#x(time)))].map(([x, [{ step }]]) =>
         svg("path", { class: kind, d: `M${x} ${Timeline.AXIS + 1}l4 5l-4 5l-4 -5z`, "data-step": step }))));
   }
 
-  // Moves the cursor.
+  // Moves the cursor, and the part in sight after it. Only the opening moment may lie outside of that part.
   show(time) {
-    this.#time = time;
-    this.#root.querySelector(".cursor")?.setAttribute("transform", `translate(${this.#x(time)})`);
-    this.#root.setAttribute("aria-valuenow", Math.round((100 * (this.#x(time) - Timeline.LEFT)) / this.#width) || 0);
+    const hasLeft = this.#hasTime && time !== this.#time && !this.#shows(time);
+    [this.#time, this.#hasTime] = [time, true];
+    if (hasLeft) this.#centre(time);
+    else this.#drawCursor();
+  }
+
+  // Moves the part in sight to the cursor.
+  reveal() {
+    if (!this.#shows(this.#time)) this.#centre(this.#time);
+  }
+
+  // Outside of the part in sight, the cursor is an arrow at the edge.
+  #drawCursor() {
+    const { AXIS } = Timeline;
+    const time = this.#time;
+    const cursor = this.#root.querySelector(".cursor");
+    const arrow = `M0 ${(AXIS + this.#height) / 2 - 5}v10l${time > this.#to ? 7 : -7} -5z`;
+    cursor?.setAttribute("d", this.#shows(time) ? `M0 ${AXIS - 3}V${this.#height}M-3 ${AXIS - 5}h6l-3 4z` : arrow);
+    cursor?.setAttribute("transform", `translate(${this.#x(time)})`);
+    this.#root.setAttribute("aria-valuenow", Math.round((100 * Math.max(time, 0)) / this.#end) || 0);
   }
 }
