@@ -813,16 +813,17 @@ mod tests {
     #[test]
     fn a_sentence_is_about_the_message_that_it_names_first() {
         let subject = |net: &Net, history: &str| net.sentence(history).unwrap().1.unwrap();
+        let spread = r#"{"type":"spread","values":[7]}"#;
         let lost = EventKind::Drop(Dropped::Loss);
         let mut net = Net::adding();
         assert_eq!(subject(&net, ""), Subject::Ended(1, 10_000_000));
-        net.message(20, ("n0", "n2"), SPREAD, (30, EventKind::Recv));
+        net.message(20, ("n0", "n2"), spread, (30, EventKind::Recv));
         assert_eq!(subject(&net, ""), Subject::Ended(2, 30_000_000));
-        net.message(40, TO_N1, SPREAD, (50, lost));
-        net.message(60, ("n2", "n0"), SPREAD, (70, lost));
+        net.message(40, TO_N1, spread, (50, lost));
+        net.message(60, ("n2", "n0"), spread, (70, lost));
         assert_eq!(subject(&net, ""), Subject::Sent(3));
-        net.message(80, TO_N1, SPREAD, (90, EventKind::Recv));
-        net.event(95, EventKind::Recv, TO_N1, SPREAD);
+        net.message(80, TO_N1, spread, (90, EventKind::Recv));
+        net.event(95, EventKind::Recv, TO_N1, spread);
         assert_eq!(subject(&net, ""), Subject::Ended(5, 95_000_000));
         assert_eq!(subject(&net, KILLED), Subject::Ended(5, 90_000_000));
     }
