@@ -3,6 +3,7 @@
 pub(crate) mod internal;
 
 use std::fmt;
+use std::panic::Location;
 use std::time::Duration;
 
 use self::internal::{ReasonExt, Subject};
@@ -92,6 +93,17 @@ pub struct Reason {
     /// The first value that a node lacks, and the place of the line on its messages, if any.
     missing: Option<(Carried, Option<usize>)>,
     is_accepted_by_maelstrom: bool,
+    source: Source,
+}
+
+/// The place in the source that created a reason. It does not make equal reasons differ.
+#[derive(Clone, Copy, Debug, Eq)]
+struct Source(&'static Location<'static>);
+
+impl PartialEq for Source {
+    fn eq(&self, _: &Source) -> bool {
+        true
+    }
 }
 
 /// The last line of a reason that exists only here.
@@ -120,7 +132,9 @@ pub struct Carried {
 impl Reason {
     /// Creates a reason from its headline, without a full stop: `value 12 is lost`.
     ///
-    /// Runs that fail in the same way should have the same headline, except for the numbers in it.
+    /// The headline may contain data: shrinking keeps the failure whose reason was created at the same place
+    /// in the source. If one call serves several failures, name each with [`of_kind`](Reason::of_kind).
+    #[track_caller]
     pub fn new(headline: impl Into<String>) -> Reason {
         Reason {
             headline: headline.into(),
@@ -131,6 +145,7 @@ impl Reason {
             messages: Vec::new(),
             missing: None,
             is_accepted_by_maelstrom: false,
+            source: Source(Location::caller()),
         }
     }
 
@@ -292,6 +307,17 @@ pub struct Verdict {
     before: usize,
     reasons: Vec<Reason>,
     warnings: Vec<String>,
+    /// What the history lacks, if it only shows too little.
+    lack: Option<Lack>,
+}
+
+/// What a history lacks to show anything.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Lack {
+    /// Suitable operations that succeeded.
+    Results,
+    /// Operations that depend on each other.
+    Dependencies,
 }
 
 impl Verdict {
@@ -303,12 +329,48 @@ impl Verdict {
             before: 0,
             reasons: Vec::new(),
             warnings: Vec::new(),
+            lack: None,
         }
     }
 
-    /// Creates the verdict `unknown`, with an error that says why the checker cannot decide.
+    /// Creates the verdict `unknown`, with an error that says why the checker cannot decide. Such a run
+    /// fails a search. For a history that only shows too little, use
+    /// [`inconclusive`](Verdict::inconclusive).
     pub fn unknown(error: impl Into<String>) -> Verdict {
-        Verdict::new(Validity::Unknown).figure(ERROR, error.into())
+        let error: String = error.into();
+        // Checkers that are older than `inconclusive` say it with these words.
+        let shows_nothing: bool = error.trim_end_matches('.').ends_with("shows nothing");
+        Verdict {
+            lack: shows_nothing.then_some(Lack::Results),
+            ..Verdict::new(Validity::Unknown).figure(ERROR, error)
+        }
+    }
+
+    /// Creates the verdict `unknown` for a history in which nothing is wrong, but which shows too little.
+    /// Correct nodes have such runs, so a search goes on with its next seed.
+    ///
+    /// ```
+    /// use glomer_checkers::verdict::{Validity, Verdict};
+    ///
+    /// let verdict = Verdict::inconclusive("no two clients asked for the same lock");
+    /// assert_eq!(verdict.validity(), Validity::Unknown);
+    /// assert!(verdict.is_inconclusive());
+    /// assert!(!Verdict::unknown("a reply has no token").is_inconclusive());
+    /// ```
+    pub fn inconclusive(why: impl Into<String>) -> Verdict {
+        Verdict::unknown(why).lacking(Lack::Results)
+    }
+
+    /// Returns whether the verdict is unknown only because the history
+    /// [shows too little](Verdict::inconclusive).
+    pub fn is_inconclusive(&self) -> bool {
+        self.validity == Validity::Unknown && self.lack.is_some()
+    }
+
+    /// Sets the validity to `Unknown`, because the history lacks this.
+    pub(crate) fn lacking(mut self, lack: Lack) -> Verdict {
+        self.lack = Some(lack);
+        self.undecided()
     }
 
     /// Adds a figure after the existing ones. Use kebab-case for the name.

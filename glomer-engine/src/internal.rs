@@ -9,6 +9,7 @@ pub use crate::faults::nemesis::{Nemesis, NemesisOp};
 pub use crate::faults::replay::{ScheduleStrikes, replayed};
 pub use crate::faults::schedule::edits::ScheduleExt;
 pub use crate::faults::schedule_check::open_schedule;
+pub use crate::workloads::answer::Answer;
 pub use crate::workloads::cast::SettingExt;
 pub use crate::workloads::erased::AnyWorkload;
 pub use crate::workloads::known::Workloads;

@@ -4,6 +4,7 @@
 pub use crate::node::StateBudget;
 pub use crate::sim::changes::MessageChangeExt;
 pub use crate::sim::changes::{LONGEST, up_to_a_year};
+pub use crate::sim::check::chosen_seed;
 pub use crate::sim::check::{quoted, state_budget};
 pub use crate::sim::failure::{FailedCluster, FailureReport};
 pub use crate::sim::host::HostExt;

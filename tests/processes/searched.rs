@@ -25,6 +25,18 @@ fn a_search_counts_the_cases_of_nodes_and_fails_without_one() {
         text.contains(r#"fails because no run reached "a client asked""#),
         "{text}"
     );
+
+    let allowed =
+        "test -w echo --clock virtual --node-count 1 --time-limit 2 --runs 3 --allow-unreached";
+    let more = [
+        "a client asked",
+        "--bin",
+        env!("CARGO_BIN_EXE_searched"),
+        "--",
+        "unreached",
+    ];
+    let (code, text) = place.glomer(&allowed.split(' ').chain(more).collect::<Vec<_>>());
+    assert_eq!(code, Some(0), "{text}");
 }
 
 #[test]

@@ -66,3 +66,19 @@ fn a_failed_run_fits_into_the_terminal() {
         }
     }
 }
+
+#[test]
+fn an_unknown_run_closes_with_the_words_of_maelstrom_only_for_scripts() {
+    let place = tempfile::tempdir().unwrap();
+    symlink(env!("CARGO_BIN_EXE_workbench"), place.path().join("glomer")).unwrap();
+    symlink(env!("CARGO_BIN_EXE_scenario"), place.path().join("node")).unwrap();
+    let args = "test -w broadcast --node-count 1 --rate 0 --clock virtual -q --bin node -- correct";
+    let text = output(place.path(), 100, args);
+    let maelstrom = "Errors occurred during analysis, but no anomalies found.";
+    assert!(
+        text.contains("\nUnknown: ") && !text.contains(maelstrom),
+        "{text}"
+    );
+    let log = std::fs::read_to_string(place.path().join("store/latest/jepsen.log")).unwrap();
+    assert!(log.contains(maelstrom), "{log}");
+}

@@ -37,6 +37,12 @@ fn glomer(place: &Place, options: &str, name: &str) -> (Option<i32>, String) {
     place.glomer(&options.split_whitespace().chain(node).collect::<Vec<_>>())
 }
 
+fn script(place: &Place, name: &str, text: &str) {
+    let file = place.0.path().join(name);
+    fs::write(&file, text).unwrap();
+    fs::set_permissions(&file, fs::Permissions::from_mode(0o755)).unwrap();
+}
+
 fn verdict((code, text): (Option<i32>, String)) -> String {
     let word = match code {
         Some(0) if text.contains("\nValid, but ") => "valid, but",
@@ -53,11 +59,15 @@ fn verdict((code, text): (Option<i32>, String)) -> String {
 }
 
 fn test(name: &'static str, seeds: impl IntoIterator<Item = u64>) -> Tests {
+    test_with(name, |test| test.seeds(seeds))
+}
+
+fn test_with(name: &'static str, way: impl FnOnce(Test) -> Test) -> Tests {
     let test = match name {
         STOPS => Test::new(workloads::UniqueIds),
         _ => Test::new(workloads::Broadcast::default()),
     };
-    let test = test.nodes(1).time_limit(secs(20)).rate(10.0).seeds(seeds);
+    let test = way(test).nodes(1).time_limit(secs(20)).rate(10.0);
     let test = match name {
         BREAKS => test.always(lacks_three),
         IDLE => test.nemesis(Partition),
@@ -79,7 +89,7 @@ fn all_ways_to_run_a_test_agree_with_the_reference() {
         .lines()
         .skip_while(|line| !line.starts_with("| the node |"));
     let rows: Vec<&str> = rows.skip(2).collect();
-    assert_eq!(rows.len(), 10);
+    assert_eq!(rows.len(), 11);
     for row in rows {
         let cells: Vec<&str> = row.trim_matches('|').split('|').map(str::trim).collect();
         let (name, place) = (cells[0], Place::new());
@@ -95,22 +105,23 @@ fn all_ways_to_run_a_test_agree_with_the_reference() {
             });
             run.map_or("invalid", |()| "valid").to_owned()
         };
-        let in_process = || {
-            let tests = test(name, 0..6);
-            match tests.refused() {
-                Some(tested) => tested.validity().to_string(),
-                None if tests.warnings().is_empty() => "valid".to_owned(),
-                None => "valid, but".to_owned(),
-            }
+        let of_test = |tests: Tests| match tests.refused() {
+            Some(tested) => tested.validity().to_string(),
+            None if tests.warnings().is_empty() => "valid".to_owned(),
+            None => "valid, but".to_owned(),
+        };
+        let in_process = || of_test(test(name, 0..6));
+        let all_runs = |test: Test| test.seeds([seed]).exhaustive(0);
+        let exhaustive = || match name {
+            STOPS => of_test(test_with(name, all_runs)),
+            _ => of_test(test_with(name, |it| all_runs(it).recovery_time(secs(10)))),
         };
         let workload = if name == STOPS {
             "unique-ids"
         } else {
             "broadcast"
         };
-        let checker = place.0.path().join("check.sh");
-        fs::write(&checker, LACKS_THREE).unwrap();
-        fs::set_permissions(&checker, fs::Permissions::from_mode(0o755)).unwrap();
+        script(&place, "check.sh", LACKS_THREE);
         let more = match name {
             BREAKS => "--always check.sh",
             IDLE => "--nemesis partition",
@@ -127,14 +138,25 @@ fn all_ways_to_run_a_test_agree_with_the_reference() {
                 "test -w {workload} {OPTIONS} {more} --seed 0 --runs 6"
             ))
         };
+        let replay = || {
+            let (file, more) = (
+                "alone/latest/schedule.json",
+                more.replace("--nemesis partition", ""),
+            );
+            run(format!(
+                "test -w {workload} --clock virtual --no-shrink --schedule {file} {more}"
+            ))
+        };
         let challenge = || run(format!("challenge 3a --clock virtual --seed {seed}"));
         let explain = || verdict(place.glomer(&["explain", "alone/latest"]));
         let check = || verdict(place.glomer(&["check", "alone/latest"]));
-        let ways: [&dyn Fn() -> String; 7] = [
+        let ways: [&dyn Fn() -> String; 9] = [
             &cluster,
             &in_process,
+            &exhaustive,
             &alone,
             &search,
+            &replay,
             &challenge,
             &explain,
             &check,
@@ -212,7 +234,7 @@ fn a_valid_search_ends_with_its_evidence_and_its_caveat() {
         "\nValid, but n0 completed nothing after ",
     ];
     assert_has(&text, &parts);
-    let evidence = |line: &str| line.starts_with("3 runs: ") && line.ends_with(" operations");
+    let evidence = |line: &str| line.starts_with("3 runs: ") && line.ends_with(" with a result)");
     assert!(text.lines().any(evidence), "{text}");
 }
 
@@ -410,4 +432,102 @@ fn late_replies_do_not_count_as_faults() {
     let options = "test -w echo --node-count 1 --time-limit 20 --clock virtual --seed 1 --runs 2";
     let (_, text) = glomer(&Place::new(), options, "replies late");
     assert_has(&text, &["Faults struck: nothing"]);
+}
+
+/// Serves `kafka` and `g-counter` on n0. Other nodes reply only to `init`.
+const ONLY_N0: &str = r#"#!/usr/bin/env python3
+import json, sys
+total, logs, offsets = 0, {}, {}
+for line in sys.stdin:
+    asked = json.loads(line)
+    body, more = asked["body"], {}
+    kind = body["type"]
+    if asked["dest"] != "n0" and kind != "init": continue
+    if kind == "add": total += body["delta"]
+    if kind == "read": more["value"] = total
+    if kind == "send":
+        log = logs.setdefault(body["key"], [])
+        more["offset"] = len(log)
+        log.append([len(log), body["msg"]])
+    if kind == "poll": more["msgs"] = {k: logs.get(k, [])[at:] for k, at in body["offsets"].items()}
+    if kind == "commit_offsets": offsets.update(body["offsets"])
+    if kind == "list_committed_offsets": more["offsets"] = {k: offsets[k] for k in body["keys"] if k in offsets}
+    more.update(type=kind + "_ok", in_reply_to=body["msg_id"])
+    print(json.dumps({"src": asked["dest"], "dest": asked["src"], "body": more}), flush=True)
+"#;
+
+#[test]
+fn a_challenge_is_not_done_with_dead_nodes() {
+    let place = Place::new();
+    script(&place, "node.py", ONLY_N0);
+    let run = |options: &str| {
+        let options = format!("{options} --clock virtual --seed 7 --bin node.py");
+        place.glomer(&options.split(' ').collect::<Vec<_>>())
+    };
+    let (code, text) = run("challenge 4");
+    assert_eq!(code, Some(1), "{text}");
+    assert_has(&text, &["Why: n1 replied to no request.", "not done yet"]);
+
+    // A client assigns keys without a node, which is not a result of that node.
+    let (code, text) = run("test -w kafka --node-count 2 --concurrency 2n --time-limit 10");
+    assert_eq!(code, Some(0), "{text}");
+    assert_has(&text, &["\nValid, but n1 replied to no request."]);
+}
+
+#[test]
+fn only_a_smallest_run_may_show_too_little() {
+    let place = Place::new();
+    let short =
+        "test -w broadcast --node-count 1 --time-limit 5 --rate 10 --clock virtual --seed 1";
+    let (code, text) = glomer(&place, &format!("{short} --store old"), "loses a value");
+    assert_eq!(code, Some(1), "{text}");
+    let one = r#"{"workload": "lin-kv", "seed": 1, "nodes": ["n0"], "concurrency": 2, "time-limit": 1.0,
+        "operations": [{"thread": 0, "at": 0.1, "f": "read", "value": "[0 nil]"}], "faults": []}"#;
+    fs::write(place.0.path().join("one.json"), one).unwrap();
+    let replay = |options: &str| {
+        let options = format!("test --clock virtual --schedule {options}");
+        glomer(&place, &options, "refuses all requests")
+    };
+    let (code, text) = replay("one.json -w lin-kv");
+    assert_eq!(code, Some(0), "{text}");
+    assert_has(&text, &["\nValid, but no `read` succeeded.\n"]);
+    let (code, text) = replay("old/latest/schedule.json -w broadcast");
+    assert_eq!(code, Some(2), "{text}");
+}
+
+#[test]
+fn a_failure_is_printed_and_stored_before_it_is_shrunk() {
+    let place = Place::new();
+    // Notes whether any node starts after the run was stored.
+    let blocker = "#!/bin/sh
+for run in \"$1\"/store/broadcast/2*; do [ -e \"$run/run.json\" ] && touch \"$1/was-stored\"; done
+exec \"$2\" 'loses a value'";
+    script(&place, "node.sh", blocker);
+    let options = "test -w broadcast --node-count 1 --time-limit 2 --rate 10 --clock virtual --seed 1 --bin node.sh --";
+    let folder: &str = place.0.path().to_str().unwrap();
+    let (code, text) = place.glomer(&options.split(' ').chain([folder, NODE]).collect::<Vec<_>>());
+    assert_eq!(code, Some(1), "{text}");
+    assert!(place.0.path().join("was-stored").exists(), "{text}");
+    assert_has(
+        &text,
+        &["The run is invalid: value 3 is lost. Shrinking it."],
+    );
+}
+
+#[test]
+fn the_verdict_is_printed_if_the_run_cannot_be_stored() {
+    // A folder takes the place of the history, as a full disk would refuse it.
+    let blocker = "#!/bin/sh
+for run in \"$1\"/store/broadcast/2*; do mkdir -p \"$run/history.edn/in\"; done
+exec \"$2\" 'loses a value'";
+    let place = Place::new();
+    script(&place, "node.sh", blocker);
+    let options = "test -w broadcast --node-count 1 --time-limit 2 --rate 10 --clock virtual --seed 1 -q --bin node.sh --";
+    let folder: &str = place.0.path().to_str().unwrap();
+    let (code, text) = place.glomer(&options.split(' ').chain([folder, NODE]).collect::<Vec<_>>());
+    assert_eq!(code, Some(255), "{text}");
+    assert_has(
+        &text,
+        &["seed 1 is invalid.\nWhy: value 3 is lost", "history.edn"],
+    );
 }

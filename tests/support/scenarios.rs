@@ -33,11 +33,15 @@ fn topology(state: &mut Scenario, cx: &Context) {
 
 /// Adds a value.
 #[handler("broadcast")]
-pub fn broadcast(state: &mut Scenario, message: u64) {
+pub fn broadcast(state: &mut Scenario, message: u64) -> Result<(), Error> {
+    if state.name == "refuses all requests" {
+        return Err(Error::temporarily_unavailable("no leader"));
+    }
     assert!(state.name != "panics once" || message != 3, "3 is too much");
     if state.name != "loses a value" || message != 3 {
         state.messages.insert(message);
     }
+    Ok(())
 }
 
 #[handler("read", reply = "messages")]
@@ -45,6 +49,7 @@ fn read(state: &Scenario, cx: &Context) -> Result<BTreeSet<u64>, Error> {
     let busy = Err(Error::abort("busy"));
     match state.name.as_str() {
         "does not support reads" => Err(Error::not_supported("no reads")),
+        "refuses all requests" => Err(Error::temporarily_unavailable("no leader")),
         "fails all reads" => busy,
         "fails all reads in some runs" if state.is_unlucky => busy,
         "fails the final reads" if cx.now() > Duration::from_secs(25) => busy,

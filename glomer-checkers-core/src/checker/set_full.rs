@@ -23,7 +23,7 @@ use crate::edn::Edn;
 use crate::history::Excerpt;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
 use crate::verdict::internal::ReasonExt;
-use crate::verdict::{Carried, Reason, Validity, Verdict};
+use crate::verdict::{Carried, Lack, Reason, Validity, Verdict};
 use crate::words::{entry, entry_as};
 
 /// The maximum number of stale elements in results.
@@ -249,6 +249,8 @@ fn verdict<Op, Output, E: Clone + Into<Edn> + Ord>(
     } else if let Some(reason) = unread {
         verdict = verdict.undecided();
         reasons.push(reason);
+    } else if elements.is_empty() {
+        verdict = verdict.lacking(Lack::Results);
     }
     let verdict = reasons.into_iter().fold(verdict, Verdict::because);
     let first = duplicated.first();

@@ -4,7 +4,7 @@ use super::add_or_read::AddOrRead;
 use crate::checker::{self, CounterOp};
 use crate::edn::Edn;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
-use crate::verdict::{Validity, Verdict};
+use crate::verdict::{Lack, Reason, Validity, Verdict};
 
 /// Checks that a counter holds the sum of all additions.
 ///
@@ -27,10 +27,18 @@ pub fn counter(history: &TypedHistory<AddOrRead, Edn>) -> Verdict {
         let impossible = checker::counter::impossible_sum(history, any_read);
         return match impossible.filter(|_| verdict.validity() != Validity::False) {
             Some(reason) => verdict.refuted(reason),
+            None if verdict.validity() == Validity::True && history.iter().all(is_read) => {
+                let reason = Reason::new("nothing was added, so the history shows nothing");
+                verdict.lacking(Lack::Results).because(reason)
+            }
             None => verdict,
         };
     }
     checker::counter_at_any_time(history, |operation| what(operation).ok()?)
+}
+
+fn is_read(operation: &Operation<AddOrRead, Edn>) -> bool {
+    operation.op == AddOrRead::Read
 }
 
 /// Returns the meaning of an operation for the counter. If some reads are final, ignores the

@@ -4,5 +4,5 @@ use crate::verdict::Verdict;
 
 /// Returns the verdict on a history without operations.
 pub fn nothing() -> Verdict {
-    Verdict::unknown("the history has no operations of clients, so it shows nothing")
+    Verdict::inconclusive("the history has no operations of clients, so it shows nothing")
 }

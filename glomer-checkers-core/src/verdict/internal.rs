@@ -1,8 +1,10 @@
 //! The methods of reasons and verdicts that only the crates of Glomer call.
 
+use std::panic::Location;
+
 use serde::{Deserialize, Serialize};
 
-use super::{Carried, ERROR, Line, MAELSTROM_ACCEPTS, Reason, Validity, Verdict};
+use super::{Carried, ERROR, Lack, Line, MAELSTROM_ACCEPTS, Reason, Validity, Verdict};
 use crate::edn::Edn;
 
 /// Something in a run that a line of a [`Reason`] is about.
@@ -55,6 +57,9 @@ pub trait ReasonExt {
 
     /// Removes that line.
     fn forget_maelstrom(&mut self);
+
+    /// Returns the place in the source that created the reason, unless it has a kind of its own.
+    fn place(&self) -> Option<&'static Location<'static>>;
 
     /// Returns the first value that a node lacks, and the place of the line on its messages among
     /// [`lines`](Reason::lines), if there is such a line.
@@ -121,6 +126,10 @@ impl ReasonExt for Reason {
         self.is_accepted_by_maelstrom = false;
     }
 
+    fn place(&self) -> Option<&'static Location<'static>> {
+        self.kind.is_none().then_some(self.source.0)
+    }
+
     fn missing(&self) -> Option<(&Carried, Option<usize>)> {
         self.missing.as_ref().map(|(value, line)| (value, *line))
     }
@@ -157,6 +166,10 @@ pub trait VerdictExt {
     /// Returns the reason why the checker could not decide, if any.
     fn error(&self) -> Option<&str>;
 
+    /// Returns whether the history only lacks operations that depend on each other, as short runs of
+    /// correct nodes do.
+    fn lacks_dependencies(&self) -> bool;
+
     /// Changes `invalid` to `unknown`, for a history without the final phase of its workload. Nodes
     /// have time to agree before that phase, so without it, missing values may still be in flight.
     fn without_final_phase(self) -> Verdict;
@@ -166,6 +179,10 @@ impl VerdictExt for Verdict {
     fn error(&self) -> Option<&str> {
         let error = self.get(ERROR).and_then(Edn::name);
         error.filter(|_| self.validity == Validity::Unknown)
+    }
+
+    fn lacks_dependencies(&self) -> bool {
+        self.is_inconclusive() && self.lack == Some(Lack::Dependencies)
     }
 
     fn without_final_phase(mut self) -> Verdict {

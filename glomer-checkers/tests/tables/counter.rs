@@ -142,7 +142,8 @@ fn the_verdict_matches_maelstroms() {
     let unknown = "0 invoke add 5\n0 info add 5";
     let most = format!("0 invoke add {0}\n0 ok add {0}\n", i64::MAX);
     let rows = [
-        ("no operations", CHECK, "true", ""),
+        ("no operations", STRICTER, ":unknown", ""),
+        ("no addition", STRICTER, ":unknown", &with("", "ok read 0")),
         (
             "ok: the sum",
             CHECK,

@@ -18,7 +18,11 @@ fn assert_errors(results: &Edn, valid: bool, types: &str) {
         "{}",
         results.pretty(100)
     );
-    assert_has(results, &format!("{{:valid? {valid}}}"));
+    // Such a history shows nothing, although Jepsen calls it invalid.
+    match types {
+        "(:empty-transaction-graph)" => assert_has(results, "{:valid? :unknown}"),
+        _ => assert_has(results, &format!("{{:valid? {valid}}}")),
+    }
 }
 
 /// Returns the only error of a type.

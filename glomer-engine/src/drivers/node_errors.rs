@@ -60,6 +60,14 @@ pub struct Cause {
     pub sample: String,
 }
 
+impl Cause {
+    /// Returns the handler and its location, if the errors name a place in the source.
+    pub fn place(&self) -> Option<&str> {
+        let last: &str = self.cause.rsplit(' ').next()?;
+        is_place(last).then_some(&self.cause)
+    }
+}
+
 /// The lines on a node's standard error that report no error in the known form.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OtherLines {

@@ -9,6 +9,7 @@ use crate::edn::Edn;
 use crate::history::typed::Moment;
 use crate::history::{Op, OpType, Process};
 use crate::workloads::Notation;
+use crate::workloads::answer::WITHOUT_REQUEST;
 use crate::workloads::received::{MalformedReply, ReceivedReply};
 use crate::workloads::run::{ClientAction, Completion, Invocation};
 
@@ -38,7 +39,12 @@ impl Engine {
                 process,
             });
         }
-        let action = self.workload.invoke(thread, process, invoked);
+        let mut action = self.workload.invoke(thread, process, invoked);
+        if let Ok(ClientAction::End(end)) = &mut action
+            && end.kind == OpType::Ok
+        {
+            end.extra.push((WITHOUT_REQUEST.to_owned(), true.into()));
+        }
         self.perform_action(now, thread, action);
     }
 

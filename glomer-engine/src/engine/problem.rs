@@ -4,8 +4,6 @@ use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use glomer_checkers_core::internal::without_numbers;
-
 use super::wire::LineError;
 use crate::edn::Edn;
 use crate::workloads::text::excerpt;
@@ -322,18 +320,13 @@ impl Problem {
         self.kind.name()
     }
 
-    /// Returns a text that is the same for runs that end early in the same way: the name of the
-    /// problem, and the location of a panic.
-    pub fn failure_kind(&self) -> String {
-        if let ProblemKind::Invariant { message, place } = &self.kind {
-            return format!("{}: {place}", without_numbers(message));
+    /// Returns the place in the source of the invariant, or of the panic that ended the node.
+    pub fn place(&self) -> Option<&str> {
+        if let ProblemKind::Invariant { place, .. } = &self.kind {
+            return Some(place);
         }
         let mut lines = self.stderr.iter().rev();
-        let panicked = lines.find_map(|line| Some(line.split_once("panicked at ")?.1));
-        match panicked {
-            Some(place) => format!("{}: {place}", self.name()),
-            None => self.name().to_owned(),
-        }
+        lines.find_map(|line| Some(line.split_once("panicked at ")?.1))
     }
 
     /// Returns the value for the results.

@@ -24,6 +24,7 @@ trait Erased: Any + Send + Sync {
     fn availability(&self) -> Option<Availability>;
     fn outputs_grow(&self) -> bool;
     fn has_probes(&self, setting: &Setting) -> bool;
+    fn ends_with_a_phase(&self, setting: &Setting) -> bool;
     fn can_run(&self, setting: &Setting) -> Result<(), String>;
     fn start(&self, setting: &Setting) -> Box<dyn WorkloadRun>;
     fn check(&self, setting: &Setting, record: &History) -> Verdict;
@@ -88,6 +89,11 @@ impl AnyWorkload {
     /// Returns whether a test of the workload can require progress.
     pub(crate) fn has_probes(&self, setting: &Setting) -> bool {
         self.0.has_probes(setting)
+    }
+
+    /// Returns whether a run has a final phase.
+    pub fn has_final_phase(&self, setting: &Setting) -> bool {
+        self.0.ends_with_a_phase(setting)
     }
 
     /// Creates the clients of a run.
@@ -166,6 +172,12 @@ impl<W: Workload> Erased for W {
         let mut workload = self.clone();
         workload.begin(setting);
         !workload.has_final_phase() && workload.probe(0, 0).is_some()
+    }
+
+    fn ends_with_a_phase(&self, setting: &Setting) -> bool {
+        let mut workload = self.clone();
+        workload.begin(setting);
+        workload.has_final_phase()
     }
 
     fn can_run(&self, setting: &Setting) -> Result<(), String> {

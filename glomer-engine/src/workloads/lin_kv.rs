@@ -1,6 +1,6 @@
 //! `lin-kv`: a linearizable map of registers.
 
-use std::collections::HashSet;
+use std::collections::{BTreeSet, HashSet};
 use std::time::Duration;
 
 use glomer_runtime::{Error, Rng};
@@ -51,6 +51,8 @@ pub struct LinKv {
     size: usize,
     next_key: u64,
     timeout: Duration,
+    /// The keys whose last operation did not succeed, so that they may hang.
+    doubtful: BTreeSet<Edn>,
 }
 
 /// A key in use.
@@ -148,6 +150,12 @@ impl Workload for LinKv {
     }
 
     fn completed(&mut self, operation: &Operation<Op, KeyedOutput>) {
+        if !operation.is_final {
+            match operation.output() {
+                Some(_) => self.doubtful.remove(&operation.op.key),
+                None => self.doubtful.insert(operation.op.key.clone()),
+            };
+        }
         let Some(output) = operation.output() else {
             return;
         };
@@ -189,12 +197,15 @@ impl Workload for LinKv {
         Ok(KeyedOutput { key, value })
     }
 
-    /// Each node writes a key of its own, and reads it.
+    /// Each node writes a key of its own, and reads it. Then it writes each key that may hang.
     fn probe(&mut self, node: usize, done: usize) -> Option<Op> {
-        let f = [Function::Write(0_u64.into()), Function::Read]
-            .into_iter()
-            .nth(done)?;
-        let key = (PROBE_KEYS + node as u64).into();
+        let own: Edn = (PROBE_KEYS + node as u64).into();
+        let write = Function::Write(0_u64.into());
+        let (key, f) = match done {
+            0 => (own, write),
+            1 => (own, Function::Read),
+            _ => (self.doubtful.iter().nth(done - 2)?.clone(), write),
+        };
         Some(Op { key, f })
     }
 

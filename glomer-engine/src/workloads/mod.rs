@@ -94,6 +94,7 @@
 //! back. To keep an existing notation, implement [`NotedOp`] and [`NotedOutput`] by hand.
 
 mod add_or_read;
+pub(crate) mod answer;
 mod broadcast;
 pub(crate) mod cast;
 pub(crate) mod client;

@@ -4,6 +4,7 @@ use std::fmt;
 
 use glomer_runtime::Error;
 
+use super::answer::{ERROR_NAME, MALFORMED_REPLY, TIMEOUT};
 use crate::edn::Edn;
 use crate::history::OpType;
 
@@ -69,7 +70,7 @@ impl RequestError {
     /// that may have taken effect.
     pub fn outcome(&self, errors: Errors, before: u64) -> (OpType, Edn) {
         let (definite, error) = match self {
-            RequestError::Timeout => (false, Edn::kw("net-timeout")),
+            RequestError::Timeout => (false, Edn::kw(TIMEOUT)),
             RequestError::Error { code, text } => {
                 let (name, definite) = error_name(*code);
                 (definite, Edn::vector([Edn::kw(name), text.clone().into()]))
@@ -88,6 +89,18 @@ impl RequestError {
         };
         let kind = if fails { OpType::Fail } else { OpType::Info };
         (kind, error)
+    }
+
+    /// Returns the further keys of the completion with this `:error`.
+    pub(super) fn beside(&self, noted: &Edn) -> Vec<(String, Edn)> {
+        let name: &str = match self {
+            _ if !matches!(noted, Edn::String(_)) => return Vec::new(),
+            RequestError::Timeout => TIMEOUT,
+            RequestError::Error { code, .. } => error_name(*code).0,
+            RequestError::CustomDefinite(error) => error.name(),
+            RequestError::Malformed(_) => MALFORMED_REPLY,
+        };
+        vec![(ERROR_NAME.to_owned(), Edn::kw(name))]
     }
 
     /// Converts the error for `perform`.

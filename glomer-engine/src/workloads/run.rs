@@ -289,16 +289,16 @@ impl<W: Workload> PendingOp<W> {
     /// Ends the operation after an error. `earlier` is the number of its earlier requests that may
     /// have taken effect.
     fn failed(&mut self, error: &RequestError, earlier: u64) -> Completion {
-        let (kind, error) = error.outcome(W::errors(&self.op), earlier);
+        let (kind, noted) = error.outcome(W::errors(&self.op), earlier);
         if kind == OpType::Fail {
             self.outcome = Outcome::Fail;
         }
-        self.error = Some(error.clone());
+        self.error = Some(noted.clone());
         Completion {
             kind,
             value: None,
-            extra: Vec::new(),
-            error: Some(error),
+            extra: error.beside(&noted),
+            error: Some(noted),
             malformed_reply: None,
         }
     }

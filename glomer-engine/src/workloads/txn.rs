@@ -1,12 +1,15 @@
 //! `txn-list-append` and `txn-rw-register`: transactions over lists and registers.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 
 use glomer_checkers_core::internal::objects::{NotedMop, Txn};
 use glomer_runtime::{Error, Rng};
 use serde_json::json;
 
-use super::{Client, OpContext, ReplyForm, Setting, Shape, TypedHistory, Workload, take};
+use super::{
+    Client, OpContext, Operation, PROBE_KEYS, ReplyForm, Setting, Shape, TypedHistory, Workload,
+    take,
+};
 use crate::checker::{ConsistencyModel, ListOp, RegisterOp, list_append, rw_register};
 use crate::edn::Edn;
 use crate::verdict::Verdict;
@@ -91,6 +94,9 @@ impl Generator {
 trait FromMicroOp: NotedMop {
     /// Converts a generated operation.
     fn from_micro_op(op: MicroOp) -> Self;
+
+    /// Returns the key of the operation.
+    fn key(&self) -> &Edn;
 }
 
 impl FromMicroOp for ListOp<Edn, Edn> {
@@ -99,6 +105,11 @@ impl FromMicroOp for ListOp<Edn, Edn> {
             MicroOp::Read { key } => ListOp::Read(key.into(), None),
             MicroOp::Write { key, value } => ListOp::Append(key.into(), value.into()),
         }
+    }
+
+    fn key(&self) -> &Edn {
+        let (ListOp::Read(key, _) | ListOp::Append(key, _)) = self;
+        key
     }
 }
 
@@ -109,6 +120,11 @@ impl FromMicroOp for RegisterOp<Edn, Edn> {
             MicroOp::Write { key, value } => RegisterOp::Write(key.into(), value.into()),
         }
     }
+
+    fn key(&self) -> &Edn {
+        let (RegisterOp::Read(key, _) | RegisterOp::Write(key, _)) = self;
+        key
+    }
 }
 
 /// The common state of both workloads.
@@ -118,6 +134,8 @@ struct Transactions {
     models: Vec<ConsistencyModel>,
     /// Number of probes so far.
     probes: u64,
+    /// The keys whose last transaction did not succeed, so that they may hang.
+    doubtful: BTreeSet<u64>,
 }
 
 impl Transactions {
@@ -126,6 +144,7 @@ impl Transactions {
             generator: Generator::new(setting, setting.max_txn_length),
             models: setting.consistency_models.clone(),
             probes: 0,
+            doubtful: BTreeSet::new(),
         }
     }
 
@@ -134,11 +153,25 @@ impl Transactions {
         Txn(transaction.map(Mop::from_micro_op).collect())
     }
 
-    /// Returns a transaction that writes a new key.
-    fn probe<Mop: FromMicroOp>(&mut self) -> Txn<Mop> {
-        let key = super::PROBE_KEYS + self.probes;
+    fn completed<Mop: FromMicroOp>(&mut self, operation: &Operation<Txn<Mop>, Txn<Mop>>) {
+        let mops = operation.op.0.iter().filter(|_| !operation.is_final);
+        for key in mops.filter_map(|mop| u64::try_from(mop.key().as_int()?).ok()) {
+            match operation.output() {
+                Some(_) => self.doubtful.remove(&key),
+                None => self.doubtful.insert(key),
+            };
+        }
+    }
+
+    /// Returns a transaction that writes a new key, and then one for each key that may hang.
+    fn probe<Mop: FromMicroOp>(&mut self, done: usize) -> Option<Txn<Mop>> {
+        let new: u64 = PROBE_KEYS + self.probes;
+        let (key, value) = match done {
+            0 => (new, 1),
+            _ => (*self.doubtful.iter().nth(done - 1)?, new),
+        };
         self.probes += 1;
-        Txn(vec![Mop::from_micro_op(MicroOp::Write { key, value: 1 })])
+        Some(Txn(vec![Mop::from_micro_op(MicroOp::Write { key, value })]))
     }
 }
 
@@ -191,8 +224,12 @@ macro_rules! transactions {
                 perform(client, txn, &$form).await
             }
 
+            fn completed(&mut self, operation: &Operation<Self::Op, Self::Op>) {
+                self.0.completed(operation);
+            }
+
             fn probe(&mut self, _: usize, done: usize) -> Option<Self::Op> {
-                (done == 0).then(|| self.0.probe())
+                self.0.probe(done)
             }
 
             fn keeps_clients(&self) -> bool {

@@ -90,7 +90,7 @@ pub fn catch_failure(assertion: impl FnOnce()) -> Result<(), (String, String)> {
 
 /// Returns the seed in the environment variable.
 #[track_caller]
-fn chosen_seed() -> Option<u64> {
+pub fn chosen_seed() -> Option<u64> {
     match env::var(SEED_VARIABLE) {
         Ok(text) => {
             let seed = text.trim().parse();

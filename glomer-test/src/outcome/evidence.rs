@@ -11,16 +11,11 @@ use crate::edn::Edn;
 use crate::engine::journal::{EventKind, NetEvent, involves_client};
 use crate::faults::plan::Plan;
 use crate::faults::{Duplicate, Fault, Loss};
-use crate::history::OpType;
 use crate::internal::period::{FaultPeriod, periods};
 
 /// What the checks of a run examined.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Evidence {
-    /// Number of operations that ended.
-    pub(crate) operations: u64,
-    /// The functions that succeeded at least once.
-    pub(crate) succeeded: Vec<String>,
     /// Number of invariants.
     pub(crate) invariants: usize,
     /// Number of states that an invariant checked.
@@ -64,19 +59,11 @@ impl FaultUse {
 impl Evidence {
     pub(super) fn of(run: &Run, plan: &Plan) -> Evidence {
         let checked = run.checked_states.iter().flatten();
-        let mut evidence = Evidence {
+        Evidence {
             invariants: run.checked_states.len(),
             states: checked.copied().max().unwrap_or(0),
             faults: faults(run, plan),
-            ..Evidence::default()
-        };
-        for op in run.history.client_ops() {
-            evidence.operations += u64::from(op.kind != OpType::Invoke);
-            if op.kind == OpType::Ok && !evidence.succeeded.contains(&op.f) {
-                evidence.succeeded.push(op.f.clone());
-            }
         }
-        evidence
     }
 
     /// Notes which faults of disks struck. Only the driver of nodes in this process sees that. `usual` is

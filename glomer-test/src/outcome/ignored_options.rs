@@ -69,8 +69,7 @@ pub fn ignored_options(
     }
     ignore(
         &["recovery-time"],
-        is_other_than(&["broadcast", "g-set", "g-counter", "pn-counter", "kafka"])
-            && !(plan.setting.calms_down || plan.setting.requires_progress),
+        !has_recovery(plan),
         format!("on the workload {workload}"),
     );
     let Some(schedule) = schedule else {
@@ -210,4 +209,10 @@ fn condition<'s>(schedule: &'s Schedule, option: &str) -> Option<&'s str> {
         _ => false,
     };
     (!is_needless).then_some(value)
+}
+
+/// Returns whether the nodes get time to recover, because something examines them afterwards.
+pub(super) fn has_recovery(plan: &Plan) -> bool {
+    let setting = &plan.setting;
+    plan.workload.has_final_phase(setting) || setting.calms_down || setting.requires_progress
 }

@@ -1,40 +1,38 @@
 //! The outcome of a run: its verdicts, their explanation, and the smallest run that fails in the
 //! same way.
 //!
-//! Each checker reads the history and returns a [`Verdict`](crate::verdict::Verdict). The following
-//! types build on each other:
+//! Facts flow one way, as data:
 //!
-//! 1. [`Verdicts`](verdicts::Verdicts) has the verdicts of all checkers.
-//! 2. [`Explanation`](explanation::Explanation) has the reasons of the verdicts, with the fates of
-//!    messages.
-//! 3. [`Results`](results::Results) has both, and the map that the command prints.
-//! 4. [`Tested`](crate::Tested) has the results, the run and its plan. The judge creates it, and decides
-//!    its verdict.
-//! 5. The summary has the verdict on all runs of a search, and its evidence.
+//! 1. The [checks] turn the record of a run into [findings](finding::Finding).
+//! 2. The [judge](judge::judge), a pure function, turns these into a [judgement](judge::Judgement).
+//! 3. [`Results`](results::Results) has the judgement in words, and the map that the command prints.
+//! 4. [`Tested`](crate::Tested) has the results, the run and its plan.
+//! 5. A [search](search::search) adds its runs to a [summary](summary::Summary), which has the verdict on all.
 
+pub mod answers;
 pub mod case;
+pub mod checks;
 mod coverage;
 pub mod diagram;
 pub mod difference;
 pub mod draw;
+pub mod ending;
 mod evidence;
 mod expectations;
 pub mod explanation;
-pub mod failure_kind;
 pub mod failures;
 mod fault_targets;
-pub mod findings;
+pub mod finding;
 pub mod ignored_options;
 pub mod incident;
-mod inconclusive;
 pub mod journal_body;
 pub mod judge;
+mod judged;
 mod outages;
-mod progress;
 pub mod results;
 pub mod rules;
+pub mod search;
 pub mod shrink;
-mod silent_nodes;
 pub mod summary;
 pub mod tested;
 pub mod verdicts;

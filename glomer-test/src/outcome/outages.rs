@@ -26,6 +26,11 @@ impl<'a> Outages<'a> {
         !self.periods.is_empty()
     }
 
+    /// Returns the time at which the first fault began.
+    pub(super) fn first(&self) -> Option<i64> {
+        self.periods.iter().map(|fault| fault.start).min()
+    }
+
     /// Returns whether any fault was active during an operation.
     pub(super) fn overlap(&self, invoked: &Op, completed: Option<&Op>) -> bool {
         self.during(invoked, completed).next().is_some()

@@ -5,13 +5,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Write};
 
 use super::coverage::Coverage;
+use super::ending::Ending;
 use super::evidence::FaultUse;
+use super::ignored_options::has_recovery;
 use super::incident::without_backtraces;
-use super::inconclusive::{Inconclusive, failed_functions};
-use super::results::Ending;
+use super::judge::Inconclusive;
 use super::rules::{ErrorRule, Role};
 use super::tested::Tested;
 use crate::internal::{counted, without_numbers};
+use crate::verdict::Validity;
 
 /// A search warns if at least one of this many runs showed nothing.
 const MANY_INCONCLUSIVE: u64 = 5;
@@ -27,16 +29,21 @@ const MOST_WARNINGS: usize = 1_000;
 #[derive(Clone, Debug, Default)]
 pub struct Summary {
     endings: [u64; 4],
+    validities: [usize; 3],
     /// The worst ending of the runs that are not inconclusive.
     worst: Option<Ending>,
     inconclusive: BTreeMap<Inconclusive, InconclusiveRuns>,
     operations: u64,
+    /// Number of operations with a result.
+    results: u64,
     invariants: usize,
     states: u64,
     coverage: Coverage,
     faults: BTreeMap<String, FaultUse>,
     /// Whether the runs repeat a schedule, which has its own faults.
     is_replay: bool,
+    /// Whether the recovery time has an effect.
+    has_recovery: bool,
     succeeded: BTreeSet<String>,
     /// For each function that never succeeded in some inconclusive run: the smallest of their seeds, and
     /// the number of those in which it failed without a fault.
@@ -70,8 +77,8 @@ struct Repeated {
 
 /// The reason why a search fails although none of its runs did.
 #[derive(Clone, Debug)]
-pub struct Finding {
-    /// The finding, as the end of a sentence.
+pub struct Shortfall {
+    /// The reason, as the end of a sentence.
     pub text: String,
     /// The seed of a run that shows it.
     pub seed: u64,
@@ -79,6 +86,14 @@ pub struct Finding {
 }
 
 impl Summary {
+    /// Returns the summary of a search that need not reach these cases of `sometimes`.
+    pub fn allowing_unreached(cases: &[String]) -> Summary {
+        Summary {
+            coverage: Coverage::with_optional(cases),
+            ..Summary::default()
+        }
+    }
+
     /// Returns the summary of a single run.
     pub fn of(tested: &Tested) -> Summary {
         let mut summary = Summary::default();
@@ -90,16 +105,19 @@ impl Summary {
     pub fn add(&mut self, tested: &Tested) {
         let (seed, ending, evidence) = (tested.seed, tested.ending(), &tested.evidence);
         self.endings[ending as usize] += 1;
-        match tested.inconclusive.filter(|_| ending != Ending::Valid) {
+        self.validities[tested.validity() as usize] += 1;
+        let (answers, rules) = (&tested.judged.answers, tested.rules());
+        match tested.judged.judgement.inconclusive {
             Some(why) => self.add_inconclusive(tested, why),
             None => self.worst = self.worst.max(Some(ending)),
         }
-        self.operations += evidence.operations;
+        self.operations += answers.operations;
+        self.results += answers.results;
         self.invariants = evidence.invariants;
         self.states += evidence.states;
         self.coverage.add(&tested.run);
-        self.is_replay = tested.rules.role == Role::Replay;
-        self.succeeded.extend(evidence.succeeded.iter().cloned());
+        self.is_replay = rules.role == Role::Replay;
+        self.succeeded.extend(answers.succeeded.iter().cloned());
         for fault in &evidence.faults {
             let add = |all: &mut FaultUse| {
                 all.began = all.began.zip(fault.began).map(|(all, more)| all + more);
@@ -110,7 +128,7 @@ impl Summary {
         }
         let errors = tested.run.node_errors.causes.iter();
         let errors = errors
-            .filter(|_| tested.rules.errors == ErrorRule::Warn)
+            .filter(|_| rules.errors == ErrorRule::Warn)
             .map(|cause| {
                 format!(
                     "{} reported an error: {}",
@@ -120,18 +138,18 @@ impl Summary {
             });
         let warnings = tested.results.warnings.iter().cloned().chain(errors);
         count(&mut self.warnings, seed, warnings);
-        count(&mut self.caveats, seed, tested.caveats.iter().cloned());
-        if tested.rules.role == Role::Search && tested.run.timing.unrepeatable().is_some() {
+        count(&mut self.caveats, seed, tested.caveats());
+        if rules.role == Role::Search && tested.run.timing.unrepeatable().is_some() {
             self.unrepeatable = Some(self.unrepeatable.unwrap_or(seed).min(seed));
         }
     }
 
     fn add_inconclusive(&mut self, tested: &Tested, why: Inconclusive) {
-        let (seed, plan) = (tested.seed, &tested.plan);
+        let (seed, plan, answers) = (tested.seed, &tested.plan, &tested.judged.answers);
         let setting = match why {
             Inconclusive::Outage => plan.nemesis_interval.as_secs_f64(),
-            Inconclusive::NoData | Inconclusive::NoDependencies => {
-                tested.evidence.operations as f64
+            Inconclusive::NoData | Inconclusive::NoDependencies | Inconclusive::Undecided => {
+                answers.operations as f64
             }
             Inconclusive::NoReply => plan.latency.mean().as_millis() as f64,
         };
@@ -140,11 +158,11 @@ impl Summary {
             seed,
             setting: (setting, setting),
         });
+        self.has_recovery = has_recovery(plan);
         all.runs += 1;
         all.seed = all.seed.min(seed);
         all.setting = (all.setting.0.min(setting), all.setting.1.max(setting));
-        let failed = failed_functions(&tested.run).map(|(op, _)| &op.f);
-        for f in failed.collect::<BTreeSet<_>>() {
+        for f in &answers.failed {
             let (first, blamed) = self.failed.entry(f.clone()).or_insert((seed, 0));
             *first = seed.min(*first);
             *blamed += u64::from(why == Inconclusive::NoReply);
@@ -154,6 +172,16 @@ impl Summary {
     /// Returns the number of runs.
     pub fn total(&self) -> u64 {
         self.endings.iter().sum()
+    }
+
+    /// Returns the number of runs with this verdict.
+    pub(crate) fn count(&self, validity: Validity) -> usize {
+        self.validities[validity as usize]
+    }
+
+    /// Returns whether all runs showed nothing.
+    pub(crate) fn showed_nothing(&self) -> bool {
+        self.inconclusive_runs() == self.total()
     }
 
     fn inconclusive_runs(&self) -> u64 {
@@ -168,7 +196,7 @@ impl Summary {
 
     /// Returns why the search fails although none of its runs did: a function succeeded in no run, or no
     /// run showed anything.
-    pub fn finding(&self) -> Option<Finding> {
+    pub fn shortfall(&self) -> Option<Shortfall> {
         if self.worst > Some(Ending::Valid) {
             return None;
         }
@@ -182,7 +210,7 @@ impl Summary {
             .filter(|(f, _)| !self.succeeded.contains(*f));
         let failed = failed.filter(|_| !self.is_replay || self.worst.is_none());
         if let Some((f, (seed, blamed))) = failed.min_by_key(|(_, (_, blamed))| Reverse(*blamed)) {
-            return Some(Finding {
+            return Some(Shortfall {
                 text: format!("no `{f}` succeeded in {runs}"),
                 seed: *seed,
                 ending: match *blamed >= RUNS_TO_BLAME {
@@ -192,7 +220,7 @@ impl Summary {
             });
         }
         let seed = self.inconclusive.values().map(|it| it.seed).min()?;
-        self.worst.is_none().then(|| Finding {
+        self.worst.is_none().then(|| Shortfall {
             text: format!("the checks could not judge {runs}"),
             seed,
             ending: Ending::Unknown,
@@ -201,9 +229,9 @@ impl Summary {
 
     /// Returns the verdict on all runs.
     pub fn ending(&self) -> Ending {
-        let finding = self.finding().map(|finding| finding.ending);
-        let finding = finding.or(self.unreached().map(|_| Ending::Unknown));
-        finding.or(self.worst).unwrap_or(Ending::Valid)
+        let of_all = self.shortfall().map(|shortfall| shortfall.ending);
+        let of_all = of_all.or(self.unreached().map(|_| Ending::Unknown));
+        of_all.or(self.worst).unwrap_or(Ending::Valid)
     }
 
     /// Returns whether the runs must reach each case. A single run or a replay may leave one out.
@@ -224,6 +252,9 @@ impl Summary {
             amount(self.total(), "run"),
             amount(self.operations, "operation")
         );
+        if self.results < self.operations {
+            let _ = write!(line, " ({} with a result)", grouped(self.results));
+        }
         let struck = self.faults.values().filter(|fault| fault.struck);
         let began: Vec<(&str, u64)> = struck
             .filter_map(|it| Some((&*it.name, it.began?)))
@@ -268,7 +299,8 @@ impl Summary {
             Some(0) => idle(fault) + "; raise the time limit, or lower the nemesis interval",
             _ => format!("{}, because {}", idle(fault), fault.why_idle()),
         });
-        self.many_inconclusive().into_iter().chain(idle).collect()
+        let all = self.many_inconclusive().into_iter().chain(idle);
+        all.chain(self.coverage.unknown_optional()).collect()
     }
 
     /// Returns the faults that the user asked for and that struck in no run. A schedule has its own.
@@ -290,8 +322,16 @@ impl Summary {
         let cause = match why {
             Inconclusive::Outage => format!(
                 "faults kept operations from succeeding, at a nemesis interval of {range} s; raise the \
-                 time limit or the recovery time, or choose fewer faults"
+                 time limit{}, or choose fewer faults",
+                if self.has_recovery {
+                    " or the recovery time"
+                } else {
+                    ""
+                }
             ),
+            Inconclusive::Undecided => {
+                "the checker could not decide; run that seed alone to see why".to_owned()
+            }
             Inconclusive::NoData | Inconclusive::NoDependencies => {
                 format!(
                     "too few operations ran to find suitable data ({range}); raise the rate or the time limit"
@@ -346,10 +386,8 @@ impl Summary {
             let idle = self.idle_faults().next().map(idle);
             return idle.or(self.unrepeatable.map(unrepeatable));
         };
-        // The warning has the details.
-        let text = text.split("; ").next().unwrap_or_default();
         Some(match self.total() {
-            1 => text.to_owned(),
+            1 => text.clone(),
             total => format!("{text} (seed {seed}; {runs} of {total} runs are like it)"),
         })
     }
@@ -358,6 +396,12 @@ impl Summary {
     pub fn counts(&self) -> String {
         let [valid, unknown, invalid, broken] = self.endings;
         format!("{valid} valid, {invalid} invalid, {unknown} unknown, {broken} not completed")
+    }
+}
+
+impl AsMut<Summary> for Summary {
+    fn as_mut(&mut self) -> &mut Summary {
+        self
     }
 }
 

@@ -5,18 +5,22 @@ use std::panic::AssertUnwindSafe;
 
 use glomer_runtime::sim::DiskUse;
 
+use super::answers::Lack;
+use super::checks::FailedCheck;
 use super::evidence::Evidence;
-use super::failure_kind::FailureKind;
-use super::inconclusive::Inconclusive;
-use super::results::{Ending, Expectations, Results};
-use super::rules::Rules;
+use super::explanation::Explanation;
+use super::finding::{Finding, Kind};
+use super::judged::Judged;
+use super::results::{self, Ending, Expectations, Results};
+use super::rules::{Role, Rules};
+use crate::checker::Availability;
 use crate::drivers::node_records::NodeRecords;
 use crate::drivers::run::Run;
 use crate::edn::Edn;
 use crate::engine::problem::Problem;
 use crate::faults::plan::Plan;
-use crate::internal::without_numbers;
-use crate::verdict::{Reason, Validity, merge_validity};
+use crate::internal::counted;
+use crate::verdict::{Reason, Validity, Verdict};
 
 /// Width of the results in an explanation.
 pub(crate) const WIDTH: usize = 100;
@@ -32,19 +36,12 @@ pub struct Tested {
     pub results: Results,
     /// Other problems of the run, in sentences.
     pub objections: Vec<String>,
-    /// Kinds of failures, the most important first, for the comparison with other runs.
-    #[doc(hidden)]
-    pub failure_kinds: Vec<FailureKind>,
-    /// The rules by which the run was judged.
-    pub(crate) rules: Rules,
-    /// Why the run shows nothing, if the rules excuse that.
-    pub(super) inconclusive: Option<Inconclusive>,
+    /// Those of the objections that no reason repeats.
+    pub(crate) notes: Vec<String>,
+    pub(super) judged: Judged,
     /// What the checks examined.
     pub(super) evidence: Evidence,
-    /// What a valid verdict would hide.
-    pub(super) caveats: Vec<String>,
-    /// The place of a check of the test, if the run fails only because of it. It is the first objection.
-    pub(super) failed_check: Option<String>,
+    pub(crate) failed_checks: Vec<FailedCheck>,
     /// The logs and states of nodes in this process, if the run gets a page.
     pub(crate) records: Option<NodeRecords>,
     // Tests may catch the panic of `assert_valid`.
@@ -65,10 +62,91 @@ impl fmt::Debug for Tested {
 }
 
 impl Tested {
+    /// Checks and judges the run of a plan. `availability` is the fraction of operations that must succeed.
+    #[doc(hidden)]
+    pub fn of(plan: Plan, run: Run, availability: Option<Availability>, rules: Rules) -> Tested {
+        let expected = Expectations::of(&plan, availability);
+        let checked = results::verdicts(&run, &expected);
+        let judged = Judged::of(&run, &plan, &expected, &checked, rules);
+        let mut tested = Tested {
+            seed: plan.seed,
+            results: Results::of(&run, &expected, checked, &judged),
+            evidence: Evidence::of(&run, &plan),
+            run,
+            objections: Vec::new(),
+            notes: Vec::new(),
+            judged,
+            failed_checks: Vec::new(),
+            records: None,
+            plan: AssertUnwindSafe(plan),
+            expected: AssertUnwindSafe(expected),
+        };
+        tested.note_fault_targets();
+        tested
+    }
+
+    /// Judges the run again, with the failed checks of its test among the findings.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_failed_checks(mut self, checks: Vec<FailedCheck>) -> Tested {
+        if checks.is_empty() {
+            return self;
+        }
+        let mut findings: Vec<Finding> = self.judged.findings.clone();
+        findings.extend(checks.iter().map(FailedCheck::finding));
+        self.objections
+            .extend(checks.iter().map(|check| check.text.clone()));
+        self.failed_checks.extend(checks);
+        let rules = self.rules();
+        self.judged_again(findings, rules)
+    }
+
+    /// Judges the run again, in another role.
+    pub(crate) fn with_role(self, role: Role) -> Tested {
+        let (findings, rules) = (self.judged.findings.clone(), self.rules());
+        self.judged_again(findings, Rules { role, ..rules })
+    }
+
+    /// Judges the run again with a verdict as its only finding, for a run that the checks cannot examine:
+    /// one that has not ended, or whose workload is not known.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_given_verdict(self, verdict: &Verdict) -> Tested {
+        let given = match verdict.validity() {
+            Validity::True => None,
+            Validity::Unknown => Some(Kind::Unreadable),
+            Validity::False => Some(Kind::FailedCheck),
+        };
+        let given = given.map(|kind| Finding::new(kind, Reason::new("the stored verdict")));
+        let ends = self.judged.findings.iter();
+        let ends = ends.filter(|finding| finding.kind.ends_the_run()).cloned();
+        let (findings, rules) = (ends.chain(given).collect(), self.rules());
+        let mut tested = self.judged_again(findings, rules);
+        tested.results.why = Explanation::of_history([("workload", verdict)]);
+        tested.results.update_map();
+        tested
+    }
+
+    fn judged_again(self, findings: Vec<Finding>, rules: Rules) -> Tested {
+        let judged = Judged::new(findings, self.judged.answers, rules);
+        Tested {
+            results: Results::of(&self.run, &self.expected, self.results.checked, &judged),
+            judged,
+            ..self
+        }
+    }
+
+    /// Adds an objection that does not decide the verdict, and that no reason repeats.
+    #[doc(hidden)]
+    pub fn note(&mut self, text: String) {
+        self.objections.push(text.clone());
+        self.notes.push(text);
+    }
+
     /// Notes that this run is a smaller version of another one.
     pub(super) fn note_shrunk_from(&mut self, whole: &Tested) {
         if !whole.results.why.names_maelstrom() {
-            self.rules.is_shrunk = true;
+            self.judged.rules.is_shrunk = true;
             self.results.why.forget_maelstrom();
             self.results.update_map();
         }
@@ -80,136 +158,117 @@ impl Tested {
         self.evidence.note_disks(disks, usual, has_latency);
     }
 
-    /// Adds a failed check of a test. It is the reason of the run, unless the run fails without it.
-    pub(crate) fn fail_check(&mut self, text: String, place: &str) {
-        if self.validity() == Validity::True || self.inconclusive.is_some() {
-            self.failed_check = Some(place.to_owned());
-        }
-        self.failure_kinds
-            .push(FailureKind::new(without_numbers(&text)));
-        self.object(Validity::False, text);
+    /// Returns the rules by which the run was judged.
+    pub(crate) fn rules(&self) -> Rules {
+        self.judged.rules
     }
 
-    /// Returns why an invariant checked no state in a run that came to its end, if one did not.
-    pub(crate) fn idle_invariant(&self) -> Option<&str> {
-        let mut idle = self
-            .run
-            .checked_states
-            .iter()
-            .filter_map(|it| it.as_ref().err());
-        // After a failed check of `eventually`, the later ones do not run.
-        idle.next()
-            .filter(|_| self.run.problem.is_none() && self.run.unsettled.is_none())
-            .map(String::as_str)
+    /// Returns the findings that give the run its verdict, the most important first.
+    #[doc(hidden)]
+    pub fn failures(&self) -> impl Iterator<Item = &Finding> {
+        self.judged.at(&self.judged.judgement.failures)
+    }
+
+    /// Returns the failure that shrinking must keep. A run that only shows nothing has none, because any
+    /// node shows nothing in a run that is small enough.
+    #[doc(hidden)]
+    pub fn failure(&self) -> Option<&Finding> {
+        let answers = &self.judged.answers;
+        self.failures().next().filter(|finding| match finding.kind {
+            _ if answers.missing.rejected > 0 => true,
+            Kind::BrokenPromise => !answers.succeeded.is_empty(),
+            kind => kind < Kind::NeverSucceeded,
+        })
+    }
+
+    /// Returns whether a reason of the run has this kind.
+    pub(crate) fn has_reason(&self, kind: Kind) -> bool {
+        let mut reasons = self.judged.at(&self.judged.judgement.reasons);
+        reasons.any(|finding| finding.kind == kind)
+    }
+
+    /// Returns whether the run shows nothing, although nothing is wrong in it.
+    pub(crate) fn is_inconclusive(&self) -> bool {
+        self.judged.judgement.inconclusive.is_some()
+    }
+
+    /// Returns whether the checks examined any result, or any state of a run without clients.
+    pub(crate) fn examined_something(&self) -> bool {
+        let answers = &self.judged.answers;
+        match answers.operations {
+            0 => self.evidence.states > 0,
+            _ => !answers.succeeded.is_empty() && answers.lack != Some(Lack::Results),
+        }
+    }
+
+    /// Returns what a valid verdict would hide, each in a few words.
+    pub(super) fn caveats(&self) -> impl Iterator<Item = String> {
+        let errors = &self.run.node_errors;
+        let caveats = self.judged.at(&self.judged.judgement.caveats);
+        caveats.map(|finding| match (finding.kind, errors.causes.first()) {
+            (Kind::NodeError, Some(first)) => {
+                let is_alone = errors.causes.iter().all(|cause| cause.node == first.node);
+                let who: &str = if is_alone { &first.node } else { "nodes" };
+                let count: String = counted(errors.total() as usize, "error");
+                format!("{who} reported {count}")
+            }
+            _ => finding.reason.headline().to_owned(),
+        })
     }
 
     /// Returns whether the run is neither valid nor excused.
     #[doc(hidden)]
     pub fn has_failed(&self) -> bool {
-        self.ending() != Ending::Valid && self.inconclusive.is_none()
+        self.ending() != Ending::Valid && !self.is_inconclusive()
     }
 
     /// Returns how the run ended.
     #[doc(hidden)]
     pub fn ending(&self) -> Ending {
-        Ending::of(self.run.problem.as_ref(), self.validity())
+        self.judged.judgement.ending
     }
 
-    /// Describes the most important failure of the run. Runs that fail in the same way have the
-    /// same text.
+    /// Names the most important failure of the run. Runs that fail in the same way have the same name.
     #[doc(hidden)]
     pub fn main_failure(&self) -> String {
-        if let Some(problem) = &self.run.problem {
-            return problem.name().to_owned();
-        }
-        if self.idle_invariant().is_some() && self.validity() == Validity::Unknown {
-            return "an invariant checked no state".to_owned();
-        }
-        let verdicts = self.results.checked.by_importance();
-        let mut failures = super::results::failures(verdicts, self.results.validity).into_iter();
-        let first = failures.next().map(|(text, _)| text);
-        let first = first.or_else(|| self.reasons().next().map(Reason::kind));
-        first.unwrap_or_else(|| "valid".to_owned())
+        let first = self.failures().next();
+        first.map_or("valid", |finding| &finding.name).to_owned()
     }
 
     /// Describes the problems that the reasons do not explain in full, if the run has any.
     #[doc(hidden)]
     pub fn problems(&self) -> Option<String> {
         let problem = self.detailed_problem().map(ToString::to_string);
-        let all: Vec<String> = problem
-            .into_iter()
-            .chain(self.other_objections().cloned())
-            .collect();
+        let all: Vec<String> = problem.into_iter().chain(self.notes.clone()).collect();
         (!all.is_empty()).then(|| all.join("\n"))
     }
 
     /// Returns the problem that ended the run, unless its reason says all about it.
     #[doc(hidden)]
     pub fn detailed_problem(&self) -> Option<&Problem> {
-        self.run
-            .problem
-            .as_ref()
-            .filter(|it| it.name() != "invariant")
-    }
-
-    /// Returns whether a node refused `init` or `topology` and reported an error. Its reply lacks the text of a
-    /// panic, so the error is the better reason.
-    pub(super) fn problem_follows_from_error(&self) -> bool {
-        self.run.problem.as_ref().is_some_and(|problem| {
-            let mut causes = self.run.node_errors.causes.iter();
-            matches!(problem.name(), "init-failed" | "setup-failed")
-                && causes.any(|cause| Some(&cause.node) == problem.node.as_ref())
-        })
-    }
-
-    /// Returns the objections that no reason repeats.
-    fn other_objections(&self) -> impl Iterator<Item = &String> {
-        self.objections.iter().filter(|text| {
-            let first = text.lines().find(|line| !line.is_empty());
-            !first.is_some_and(|line| self.results.why.leads_with(line))
-        })
+        let problem = self.run.problem.as_ref();
+        problem.filter(|_| !self.has_reason(Kind::BrokenInvariant))
     }
 
     /// Explains why the run is not valid, in the lines of a terminal. Empty for a valid run.
     #[doc(hidden)]
     pub fn why(&self) -> String {
-        // The reasons of such a run can only say that it shows nothing, as any small run does.
-        if let Some(place) = &self.failed_check {
-            let all = self.objections.join("\n");
-            let (first, rest) = all.split_at(all.find('\n').unwrap_or(all.len()));
-            return format!("Why: {first} (a check of the test at {place}){rest}");
-        }
         let why = match self.detailed_problem() {
-            Some(problem) if !self.problem_follows_from_error() => {
+            Some(problem) if !self.has_reason(Kind::RefusedStart) => {
                 format!("Why: {}", problem.to_string().trim_end())
             }
             _ => self.results.why.brief(),
         };
-        let parts = self.other_objections().cloned().chain([why]);
+        let parts = self.notes.iter().cloned().chain([why]);
         parts
             .filter(|it| !it.is_empty())
             .collect::<Vec<_>>()
             .join("\n")
     }
 
-    /// Adds a problem, after which the verdict is at best this validity.
-    #[doc(hidden)]
-    pub fn object(&mut self, validity: Validity, text: String) {
-        self.objections.push(text);
-        self.inconclusive = None;
-        self.set_validity(merge_validity([self.validity(), validity]));
-    }
-
-    /// Replaces the verdict.
-    #[doc(hidden)]
-    pub fn set_validity(&mut self, validity: Validity) {
-        self.results.validity = validity;
-        self.results.map.insert("valid?", validity.into());
-    }
-
     /// Returns the verdict of the run.
     pub fn validity(&self) -> Validity {
-        self.results.validity
+        self.judged.judgement.validity
     }
 
     /// Returns a figure of the workload's checker.

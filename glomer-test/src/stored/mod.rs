@@ -7,6 +7,7 @@ pub mod journal_file;
 mod journal_loader;
 pub mod logs;
 pub mod node_output;
+pub mod observations;
 pub mod page_input;
 pub mod schedule;
 pub mod stand_in;

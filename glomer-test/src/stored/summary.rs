@@ -13,9 +13,9 @@ use crate::engine::journal::MissingReply;
 use crate::history::History;
 use crate::internal::{ReasonExt, Subject, Workloads};
 use crate::outcome::case::Case;
-use crate::outcome::findings::Findings;
 use crate::outcome::results::{self, Results};
 use crate::outcome::tested::Tested;
+use crate::stored::observations::Observations;
 use crate::verdict::Validity;
 
 /// Options that a list shows elsewhere, or that do not affect the run.
@@ -55,7 +55,7 @@ pub struct RunSummary {
     pub objections: Vec<String>,
     /// What the judge needs beside the history. Earlier versions did not store it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub findings: Option<Findings>,
+    pub findings: Option<Observations>,
     /// The command that repeats the run of a test.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub test_command: Option<String>,
@@ -116,7 +116,7 @@ impl RunSummary {
             remedy: results.why.remedy.as_ref().map(ToString::to_string),
             missing_replies: run.journal.missing_replies().to_vec(),
             objections: tested.objections.clone(),
-            findings: Some(Findings::of(tested)),
+            findings: Some(Observations::of(tested)),
             case: Some(case),
             ..RunSummary::of_results(plan.workload.name(), nodes, &run.history, results)
         }

@@ -7,10 +7,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use glomer_runtime::internal::find_first;
 use glomer_runtime::sim::{Delivery, Latency};
 
-use super::run::Programs;
+use super::run::{Programs, cores};
 use super::{Test, Tested, Tests};
 use crate::edn::Edn;
 use crate::engine::journal::EventKind;
@@ -18,8 +17,9 @@ use crate::faults::plan::Plan;
 use crate::faults::schedule::{NamedEffect, PlannedFault, Schedule};
 use crate::faults::{ChangedFate, Fault, Faults, Kill, MessageChange};
 use crate::internal::counted;
+use crate::outcome::rules::Role;
+use crate::outcome::search::{Threads, search};
 use crate::outcome::summary::Summary;
-use crate::verdict::Validity;
 
 /// By how much a late message is late: less and more than the default timeout of an rpc, 1 s.
 const LATE: [Duration; 2] = [Duration::from_millis(500), Duration::from_millis(1_500)];
@@ -37,7 +37,8 @@ impl Test {
     ///   after it sent a message.
     ///
     /// All runs have the requests and the random numbers of one seed: the first of [`seeds`](Test::seeds), or
-    /// 0. If no run fails, [`Tests`] shows how many there were and what they covered.
+    /// 0. If no run fails, [`Tests`] shows how many there were and what they covered. The test also fails if
+    /// the run without deviations shows nothing, for example because no request succeeds.
     ///
     /// This suits small clusters with few requests, so it sets 3 nodes with a client each, about 6
     /// operations in 3 s, a latency of 10 ms, and 2 s to recover. To change these, call their methods after
@@ -139,8 +140,8 @@ impl Test {
         self.plan.faults = Faults::none();
         let seed = self.seeds.iter().flatten().next().copied().unwrap_or(0);
         let plan = self.plan_of(seed);
-        let first = self.run_plan(plan.clone(), program, None).run;
-        let choices = first.choices.iter();
+        let first = self.run_plan(plan.clone(), program, None);
+        let choices = first.run.choices.iter();
         let drawn = choices.filter(|(name, _)| !plan.setting.choices.contains_key(*name));
         warnings.extend(drawn.map(|(name, chosen)| {
             format!(
@@ -148,28 +149,27 @@ impl Test {
                 chosen.value
             )
         }));
-        let requests = first.schedule;
-        let (mut count, summary) = (BTreeMap::new(), Mutex::new(Summary::default()));
+        let requests = first.run.schedule.clone();
+        let summary = Mutex::new(Summary::allowing_unreached(&self.optional_cases));
         let mut level = vec![Vec::new()];
         let mut refused = None;
         for left in (0..=deviations).rev() {
-            let (found, tried) =
+            (refused, level) =
                 self.run_level(&level, left > 0, &requests, &plan, program, &summary);
-            for explored in tried.values() {
-                *count.entry(explored.validity).or_insert(0) += 1;
-            }
-            refused = found;
             if refused.is_some() {
                 break;
             }
-            let followers = level
-                .iter()
-                .zip(tried.into_values())
-                .flat_map(|(earlier, run)| {
-                    let next = run.next.into_iter();
-                    next.map(|next| earlier.iter().cloned().chain([next]).collect())
-                });
-            level = followers.collect();
+        }
+        if refused.is_none() && (first.is_inconclusive() || !first.examined_something()) {
+            let text = "the run without deviations shows nothing; if the nodes are right, choose another \
+                        seed, or raise the rate or the time limit";
+            let mut first = first.with_role(Role::Search);
+            if self.tolerate_unknown {
+                warnings.push(text.to_owned());
+            } else {
+                first.note(format!("The test fails because {text}."));
+                refused = Some(first);
+            }
         }
         let smallest = refused
             .as_mut()
@@ -180,12 +180,12 @@ impl Test {
             warnings,
             refused: refused.map(Box::new),
             smallest: smallest.map(Box::new),
-            ..Tests::new(self.plan.workload.name(), count, summary)
+            ..Tests::new(self.plan.workload.name(), summary)
         }
     }
 
     /// Runs the requests with each list of deviations, on all cores. Returns the first failing run, and
-    /// all runs up to it.
+    /// the lists of the next level.
     fn run_level(
         &self,
         level: &[Vec<Deviation>],
@@ -194,9 +194,10 @@ impl Test {
         plan: &Plan,
         program: &Programs<'_>,
         summary: &Mutex<Summary>,
-    ) -> (Option<Tested>, BTreeMap<u64, Explored>) {
-        let tried = Mutex::new(BTreeMap::new());
-        let found = find_first(0..level.len() as u64, |index| {
+    ) -> (Option<Tested>, Vec<Vec<Deviation>>) {
+        let next = Mutex::new(BTreeMap::new());
+        let (threads, indices) = (Threads::New(cores()), 0..level.len() as u64);
+        let Ok(found) = search(summary, threads, indices, |_, index| {
             let deviations = &level[index as usize];
             let schedule = deviations
                 .iter()
@@ -206,26 +207,19 @@ impl Test {
                 Err(error) => panic!("invalid deviation: {error}"),
             };
             let tested = self.run_plan(plan, program, None);
-            let explored = Explored {
-                validity: tested.validity(),
-                next: match has_followers {
-                    true => self.deviations_after(&tested, deviations.last()),
-                    false => Vec::new(),
-                },
-            };
-            summary
-                .lock()
-                .unwrap_or_else(PoisonError::into_inner)
-                .add(&tested);
-            let mut tried = tried.lock().unwrap_or_else(PoisonError::into_inner);
-            tried.insert(index, explored);
-            self.refuses(&tested).then_some(tested)
+            if has_followers {
+                let later = self.deviations_after(&tested, deviations.last());
+                let mut next = next.lock().unwrap_or_else(PoisonError::into_inner);
+                next.insert(index, later);
+            }
+            self.step(tested)
         });
-        let mut tried = tried.into_inner().unwrap_or_else(PoisonError::into_inner);
-        if let Some((index, _)) = &found {
-            tried.retain(|other, _| other <= index);
-        }
-        (found.map(|(_, tested)| tested), tried)
+        let next = next.into_inner().unwrap_or_else(PoisonError::into_inner);
+        let followers = next.into_iter().flat_map(|(index, later)| {
+            let earlier: &[Deviation] = &level[index as usize];
+            later.into_iter().map(move |it| [earlier, &[it]].concat())
+        });
+        (found.map(|(_, tested)| tested), followers.collect())
     }
 
     /// Returns the deviations that a run can have after its last one. Earlier ones belong to other runs, so
@@ -289,13 +283,6 @@ fn coverage(deviations: usize, requests: &Schedule) -> String {
         requests.time_limit.as_secs_f64(),
         DOWN.as_secs_f64()
     )
-}
-
-/// A run, as far as its followers need it.
-struct Explored {
-    validity: Validity,
-    /// The deviations that its followers add.
-    next: Vec<Deviation>,
 }
 
 /// A difference from the run without faults. A run is the same with and without it, up to its time.

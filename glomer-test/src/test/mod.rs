@@ -95,6 +95,8 @@ pub struct Test {
     turn_latency: Option<Duration>,
     tolerate_panics: bool,
     tolerate_unknown: bool,
+    /// The cases of `sometimes` that no run has to reach.
+    optional_cases: Vec<String>,
     seeds: Option<Vec<u64>>,
     schedule: Option<Arc<Schedule>>,
     /// Whether the file of the schedule is that of a smallest run.
@@ -139,6 +141,7 @@ impl Test {
             turn_latency: None,
             tolerate_panics: false,
             tolerate_unknown: false,
+            optional_cases: Vec::new(),
             seeds: None,
             schedule: None,
             is_shrunk: false,
@@ -333,7 +336,8 @@ impl Test {
     /// Replays the operations and faults of a schedule, with its nodes and clients. Everything else
     /// follows from the seed of the schedule, or from each of the [`seeds`](Test::seeds).
     ///
-    /// The replay passes once its failure is gone, even if it has too few operations for all checks.
+    /// A smallest run passes once its failure is gone, even if it has too few operations for all checks.
+    /// A larger run that shows nothing fails the test.
     pub fn schedule(mut self, schedule: Schedule) -> Test {
         self.schedule = Some(Arc::new(schedule));
         self
@@ -377,6 +381,14 @@ impl Test {
     /// also without this call.
     pub fn tolerate_unknown(mut self) -> Test {
         self.tolerate_unknown = true;
+        self
+    }
+
+    /// Lets the test pass although no run reaches this case of
+    /// [`sometimes`](glomer_runtime::Context::sometimes), such as one that a library names for a feature
+    /// that the test does not use. The evidence still counts the case.
+    pub fn allow_unreached(mut self, case: impl Into<String>) -> Test {
+        self.optional_cases.push(case.into());
         self
     }
 

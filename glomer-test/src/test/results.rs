@@ -1,6 +1,6 @@
 //! The results of a test.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fmt::{self, Write};
 use std::panic::{self, Location};
 use std::thread;
@@ -12,6 +12,7 @@ use super::screen::Screen;
 use super::stored_run;
 use crate::internal::without_numbers;
 use crate::outcome::diagram::diagram_in_lines;
+use crate::outcome::finding::Kind;
 use crate::outcome::incident::without_backtraces;
 use crate::outcome::rules::ErrorRule;
 use crate::outcome::shrink::Shrunk;
@@ -35,7 +36,6 @@ const LEAST_DIAGRAM: usize = 8;
 #[must_use = "call `assert_valid` to check the verdicts"]
 pub struct Tests {
     pub(super) name: &'static str,
-    pub(super) count: BTreeMap<Validity, usize>,
     pub(super) summary: Summary,
     /// Warnings about the test, apart from those of the summary.
     pub(super) warnings: Vec<String>,
@@ -49,14 +49,9 @@ pub struct Tests {
 
 impl Tests {
     /// Creates the results of a test in which no run failed.
-    pub(super) fn new(
-        name: &'static str,
-        count: BTreeMap<Validity, usize>,
-        summary: Summary,
-    ) -> Tests {
+    pub(super) fn new(name: &'static str, summary: Summary) -> Tests {
         Tests {
             name,
-            count,
             summary,
             warnings: Vec::new(),
             coverage: None,
@@ -94,7 +89,7 @@ impl Tests {
     /// Returns the number of runs with this verdict. Some runs after the first one that is not
     /// valid may be missing.
     pub fn count(&self, validity: Validity) -> usize {
-        self.count.get(&validity).copied().unwrap_or(0)
+        self.summary.count(validity)
     }
 
     /// Returns the run with the smallest seed that is not valid.
@@ -172,8 +167,13 @@ impl Tests {
             );
         }
         let mut end = String::new();
-        if shown.rules.errors == ErrorRule::Fail && shown.run.node_errors.total() > 0 {
+        if shown.rules().errors == ErrorRule::Fail && shown.run.node_errors.total() > 0 {
             end.push_str("To accept errors of nodes, call `.tolerate_panics()`.\n");
+        }
+        if shown.has_reason(Kind::Unreadable) && shown.plan.workload.is_own() {
+            end.push_str(
+                "If a run only shows too little, let the checker return `Verdict::inconclusive`.\n",
+            );
         }
         let _ = write!(end, "To repeat this run: {}", command_for(tested.seed));
         let has_diagram = self.smallest.is_some() || shown.run.violation.is_some();

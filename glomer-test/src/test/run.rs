@@ -1,29 +1,32 @@
 //! Runs a test once for each seed, and shrinks the first run that fails.
 
-use std::collections::BTreeMap;
+use std::convert::Infallible;
 use std::num::NonZero;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 use std::{env, thread};
 
 use glomer_runtime::Init;
-use glomer_runtime::internal::{StateBudget, state_budget};
-use glomer_runtime::sim::{Program, catch_failure, find_seed};
+use glomer_runtime::internal::{StateBudget, chosen_seed, state_budget};
+use glomer_runtime::sim::{Program, catch_failure};
 
 use super::search_cache::SearchCache;
 use super::{Test, Tested, Tests};
 use crate::drivers::node_records::NodeRecords;
 use crate::drivers::{self, SearchSettings, in_process};
+use crate::engine::problem::Problem;
 use crate::faults::MessageChange;
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
 use crate::internal::ProgramExt;
+use crate::outcome::checks::FailedCheck;
 use crate::outcome::difference;
 use crate::outcome::draw::{draw, fit_clients};
+use crate::outcome::finding::Kind;
 use crate::outcome::ignored_options::ignored_options;
 use crate::outcome::incident::without_backtraces;
-use crate::outcome::judge::judge;
 use crate::outcome::rules::{ErrorRule, Role, Rules};
+use crate::outcome::search::{Step, Threads, search};
 use crate::outcome::shrink::replays::{Purpose, Replays};
 use crate::outcome::shrink::{Limits, Shrunk};
 use crate::outcome::summary::Summary;
@@ -126,34 +129,72 @@ impl Test {
     /// Runs seeds until one fails.
     #[track_caller]
     fn search(&self, seeds: Vec<u64>, program: &Programs<'_>) -> Tests {
-        let run = |seed| self.run_plan(self.plan_of(seed), program, None);
-        let judged = Mutex::new((BTreeMap::new(), Summary::default()));
+        let Some(chosen) = chosen_seed() else {
+            return self.run_seeds(&seeds, program);
+        };
+        let (summary, refused, _) = self.run_until_failure(&[chosen], Threads::This, program);
+        if refused.is_some() || !summary.showed_nothing() || seeds == [chosen] {
+            return self.conclude(summary, refused, program);
+        }
+        // Correct nodes have such a run, and so do nodes that refuse everything.
+        let mut tests = self.run_seeds(&seeds, program);
+        let warning =
+            format!("the run of GLOMER_SEED={chosen} shows nothing, so the test ran all its seeds");
+        tests.warnings.insert(0, warning);
+        tests
+    }
+
+    fn run_seeds(&self, seeds: &[u64], program: &Programs<'_>) -> Tests {
+        let threads = Threads::New(cores());
+        let (summary, refused, unrepeatable) = self.run_until_failure(seeds, threads, program);
+        let mut tests = self.conclude(summary, refused, program);
+        tests.warnings.splice(0..0, unrepeatable);
+        tests
+    }
+
+    /// Returns the summary of the runs, the first that fails, and a warning if the first seed does not
+    /// repeat its run.
+    fn run_until_failure(
+        &self,
+        seeds: &[u64],
+        threads: Threads,
+        program: &Programs<'_>,
+    ) -> (Summary, Option<Tested>, Option<String>) {
+        let summary = Mutex::new(Summary::allowing_unreached(&self.optional_cases));
         let repeated = seeds.first().copied().filter(|_| seeds.len() > 1);
-        let unrepeatable = std::sync::OnceLock::new();
-        let refused = find_seed(seeds, |seed| {
-            let tested = run(seed);
+        let unrepeatable = OnceLock::new();
+        let Ok(refused) = search(&summary, threads, seeds.iter().copied(), |_, seed| {
+            let tested = self.run_plan(self.plan_of(seed), program, None);
             if Some(seed) == repeated && !self.refuses(&tested) {
                 unrepeatable.get_or_init(|| self.repeat(&tested, program));
             }
-            let (count, summary) = &mut *judged.lock().unwrap_or_else(PoisonError::into_inner);
-            *count.entry(tested.validity()).or_insert(0) += 1;
-            summary.add(&tested);
-            self.refuses(&tested).then_some(tested)
+            self.step(tested)
         });
-        let (count, summary) = judged.into_inner().unwrap_or_else(PoisonError::into_inner);
-        let mut refused = refused.map(|(_, tested)| tested);
-        let mut tests = Tests::new(self.plan.workload.name(), count, summary);
-        tests.warnings.extend(unrepeatable.into_inner().flatten());
-        if refused.is_none()
-            && let Some(finding) = tests.summary.finding()
-        {
+        (
+            summary.into_inner().unwrap_or_else(PoisonError::into_inner),
+            refused.map(|(_, tested)| tested),
+            unrepeatable.into_inner().flatten(),
+        )
+    }
+
+    /// Returns what a run means for the search of this test.
+    pub(super) fn step(&self, tested: Tested) -> Result<Step<Tested>, Infallible> {
+        Ok(match self.refuses(&tested) {
+            true => Step::Last(tested),
+            false => Step::Next(tested),
+        })
+    }
+
+    /// Returns the results of the seeds. They may fail as a whole, although none of them did.
+    fn conclude(&self, summary: Summary, refused: Option<Tested>, program: &Programs<'_>) -> Tests {
+        let mut tests = Tests::new(self.plan.workload.name(), summary);
+        let mut refused: Option<Tested> = refused;
+        if let Some(shortfall) = tests.summary.shortfall().filter(|_| refused.is_none()) {
             if self.tolerate_unknown || tests.summary.lacked_dependencies() {
-                tests.warnings.push(finding.text);
+                tests.warnings.push(shortfall.text);
             } else {
-                let mut tested = run(finding.seed);
-                tested
-                    .objections
-                    .push(format!("The test fails because {}.", finding.text));
+                let mut tested = self.run_plan(self.plan_of(shortfall.seed), program, None);
+                tested.note(format!("The test fails because {}.", shortfall.text));
                 refused = Some(tested);
             }
         }
@@ -175,7 +216,7 @@ impl Test {
     pub(super) fn refuses(&self, tested: &Tested) -> bool {
         let is_tolerated = self.tolerate_unknown
             && tested.validity() == Validity::Unknown
-            && tested.idle_invariant().is_none();
+            && !tested.has_reason(Kind::IdleInvariant);
         tested.has_failed() && !is_tolerated
     }
 
@@ -207,7 +248,7 @@ impl Test {
         let took = began.elapsed();
         if tested.run.history != again.run.history {
             let difference = difference::between(&tested.run, &again.run).unwrap_or_default();
-            tested.objections.push(format!(
+            tested.note(format!(
                 "{NOT_REPEATABLE}; {}. {difference}",
                 difference::CAUSES
             ));
@@ -220,7 +261,7 @@ impl Test {
             return None;
         }
         if took >= SLOW {
-            tested.objections.push(format!(
+            tested.note(format!(
                 "this run takes {took:.0?} of real time, too long for shrinking; check whether \
                  its handlers block"
             ));
@@ -259,12 +300,10 @@ impl Test {
 
     /// Shrinks a run, unless an earlier run of this test has.
     fn smallest(&self, replays: &Replays<'_>) -> Option<Shrunk<Tested>> {
-        let (whole, kind) = (
-            &replays.whole.run.schedule,
-            replays.whole.failure_kinds.first()?,
-        );
+        let (whole, failure) = (&replays.whole.run.schedule, replays.whole.failure()?);
+        let kind: &str = failure.place.as_ref().unwrap_or(&failure.name);
         let workload: &str = self.plan.workload.name();
-        let cache = SearchCache::of_test(workload, whole, kind.words(), self.shrink_turns);
+        let cache = SearchCache::of_test(workload, whole, kind, self.shrink_turns);
         if let Some(cached) = cache.as_ref().and_then(SearchCache::get)
             && let Ok(Some(found)) = replays.remembered(cached.schedule?, cached.is_smallest)
         {
@@ -272,7 +311,7 @@ impl Test {
         }
         let limits = Limits {
             turns: self.shrink_turns,
-            threads: thread::available_parallelism().map_or(1, NonZero::get),
+            threads: cores(),
         };
         let found = replays.smallest(limits, &|| false).ok()?;
         if let Some(cache) = cache {
@@ -315,18 +354,15 @@ impl Test {
             recorded,
         );
         run.schedule.arguments = arguments;
-        let mut tested = judge(plan, run, self.availability, self.rules());
+        let mut tested = Tested::of(plan, run, self.availability, self.rules());
         tested.records = records;
         tested.note_disks(&disks, self.gives("disk-latency"));
-        self.add_objections(&mut tested);
-        tested
+        self.check(tested)
     }
 
     fn rules(&self) -> Rules {
         // The few operations of an exhaustive search need not include all functions, either.
         let is_replay = self.schedule.is_some() || self.deviations.is_some();
-        // The printed command of a failure must pass after the fix, also if its run then shows nothing.
-        let is_replay = is_replay || env::var_os("GLOMER_SEED").is_some();
         Rules {
             role: if is_replay {
                 Role::Replay
@@ -338,24 +374,33 @@ impl Test {
                 false => ErrorRule::Fail,
             },
             is_shrunk: self.is_shrunk,
+            ..Rules::default()
         }
     }
 
-    /// Adds the problem that ended the run, the errors of nodes, and the failed checks of the test.
-    fn add_objections(&self, tested: &mut Tested) {
-        if let Some(problem) = &tested.run.problem {
-            tested.object(Validity::Unknown, problem.to_string());
+    /// Lists the objections to a run, and applies the checks of the test.
+    fn check(&self, mut tested: Tested) -> Tested {
+        let (problem, errors) = (&tested.run.problem, &tested.run.node_errors);
+        tested
+            .objections
+            .extend(problem.iter().map(Problem::to_string));
+        if errors.total() > 0 && !self.tolerate_panics {
+            tested
+                .objections
+                .push(without_backtraces(&errors.to_string()));
         }
-        if tested.run.node_errors.total() > 0 && !self.tolerate_panics {
-            let errors = without_backtraces(&tested.run.node_errors.to_string());
-            tested.object(Validity::False, errors);
-        }
-        for check in &self.checks {
-            if let Err((text, place)) = catch_failure(|| check(tested)) {
-                tested.fail_check(text, &place);
-            }
-        }
+        let failed = self.checks.iter().filter_map(|check| {
+            let (text, place) = catch_failure(|| check(&tested)).err()?;
+            let place = Some(place);
+            Some(FailedCheck { text, place })
+        });
+        let failed: Vec<FailedCheck> = failed.collect();
+        tested.with_failed_checks(failed)
     }
+}
+
+pub(super) fn cores() -> usize {
+    thread::available_parallelism().map_or(1, NonZero::get)
 }
 
 /// Returns whether the environment allows shrinking.

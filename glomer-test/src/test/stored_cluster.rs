@@ -23,12 +23,12 @@ use crate::faults::Faults;
 use crate::history::{History, Op, OpType, Process};
 use crate::internal::period::FaultPeriod;
 use crate::outcome::explanation::Explanation;
-use crate::outcome::findings::Findings;
 use crate::outcome::incident;
 use crate::outcome::results::{Ending, Results};
 use crate::outcome::verdicts::{WARNINGS, WHY, with_verdict};
 use crate::stored::folder::NODE_LOGS;
 use crate::stored::logs::write_records;
+use crate::stored::observations::Observations;
 use crate::stored::page_input::{FailedTurn, PageWriter, ReportInput, logs_of};
 use crate::stored::summary::RunSummary;
 use crate::stored::{events, exports, stand_in};
@@ -118,7 +118,7 @@ fn write(dir: &Path, failed: &FailedCluster<'_>) -> io::Result<()> {
         seed: Some(failed.seed),
         seconds: Some(seconds),
         test_command: Some(replay.clone()),
-        findings: Some(Findings::of_turn(violation.clone())),
+        findings: Some(Observations::of_turn(violation.clone())),
         ..RunSummary::of_results(WORKLOAD, failed.nodes, &history, &results)
     };
     summary.write(dir)?;

@@ -55,7 +55,7 @@ pub(super) fn write(
         dir,
         whole,
         Some(command_for(whole.seed)),
-        whole.rules.is_shrunk,
+        whole.rules().is_shrunk,
     )?;
     let Some(smallest) = smallest else {
         return Ok(());

@@ -1,5 +1,6 @@
 //! Runs a seed and checks the result.
 
+use std::borrow::Borrow;
 use std::fs;
 use std::io;
 use std::ops::{Deref, DerefMut};
@@ -20,7 +21,6 @@ use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
 use crate::internal::Workloads;
 use crate::outcome::case::Case;
-use crate::outcome::judge::judge;
 use crate::outcome::results::Ending;
 use crate::outcome::tested::Tested;
 use crate::report::summary::RunSummary;
@@ -55,6 +55,12 @@ impl Deref for CheckedRun {
     type Target = Tested;
 
     fn deref(&self) -> &Tested {
+        &self.tested
+    }
+}
+
+impl Borrow<Tested> for CheckedRun {
+    fn borrow(&self) -> &Tested {
         &self.tested
     }
 }
@@ -112,7 +118,14 @@ impl RunSetup<'_> {
             if let Some(progress) = &progress {
                 progress.set_activity("repeating the run");
             }
-            self.repeat(&mut attempt, logs)?;
+            // A full disk must not hide the failure.
+            if let Err(error) = self.repeat(&mut attempt, logs) {
+                let warning = format!(
+                    "the run could not be repeated, so its seed may not repeat it: {error}"
+                );
+                attempt.results.warnings.push(warning);
+                attempt.results.update_map();
+            }
         }
         Ok(attempt)
     }
@@ -240,7 +253,7 @@ impl CheckedRun {
     /// Judges a run.
     pub(super) fn of(plan: Plan, run: Run, options: TestOptions) -> CheckedRun {
         CheckedRun {
-            tested: judge(plan, run, options.availability, options.rules),
+            tested: Tested::of(plan, run, options.availability, options.rules),
             options,
             original: None,
         }

@@ -9,7 +9,7 @@ use clap::builder::styling::{AnsiColor, Style};
 use super::attempt::CheckedRun;
 use crate::history::OpType;
 use crate::internal::set_full;
-use crate::outcome::results::Ending;
+use crate::outcome::ending::{Ending, Reader};
 use crate::outcome::summary::Summary;
 
 /// Styles for text on standard output. Without a terminal, or if the user turned colors off, the
@@ -17,14 +17,21 @@ use crate::outcome::summary::Summary;
 #[derive(Clone, Copy)]
 pub(super) struct Paint {
     is_colored: bool,
+    reader: Reader,
 }
 
 impl Paint {
     pub(super) fn of_stdout() -> Paint {
         let is_unwanted = env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty())
             || env::var_os("TERM").is_some_and(|value| value == "dumb");
+        let is_terminal: bool = io::stdout().is_terminal();
         Paint {
-            is_colored: io::stdout().is_terminal() && !is_unwanted,
+            is_colored: is_terminal && !is_unwanted,
+            reader: if is_terminal {
+                Reader::Person
+            } else {
+                Reader::Script
+            },
         }
     }
 
@@ -47,23 +54,18 @@ impl Paint {
 
     /// Returns the last line of a run or a search, in the color of its verdict.
     pub(super) fn closing(self, summary: &Summary) -> String {
-        match summary
-            .caveat()
-            .filter(|_| summary.ending() == Ending::Valid)
-        {
-            Some(caveat) => self.verdict(Ending::Unknown, &format!("Valid, but {caveat}.")),
-            None => self.verdict(summary.ending(), summary.ending().closing_line()),
-        }
+        self.verdict(summary.ending(), summary.caveat().as_deref())
     }
 
-    pub(super) fn verdict(self, ending: Ending, line: &str) -> String {
+    /// Returns the last line for an ending. `caveat` is what a valid verdict would hide.
+    pub(super) fn verdict(self, ending: Ending, caveat: Option<&str>) -> String {
         let color = match ending {
-            Ending::Valid => AnsiColor::Green,
-            Ending::Unknown => AnsiColor::Yellow,
+            Ending::Valid if caveat.is_none() => AnsiColor::Green,
+            Ending::Valid | Ending::Unknown => AnsiColor::Yellow,
             Ending::Invalid | Ending::Broken => AnsiColor::Red,
         };
         let style = Style::new().bold().fg_color(Some(color.into()));
-        self.style(style, line)
+        self.style(style, &ending.closing(caveat, self.reader))
     }
 }
 

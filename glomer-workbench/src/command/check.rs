@@ -169,13 +169,8 @@ fn print_answer(
     if why.ends_with(":why.") {
         print_error(&"`--json` prints the results.");
     }
-    let paint = Paint::of_stdout();
-    print(&match checked.stats.warnings().first() {
-        Some(caveat) if ending == Ending::Valid => {
-            paint.verdict(Ending::Unknown, &format!("Valid, but {caveat}."))
-        }
-        _ => paint.verdict(ending, ending.closing_line()),
-    })
+    let caveat: Option<&str> = checked.stats.warnings().first().map(String::as_str);
+    print(&Paint::of_stdout().verdict(ending, caveat))
 }
 
 /// Returns the workload that fits the operations. Any workload fits a history without operations.

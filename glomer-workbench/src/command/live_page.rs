@@ -17,12 +17,12 @@ use crate::engine::Engine;
 use crate::engine::journal::Journal;
 use crate::faults::plan::Plan;
 use crate::history::History;
-use crate::outcome::judge::judge;
 use crate::outcome::rules::Rules;
+use crate::outcome::tested::Tested;
 use crate::report::store::{self, RunDir};
 use crate::report::summary::RunSummary;
 use crate::report::{events, exports};
-use crate::verdict::Validity;
+use crate::verdict::{Validity, Verdict};
 
 /// Name of the file that asks for the page.
 const WATCHED: &str = "watched";
@@ -133,8 +133,10 @@ fn write(
         lacks_final_phase: true,
         ..Run::recorded(history, journal)
     };
-    let mut tested = judge(plan, run, availability, Rules::default());
-    tested.set_validity(Validity::Unknown);
+    let tested = Tested::of(plan, run, availability, Rules::default());
+    let reasons = tested.reasons().cloned();
+    let so_far: Verdict = reasons.fold(Verdict::new(Validity::Unknown), Verdict::because);
+    let tested = tested.with_given_verdict(&so_far);
     // A reader never sees a part of the data.
     let next = RunDir::within(dir.join(NEXT))?;
     let (run, nodes) = (&tested.run, &tested.plan.setting.nodes);

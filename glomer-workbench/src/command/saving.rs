@@ -105,7 +105,8 @@ impl RunSetup<'_> {
 }
 
 /// Options that select the runs of a command. A single run needs only its seed.
-const RUN_SELECTION: [&str; 6] = [
+const RUN_SELECTION: [&str; 7] = [
+    "--allow-unreached",
     "--jobs",
     "--runs",
     "--schedule",

@@ -9,21 +9,21 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 use std::{fs, io, thread};
 
-use glomer_runtime::internal::find_first_on;
-
 use super::attempt::{CheckedRun, RunSetup};
 use super::brief::Paint;
 use super::layout::{fitted, print};
 use super::scratch::Scratch;
 use super::search_summary::{SearchSummary, with_articles};
 use super::seeds::Seeds;
+use super::test;
 use crate::drivers::process::{cores, stay_on_one_core};
 use crate::drivers::progress::Progress;
 use crate::drivers::terminal;
 use crate::engine::problem::Problem;
 use crate::outcome::failures::Failures;
 use crate::outcome::results::Ending;
-use crate::outcome::summary::Finding;
+use crate::outcome::search::{Step, Threads, search as run_seeds};
+use crate::outcome::summary::{Shortfall, Summary};
 
 /// Maximum number of runs in the store for each kind of failure. The others can be repeated from
 /// their seeds.
@@ -43,7 +43,10 @@ pub(super) fn run(job: &RunSetup<'_>, seeds: &Seeds) -> io::Result<ExitCode> {
     let search = SeedSearch {
         job,
         progress: &progress,
-        summary: Mutex::new(SearchSummary::new(seeds.total())),
+        summary: Mutex::new(SearchSummary::new(
+            seeds.total(),
+            Summary::allowing_unreached(&job.options.allow_unreached),
+        )),
         shown: Mutex::new(Instant::now()),
         stored: Mutex::default(),
         needs_advice: AtomicBool::new(false),
@@ -54,13 +57,23 @@ pub(super) fn run(job: &RunSetup<'_>, seeds: &Seeds) -> io::Result<ExitCode> {
     let places = 0..seeds.total().unwrap_or(u64::MAX);
     let places =
         places.take_while(|_| !job.interrupt.load(Ordering::Relaxed) && !search.is_in_vain());
-    let last = find_first_on(jobs, places, |thread, place| {
-        stay_on_one_core(thread);
-        let logs = folders[thread].path();
-        let last = search.run_seed(seeds.get(place)?, logs).transpose()?;
-        Some((last, logs))
+    let last = run_seeds(
+        &search.summary,
+        Threads::New(jobs),
+        places,
+        |thread, place| {
+            stay_on_one_core(thread);
+            match seeds.get(place) {
+                Some(seed) => search.run_seed(seed, folders[thread].path()),
+                None => Ok(Step::Skip),
+            }
+        },
+    );
+    let ended = last.and_then(|last| {
+        last.map_or(Ok(()), |(thread, mut last)| {
+            search.add(&mut last, folders[thread].path())
+        })
     });
-    let ended = last.map_or(Ok(()), |(_, (last, logs))| search.add(last?, logs));
     progress.clear();
     ended?;
     let summary = locked(&search.summary);
@@ -69,8 +82,8 @@ pub(super) fn run(job: &RunSetup<'_>, seeds: &Seeds) -> io::Result<ExitCode> {
         progress.print_always("\nThe search was interrupted. Its results until then:");
     }
     progress.print_always(&fitted(&summary));
-    if let Some(finding) = summary.runs.finding().filter(|_| !is_interrupted) {
-        search.explain(&finding, folders[0].path())?;
+    if let Some(shortfall) = summary.runs.shortfall().filter(|_| !is_interrupted) {
+        search.explain(&shortfall, folders[0].path())?;
     }
     drop(folders);
     if search.needs_advice.load(Ordering::Relaxed)
@@ -79,7 +92,10 @@ pub(super) fn run(job: &RunSetup<'_>, seeds: &Seeds) -> io::Result<ExitCode> {
         progress.print_always(&fitted(advice));
     }
     let (ending, closing) = match is_interrupted {
-        true => (Ending::Broken, Ending::Broken.closing_line().to_owned()),
+        true => (
+            Ending::Broken,
+            Paint::of_stdout().verdict(Ending::Broken, None),
+        ),
         false => (
             summary.runs.ending(),
             Paint::of_stdout().closing(&summary.runs),
@@ -131,21 +147,21 @@ impl SeedSearch<'_> {
         let runs = &locked(&self.summary).runs;
         self.job.options.until_failure
             && runs.total() >= RUNS_WITHOUT_SUCCESS
-            && runs.finding().is_some()
+            && runs.shortfall().is_some()
     }
 
     /// Prints why the search fails although no run did, and stores a run that shows it.
-    fn explain(&self, finding: &Finding, logs: &Path) -> io::Result<()> {
+    fn explain(&self, shortfall: &Shortfall, logs: &Path) -> io::Result<()> {
         if logs.exists() {
             fs::remove_dir_all(logs)?;
         }
-        let mut attempt = self.job.attempt(finding.seed, logs, None)?;
-        let (_, dir) = self.store(&mut attempt, &finding.text, logs)?;
+        let mut attempt = self.job.attempt(shortfall.seed, logs, None)?;
+        let (_, dir) = self.store(&mut attempt, &shortfall.text, logs)?;
         let needs_advice = self.job.may_speak_another_workload(&attempt);
         self.needs_advice.fetch_or(needs_advice, Ordering::Relaxed);
         let lines = [
-            format!("\nThe search fails because {}.", finding.text),
-            format!("seed {}{}", finding.seed, drawn(&attempt) + &place(dir)),
+            format!("\nThe search fails because {}.", shortfall.text),
+            format!("seed {}{}", shortfall.seed, drawn(&attempt) + &place(dir)),
             Failures::of(&attempt.run.history).to_string(),
             attempt.why(),
         ];
@@ -155,8 +171,8 @@ impl SeedSearch<'_> {
         Ok(())
     }
 
-    /// Runs a seed. Returns the run if it ends the search: it counts only if no earlier seed does so.
-    fn run_seed(&self, seed: u64, logs: &Path) -> io::Result<Option<CheckedRun>> {
+    /// Runs a seed. Unless the run ends the search, prints and stores it.
+    fn run_seed(&self, seed: u64, logs: &Path) -> io::Result<Step<CheckedRun>> {
         if logs.exists() {
             fs::remove_dir_all(logs)?;
         }
@@ -167,28 +183,30 @@ impl SeedSearch<'_> {
         }
         let problem = attempt.run.problem.as_ref();
         if problem.is_some_and(Problem::is_interruption) {
-            return Ok(None);
+            return Ok(Step::Skip);
         }
         if attempt.has_failed() && self.job.options.until_failure
             || self.job.fails_with_any_seed(&attempt.run)
         {
-            return Ok(Some(attempt));
+            return Ok(Step::Last(attempt));
         }
-        self.add(attempt, logs).map(|()| None)
+        self.add(&mut attempt, logs)?;
+        Ok(Step::Next(attempt))
     }
 
     /// Counts a run. Prints it if it failed, or with `--json`.
-    fn add(&self, mut attempt: CheckedRun, logs: &Path) -> io::Result<()> {
+    fn add(&self, attempt: &mut CheckedRun, logs: &Path) -> io::Result<()> {
         let failure = match attempt.has_failed() {
-            true => self.store_failure(&mut attempt, logs)?,
+            true => (self.store_failure(attempt, logs))
+                .inspect_err(|_| test::print_verdict(attempt, self.progress))?,
             false => Vec::new(),
         };
-        if attempt.has_failed() && self.job.may_speak_another_workload(&attempt) {
+        if attempt.has_failed() && self.job.may_speak_another_workload(attempt) {
             self.needs_advice.store(true, Ordering::Relaxed);
         }
         // The lock also keeps the lines of a run together.
         let mut summary = locked(&self.summary);
-        summary.count(&attempt);
+        summary.count(attempt);
         if self.job.options.json {
             terminal::print(&serde_json::to_string(&attempt.results.map)?)?;
         }
@@ -208,7 +226,13 @@ impl SeedSearch<'_> {
         let (options, seed, kind) = (self.job.options, attempt.seed, attempt.main_failure());
         let (count, dir) = self.store(attempt, &kind, logs)?;
         let smallest = match &dir {
-            Some(dir) if count == 1 => self.smallest(attempt, logs, dir)?,
+            Some(dir) if count == 1 && self.job.can_shrink(attempt) => {
+                let (verdict, stored) = (attempt.validity(), dir.display());
+                let line =
+                    format!("Seed {seed} is {verdict}, and stored in {stored}. Shrinking it.");
+                self.progress.print(&fitted(line));
+                self.smallest(attempt, logs, dir)?
+            }
             _ => None,
         };
         let (kind, drawn, place) = (with_articles(&kind), drawn(attempt), place(dir));

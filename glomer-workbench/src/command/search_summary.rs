@@ -40,23 +40,28 @@ pub(super) struct SearchSummary {
     unrepeatable: BTreeMap<u64, String>,
 }
 
+impl AsMut<Summary> for SearchSummary {
+    fn as_mut(&mut self) -> &mut Summary {
+        &mut self.runs
+    }
+}
+
 impl SearchSummary {
     /// Creates an empty summary. `total` is the number of runs; `None` without a limit.
-    pub(super) fn new(total: Option<u64>) -> SearchSummary {
+    pub(super) fn new(total: Option<u64>, runs: Summary) -> SearchSummary {
         SearchSummary {
             total,
             began: Instant::now(),
-            runs: Summary::default(),
+            runs,
             hits: Hits::default(),
             kinds: BTreeMap::new(),
             unrepeatable: BTreeMap::new(),
         }
     }
 
-    /// Adds a run.
+    /// Adds what the summary of the runs lacks of a run.
     pub(super) fn count(&mut self, attempt: &CheckedRun) {
         let (seed, run) = (attempt.seed, &attempt.run);
-        self.runs.add(attempt);
         self.hits += run.hits;
         // No fault drops a reply to a client that has timed out.
         let is_late = |it: &&NetEvent| {

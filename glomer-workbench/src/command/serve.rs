@@ -28,7 +28,7 @@ use super::explain::EXPLAINED;
 use super::{live_page, stored_run};
 use crate::drivers::terminal::print;
 use crate::internal::Workloads;
-use crate::outcome::results::Ending;
+use crate::outcome::ending::{Ending, Reader};
 use crate::report::address;
 use crate::report::compare::{self, ComparedRun};
 use crate::report::summary::RunSummary;
@@ -234,7 +234,7 @@ impl Site<'_> {
             .and_then(|dir| self.pages.file(&dir, "index.html"))
         {
             Ok(page) => String::from_utf8_lossy(&page).replace(
-                Ending::Unknown.closing_line(),
+                &Ending::Unknown.closing(None, Reader::Person),
                 "This run has not ended yet.",
             ),
             Err(_) => responses::document(

@@ -201,9 +201,8 @@ fn fails_alike(stored: &CheckedRun, replay: &CheckedRun) -> bool {
     if let (Some(then), Some(now)) = (&stored.run.problem, &replay.run.problem) {
         return then.name() == now.name();
     }
-    let mut kinds = replay.failure_kinds.iter();
-    let main = stored.failure_kinds.first();
-    main.is_some_and(|main| kinds.any(|kind| kind.words() == main.words()))
+    let main = stored.failures().next();
+    main.is_some_and(|main| replay.failures().any(|other| other.name == main.name))
 }
 
 /// Returns the path of a directory without links, since `latest` soon points to another run. The path

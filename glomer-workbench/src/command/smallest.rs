@@ -27,6 +27,18 @@ pub(super) struct Smallest {
 }
 
 impl RunSetup<'_> {
+    /// Returns whether a run has a failure that a smaller run may have, too.
+    pub(super) fn can_shrink(&self, attempt: &CheckedRun) -> bool {
+        !attempt.options.no_shrink
+            && !self.replays_smallest()
+            && !attempt.run.schedule.is_empty()
+            && attempt.options.is_virtual()
+            && matches!(attempt.ending(), Ending::Invalid | Ending::Broken)
+            && !self.fails_with_any_seed(&attempt.run)
+            && !hangs(&attempt.run)
+            && attempt.failure().is_some()
+    }
+
     /// Searches for the smallest run that fails in the same way, if `attempt` has virtual time.
     /// `threads` is the number of parallel runs. Leaves the logs of the smallest run in `logs`.
     ///
@@ -39,14 +51,7 @@ impl RunSetup<'_> {
         threads: usize,
         progress: &Progress,
     ) -> io::Result<Option<Smallest>> {
-        let can_shrink = !attempt.options.no_shrink
-            && !self.replays_smallest()
-            && !attempt.run.schedule.is_empty()
-            && attempt.options.is_virtual()
-            && matches!(attempt.ending(), Ending::Invalid | Ending::Broken)
-            && !self.fails_with_any_seed(&attempt.run)
-            && !hangs(&attempt.run);
-        if !can_shrink {
+        if !self.can_shrink(attempt) {
             return Ok(None);
         }
         let run = |plan, purpose| {

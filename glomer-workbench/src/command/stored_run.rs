@@ -30,8 +30,10 @@ use crate::history::{History, OpType};
 use crate::internal::{ReasonExt, Workloads};
 use crate::objects::{self, Expected, Object};
 use crate::outcome::case::Case;
-use crate::outcome::explanation::Explanation;
+use crate::outcome::checks::FailedCheck;
+use crate::outcome::finding::Kind;
 use crate::outcome::results::{self, Results};
+use crate::outcome::tested::Tested;
 use crate::outcome::verdicts::{WARNINGS, WHY};
 use crate::outcome::what_if;
 use crate::report::events::{self, StoredFault};
@@ -136,7 +138,7 @@ struct Folder<'a> {
 
 impl Folder<'_> {
     /// Reads a run of the command or of a `Test`.
-    fn read_scheduled(&self, mut summary: RunSummary) -> io::Result<StoredRun> {
+    fn read_scheduled(&self, summary: RunSummary) -> io::Result<StoredRun> {
         let (dir, file) = (self.dir, self.dir.join(SCHEDULE));
         let schedule = stored_options::schedule(dir)?.schedule;
         let recorded = read_results(self.dir)?;
@@ -173,7 +175,7 @@ impl Folder<'_> {
         for reply in &summary.missing_replies {
             run.journal.add_missing_reply(reply.clone());
         }
-        if let Some(findings) = summary.findings.take() {
+        if let Some(findings) = summary.findings.clone() {
             options.rules = findings.restore(&mut run);
         }
         let facts = StoredFacts {
@@ -442,16 +444,38 @@ struct StoredFacts<'a> {
 impl StoredFacts<'_> {
     /// Judges the run. Nothing else decides the verdict of a run that Glomer stored.
     fn judge(&self, plan: Plan, run: Run, options: TestOptions) -> CheckedRun {
-        let mut attempt = CheckedRun::of(plan, run, options);
+        let mut tested = Tested::of(plan, run, options.availability, options.rules);
         // The checks of a test cannot be repeated without its code.
-        for text in &self.summary.objections {
-            let validity = Validity::of(self.recorded).unwrap_or(Validity::False);
-            attempt.object(validity, text.clone());
-        }
+        let (checks, notes) = self.of_test(&tested);
+        tested = tested.with_failed_checks(checks);
+        notes.into_iter().for_each(|note| tested.note(note));
         if !self.has_checker {
-            keep_results(&mut attempt, self.recorded, self.summary);
+            tested = with_stored_results(tested, self.recorded, self.summary);
         }
-        attempt
+        CheckedRun {
+            tested,
+            options,
+            original: None,
+        }
+    }
+
+    /// Returns the failed checks of the test that stored the run, and its notes.
+    fn of_test(&self, tested: &Tested) -> (Vec<FailedCheck>, Vec<String>) {
+        let observations = self.summary.findings.as_ref();
+        if let Some(both) = observations.and_then(|it| it.of_test.clone()) {
+            return both;
+        }
+        // Earlier versions stored one list, which also repeats the problem and the errors of nodes.
+        let objections: Vec<String> = self.summary.objections.clone();
+        if Validity::of(self.recorded) == Some(Validity::False)
+            && tested.validity() != Validity::False
+        {
+            let check = |text: String| FailedCheck { text, place: None };
+            return (objections.into_iter().map(check).collect(), Vec::new());
+        }
+        let repeated: usize = usize::from(tested.run.problem.is_some())
+            + usize::from(tested.failures().any(|it| it.kind == Kind::NodeError));
+        (Vec::new(), objections.into_iter().skip(repeated).collect())
     }
 }
 
@@ -605,16 +629,15 @@ fn recorded_verdict(recorded: &Edn, summary: &RunSummary) -> Verdict {
     verdict
 }
 
-/// Replaces the results of a run with the stored ones.
-fn keep_results(attempt: &mut CheckedRun, recorded: &Edn, summary: &RunSummary) {
-    let verdict = recorded_verdict(recorded, summary);
-    let results = &mut attempt.results;
+/// Returns a run with its stored results.
+fn with_stored_results(tested: Tested, recorded: &Edn, summary: &RunSummary) -> Tested {
+    let mut tested = tested.with_given_verdict(&recorded_verdict(recorded, summary));
+    let results = &mut tested.results;
     results.map = recorded.clone();
     results.map.remove("version");
-    results.why = Explanation::of_history([("workload", &verdict)]);
     let warnings = items(recorded, WARNINGS).filter_map(Edn::name);
     results.warnings = warnings.map(str::to_owned).collect();
-    attempt.set_validity(verdict.validity());
+    tested
 }
 
 /// Adds the measured figures and the warnings of the original run.

@@ -2,8 +2,8 @@
 
 use std::io;
 use std::process::ExitCode;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use clap::{Args as _, FromArgMatches};
 use signal_hook::consts::{SIGHUP, SIGINT, SIGQUIT, SIGTERM};
@@ -30,6 +30,7 @@ use crate::outcome::failures::Failures;
 use crate::outcome::ignored_options::ignored_options;
 use crate::outcome::results::{Ending, FAILURE};
 use crate::outcome::rules::{Role, Rules};
+use crate::outcome::search::{Step, Threads, search as run_seeds};
 use crate::outcome::summary::Summary;
 use crate::report::store::RunDir;
 use crate::report::store::SCHEDULE;
@@ -122,6 +123,9 @@ fn warn_of_ignored_options(
     for warning in ignored_options(&plan, schedule, is_given, option) {
         print_error(&warning);
     }
+    if is_given("allow-unreached") && !options.is_search {
+        print_error(&"--allow-unreached has no effect outside of a search in virtual time");
+    }
     if is_given("latency-dist") && !is_given("latency") && !options.is_search {
         print_error(&"--latency-dist has no effect without --latency");
     }
@@ -210,15 +214,20 @@ fn runs(
         return search::run(&job, &seeds);
     }
 
-    let mut summary = Summary::default();
-    for (number, seed) in (0..).map_while(|place| seeds.get(place)).enumerate() {
-        let attempt = one_run(&job, seed, number)?;
-        summary.add(&attempt);
+    let summary = Mutex::new(Summary::allowing_unreached(&options.allow_unreached));
+    let places = 0..seeds.total().unwrap_or(u64::MAX);
+    run_seeds(&summary, Threads::This, places, |_, place| {
+        let Some(seed) = seeds.get(place) else {
+            return io::Result::Ok(Step::Skip);
+        };
+        let attempt = one_run(&job, seed, place as usize)?;
         let is_last = options.until_failure && attempt.has_failed();
-        if is_last || interrupt.load(Ordering::Relaxed) {
-            break;
-        }
-    }
+        Ok(match is_last || interrupt.load(Ordering::Relaxed) {
+            true => Step::Last(attempt),
+            false => Step::Next(attempt),
+        })
+    })?;
+    let summary: Summary = summary.into_inner().unwrap_or_else(PoisonError::into_inner);
     if is_series {
         print_error(&summary);
     }
@@ -264,8 +273,14 @@ fn one_run(job: &RunSetup<'_>, seed: u64, number: usize) -> io::Result<CheckedRu
         dir,
         smallest,
         difference,
-    } = run_and_save(job, seed, &mut progress, |attempt, explain, progress| {
-        show(options, number, attempt, explain, progress)
+    } = run_and_save(job, seed, &mut progress, |attempt, progress| {
+        show(options, number, attempt, progress)?;
+        // The smallest run has the better explanation.
+        let is_whole: bool = !options.json && !job.can_shrink(attempt);
+        if is_whole {
+            explain(attempt)?;
+        }
+        Ok(is_whole)
     })?;
     let results = &attempt.results;
     if options.json {
@@ -275,6 +290,8 @@ fn one_run(job: &RunSetup<'_>, seed: u64, number: usize) -> io::Result<CheckedRu
         let paint = Paint::of_stdout();
         print(&format!("{}\n", paint.why(&smallest)))?;
         print(&paint.closing(&Summary::of(&attempt)))?;
+    } else if job.can_shrink(&attempt) {
+        explain(&attempt)?;
     }
     if let Some(difference) = difference {
         progress.print_always(&difference);
@@ -318,13 +335,13 @@ pub(super) struct SavedRun {
     pub(super) difference: Option<String>,
 }
 
-/// Runs a seed and stores its results, and the smallest run that fails in the same way. `show`
-/// prints the results; its flag says whether to explain them.
+/// Runs a seed and stores its results, and the smallest run that fails in the same way. `show` prints
+/// the results, and returns whether it has explained them.
 pub(super) fn run_and_save(
     job: &RunSetup<'_>,
     seed: u64,
     progress: &mut Progress,
-    show: impl FnOnce(&CheckedRun, bool, &Progress) -> io::Result<()>,
+    show: impl FnOnce(&CheckedRun, &Progress) -> io::Result<bool>,
 ) -> io::Result<SavedRun> {
     let dir = job.create_dir()?;
     progress.print(&fitted(format!(
@@ -333,36 +350,59 @@ pub(super) fn run_and_save(
         dir.path().display()
     )));
     let attempt = job.attempt(seed, &dir.logs(), Some(progress))?;
-    save(job, attempt, dir, progress, show)
+    progress.clear();
+    let is_explained: bool = show(&attempt, progress)?;
+    save(job, attempt, dir, progress, is_explained)
 }
 
-/// Writes the results of a run to its directory, which has the logs, and those of the smallest run
-/// that fails in the same way. `show` is as for [`run_and_save`].
+/// Writes the results of a run to its directory, which has the logs. Then shrinks the run, so that neither
+/// a kill nor a full disk loses the failure.
 pub(super) fn save(
     job: &RunSetup<'_>,
     attempt: CheckedRun,
     dir: RunDir,
     progress: &Progress,
-    show: impl FnOnce(&CheckedRun, bool, &Progress) -> io::Result<()>,
+    is_explained: bool,
 ) -> io::Result<SavedRun> {
-    let logs = dir.logs().with_extension("shrink");
-    let found = job.shrink(&attempt, &logs, cores(), progress)?;
-    // Show the verdict first, since writing the results may fail.
+    let store = || -> io::Result<(Option<String>, Option<String>)> {
+        if let Some(reason) = attempt
+            .reasons()
+            .next()
+            .filter(|_| job.can_shrink(&attempt))
+        {
+            let (verdict, what) = (attempt.validity(), reason.headline());
+            progress.print(&fitted(format!(
+                "The run is {verdict}: {what}. Shrinking it."
+            )));
+        }
+        progress.set_activity("drawing the report");
+        // The seed alone does not repeat the operations of a schedule.
+        let file = job.schedule.map(|_| dir.path().join(SCHEDULE));
+        let difference = attempt.save(&dir, &attempt.command(file.as_deref()))?;
+        let logs = dir.logs().with_extension("shrink");
+        let found = job.shrink(&attempt, &logs, cores(), progress)?;
+        Ok((difference, job.save_smallest(found, &logs, dir.path())?))
+    };
+    let stored = store();
     progress.clear();
-    show(&attempt, found.is_none(), progress)?;
-    progress.set_activity("drawing the report");
-    // The seed alone does not repeat the operations of a schedule.
-    let file = job.schedule.map(|_| dir.path().join(SCHEDULE));
-    let saved = attempt.save(&dir, &attempt.command(file.as_deref()));
-    progress.clear();
-    let difference = saved?;
-    let smallest = job.save_smallest(found, &logs, dir.path())?;
+    let (difference, smallest) = stored.inspect_err(|_| {
+        if !is_explained {
+            print_verdict(&attempt, progress);
+        }
+    })?;
     Ok(SavedRun {
         attempt,
         dir,
         smallest,
         difference,
     })
+}
+
+/// Prints the verdict of a run and its reasons, before an error ends the command.
+pub(super) fn print_verdict(attempt: &CheckedRun, progress: &Progress) {
+    let (seed, verdict) = (attempt.seed, attempt.validity());
+    progress.print_always(&fitted(format!("The run with seed {seed} is {verdict}.")));
+    progress.print_unless_empty(&fitted(attempt.why()));
 }
 
 /// Prints why the seed may not repeat a run, if there is a reason.
@@ -377,7 +417,6 @@ fn show(
     options: &TestOptions,
     number: usize,
     attempt: &CheckedRun,
-    explain: bool,
     progress: &Progress,
 ) -> io::Result<()> {
     let (run, ending, results) = (&attempt.run, attempt.ending(), &attempt.results.map);
@@ -413,17 +452,19 @@ fn show(
     if ending != Ending::Valid {
         progress.print_unless_empty(&fitted(Failures::of(&run.history)));
     }
-    // Otherwise the explanation starts with the errors.
-    if ending == Ending::Valid || !explain {
+    // The explanation of any other run starts with the errors.
+    if ending == Ending::Valid {
         progress.print_unless_empty(&fitted(&run.node_errors));
     }
-    if !explain {
-        return Ok(());
-    }
+    Ok(())
+}
+
+/// Prints the reasons of a run, and the closing line.
+fn explain(attempt: &CheckedRun) -> io::Result<()> {
     let why = attempt.results.why.brief();
     let paint = Paint::of_stdout();
     if !why.is_empty() {
         print(&format!("{}\n", paint.why(&why)))?;
     }
-    print(&paint.closing(&summary))
+    print(&paint.closing(&Summary::of(attempt)))
 }

@@ -5,6 +5,7 @@ use maud::{DOCTYPE, Markup, PreEscaped, html};
 
 use super::page::{self, PageParts};
 use super::{ReportInput, STYLE, lamport, playback, why};
+use crate::outcome::ending::Reader;
 
 /// The scripts of this page alone. The last one needs all others.
 pub(super) const SCRIPT: &str = include_str!("page.js");
@@ -46,7 +47,7 @@ pub(super) fn html(run: &ReportInput<'_>, shown: &PageParts<'_>) -> String {
                 header class=(verdict) {
                     p.brand { "glomer" }
                     h1 { (run.workload) " " span.badge { (verdict) } }
-                    p.closing { (run.ending.closing_line()) }
+                    p.closing { (run.ending.closing(None, Reader::Person)) }
                     (keys())
                 }
                 main {

@@ -399,7 +399,7 @@ fn a_replay_passes_when_its_failure_is_gone() {
         .run::<Store>();
     assert_has(
         &tests.warnings().concat(),
-        &["too small for all checks: no `read` succeeded"],
+        &["no `read` succeeded; with so few operations"],
     );
     tests.assert_valid();
     let tests = Test::new(workloads::Echo)
@@ -481,7 +481,7 @@ fn a_function_that_always_fails_at_one_node_gets_a_warning() {
         });
     assert_has(
         &tests.warnings().concat(),
-        &["n1 completed no `write`, while other nodes did"],
+        &["n1 completed no `cas` or `write`, while other nodes did"],
     );
 }
 

@@ -5,6 +5,7 @@ mod exhaustive;
 mod failing;
 mod invariants;
 mod judge;
+mod nothing_shown;
 mod shapes;
 mod small;
 

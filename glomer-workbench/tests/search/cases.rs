@@ -51,3 +51,14 @@ fn a_single_run_only_warns_of_a_case_that_it_missed() {
     );
     tests.assert_valid();
 }
+
+#[test]
+fn a_test_may_allow_a_case_to_be_unreached() {
+    let test = echoes().allow_unreached("a node restarted");
+    let tests = test.allow_unreached("a typo").run::<Restarting>();
+    let evidence = tests.evidence();
+    assert!(evidence.ends_with(r#"restarted" in 0 runs"#), "{evidence}");
+    let expected = r#"allowing "a typo" to be unreached has no effect"#;
+    assert!(matches!(&tests.warnings()[..], [only] if only.starts_with(expected)));
+    tests.assert_valid();
+}

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use glomer_runtime::prelude::*;
-use glomer_runtime::sim::{Latency, ms, secs};
+use glomer_runtime::sim::{Latency, Turn, ms, secs};
 use glomer_workbench::Test;
 use glomer_workbench::faults::{LinkKind, Partition};
 use glomer_workbench::workloads::{LinKv, TxnListAppend};
@@ -264,4 +264,24 @@ fn probes_of_transactions_cause_no_anomaly_in_a_replay() {
     })
     .run::<Lists>()
     .assert_valid();
+}
+
+#[test]
+fn data_in_the_message_of_an_assertion_does_not_hinder_shrinking() {
+    // The length of each message depends on the run.
+    let words = |beat: u64| "x".repeat(beat as usize);
+    let test = || partitioned(echoes()).rate(20.0);
+    let eventually = test().eventually(move |states: &BTreeMap<&str, &Proxy>| {
+        let gave_up = states.values().any(|proxy| proxy.has_given_up);
+        assert!(!gave_up, "{}", words(states["n0"].beat));
+    });
+    let always = test().always(move |turns: &mut u64, turn: &Turn<'_, Proxy>| {
+        *turns += 1;
+        assert!(!turn.state.has_given_up, "{}", words(*turns));
+    });
+    for test in [eventually, always] {
+        let tests = test.run_with(giving_up);
+        let smallest = &tests.smallest().unwrap().schedule;
+        assert_eq!((smallest.operations.len(), smallest.faults.len()), (0, 1));
+    }
 }

@@ -53,7 +53,7 @@ use rustc_hash::FxHashMap;
 use crate::edn::Edn;
 use crate::history::OpType;
 use crate::history::typed::{Operation, TypedHistory};
-use crate::verdict::{Validity, Verdict};
+use crate::verdict::{Lack, Validity, Verdict};
 
 use facts::Facts;
 use gaps::{Gap, Side};
@@ -72,6 +72,7 @@ const MOST_SHOWN: usize = 32;
 /// The errors that result from Kafka's design.
 const ALLOWED: [&str; 1] = ["int-send-skip"];
 
+const EMPTY: &str = "empty-transaction-graph";
 const UNSEEN: &str = "unseen";
 const UNDELIVERED: &str = "undelivered";
 const UNCOMMITTED: &str = "uncommitted-offset";
@@ -112,14 +113,18 @@ pub(crate) fn check<'h, Op, Output>(
             }
         }
     }
-    let validity = match bad.as_slice() {
-        [] => Validity::True,
-        [alone] if reads.unseen_is_open && alone.name() == Some(UNSEEN) => Validity::Unknown,
-        _ => Validity::False,
+    let is_open = |kind: &Edn| {
+        kind.name() == Some(EMPTY) || reads.unseen_is_open && kind.name() == Some(UNSEEN)
+    };
+    let verdict = match bad.as_slice() {
+        [] => Verdict::new(true),
+        [alone] if alone.name() == Some(EMPTY) => Verdict::new(true).lacking(Lack::Dependencies),
+        all if all.iter().all(is_open) => Verdict::new(Validity::Unknown),
+        _ => Verdict::new(false),
     };
     let warnings = reads.warnings.into_iter();
     let warnings = warnings.chain(commits::forgotten(&events, &node));
-    let verdict = Verdict::new(validity)
+    let verdict = verdict
         .figure("worst-realtime-lag", lag::worst(&events, &names))
         .figure("bad-error-types", Edn::List(bad))
         .figure("error-types", Edn::List(types(false)))
@@ -194,9 +199,7 @@ fn errors(
     errors.cycles("G1c", cycles.g1c);
     errors.cycles("G1c-realtime", cycles.g1c_realtime);
     if cycles.empty {
-        errors
-            .by_type
-            .insert("empty-transaction-graph", counted(1, Vec::new()));
+        errors.by_type.insert(EMPTY, counted(1, Vec::new()));
     }
     if let Some(unseen) = messages::unseen(events, names) {
         errors.by_type.insert(UNSEEN, unseen);

@@ -10,7 +10,7 @@ use crate::verdict::Reason;
 use crate::words::{entry_index, listed};
 
 use super::transaction::{Event, Id, Message, Names, transactions};
-use super::{ALLOWED, UNCOMMITTED, UNDELIVERED, UNSEEN};
+use super::{ALLOWED, EMPTY, UNCOMMITTED, UNDELIVERED, UNSEEN};
 use crate::verdict::internal::ReasonExt;
 
 /// The types of errors, the most important first.
@@ -32,7 +32,7 @@ const ORDER: [&str; 18] = [
     UNSEEN,
     UNDELIVERED,
     UNCOMMITTED,
-    "empty-transaction-graph",
+    EMPTY,
 ];
 /// The maximum number of messages of a kind in a description.
 const SHOWN: usize = 4;
@@ -69,9 +69,11 @@ pub(super) fn reasons(
         .filter_map(|kind| Some((*kind, errors.get(kind)?)));
     let reasons = kinds.filter_map(|(kind, found)| match kind {
         UNSEEN => words.unseen(found),
-        "empty-transaction-graph" => Some(Reason::new(
-            "no operation depends on another (empty-transaction-graph)",
-        )),
+        // A history with an error does show something.
+        EMPTY => (errors
+            .keys()
+            .all(|kind| *kind == EMPTY || ALLOWED.contains(kind)))
+        .then(|| Reason::new("no operation depends on another (empty-transaction-graph)")),
         _ => {
             let count = found.get("count").and_then(Edn::as_int).unwrap_or(1);
             let cases = found.get("errs")?.as_seq()?;

@@ -43,6 +43,7 @@ use crate::history::{Excerpt, History, OpType, Process};
 use crate::words::{counted, entry, entry_index};
 
 use super::{ConsistencyModel, Validity, Verdict};
+use crate::verdict::Lack;
 use crate::verdict::internal::VerdictExt;
 use clean::{Lists, MopRef, Order};
 use clean_registers::Registers;
@@ -140,9 +141,10 @@ where
     }
     findings.add_unrequested_results(&txns, is_accepted);
     // Elle stops with an exception here, so the verdict is unknown.
-    let unknown = txns.confused_lists().or_else(|| txns.without_writes());
+    let unknown = txns.confused_lists().map(Verdict::unknown);
+    let unknown = unknown.or_else(|| txns.without_writes().map(Verdict::inconclusive));
     let verdict = match unknown {
-        Some(reason) if findings.valid != Validity::False => Verdict::unknown(reason),
+        Some(unknown) if findings.valid != Validity::False => unknown,
         _ if findings.anomalies.is_empty() => Verdict::new(findings.valid),
         _ => findings.verdict(findings.valid),
     };
@@ -158,7 +160,8 @@ where
 ///
 /// - The writes of a transaction follow its reads of the same key.
 /// - A search for a cycle that reaches its time limit does not count.
-/// - Any other anomaly makes the history invalid, even if the models allow it.
+/// - Any other anomaly makes the history invalid, even if the models allow it. A history in which no
+///   transaction depends on another is unknown, although Maelstrom calls it invalid.
 ///
 /// It goes further where Maelstrom accepts what cannot be: a value that nobody wrote, or a result
 /// that contradicts the transaction's own operations.
@@ -226,8 +229,7 @@ where
         findings.rule_out("read-atomic", "internal", after_null.into_iter(), first);
         findings.accepted_by_elle.push("internal");
     }
-    let lacks_dependencies = findings.anomalies.keys().eq([EMPTY]);
-    let is_accepted = findings.register_validity() != Validity::False || lacks_dependencies;
+    let is_accepted = findings.register_validity() != Validity::False;
     if is_accepted {
         if forbid(models, "G-single-item-realtime") {
             findings.add_stale_reads(&txns);
@@ -239,7 +241,7 @@ where
     let verdict = match (txns.confused_registers(), txns.without_writes()) {
         (Some(confusion), _) if findings.valid != Validity::False => Verdict::unknown(confusion),
         (None, Some(reason)) if findings.anomalies.keys().all(|kind| kind == EMPTY) => {
-            Verdict::unknown(reason)
+            Verdict::inconclusive(reason)
         }
         _ => findings.verdict(findings.register_validity()),
     };
@@ -460,13 +462,6 @@ fn unwritten_warning(txns: &TxnHistory<'_>) -> Option<String> {
 
 /// The anomaly of a history in which no transaction depends on another.
 const EMPTY: &str = "empty-transaction-graph";
-
-/// Returns whether the only problem of a history is that no transaction depends on another, as in
-/// short runs of correct nodes. For Maelstrom, that makes registers invalid.
-pub fn lacks_dependencies(verdict: &Verdict) -> bool {
-    let alone = Edn::list([Edn::kw(EMPTY)]);
-    verdict.validity() != Validity::True && verdict.get("anomaly-types") == Some(&alone)
-}
 
 /// Returns the isolation level to check for a model.
 ///
@@ -815,6 +810,8 @@ impl Findings {
         };
         let found = self.cases.iter();
         let found = found.filter(|case| self.anomalies.contains_key(&case.kind));
+        // A history with an anomaly does show something.
+        let found = found.filter(|case| case.kind != EMPTY || self.lacks_dependencies());
         let shown = future_read.iter().chain(found.filter(is_reliable));
         // Maelstrom accepts the history only if Elle finds none of its anomalies.
         let mut kinds = self.anomalies.keys();
@@ -829,14 +826,19 @@ impl Findings {
         reasons.fold(verdict, Verdict::because)
     }
 
+    /// Returns whether the only anomaly is that no transaction depends on another.
+    fn lacks_dependencies(&self) -> bool {
+        self.anomalies.keys().eq([EMPTY])
+    }
+
     /// Returns the validity for registers. As in Maelstrom, every anomaly of an isolation level
     /// makes the history invalid, even if the models allow it.
     fn register_validity(&self) -> Validity {
         match (self.anomalies.is_empty(), self.found_by_isolation) {
             (true, _) if self.unchecked.is_empty() => Validity::True,
             (true, _) => Validity::Unknown,
-            (false, true) => Validity::False,
-            (false, false) => self.valid,
+            (false, true) if !self.lacks_dependencies() => Validity::False,
+            (false, _) => self.valid,
         }
     }
 
@@ -852,7 +854,10 @@ impl Findings {
 
     fn verdict(&self, valid: Validity) -> Verdict {
         let types = self.anomalies.keys().map(Edn::kw);
-        let verdict = Verdict::new(valid).figure("anomaly-types", Edn::list(types));
+        let mut verdict = Verdict::new(valid).figure("anomaly-types", Edn::list(types));
+        if self.lacks_dependencies() {
+            verdict = verdict.lacking(Lack::Dependencies);
+        }
         if self.anomalies.is_empty() {
             return verdict.figure("anomalies", Edn::Nil);
         }

@@ -44,6 +44,9 @@ pub trait ScheduleExt {
     /// Returns whether the schedule has neither operations nor faults.
     fn is_empty(&self) -> bool;
 
+    /// Returns whether the schedule changes the fate of a single message.
+    fn changes_messages(&self) -> bool;
+
     /// Writes the JSON of the schedule with these arguments, a line at a time. `is_shrunk` marks it as
     /// that of a smallest run.
     ///
@@ -189,6 +192,10 @@ impl ScheduleExt for Schedule {
         let faults = self.faults.iter();
         let faults = faults.flat_map(|fault| [Some(fault.begin), fault.end].into_iter().flatten());
         operations.chain(faults).max().unwrap_or_default()
+    }
+
+    fn changes_messages(&self) -> bool {
+        self.faults.iter().any(|fault| fault.fault == MESSAGE)
     }
 
     fn is_empty(&self) -> bool {

@@ -19,6 +19,8 @@ use self::copied_requests::{CopiedRequest, Handling};
 use self::fields::ValueFields;
 use self::messages::Messages;
 use self::stale_reads::StaleRead;
+use super::expectations::Expectations;
+use super::finding::{Finding, Kind};
 use crate::drivers::run::Run;
 use crate::edn::Edn;
 use crate::faults::{Faults, MessageChange};
@@ -78,15 +80,47 @@ impl Explanation {
         let is_unavailable = verdicts
             .iter()
             .any(|(name, verdict)| *name == "availability" && verdict.validity() != Validity::True);
-        let mut why = Explanation::of_history(verdicts);
+        let why = Explanation::of_history(verdicts);
+        why.with_messages(run, workload, setting, faults, is_unavailable)
+    }
+
+    /// Explains the findings of the checkers in a run, and adds what happened to messages.
+    pub(super) fn of_findings(
+        findings: &[&Finding],
+        run: &Run,
+        expected: &Expectations,
+    ) -> Explanation {
+        let reasons = findings.iter().take(MOST).map(|it| it.reason.clone());
+        let why = Explanation {
+            reasons: reasons.collect(),
+            left_out: findings.len().saturating_sub(MOST),
+            ..Explanation::default()
+        };
+        let is_unavailable = findings.iter().any(|it| it.kind == Kind::TooFewSucceeded);
+        let (workload, setting) = (&expected.workload, &expected.setting);
+        why.with_messages(run, workload, setting, &expected.faults, is_unavailable)
+    }
+
+    /// `is_unavailable` says whether too few operations succeeded.
+    fn with_messages(
+        self,
+        run: &Run,
+        workload: &AnyWorkload,
+        setting: &Setting,
+        faults: &Faults,
+        is_unavailable: bool,
+    ) -> Explanation {
+        let mut why = self;
         if why.reasons.is_empty() {
             return why;
         }
         let cast = setting.cast();
         let missing = replies::missing(run, is_unavailable);
         let malformed = replies::malformed(&run.history, &cast, is_unavailable);
+        // After an early end, operations lack replies anyway.
+        let unusable = missing.into_iter().chain(malformed);
         why.reasons
-            .splice(0..0, missing.into_iter().chain(malformed));
+            .splice(0..0, unusable.filter(|_| run.problem.is_none()));
         let periods = period::periods(&run.history, faults);
         let fields = ValueFields::new(workload.value_fields(), &run.journal);
         let wanted = RefCell::new(Vec::new());
@@ -117,19 +151,6 @@ impl Explanation {
         self.leading += 1;
     }
 
-    /// Adds a reason at this place.
-    pub(crate) fn insert(&mut self, place: usize, reason: Reason) {
-        self.reasons.insert(place, reason);
-    }
-
-    /// Keeps only these reasons. Call it before [`lead`](Self::lead).
-    pub(crate) fn retain(&mut self, keep: impl Fn(&Reason) -> bool) {
-        self.reasons.retain(keep);
-        if self.reasons.is_empty() {
-            self.left_out = 0;
-        }
-    }
-
     /// Returns whether the explanation says that Maelstrom would accept the run.
     pub(crate) fn names_maelstrom(&self) -> bool {
         self.reasons.iter().any(Reason::is_accepted_by_maelstrom)
@@ -138,12 +159,6 @@ impl Explanation {
     /// Removes the sentence that Maelstrom would accept the run.
     pub(crate) fn forget_maelstrom(&mut self) {
         self.reasons.iter_mut().for_each(Reason::forget_maelstrom);
-    }
-
-    /// Returns whether a leading reason repeats this line.
-    pub(crate) fn leads_with(&self, line: &str) -> bool {
-        let mut leading = self.reasons.iter().take(self.leading);
-        leading.any(|reason| reason.headline().starts_with(line.trim_end_matches('.')))
     }
 
     /// Names an old value that `seq-kv` returned during the read that the first reason is about.
@@ -319,7 +334,7 @@ mod tests {
     #[test]
     fn the_line_about_maelstrom_can_be_removed_after_another_sentence() {
         let mut why = Explanation::default();
-        why.insert(0, Reason::new("a sum is wrong").accepted_by_maelstrom());
+        why.lead(Reason::new("a sum is wrong").accepted_by_maelstrom());
         why.explain("A read was stale.", None);
         let text: &str = "Why: a sum is wrong.\n  A read was stale.";
         assert_eq!(

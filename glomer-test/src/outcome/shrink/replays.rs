@@ -41,13 +41,9 @@ impl Replays<'_> {
         is_interrupted: &(dyn Fn() -> bool + Sync),
     ) -> io::Result<Option<Shrunk<Tested>>> {
         let Tested {
-            run,
-            results,
-            plan,
-            failure_kinds,
-            ..
+            run, results, plan, ..
         } = self.whole;
-        if failure_kinds.is_empty() {
+        if self.whole.failure().is_none() {
             return Ok(None);
         }
         let failed = OnceLock::new();
@@ -124,9 +120,7 @@ impl Replays<'_> {
             let changed = found.schedule.clone().with_message(change);
             let tried = self.replay(changed, Purpose::Verdict)?;
             Ok(tried.is_some_and(|it| {
-                it.ending() == Ending::Valid
-                    && it.inconclusive.is_none()
-                    && !silences_operations(&found.outcome.run, &it.run)
+                it.ending() == Ending::Valid && !silences_operations(&found.outcome.run, &it.run)
             }))
         })
     }
@@ -147,10 +141,9 @@ impl Replays<'_> {
         };
         tested.note_shrunk_from(self.whole);
         // A smaller run whose main failure is another one would explain the wrong mistake.
-        let kind = self.whole.failure_kinds.first();
-        let main = tested.failure_kinds.get(..1).unwrap_or_default();
-        let fails =
-            tested.ending() == self.whole.ending() && kind.is_some_and(|kind| kind.is_among(main));
+        let both = self.whole.failure().zip(tested.failure());
+        let fails = tested.ending() == self.whole.ending()
+            && both.is_some_and(|(whole, smaller)| whole.recurs_as(smaller));
         Ok((tested.run.timing.turns(), fails.then_some(tested)))
     }
 

@@ -11,8 +11,8 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use clap::ValueEnum;
 use clap::builder::PossibleValuesParser;
@@ -36,6 +36,7 @@ use crate::internal::Workloads;
 use crate::outcome::incident::without_backtraces;
 use crate::outcome::results::Ending;
 use crate::outcome::rules::{ErrorRule, Rules};
+use crate::outcome::search::{Step, Threads, search};
 use crate::outcome::summary::Summary;
 
 /// The options of `glomer challenge`.
@@ -292,6 +293,7 @@ impl Challenge {
             states: true,
             rules: Rules {
                 errors: ErrorRule::Fail,
+                needs_all_nodes: true,
                 ..Rules::default()
             },
             ..test::options(&words, workloads)?
@@ -354,32 +356,36 @@ impl Challenge {
         };
         let scratch = Scratch::new()?;
         let logs = scratch.path();
-        let (mut runs, mut turns) = (0, 0);
-        let mut summary = Summary::default();
-        let mut attempt = loop {
+        let (summary, turns) = (Mutex::new(Summary::default()), AtomicU64::new(0));
+        let shown = Mutex::new(&mut *progress);
+        let last = search(&summary, Threads::This, 0..most, |_, earlier| {
             if logs.exists() {
                 fs::remove_dir_all(logs)?;
             }
-            let seed = match runs {
+            let seed = match earlier {
                 0 => first,
-                _ => second.wrapping_add(runs - 1),
+                _ => second.wrapping_add(earlier - 1),
             };
-            let attempt = job.attempt(seed, logs, Some(progress))?;
-            runs += 1;
-            summary.add(&attempt);
-            turns += attempt.run.timing.turns();
-            let is_enough = runs == most || turns + turns / runs > most_turns;
-            if is_enough || !self.is_done(&attempt) {
-                break attempt;
+            let mut progress = shown.lock().unwrap_or_else(PoisonError::into_inner);
+            let attempt = job.attempt(seed, logs, Some(*progress))?;
+            let (runs, own) = (earlier + 1, attempt.run.timing.turns());
+            let turns: u64 = turns.fetch_add(own, Ordering::Relaxed) + own;
+            if runs == most || turns + turns / runs > most_turns || !self.is_done(&attempt) {
+                return io::Result::Ok(Step::Last(attempt));
             }
             progress.set_activity(format!("{runs} runs passed"));
-        };
-        let dir = job.create_dir()?;
-        attempt.copy_logs_to(logs, &dir.logs())?;
-        let saved = test::save(job, attempt, dir, progress, |attempt, _, progress| {
-            test::warn_of_unrepeatable(&attempt.run.timing, progress);
-            Ok(())
+            Ok(Step::Next(attempt))
         })?;
+        let (_, mut attempt) = last.expect("the last of at least one run ends the search");
+        let summary: Summary = summary.into_inner().unwrap_or_else(PoisonError::into_inner);
+        progress.clear();
+        test::warn_of_unrepeatable(&attempt.run.timing, progress);
+        let dir = job.create_dir().and_then(|dir| {
+            attempt.copy_logs_to(logs, &dir.logs())?;
+            Ok(dir)
+        });
+        let dir = dir.inspect_err(|_| test::print_verdict(&attempt, progress))?;
+        let saved = test::save(job, attempt, dir, progress, false)?;
         Ok((saved, summary))
     }
 

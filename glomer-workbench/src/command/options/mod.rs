@@ -249,6 +249,13 @@ pub struct TestOptions {
     #[arg(help_heading = "Seeds and searches")]
     pub until_failure: bool,
 
+    /// Let a search pass although no run reaches this case of `sometimes`
+    ///
+    /// Can be given several times.
+    #[arg(long, value_name = "CASE")]
+    #[arg(help_heading = "Seeds and searches", hide_short_help = true)]
+    pub allow_unreached: Vec<String>,
+
     /// Run the seeds of this file first, one per line
     ///
     /// Without --runs and --until-failure, run only these seeds.

@@ -121,7 +121,7 @@ pub(super) fn run(
     };
     let mut progress = Progress::new(true);
     let SavedRun { dir, .. } =
-        test::run_and_save(&job, schedule.seed, &mut progress, |_, _, _| Ok(()))?;
+        test::run_and_save(&job, schedule.seed, &mut progress, |_, _| Ok(true))?;
     Ok(Rerun::Stored(dir.path().to_owned()))
 }
 

@@ -2,15 +2,16 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::rules::Rules;
-use super::tested::Tested;
 use crate::drivers::node_errors::Cause;
 use crate::drivers::run::{Incident, Run, Unsettled};
+use crate::outcome::checks::FailedCheck;
+use crate::outcome::rules::Rules;
+use crate::outcome::tested::Tested;
 
 /// The rules of a run, and what its driver saw.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Findings {
+pub struct Observations {
     rules: Rules,
     checked_states: Vec<Result<u64, String>>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -19,30 +20,34 @@ pub struct Findings {
     first_error: Option<Incident>,
     /// The errors of nodes, which logs may have only in part.
     errors: Vec<Cause>,
+    /// The failed checks of a test, and its notes. Earlier versions have both only among the objections.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub of_test: Option<(Vec<FailedCheck>, Vec<String>)>,
 }
 
-impl Findings {
-    pub(crate) fn of(tested: &Tested) -> Findings {
+impl Observations {
+    pub(crate) fn of(tested: &Tested) -> Observations {
         let run = &tested.run;
-        Findings {
-            rules: tested.rules,
+        Observations {
+            rules: tested.rules(),
             checked_states: run.checked_states.clone(),
             unsettled: run.unsettled.clone(),
             violation: run.violation.clone(),
             first_error: run.first_error.clone(),
             errors: run.node_errors.causes.clone(),
+            of_test: Some((tested.failed_checks.clone(), tested.notes.clone())),
         }
     }
 
-    /// Returns the findings of a run that has no judge, only a failed turn.
-    pub(crate) fn of_turn(violation: Option<Incident>) -> Findings {
-        Findings {
+    /// Returns the observations of a run that has no judge, only a failed turn.
+    pub(crate) fn of_turn(violation: Option<Incident>) -> Observations {
+        Observations {
             violation,
-            ..Findings::default()
+            ..Observations::default()
         }
     }
 
-    /// Puts the findings back into a run that was read, and returns its rules.
+    /// Puts the observations back into a run that was read, and returns its rules.
     pub fn restore(self, run: &mut Run) -> Rules {
         run.checked_states = self.checked_states;
         run.unsettled = self.unsettled;

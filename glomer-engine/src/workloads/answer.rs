@@ -1,0 +1,126 @@
+//! What a client got for an operation, as its completion in the history says it.
+
+use crate::edn::Edn;
+use crate::history::{Op, OpType};
+
+/// The key of a completion that has the name of its error, if `:error` is only a text.
+pub(super) const ERROR_NAME: &str = "error-name";
+
+/// The key of a completion that says that the client sent no request.
+pub(crate) const WITHOUT_REQUEST: &str = "without-request?";
+
+pub(super) const TIMEOUT: &str = "net-timeout";
+pub(super) const MALFORMED_REPLY: &str = "malformed-reply";
+
+/// The function of Jepsen's histories that only replaces a client.
+const CRASH: &str = "crash";
+
+/// What a client got for an operation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Answer {
+    /// The operation succeeded.
+    Success,
+    /// The client performed the operation without a node.
+    NotAsked,
+    /// The key does not exist, or has another value. That is an exact result, too.
+    NoData,
+    /// The transaction conflicts with another one.
+    Conflict,
+    /// The node waits for others, such as for a new leader.
+    Unavailable,
+    /// The node does not know the request, or the form of its reply.
+    Rejected,
+    /// No reply came before the timeout, or before the run ended.
+    Timeout,
+    /// Any other error.
+    Error,
+}
+
+impl Answer {
+    /// Returns the answer to an operation, which may lack its completion.
+    pub fn of(invoked: &Op, completed: Option<&Op>) -> Answer {
+        let Some(completed) = completed else {
+            return Answer::Timeout;
+        };
+        if invoked.f == CRASH || completed.beside(WITHOUT_REQUEST).is_some() {
+            return Answer::NotAsked;
+        }
+        match (completed.kind, error_name(completed)) {
+            (OpType::Ok, _) => Answer::Success,
+            (OpType::Fail, Some("key-does-not-exist" | "precondition-failed")) => Answer::NoData,
+            (OpType::Fail, Some("txn-conflict")) => Answer::Conflict,
+            (_, Some("temporarily-unavailable")) => Answer::Unavailable,
+            (_, Some("not-supported" | "malformed-request" | MALFORMED_REPLY)) => Answer::Rejected,
+            (_, Some(TIMEOUT)) => Answer::Timeout,
+            _ => Answer::Error,
+        }
+    }
+
+    /// Returns whether a node gave a result that a checker can examine.
+    pub fn is_result(self) -> bool {
+        matches!(self, Answer::Success | Answer::NoData)
+    }
+}
+
+fn error_name(completed: &Op) -> Option<&str> {
+    match completed.beside(ERROR_NAME).or(completed.error.as_ref())? {
+        Edn::List(parts) | Edn::Vector(parts) => parts.first()?.name(),
+        Edn::String(text) => Some(name_in_earlier_versions(text).unwrap_or(text)),
+        name => name.name(),
+    }
+}
+
+/// Reads the name of an error from a stored history that has no [`ERROR_NAME`].
+fn name_in_earlier_versions(text: &str) -> Option<&str> {
+    let reason: &str = text.strip_prefix("indeterminate: ")?.split(": ").next()?;
+    match reason {
+        "Client read timeout" => Some(TIMEOUT),
+        "Malformed RPC response" => Some(MALFORMED_REPLY),
+        _ => Some(reason.strip_prefix("error ")?.split_once(' ')?.1),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::history::Process;
+    use crate::workloads::Errors;
+    use crate::workloads::request_error::RequestError;
+
+    #[test]
+    fn an_error_has_its_answer_in_histories_of_all_versions() {
+        let code = |code: i64| RequestError::Error {
+            code,
+            text: Some("indeterminate: error 10 not-supported: no".to_owned()),
+        };
+        let op = |kind: OpType| Op::new(kind, Process::Client(0), "read", Edn::Nil);
+        for (error, answer) in [
+            (RequestError::Timeout, Answer::Timeout),
+            (RequestError::Malformed("no value".into()), Answer::Rejected),
+            (code(10), Answer::Rejected),
+            (code(11), Answer::Unavailable),
+            (code(12), Answer::Rejected),
+            (code(13), Answer::Error),
+            (code(1_001), Answer::Error),
+        ] {
+            for errors in [Errors::Definite, Errors::Harmless, Errors::Unknown] {
+                let (kind, noted) = error.outcome(errors, 0);
+                let earlier = Op {
+                    error: Some(noted.clone()),
+                    ..op(kind)
+                };
+                let mut today = Op {
+                    extra: error.beside(&noted),
+                    ..earlier.clone()
+                };
+                if !today.extra.is_empty() {
+                    today.error = Some("other words".into());
+                }
+                for completed in [earlier, today] {
+                    let found = Answer::of(&op(OpType::Invoke), Some(&completed));
+                    assert_eq!(found, answer, "{completed:?}");
+                }
+            }
+        }
+    }
+}

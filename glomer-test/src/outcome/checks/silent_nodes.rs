@@ -1,0 +1,186 @@
+//! Finds nodes that gave no results, or stopped to give them, while no fault was active.
+//!
+//! No checker shows them: an operation without a result breaks no promise.
+
+use std::collections::BTreeMap;
+
+use crate::drivers::run::Run;
+use crate::faults::plan::Plan;
+use crate::history::{Op, Process};
+use crate::internal::{Answer, ScheduleExt, SettingExt, counted};
+use crate::outcome::expectations::Expectations;
+use crate::outcome::finding::{Finding, Kind};
+use crate::outcome::judge::FAILED_BY_CHANCE;
+use crate::outcome::outages::Outages;
+use crate::verdict::Reason;
+
+/// Number of operations that may fail by chance.
+const FEW: usize = FAILED_BY_CHANCE as usize;
+
+/// Minimum time for which a node gave no more results, in ns. A correct node may take a few seconds to
+/// recover from a fault.
+const STALL: i64 = 5_000_000_000;
+
+/// A correct node may need this many mean latencies for an operation.
+const LATENCIES: u128 = 20;
+
+/// An operation that a client sent to a node.
+struct Request<'a> {
+    invoked: &'a Op,
+    /// The time of its end.
+    end: i64,
+    answer: Answer,
+    /// Whether no fault was active during it.
+    is_calm: bool,
+    /// Whether faults had stopped its node, or had left it without a majority.
+    is_cut_off: bool,
+}
+
+pub(super) fn findings(run: &Run, plan: &Plan, expected: &Expectations) -> Vec<Finding> {
+    let (outages, cast) = (Outages::of(&run.history, expected), plan.setting.cast());
+    let mut nodes: BTreeMap<&str, Vec<Request<'_>>> = BTreeMap::new();
+    for (invoked, completed) in run.history.pairs() {
+        let answer = Answer::of(invoked, completed);
+        if let Process::Client(process) = invoked.process
+            && let Some(node) = cast.node(process)
+            && answer != Answer::NotAsked
+        {
+            nodes.entry(node).or_default().push(Request {
+                invoked,
+                end: completed.unwrap_or(invoked).time,
+                answer,
+                is_calm: answer.is_result() || !outages.overlap(invoked, completed),
+                is_cut_off: !answer.is_result() && outages.hit(invoked, completed),
+            });
+        }
+    }
+    let results = nodes.values().flatten().filter(|it| it.answer.is_result());
+    let results: Vec<&Op> = results.map(|it| it.invoked).collect();
+    let silent = nodes.iter().filter_map(|(node, requests)| {
+        never_answered(node, requests, &results)
+            .or_else(|| stalled(node, requests))
+            .or_else(|| lacks_a_function(node, requests, &results))
+            .or_else(|| unread(node, requests, &results))
+    });
+    let silent = silent.map(|reason| Finding::new(Kind::SilentNode, reason));
+    let mut findings: Vec<Finding> = silent.collect();
+    if findings.is_empty() && !results.is_empty() {
+        findings.extend(timeouts(run, plan, &outages, &nodes));
+    }
+    findings
+}
+
+/// Returns the reason for a node without any result. `results` has the operations of all nodes with one.
+fn never_answered(node: &str, requests: &[Request<'_>], results: &[&Op]) -> Option<Reason> {
+    let first = requests.iter().find(|it| it.is_calm)?;
+    let has_result: bool = requests.iter().any(|it| it.answer.is_result());
+    if has_result || results.is_empty() || requests.len() <= FEW && !first.invoked.is_final {
+        return None;
+    }
+    let count: String = counted(requests.len(), "operation");
+    let reason = match requests.iter().all(|it| it.answer == Answer::Timeout) {
+        true => Reason::new(format!("{node} replied to no request")).because(
+            format!("its {count} timed out, while other nodes gave results"),
+            [],
+        ),
+        false => Reason::new(format!("{node} gave no result for any of its {count}"))
+            .because("other nodes gave results", []),
+    };
+    Some(reason.citing([first.invoked.index]))
+}
+
+fn stalled(node: &str, requests: &[Request<'_>]) -> Option<Reason> {
+    let last: usize = requests.iter().rposition(|it| it.answer.is_result())?;
+    let results = requests.iter().filter(|it| it.answer.is_result());
+    let time: f64 = results.map(|it| it.end).max()? as f64 / 1e9;
+    let failed: Vec<&Request<'_>> = requests[last + 1..]
+        .iter()
+        .filter(|it| it.is_calm)
+        .collect();
+    let (first, end) = (
+        failed.first()?.invoked,
+        failed.iter().map(|it| it.end).max()?,
+    );
+    (failed.len() > FEW && end - first.time >= STALL).then(|| {
+        let count: String = counted(failed.len(), "operation");
+        Reason::new(format!("{node} completed nothing after {time:.1} s"))
+            .because(format!("it failed {count} while no fault was active"), [])
+            .citing([first.index])
+    })
+}
+
+/// Returns the reason for a function that always fails at a node, and works at others.
+fn lacks_a_function(node: &str, requests: &[Request<'_>], results: &[&Op]) -> Option<Reason> {
+    let mut functions: BTreeMap<&str, Vec<&Request<'_>>> = BTreeMap::new();
+    for request in requests.iter().filter(|it| it.is_calm) {
+        functions
+            .entry(&request.invoked.f)
+            .or_default()
+            .push(request);
+    }
+    functions.retain(|f, calls| {
+        calls.len() > FEW + 1
+            && !calls.iter().any(|it| it.answer.is_result())
+            && results.iter().any(|op| op.f == *f)
+    });
+    let first: usize = functions
+        .values()
+        .map(|calls| calls[0].invoked.index)
+        .min()?;
+    let names: Vec<String> = functions.keys().map(|f| format!("`{f}`")).collect();
+    let (names, count) = (names.join(" or "), functions.values().flatten().count());
+    let reason = Reason::new(format!(
+        "{node} completed no {names}, while other nodes did"
+    ));
+    let reason = reason.because(format!("it failed {count} while no fault was active"), []);
+    Some(reason.citing([first]))
+}
+
+/// Returns the reason for a node without a result in the final phase, if other nodes have one.
+fn unread(node: &str, requests: &[Request<'_>], results: &[&Op]) -> Option<Reason> {
+    let last = || {
+        requests
+            .iter()
+            .filter(|it| it.invoked.is_final && !it.is_cut_off)
+    };
+    let first = last().next()?;
+    (!last().any(|it| it.answer.is_result()) && results.iter().any(|op| op.is_final)).then(|| {
+        let text = format!(
+            "the final read from {node} failed, so the run does not show what {node} holds in the end"
+        );
+        Reason::new(text).citing([first.invoked.index])
+    })
+}
+
+/// Returns the finding for timeouts that neither a fault nor the latency explains.
+fn timeouts(
+    run: &Run,
+    plan: &Plan,
+    outages: &Outages<'_>,
+    nodes: &BTreeMap<&str, Vec<Request<'_>>>,
+) -> Option<Finding> {
+    let loses: bool = plan.p_loss.is_some_and(|p| p > 0.0);
+    if loses || run.schedule.changes_messages() {
+        return None;
+    }
+    let longest: u128 = LATENCIES * plan.latency.mean().as_nanos();
+    let timeouts = nodes.iter().flat_map(|(node, requests)| {
+        let timeouts = requests.iter().filter(|it| {
+            it.answer == Answer::Timeout
+                && outages.first().is_none_or(|fault| it.end < fault)
+                && u128::from(it.end.abs_diff(it.invoked.time)) > longest
+        });
+        timeouts.map(move |it| (it.invoked, *node))
+    });
+    let timeouts: Vec<(&Op, &str)> = timeouts.collect();
+    let (first, node) = timeouts.iter().min_by_key(|(op, _)| op.index)?;
+    (timeouts.len() > FEW).then(|| {
+        let reason = Reason::new(format!(
+            "{} operations timed out without a fault",
+            timeouts.len()
+        ));
+        let (f, time) = (&first.f, first.time as f64 / 1e9);
+        let text = format!("first, {node} did not reply to a `{f}` of {time:.3} s");
+        Finding::new(Kind::Doubt, reason.because(text, [first.index]))
+    })
+}

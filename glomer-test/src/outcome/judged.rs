@@ -1,0 +1,110 @@
+//! The findings of a run with their judgement, and the reasons and warnings that follow from both.
+
+use super::answers::Answers;
+use super::checks;
+use super::expectations::Expectations;
+use super::explanation::Explanation;
+use super::finding::{Finding, Kind};
+use super::judge::{Inconclusive, Judgement, could_not_succeed, is_by_chance, judge};
+use super::rules::{ErrorRule, Rules};
+use super::verdicts::Verdicts;
+use crate::drivers::run::Run;
+use crate::faults::plan::Plan;
+use crate::verdict::Validity;
+
+/// Explains why a run shows nothing.
+const ASKED_NOTHING: &str = "Each time, faults had stopped the node or had left it without a majority \
+    of the nodes, or it replied that it was not available yet. So the run shows nothing.";
+
+/// A judgement, with the input of the judge.
+#[derive(Clone, Debug)]
+pub(super) struct Judged {
+    pub(super) findings: Vec<Finding>,
+    pub(super) answers: Answers,
+    pub(super) rules: Rules,
+    pub(super) judgement: Judgement,
+}
+
+impl Judged {
+    /// Checks a run, and judges its findings.
+    pub(super) fn of(
+        run: &Run,
+        plan: &Plan,
+        expected: &Expectations,
+        checked: &Verdicts,
+        rules: Rules,
+    ) -> Judged {
+        let answers = Answers::of(&run.history, &checked.workload, expected);
+        let findings = checks::findings(run, plan, expected, checked, &answers);
+        Judged::new(findings, answers, rules)
+    }
+
+    /// Judges these findings.
+    pub(super) fn new(findings: Vec<Finding>, answers: Answers, rules: Rules) -> Judged {
+        Judged {
+            judgement: judge(&findings, &answers, rules),
+            findings,
+            answers,
+            rules,
+        }
+    }
+
+    /// Returns the findings with these indices.
+    pub(super) fn at<'a>(&'a self, indices: &'a [usize]) -> impl Iterator<Item = &'a Finding> {
+        indices.iter().map(|index| &self.findings[*index])
+    }
+
+    /// Returns whether faults kept clients from asking anything.
+    pub(super) fn asked_nothing(&self) -> bool {
+        self.judgement.inconclusive == Some(Inconclusive::Outage)
+            && !self.answers.failed.is_empty()
+            && could_not_succeed(self.answers.missing)
+    }
+
+    /// Returns the reasons, with the fates of their messages.
+    pub(super) fn explanation(&self, run: &Run, expected: &Expectations) -> Explanation {
+        let reasons: Vec<&Finding> = self.at(&self.judgement.reasons).collect();
+        let is_of_driver = |finding: &&&Finding| {
+            finding.kind < Kind::BrokenPromise
+                || matches!(finding.kind, Kind::NoProgress | Kind::FailedCheck)
+        };
+        let (leading, others) = reasons.split_at(reasons.iter().take_while(is_of_driver).count());
+        let mut why = Explanation::of_findings(others, run, expected);
+        if self.asked_nothing() {
+            why.explain(ASKED_NOTHING, None);
+        }
+        // Maelstrom may reject the run that a schedule was shrunk from, or reject this run for another reason.
+        if self.rules.is_shrunk || !self.answers.failed.is_empty() && !is_by_chance(&self.answers) {
+            why.forget_maelstrom();
+        }
+        for finding in leading.iter().rev() {
+            why.lead(finding.reason.clone());
+        }
+        why
+    }
+
+    /// Returns the warnings that follow from the findings.
+    pub(super) fn warnings(&self, run: &Run) -> Vec<String> {
+        let caveats = self.at(&self.judgement.caveats);
+        let caveats = caveats.filter_map(|finding| match finding.kind {
+            // The run has its own warnings for these.
+            Kind::NodeError | Kind::UnusedOption => None,
+            Kind::SilentNode | Kind::Doubt | Kind::NoOperation => Some(finding.warning()),
+            _ => (self.judgement.validity == Validity::True).then(|| {
+                let what: &str = finding.reason.headline();
+                format!("{what}; with so few operations, that can happen to correct nodes")
+            }),
+        });
+        let logs = run.node_errors.others.iter();
+        let ended = logs.filter(|log| log.tail.iter().any(|line| line.contains("`end_on_panic`")));
+        let ended = ended.filter(|_| self.rules.errors == ErrorRule::Tolerate);
+        let ended = ended.map(|log| {
+            format!(
+                "{} ended after a panic, as `end_on_panic` or a write of a part demands; it stays down unless \
+                 a fault restarts it, and checks of states skip it",
+                log.node
+            )
+        });
+        ended.chain(caveats).collect()
+    }
+}

@@ -1,0 +1,282 @@
+//! Runs that show too little are neither green nor blamed, whatever their words and the way to run them.
+
+use std::process::Command;
+
+use glomer_workbench::Tests;
+use glomer_workbench::verdict::Reason;
+use glomer_workbench::workloads::TxnListAppend;
+use serde_json::{Value, json};
+
+use super::*;
+
+/// Replies to every request with this error.
+#[derive(Debug)]
+struct Refusing(u32);
+
+impl Refusing {
+    fn refuse(&self) -> Result<(), Error> {
+        Err(Error::received(self.0, "no"))
+    }
+}
+
+#[handler("read", message = RefusedRead)]
+fn refuse_read(node: &Refusing) -> Result<(), Error> {
+    node.refuse()
+}
+
+#[handler("write", message = RefusedWrite)]
+fn refuse_write(node: &Refusing) -> Result<(), Error> {
+    node.refuse()
+}
+
+#[handler("cas", message = RefusedCas)]
+fn refuse_cas(node: &Refusing) -> Result<(), Error> {
+    node.refuse()
+}
+
+fn refusing(test: Test, code: u32) -> Tests {
+    test.run_programs(|_| Program::with(move |_| Refusing(code)))
+}
+
+fn failure(tests: Tests) -> String {
+    panic_message(move || tests.assert_valid())
+}
+
+/// Returns the schedule of the only run of a test with correct nodes.
+fn schedule_of(test: Test) -> Schedule {
+    let seen: Arc<Mutex<Option<Schedule>>> = Arc::default();
+    let kept = Arc::clone(&seen);
+    let test = test.judge(move |run| *kept.lock().unwrap() = Some(run.run.schedule.clone()));
+    test.seeds([0]).run::<Store>().assert_valid();
+    seen.lock().unwrap().take().unwrap()
+}
+
+#[test]
+fn a_node_that_refuses_everything_fails_a_replay_and_an_exhaustive_search() {
+    let short = schedule_of(lin_kv().rate(10.0).time_limit(secs(3)));
+    let long = schedule_of(lin_kv().time_limit(secs(3)));
+    let test = || Test::new(LinKv::default());
+    for code in [11, 20, 22, 30] {
+        for schedule in [&short, &long] {
+            let text = failure(refusing(test().schedule(schedule.clone()), code));
+            assert!(text.contains("\nWhy: no `"), "error {code}: {text}");
+        }
+        let text = failure(refusing(test().exhaustive(1), code));
+        assert!(text.starts_with("lin-kv is unknown"), "{text}");
+        assert!(text.contains("without deviations shows nothing"), "{text}");
+    }
+    test().exhaustive(1).run::<Store>().assert_valid();
+}
+
+/// Has refusing nodes if the variable `REFUSES` is set. Some seeds show nothing with correct nodes.
+#[test]
+fn a_short_search() {
+    let test = Test::new(LinKv::default()).nodes(1).rate(3.0);
+    let test = test.time_limit(secs(4)).seeds(0..30);
+    let test = test.judge(|run| {
+        if run.validity() == Validity::Unknown {
+            println!("seed {} shows nothing", run.seed);
+        }
+    });
+    match std::env::var_os("REFUSES") {
+        Some(_) => refusing(test, 11).assert_valid(),
+        None => test.run::<Store>().assert_valid(),
+    }
+}
+
+#[test]
+fn the_line_of_a_seed_that_shows_nothing_fails_only_with_the_wrong_node() {
+    let run = |variables: &[(&str, &str)]| {
+        let output = Command::new(std::env::current_exe().unwrap())
+            .args(["nothing_shown::a_short_search", "--nocapture"])
+            .envs(variables.iter().copied())
+            .output()
+            .unwrap();
+        let text = [output.stdout, output.stderr].concat();
+        (output.status.success(), String::from_utf8(text).unwrap())
+    };
+    let (_, text) = run(&[]);
+    let (before, _) = text.split_once(" shows nothing").expect(&text);
+    let seed: &str = before.rsplit(' ').next().unwrap();
+    let (passes, text) = run(&[("GLOMER_SEED", seed)]);
+    assert!(passes && text.contains("ran all its seeds"), "{text}");
+    let (passes, text) = run(&[("GLOMER_SEED", seed), ("REFUSES", "1")]);
+    assert!(
+        !passes && text.contains("succeeded in any of the 30 runs"),
+        "{text}"
+    );
+}
+
+/// Asks for echoes, and gives the verdict of a function of their number.
+#[derive(Clone)]
+struct Counted(fn(usize) -> Verdict);
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum Ask {
+    Echo,
+}
+
+impl Workload for Counted {
+    const NAME: &'static str = "counted";
+    const ABOUT: &'static str = "Echoes, of which only the number counts";
+    type Op = Ask;
+    type Output = Value;
+    type Session = ();
+
+    fn next(&mut self, _: &mut OpContext<'_, Self>) -> Option<Ask> {
+        Some(Ask::Echo)
+    }
+
+    async fn perform(_: &mut (), client: &Client, _: &Ask) -> Result<Value, Error> {
+        client.json(json!({"type": "echo", "echo": 1})).await
+    }
+
+    fn check(&self, history: &TypedHistory<Ask, Value>) -> Verdict {
+        self.0(history.iter().count())
+    }
+}
+
+fn counted(verdict: fn(usize) -> Verdict) -> Tests {
+    let test = Test::new(Counted(verdict)).nodes(1).rate(10.0);
+    test.time_limit(secs(2)).seeds(0..10).run::<EchoNode>()
+}
+
+#[test]
+fn a_checker_says_in_a_field_that_a_run_shows_nothing() {
+    fn if_odd(count: usize, verdict: Verdict) -> Verdict {
+        [Verdict::new(true), verdict][count % 2].clone()
+    }
+    let inconclusive: [fn(usize) -> Verdict; 3] = [
+        |count| if_odd(count, Verdict::inconclusive("too few.")),
+        |count| if_odd(count, Verdict::unknown("so it shows nothing")),
+        |count| if_odd(count, Verdict::unknown("so it shows nothing.")),
+    ];
+    for verdict in inconclusive {
+        let tests = counted(verdict);
+        assert!(tests.count(Validity::Unknown) > 0, "{tests}");
+        tests.assert_valid();
+    }
+    let text = failure(counted(|count| if_odd(count, Verdict::unknown("too few."))));
+    assert!(text.contains("\nWhy: too few.\n"), "{text}");
+    assert!(text.contains("`Verdict::inconclusive`"), "{text}");
+}
+
+#[test]
+fn data_in_the_words_of_a_failure_does_not_hinder_shrinking() {
+    let size = |tests: Tests| tests.smallest().unwrap().schedule.operations.len();
+    let of_checker = counted(|count| match count {
+        0..3 => Verdict::new(true),
+        _ => Verdict::new(false).because(Reason::new("x".repeat(count))),
+    });
+    assert_eq!(size(of_checker), 3);
+
+    let test = || echo_test().rate(20.0).seeds([0]);
+    let of_check = test().judge(|run| {
+        let count: usize = durations(run).len();
+        assert!(count < 3, "{}", "x".repeat(count));
+    });
+    assert_eq!(size(of_check.run::<EchoNode>()), 3);
+}
+
+#[test]
+fn a_counter_without_an_addition_shows_nothing() {
+    #[derive(Default)]
+    struct Zero;
+
+    #[handler("read", reply = "value", message = ReadZero)]
+    fn read(_: &Zero) -> u64 {
+        0
+    }
+
+    let test = Test::new(GCounter).nodes(1).rate(0.0).time_limit(secs(1));
+    let text = failure(test.seeds(0..2).run::<Zero>());
+    assert!(text.contains("\nWhy: nothing was added"), "{text}");
+}
+
+/// Never replies to a request for a key after a `cas` or an append has failed on it.
+#[derive(Default)]
+struct Leaking {
+    store: Store,
+    locked: BTreeSet<u64>,
+}
+
+async fn lock(node: &Shared<Leaking>, key: u64) {
+    if node.with(|node| node.locked.contains(&key)) {
+        std::future::pending::<()>().await;
+    }
+}
+
+#[handler("read", reply = "value", message = LeakingRead)]
+async fn leaking_read(node: &Shared<Leaking>, key: u64) -> Result<u64, Error> {
+    lock(node, key).await;
+    node.with(|node| node.store.get(key))
+}
+
+#[handler("write", message = LeakingWrite)]
+async fn leaking_write(node: &Shared<Leaking>, key: u64, value: u64) {
+    lock(node, key).await;
+    node.with(|node| node.store.values.insert(key, value));
+}
+
+#[handler("cas", message = LeakingCas)]
+async fn leaking_cas(node: &Shared<Leaking>, key: u64, from: u64, to: u64) -> Result<(), Error> {
+    lock(node, key).await;
+    node.with(|node| {
+        if node.store.get(key)? != from {
+            node.locked.insert(key);
+            return Err(Error::precondition_failed("it changed"));
+        }
+        node.store.values.insert(key, to);
+        Ok(())
+    })
+}
+
+/// Aborts each transaction with the key 9, and appends nothing but to new keys.
+#[handler("txn", reply = "txn", message = LeakingTxn)]
+fn leaking_txn(_: &Leaking, txn: Vec<(String, u64, Value)>) -> Result<Value, Error> {
+    match txn.iter().any(|(f, key, _)| *key == 9 || f == "r") {
+        true => Err(Error::txn_conflict("locked")),
+        false => Ok(json!(txn)),
+    }
+}
+
+#[test]
+fn keys_that_hang_get_a_warning_and_fail_the_probes() {
+    let few = |test: Test| test.nodes(1).rate(20.0).time_limit(secs(10)).seeds(0..3);
+    let test = || few(Test::new(LinKv::default())).latency(Latency::constant(ms(1)));
+    let tests = test().run::<Leaking>();
+    let (warnings, evidence) = (tests.warnings().concat(), tests.evidence());
+    assert!(
+        warnings.contains(" operations timed out without a fault"),
+        "{warnings}"
+    );
+    assert!(evidence.ends_with(" with a result)"), "{evidence}");
+    for test in [test(), few(Test::new(TxnListAppend::default()))] {
+        let text = failure(test.require_progress().run::<Leaking>());
+        assert!(text.contains("\nWhy: n0 made no progress"), "{text}");
+    }
+    let tests = test().require_progress().run::<Store>();
+    assert_eq!(tests.warnings(), Vec::<String>::new());
+    assert!(tests.evidence().ends_with(" operations"), "{tests}");
+}
+
+#[test]
+fn advice_names_the_recovery_time_only_if_it_has_an_effect() {
+    let test = Test::new(LinKv::default())
+        .nodes(1)
+        .rate(5.0)
+        .nemesis(Pause);
+    let test = test
+        .nemesis_interval(secs(20))
+        .time_limit(secs(3))
+        .seeds(0..10);
+    let advice = |test: Test| test.tolerate_unknown().run::<Store>().warnings().concat();
+    let text: String = advice(test.clone());
+    assert!(text.contains("raise the time limit, or choose"), "{text}");
+    let text: String = advice(test.eventually(|_: &BTreeMap<&str, &Store>| {}));
+    assert!(
+        text.contains("raise the time limit or the recovery time"),
+        "{text}"
+    );
+}
