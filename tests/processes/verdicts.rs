@@ -423,7 +423,10 @@ fn a_search_names_the_faults_that_copy_or_delay_messages() {
         );
         let arguments: Vec<&str> = options.split_whitespace().chain(["--bin", node]).collect();
         let (_, text) = Place::new().glomer(&arguments);
-        assert_has(&text, &[&format!("Faults struck: {struck}\n")]);
+        let (_, line) = text.split_once("Faults struck: ").expect(&text);
+        let (count, rest) = line.split_once(' ').unwrap();
+        assert!(count.parse::<u64>().unwrap() > 1, "{text}");
+        assert!(rest.starts_with(&format!("{struck}\n")), "{text}");
     }
 }
 

@@ -38,18 +38,7 @@ pub fn run_with(
     invariants: Vec<Invariant>,
     records: Option<(&mut NodeRecords, StateBudget)>,
 ) -> Run {
-    run_with_disks(plan, turn_latency, program, changes, invariants, records).0
-}
-
-/// Runs a plan like [`run_with`], and also returns the writes that the disk of each node met.
-pub fn run_with_disks(
-    plan: Plan,
-    turn_latency: Duration,
-    program: &dyn Fn(usize) -> Program,
-    changes: Vec<MessageChange>,
-    invariants: Vec<Invariant>,
-    records: Option<(&mut NodeRecords, StateBudget)>,
-) -> (Run, Vec<DiskUse>) {
+    let usual_disk = plan.disk_latency.mean();
     let names = plan.setting.nodes.iter().cloned().enumerate();
     // The engine uses the seed itself.
     let (known, seed) = (plan.seed, !plan.seed);
@@ -109,7 +98,9 @@ pub fn run_with_disks(
     };
     (run.violation, run.first_error) = (nodes.violation.map(timed), nodes.first_error.map(timed));
     let disks = (0..nodes.host.names().len()).map(|node| nodes.host.disk_use(node));
-    (run, disks.collect())
+    let disks: Vec<DiskUse> = disks.collect();
+    run.impact.count_disks(&disks, usual_disk);
+    run
 }
 
 struct InProcess<'a> {

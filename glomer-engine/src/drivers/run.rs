@@ -9,6 +9,7 @@ use hdrhistogram::Histogram;
 use serde::{Deserialize, Serialize};
 
 use super::node_errors::NodeErrors;
+use crate::engine::impact::Impact;
 use crate::engine::journal::Journal;
 use crate::engine::problem::Problem;
 use crate::engine::{Engine, Hits};
@@ -35,6 +36,9 @@ pub struct Run {
     pub startup: Duration,
     /// What the faults struck.
     pub hits: Hits,
+    /// Which faults struck.
+    #[doc(hidden)]
+    pub impact: Impact,
     /// Operations and faults of the run, for a replay.
     pub schedule: Schedule,
     /// For each invariant: the number of states that it checked, or why it checked none.
@@ -97,7 +101,7 @@ impl Run {
     /// Returns the record of an engine whose run has ended.
     pub fn of(mut engine: Engine, node_errors: NodeErrors, timing: Timing) -> Run {
         let startup = engine.origin().unwrap_or_default();
-        let hits = engine.hits();
+        let (hits, impact) = (engine.hits(), engine.take_impact());
         let warnings = engine.warnings().to_vec();
         let (mut schedule, main_entries) = engine.take_schedule();
         let lacks_final_phase = engine.lacks_final_phase();
@@ -114,6 +118,7 @@ impl Run {
             timing,
             startup,
             hits,
+            impact,
             schedule,
             checked_states: Vec::new(),
             violation: None,
@@ -161,6 +166,7 @@ impl Run {
             timing: Timing::Elsewhere,
             startup: Duration::ZERO,
             hits: Hits::default(),
+            impact: Impact::default(),
             schedule: Schedule::default(),
             checked_states: Vec::new(),
             violation: None,

@@ -65,6 +65,7 @@ impl Engine {
     pub(super) fn strike(&mut self, now: Duration, operation: NemesisOp) {
         let name = operation.fault.name().to_owned();
         let (f, begins, strike) = (operation.f(), operation.begins, operation.strike);
+        let fault = self.impact.note(&*operation.fault, begins, &strike.effects);
         if matches!(self.phase, Phase::Main) {
             let at = now.saturating_sub(self.origin.unwrap_or_default());
             if begins {
@@ -84,7 +85,10 @@ impl Engine {
         }
         let mut states = Vec::new();
         for effect in strike.effects {
-            if let Some((node, state)) = self.apply_effect(now, &name, effect) {
+            let before = self.hits;
+            let changed = self.apply_effect(now, &name, effect.clone());
+            self.count_effect(now, fault, effect, before);
+            if let Some((node, state)) = changed {
                 let name = Edn::from(&*self.names[node]);
                 // The last effect on a node determines its state in the history.
                 states.retain(|(other, _)| *other != name);

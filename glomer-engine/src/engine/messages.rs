@@ -143,6 +143,7 @@ impl Engine {
         dest: Address,
         body: &Arc<str>,
     ) {
+        self.count_message(kind, src, dest);
         let (src, dest) = (&self.names[src.index()], &self.names[dest.index()]);
         let label = match kind {
             EventKind::Send if self.plan.log_net_send => Some("send"),

@@ -8,6 +8,7 @@ pub mod clients;
 mod connections;
 mod faults;
 mod foreign;
+pub mod impact;
 pub mod journal;
 mod lines;
 mod messages;
@@ -38,6 +39,7 @@ use glomer_runtime::sim::{Address, Held, Network, Role};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use self::clients::Clients;
+use self::impact::Impact;
 use self::journal::Journal;
 use self::journal::{NetEvent, StoredEvents};
 use self::problem::{Problem, ProblemKind};
@@ -182,6 +184,7 @@ pub struct Engine {
     single_messages: Vec<Held>,
     status: Status,
     hits: Hits,
+    impact: Impact,
     problem: Option<Problem>,
     lacks_final_phase: bool,
     actions: Vec<Action>,
@@ -276,6 +279,7 @@ impl Engine {
             single_messages: Vec::new(),
             status: Status::default(),
             hits: Hits::default(),
+            impact: Impact::of(&plan),
             problem: None,
             lacks_final_phase: false,
             actions: Vec::new(),
@@ -404,10 +408,12 @@ impl Engine {
 
     /// Counts what the faults struck.
     pub fn hits(&self) -> Hits {
-        Hits {
-            dropped: self.journal.dropped(),
-            ..self.hits
-        }
+        self.hits
+    }
+
+    /// Takes what each fault struck, after the run.
+    pub(crate) fn take_impact(&mut self) -> Impact {
+        std::mem::take(&mut self.impact)
     }
 
     /// Returns the warnings of the run.

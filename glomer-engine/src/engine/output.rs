@@ -56,8 +56,12 @@ pub enum Action {
 /// The number of things that the faults struck. A run in which they struck nothing proves little.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Hits {
-    /// Messages that were sent but not delivered.
+    /// Messages to nodes and services that were sent but not delivered.
     pub dropped: u64,
+    /// Messages that got a copy.
+    pub duplicated: u64,
+    /// Messages that were held or slowed down.
+    pub delayed: u64,
     /// Nodes that were killed.
     pub killed: u64,
     /// Killed nodes that had not replied to all requests of clients.
@@ -77,6 +81,8 @@ pub struct Hits {
 impl std::ops::AddAssign for Hits {
     fn add_assign(&mut self, other: Hits) {
         self.dropped += other.dropped;
+        self.duplicated += other.duplicated;
+        self.delayed += other.delayed;
         self.killed += other.killed;
         self.killed_at_work += other.killed_at_work;
         self.paused += other.paused;
@@ -91,6 +97,8 @@ impl std::fmt::Display for Hits {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let Hits {
             dropped,
+            duplicated,
+            delayed,
             killed,
             killed_at_work,
             paused,
@@ -101,6 +109,8 @@ impl std::fmt::Display for Hits {
         } = self;
         let hits = [
             (dropped, "message", "dropped".to_owned()),
+            (duplicated, "message", "duplicated".to_owned()),
+            (delayed, "message", "delayed".to_owned()),
             (
                 killed,
                 "node",

@@ -166,8 +166,8 @@ impl LiveCluster {
         }
         let exchanges = Exchanges::of(run.journal.events());
         let merged = journal::merged(journals, zero, &exchanges);
+        run.count_observed(&merged);
         run.journal.merge(merged);
-        run.hits.dropped = run.journal.dropped();
         Ok(run)
     }
 }

@@ -303,6 +303,8 @@ pub use host::{Host, node_seed};
 pub use invariant::{Invariant, Turn, Violation};
 pub use journal::{Entry, EntryKind, Journal};
 pub use latency::Latency;
+#[doc(hidden)]
+pub use network::Treatment;
 pub use network::{Delivery, Handling, Held, Network, Role};
 pub use passage::{Address, Dropped, Fate, MessageId, Passage};
 pub use program::Program;

@@ -59,6 +59,22 @@ pub enum Handling {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Held(usize);
 
+/// What the faults of a network did to a message when it was sent.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Treatment {
+    /// The message is lost by chance.
+    pub is_lost: bool,
+    /// The message arrives twice.
+    pub is_duplicated: bool,
+    /// The message has a late copy.
+    pub is_copied: bool,
+    /// The link holds the message.
+    pub is_held: bool,
+    /// The arranged handling that applied to the message.
+    pub arranged: Option<Held>,
+}
+
 /// The handling of the next message of a type on a link.
 struct Interception {
     link: (Address, Address),
@@ -137,6 +153,7 @@ pub struct Network<T> {
     /// `None` unless servers have connections.
     connections: Option<Connections>,
     changes: Changes<T>,
+    last: Treatment,
 }
 
 impl<T> fmt::Debug for Network<T> {
@@ -249,6 +266,7 @@ impl<T> Network<T> {
             holds: Holds::default(),
             connections: None,
             changes: Changes::default(),
+            last: Treatment::default(),
         }
     }
 
@@ -305,6 +323,12 @@ impl<T> Network<T> {
     /// Returns the number of sent messages, which is the [`MessageId`] of the next one.
     pub fn sent(&self) -> u64 {
         self.next_id
+    }
+
+    /// Returns what faults did to the last message that was sent.
+    #[doc(hidden)]
+    pub fn last_treatment(&self) -> Treatment {
+        self.last
     }
 
     /// Returns when the next message arrives, or `None` if none is in flight.
@@ -807,14 +831,16 @@ impl<T: Clone> Network<T> {
         kind: &str,
         message: T,
     ) -> MessageId {
-        let mut arranged = self.interceptions.iter_mut();
-        let arranged =
-            arranged.find(|it| it.message.is_none() && it.link == (src, dest) && *it.kind == *kind);
-        let how = arranged.map_or(Handling::Usual, |it| {
-            it.message = Some(self.next_id);
-            it.how
+        let mut arranged = self.interceptions.iter();
+        let arranged = arranged
+            .position(|it| it.message.is_none() && it.link == (src, dest) && *it.kind == *kind);
+        let how = arranged.map_or(Handling::Usual, |place| {
+            self.interceptions[place].message = Some(self.next_id);
+            self.interceptions[place].how
         });
-        self.send_with_handling(now, src, dest, message, how)
+        let id = self.send_with_handling(now, src, dest, message, how);
+        self.last.arranged = arranged.map(Held).filter(|_| how != Handling::Usual);
+        id
     }
 
     fn send_with_handling(
@@ -837,6 +863,10 @@ impl<T: Clone> Network<T> {
             latency,
             again,
         } = self.draw(src, dest);
+        self.last = Treatment {
+            is_lost: lost,
+            ..Treatment::default()
+        };
         let (lost, late) = match how {
             Handling::Drop => (true, 0),
             Handling::Delay(by) => (lost, nanos(by)),
@@ -866,11 +896,13 @@ impl<T: Clone> Network<T> {
                 ..flight
             };
             self.holds.add_copy(latency, copy);
+            self.last.is_copied = true;
         }
         if how == Handling::Hold && !lost && !is_connected {
             self.held.insert(id, flight);
         } else if let Some(held) = self.holds.of_link((src, dest)) {
             held.push((late.saturating_add(latency), flight));
+            self.last.is_held = true;
         } else if let Some(latency) = again.filter(|_| !lost && !is_connected) {
             let again = sent_late.saturating_add(latency);
             let copy = InFlight {
@@ -879,6 +911,7 @@ impl<T: Clone> Network<T> {
             };
             self.enqueue(due, flight);
             self.enqueue(again, copy);
+            self.last.is_duplicated = true;
         } else {
             self.enqueue(due, flight);
         }

@@ -21,7 +21,6 @@ mod evidence;
 mod expectations;
 pub mod explanation;
 pub mod failures;
-mod fault_targets;
 pub mod finding;
 pub mod ignored_options;
 pub mod incident;

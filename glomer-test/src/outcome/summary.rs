@@ -119,12 +119,9 @@ impl Summary {
         self.is_replay = rules.role == Role::Replay;
         self.succeeded.extend(answers.succeeded.iter().cloned());
         for fault in &evidence.faults {
-            let add = |all: &mut FaultUse| {
-                all.began = all.began.zip(fault.began).map(|(all, more)| all + more);
-                all.struck |= fault.struck;
-            };
             let all = self.faults.entry(fault.name.clone());
-            all.and_modify(add).or_insert_with(|| fault.clone());
+            all.and_modify(|all| all.add(fault))
+                .or_insert_with(|| fault.clone());
         }
         let errors = tested.run.node_errors.causes.iter();
         let errors = errors
@@ -282,12 +279,6 @@ impl Summary {
             );
         }
         line + &self.coverage.evidence()
-    }
-
-    /// Returns whether one of the faults with these names struck.
-    pub fn was_struck_by(&self, names: &[&str]) -> bool {
-        let mut faults = names.iter().filter_map(|name| self.faults.get(*name));
-        faults.any(|fault| fault.struck)
     }
 
     /// Returns the warnings about the search as a whole: many runs showed nothing, or a fault did nothing.

@@ -3,8 +3,6 @@
 use std::fmt;
 use std::panic::AssertUnwindSafe;
 
-use glomer_runtime::sim::DiskUse;
-
 use super::answers::Lack;
 use super::checks::FailedCheck;
 use super::evidence::Evidence;
@@ -68,10 +66,10 @@ impl Tested {
         let expected = Expectations::of(&plan, availability);
         let checked = results::verdicts(&run, &expected);
         let judged = Judged::of(&run, &plan, &expected, &checked, rules);
-        let mut tested = Tested {
+        Tested {
             seed: plan.seed,
             results: Results::of(&run, &expected, checked, &judged),
-            evidence: Evidence::of(&run, &plan),
+            evidence: Evidence::of(&run),
             run,
             objections: Vec::new(),
             notes: Vec::new(),
@@ -80,9 +78,7 @@ impl Tested {
             records: None,
             plan: AssertUnwindSafe(plan),
             expected: AssertUnwindSafe(expected),
-        };
-        tested.note_fault_targets();
-        tested
+        }
     }
 
     /// Judges the run again, with the failed checks of its test among the findings.
@@ -150,12 +146,6 @@ impl Tested {
             self.results.why.forget_maelstrom();
             self.results.update_map();
         }
-    }
-
-    /// Notes the writes that the disks met. `has_latency` says whether the user set their latency.
-    pub(crate) fn note_disks(&mut self, disks: &[DiskUse], has_latency: bool) {
-        let usual = self.plan.disk_latency.mean();
-        self.evidence.note_disks(disks, usual, has_latency);
     }
 
     /// Returns the rules by which the run was judged.

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::folder;
 use crate::edn::Edn;
+use crate::engine::impact::Impact;
 use crate::engine::journal::MissingReply;
 use crate::history::History;
 use crate::internal::{ReasonExt, Subject, Workloads};
@@ -56,6 +57,9 @@ pub struct RunSummary {
     /// What the judge needs beside the history. Earlier versions did not store it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub findings: Option<Observations>,
+    /// Which faults struck. Earlier versions did not store it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub impact: Option<Impact>,
     /// The command that repeats the run of a test.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub test_command: Option<String>,
@@ -117,6 +121,7 @@ impl RunSummary {
             missing_replies: run.journal.missing_replies().to_vec(),
             objections: tested.objections.clone(),
             findings: Some(Observations::of(tested)),
+            impact: Some(run.impact.clone()),
             case: Some(case),
             ..RunSummary::of_results(plan.workload.name(), nodes, &run.history, results)
         }

@@ -345,7 +345,7 @@ impl Test {
         };
         let mut records = states.and_then(|_| NodeRecords::new(&plan.setting.nodes));
         let recorded = records.as_mut().zip(states);
-        let (mut run, disks) = in_process::run_with_disks(
+        let mut run = in_process::run_with(
             plan.clone(),
             turn_latency,
             program,
@@ -354,9 +354,11 @@ impl Test {
             recorded,
         );
         run.schedule.arguments = arguments;
+        if self.gives("disk-latency") && !plan.disk_latency.mean().is_zero() {
+            run.impact.add_disk_latency();
+        }
         let mut tested = Tested::of(plan, run, self.availability, self.rules());
         tested.records = records;
-        tested.note_disks(&disks, self.gives("disk-latency"));
         self.check(tested)
     }
 

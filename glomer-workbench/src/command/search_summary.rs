@@ -7,7 +7,6 @@ use std::time::Instant;
 
 use super::attempt::CheckedRun;
 use crate::engine::Hits;
-use crate::engine::journal::{EventKind, NetEvent, involves_client};
 use crate::outcome::results::Ending;
 use crate::outcome::summary::Summary;
 
@@ -15,18 +14,6 @@ use crate::outcome::summary::Summary;
 const SEEDS_SHOWN: usize = 5;
 /// Maximum number of kinds of warnings that are shown.
 const WARNINGS_SHOWN: usize = 5;
-
-/// The faults whose messages [`Hits`] does not count, by their effect.
-const UNCOUNTED: [(&str, &[&str]); 2] = [
-    (
-        "messages duplicated",
-        &["duplicate", "p-duplicate", "late-copy"],
-    ),
-    (
-        "messages delayed",
-        &["slow", "hold", "delay-message", "hold-message"],
-    ),
-];
 
 /// The results of all seeds.
 pub(super) struct SearchSummary {
@@ -63,30 +50,12 @@ impl SearchSummary {
     pub(super) fn count(&mut self, attempt: &CheckedRun) {
         let (seed, run) = (attempt.seed, &attempt.run);
         self.hits += run.hits;
-        // No fault drops a reply to a client that has timed out.
-        let is_late = |it: &&NetEvent| {
-            matches!(it.kind, EventKind::Drop(_)) && involves_client(&it.dest, &it.dest)
-        };
-        let late = run.journal.events().iter().filter(is_late).count() as u64;
-        self.hits.dropped -= late.min(run.hits.dropped);
         if attempt.has_failed() {
             let seeds = self.kinds.entry(attempt.main_failure()).or_default();
             seeds.insert(seeds.partition_point(|other| *other < seed), seed);
         }
         let unrepeatable = run.timing.unrepeatable().map(|why| (seed, why.to_owned()));
         self.unrepeatable.extend(unrepeatable);
-    }
-
-    /// Lists what the faults struck in all runs.
-    fn struck(&self) -> String {
-        let uncounted = UNCOUNTED
-            .iter()
-            .filter(|(_, faults)| self.runs.was_struck_by(faults));
-        let mut effects: Vec<String> = uncounted.map(|(it, _)| (*it).to_owned()).collect();
-        if effects.is_empty() || self.hits != Hits::default() {
-            effects.insert(0, self.hits.to_string());
-        }
-        effects.join(", ")
     }
 
     fn per_second(&self) -> f64 {
@@ -121,7 +90,7 @@ impl fmt::Display for SearchSummary {
             self.runs,
             self.per_second()
         )?;
-        write!(f, "Faults struck: {}", self.struck())?;
+        write!(f, "Faults struck: {}", self.hits)?;
         if self.runs.ending() == Ending::Valid {
             write!(f, "\n{}", self.runs.evidence())?;
         }

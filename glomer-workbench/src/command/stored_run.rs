@@ -169,6 +169,7 @@ impl Folder<'_> {
             problem: recorded.get("problem").map(Problem::of_results),
             lacks_final_phase: lacks_final_phase(&summary, &recorded),
             timing: timing(&recorded),
+            impact: summary.impact.clone().unwrap_or_default(),
             schedule,
             ..Run::recorded(history, journal)
         };

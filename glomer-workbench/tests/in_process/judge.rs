@@ -1,7 +1,9 @@
 //! A test is not green without looking, and red for the right reason.
 
-use glomer_runtime::sim::{Cluster, Turn};
+use glomer_runtime::Rng;
+use glomer_runtime::sim::{Cluster, Health, Turn};
 use glomer_workbench::Tests;
+use glomer_workbench::faults::{Effect, Fault, LateCopy, Strike, plan::Plan};
 use glomer_workbench::faults::{FailingDisk, Faults, LyingDisk, OneWayPartition, SlowDisk, Wipe};
 use glomer_workbench::workloads::Topology;
 use serde_json::{Value, json};
@@ -215,6 +217,69 @@ fn each_fault_and_setting_without_an_effect_gets_a_warning() {
     assert_has(&warnings(never), &["`hold-message` had no effect"]);
     let warnings = warnings(OneMessage::held("write").between("n1", "n0"));
     assert!(!warnings.contains("had no effect"), "{warnings}");
+}
+
+/// A fault of one's own with one effect.
+#[derive(Debug)]
+struct Own(&'static str, Effect);
+
+impl Fault for Own {
+    fn name(&self) -> &str {
+        self.0
+    }
+
+    fn about(&self) -> &str {
+        "one effect"
+    }
+
+    fn begin(&self, _: &Plan, _: &Rng) -> Strike {
+        Strike::network_healed([self.1.clone()])
+    }
+
+    fn end(&self, _: &Plan) -> Strike {
+        Strike::network_healed([Effect::Heal, Effect::Slow(1.0), Effect::Resume(0)])
+    }
+}
+
+#[test]
+fn the_effects_of_a_fault_decide_whether_it_struck_and_not_its_name() {
+    let cut = || Effect::Partition([(0, [1].into())].into());
+    let warnings = |tests: Tests| tests.warnings().concat();
+    let quiet = |fault: Own| {
+        let test = echo_test().nodes(2).nemesis(fault);
+        warnings(test.nemesis_interval(ms(300)).run::<EchoNode>())
+    };
+    for (effect, why) in [
+        (cut(), "it dropped no message"),
+        (Effect::Slow(3.0), "it met no message between nodes"),
+        (Effect::DiskHealth(0, Health::Failing), "it met no write"),
+    ] {
+        let expected = format!("`own` had no effect, because {why}");
+        assert_has(&quiet(Own("own", effect)), &[&expected]);
+    }
+    assert_eq!(quiet(Own("slow", Effect::Pause(0))), "");
+    let test = lin_kv().seeds([0]).nemesis(Own("own", cut()));
+    let talking = warnings(test.tolerate_unknown().run::<Store>());
+    assert!(!talking.contains("had no effect"), "{talking}");
+}
+
+#[test]
+fn a_copy_counts_for_the_fault_that_made_it() {
+    let test = flood().seeds([0]).nemesis_interval(ms(300));
+    let tests = test.nemesis(LateCopy).p_duplicate(1e-12).run::<Flood>();
+    let warnings = tests.warnings().concat();
+    assert_has(&warnings, &["`p-duplicate` had no effect"]);
+    assert!(!warnings.contains("`late-copy`"), "{warnings}");
+}
+
+#[test]
+fn a_run_knows_whether_its_nodes_talked_to_each_other() {
+    let talked =
+        |expected: bool| move |it: &Tested| assert_eq!(it.run.impact.nodes_talked, expected);
+    let quiet = echo_test().nodes(2).judge(talked(false));
+    quiet.run::<EchoNode>().assert_valid();
+    let talking = lin_kv().seeds([0]).judge(talked(true));
+    talking.run::<Store>().assert_valid();
 }
 
 #[test]

@@ -12,7 +12,7 @@ use super::fields::ValueFields;
 use super::neighbours::NeighbourGraph;
 use crate::edn::Edn;
 use crate::engine::journal::{EventKind, Journal, NetEvent, involves_client};
-use crate::history::{History, Process};
+use crate::history::{Op, Process};
 use crate::internal::period::FaultPeriod;
 use crate::internal::{Cast, Sentence, Subject, capital, counted, listed};
 use crate::outcome::journal_body::JournalBody;
@@ -535,22 +535,14 @@ impl<'a> Messages<'a> {
         times.filter(move |time| (from..=until).contains(time))
     }
 
-    /// Returns the messages of the client that performed the operation with this index.
-    pub(super) fn of_operation(&self, history: &History, cast: &Cast, index: usize) -> Vec<u64> {
-        let ops = &history.0;
-        let Ok(place) = ops.binary_search_by_key(&index, |op| op.index) else {
-            return Vec::new();
-        };
-        let begun = &ops[place];
+    /// Returns the messages of the client that performed an operation.
+    pub(super) fn of_operation(&self, cast: &Cast, (begun, ended): (&Op, Option<&Op>)) -> Vec<u64> {
         let Process::Client(process) = begun.process else {
             return Vec::new();
         };
         let Some(node) = cast.node(process) else {
             return Vec::new();
         };
-        let ended = ops[place + 1..]
-            .iter()
-            .find(|op| op.process == begun.process);
         let ended = ended.map_or(i64::MAX, |op| op.time);
         let during = || {
             let later = self.journal.since(begun.time);
@@ -649,7 +641,7 @@ mod tests {
         }
 
         fn sentence(&self, history: &str) -> Option<Sentence> {
-            let history: History = history.parse().unwrap();
+            let history: crate::history::History = history.parse().unwrap();
             let faults = Faults::built_in();
             let periods = period::periods(&history, &faults);
             let what = Carried {

@@ -24,7 +24,7 @@ use super::finding::{Finding, Kind};
 use crate::drivers::run::Run;
 use crate::edn::Edn;
 use crate::faults::{Faults, MessageChange};
-use crate::history::{OpType, Process};
+use crate::history::Process;
 use crate::internal::{AnyWorkload, Cast, ReasonExt, SettingExt, Subject, period};
 use crate::verdict::{Reason, Validity, Verdict};
 use crate::workloads::Setting;
@@ -132,11 +132,13 @@ impl Explanation {
         }
         // One search for all values reads a long journal once.
         let messages = Messages::new(&run.journal, &fields, &periods, wanted.into_inner());
+        let pairs = run.history.pairs();
         for reason in &mut why.reasons {
             *reason = reason.clone().with_messages(|what| messages.describe(what));
             let of_operations = reason.operations().iter();
             let of_operations: Vec<u64> = of_operations
-                .flat_map(|index| messages.of_operation(&run.history, &cast, *index))
+                .filter_map(|index| pairs.binary_search_by_key(index, |(op, _)| op.index).ok())
+                .flat_map(|place| messages.of_operation(&cast, pairs[place]))
                 .collect();
             reason.mark(of_operations);
         }
@@ -165,9 +167,9 @@ impl Explanation {
     fn add_stale_read(&mut self, run: &Run, setting: &Setting) -> Option<()> {
         let first = self.reasons.first_mut()?;
         let index = *first.operations().first()?;
-        let mut later = run.history.0.iter().skip_while(|op| op.index != index);
-        let read = later.next().filter(|op| op.f == "read")?;
-        let end = later.find(|op| op.process == read.process)?;
+        let mut pairs = run.history.pairs().into_iter();
+        let (read, end) = pairs.find(|(op, _)| op.index == index && op.f == "read")?;
+        let end = end?;
         let Process::Client(process) = read.process else {
             return None;
         };
@@ -182,20 +184,15 @@ impl Explanation {
     /// Names a request that a service handled twice, if it belongs to an operation of the first reason.
     fn add_copied_request(&mut self, run: &Run, cast: &Cast) -> Option<()> {
         let first = self.reasons.first_mut()?;
-        let invocations = || {
-            let ops = run.history.0.iter().enumerate();
-            ops.filter(|(_, op)| op.kind == OpType::Invoke)
-        };
-        let is_small: bool = invocations().nth(FEW_OPERATIONS).is_none();
-        let suspects: Vec<Handling<'_>> = invocations()
-            .filter(|(_, op)| is_small || first.operations().contains(&op.index))
-            .filter_map(|(place, begun)| {
+        let pairs = run.history.pairs();
+        let is_small: bool = pairs.len() <= FEW_OPERATIONS;
+        let suspects: Vec<Handling<'_>> = (pairs.into_iter())
+            .filter(|(op, _)| is_small || first.operations().contains(&op.index))
+            .filter_map(|(begun, ended)| {
                 let Process::Client(process) = begun.process else {
                     return None;
                 };
-                let mut later = run.history.0[place + 1..].iter();
-                let ended = later.find(|op| op.process == begun.process)?;
-                Some((cast.node(process)?, begun.time..=ended.time))
+                Some((cast.node(process)?, begun.time..=ended?.time))
             })
             .collect();
         let copied = CopiedRequest::find(&run.journal, &suspects)?;

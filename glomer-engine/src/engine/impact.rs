@@ -1,0 +1,431 @@
+//! Counts what each fault struck. Effects decide, so this works for a fault of any name.
+
+use std::collections::HashSet;
+use std::time::Duration;
+
+use glomer_runtime::sim::{Address, DiskUse, Dropped, Health, Held, Role};
+use serde::{Deserialize, Serialize};
+
+use super::journal::{EventKind, NetEvent};
+use super::{Engine, Hits, nanos};
+use crate::drivers::Run;
+use crate::faults::grudge::Grudge;
+use crate::faults::plan::Plan;
+use crate::faults::{Duplicate, Effect, Fault, Loss};
+
+/// What the faults of a run struck.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Impact {
+    /// The faults that the user asked for.
+    pub faults: Vec<FaultUse>,
+    /// Whether a node sent a message to another node. Services and clients do not count.
+    pub nodes_talked: bool,
+    /// The effects that wait for something to strike, and those that did so earlier.
+    #[serde(skip)]
+    set: Vec<Trap>,
+    #[serde(skip)]
+    past: Vec<Trap>,
+    /// Number of syncs of all disks, if the driver sees them.
+    #[serde(skip)]
+    syncs: u64,
+}
+
+/// The use of a fault in a run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FaultUse {
+    /// Name of the fault, or of the option for one that lasts the whole run.
+    pub name: String,
+    /// How often the fault began; `None` for a fault that lasts the whole run.
+    pub began: Option<u64>,
+    /// Whether the fault met something that it can affect.
+    pub struck: bool,
+    /// Whether the fault needs a node that meets a condition.
+    pub is_aimed: bool,
+    /// What the effects of the fault wait for; `None` if it had none.
+    pub awaits: Option<Awaited>,
+}
+
+/// What an effect needs in order to strike.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Awaited {
+    /// A node that runs.
+    Node,
+    /// A message to drop.
+    Drop,
+    /// A message to copy.
+    Copy,
+    /// A message to delay.
+    Delay,
+    /// A message of one type on one link.
+    OneMessage,
+    /// A write to a disk.
+    Write,
+    /// The end of a node whose disk has lied.
+    Crash,
+}
+
+impl FaultUse {
+    fn new(name: &str, began: Option<u64>, is_aimed: bool) -> FaultUse {
+        FaultUse {
+            name: name.to_owned(),
+            began,
+            struck: false,
+            is_aimed,
+            awaits: None,
+        }
+    }
+
+    /// Adds the use of the same fault in another run.
+    pub fn add(&mut self, other: &FaultUse) {
+        self.began = self.began.zip(other.began).map(|(all, more)| all + more);
+        self.struck |= other.struck;
+        // Runs come in any order.
+        self.awaits = self.awaits.max(other.awaits);
+    }
+
+    /// Returns whether the fault can strike only messages.
+    pub fn awaits_messages(&self) -> bool {
+        use Awaited::{Copy, Delay, Drop, OneMessage};
+        matches!(self.awaits, Some(Drop | Copy | Delay | OneMessage))
+    }
+
+    /// Returns why a fault that began did not strike.
+    pub fn why_idle(&self) -> &'static str {
+        match self.awaits {
+            _ if self.is_aimed && self.awaits_messages() => {
+                "it met no message between its node and the others"
+            }
+            None => "it found no target; most faults need at least two nodes",
+            Some(Awaited::Node) => "its nodes were down already",
+            Some(Awaited::Drop) => "it dropped no message between nodes",
+            Some(Awaited::Copy) => "no message between nodes arrived twice",
+            Some(Awaited::Delay) => "it met no message between nodes",
+            Some(Awaited::OneMessage) => "it met no message of its type on its link",
+            Some(Awaited::Write) => "it met no write to a disk",
+            Some(Awaited::Crash) => {
+                "no node was killed with a write that its disk had lied about; the fault needs `Kill`"
+            }
+        }
+    }
+}
+
+/// An effect that strikes later than it begins, if at all.
+#[derive(Clone, Debug)]
+struct Trap {
+    /// The place of its fault in [`Impact::faults`].
+    fault: usize,
+    kind: TrapKind,
+    /// Its start and end on the scale of the history, in ns.
+    since: i64,
+    until: i64,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+enum TrapKind {
+    Cut(Grudge),
+    Hold(Grudge),
+    Loss,
+    Duplicate,
+    LateCopy,
+    Latency,
+    Slow,
+    /// The handling of one message, and whether it only delays the message.
+    One(Held, bool),
+    Disk(usize, Health),
+    SlowDisk(usize),
+}
+
+impl TrapKind {
+    fn awaits(&self) -> Awaited {
+        match self {
+            TrapKind::Cut(_) | TrapKind::Loss => Awaited::Drop,
+            TrapKind::Duplicate | TrapKind::LateCopy => Awaited::Copy,
+            TrapKind::Hold(_) | TrapKind::Latency | TrapKind::Slow => Awaited::Delay,
+            TrapKind::One(..) => Awaited::OneMessage,
+            TrapKind::Disk(_, Health::Lying) => Awaited::Crash,
+            TrapKind::Disk(..) | TrapKind::SlowDisk(_) => Awaited::Write,
+        }
+    }
+}
+
+/// Returns whether the link from one node to another is among these.
+fn has_link(links: &Grudge, src: usize, dest: usize) -> bool {
+    links.get(&dest).is_some_and(|from| from.contains(&src))
+}
+
+impl Impact {
+    /// Returns the impact at the start of a run.
+    pub(super) fn of(plan: &Plan) -> Impact {
+        let faults = plan.faults.iter();
+        let faults = faults.map(|it| FaultUse::new(it.name(), Some(0), it.is_aimed()));
+        let mut impact = Impact {
+            faults: faults.collect(),
+            ..Impact::default()
+        };
+        for (name, p, fault, kind) in [
+            ("p-loss", plan.p_loss, Loss.name(), TrapKind::Loss),
+            (
+                "p-duplicate",
+                plan.p_duplicate,
+                Duplicate.name(),
+                TrapKind::Duplicate,
+            ),
+        ] {
+            if p.is_some_and(|p| p > 0.0) && plan.faults.named(fault).is_none() {
+                impact.faults.push(FaultUse::new(name, None, false));
+                impact.set(impact.faults.len() - 1, kind, i64::MIN);
+            }
+        }
+        impact
+    }
+
+    /// Returns the place of a fault that begins or ends, and counts its begin.
+    pub(super) fn note(&mut self, fault: &dyn Fault, begins: bool, effects: &[Effect]) -> usize {
+        let known = self.faults.iter().position(|it| it.name == fault.name());
+        let place = known.unwrap_or_else(|| {
+            let used = FaultUse::new(fault.name(), Some(0), fault.is_aimed());
+            self.faults.push(used);
+            self.faults.len() - 1
+        });
+        let lacks_target = fault.is_aimed() && effects.is_empty();
+        if let Some(began) = &mut self.faults[place].began {
+            *began += u64::from(begins && !lacks_target);
+        }
+        place
+    }
+
+    fn set(&mut self, fault: usize, kind: TrapKind, since: i64) {
+        self.faults[fault].awaits = Some(kind.awaits());
+        self.set.push(Trap {
+            fault,
+            kind,
+            since,
+            until: i64::MAX,
+        });
+    }
+
+    fn end(&mut self, until: i64, ends: impl Fn(&Trap) -> bool) {
+        let ended = self.set.extract_if(.., |trap| ends(trap));
+        self.past.extend(ended.map(|trap| Trap { until, ..trap }));
+    }
+
+    /// Credits the faults of the effects that struck now. Returns whether there are any.
+    fn credit(&mut self, strikes: impl Fn(&TrapKind) -> bool) -> bool {
+        let mut has_struck = false;
+        for trap in self.set.iter().filter(|trap| strikes(&trap.kind)) {
+            (self.faults[trap.fault].struck, has_struck) = (true, true);
+        }
+        has_struck
+    }
+
+    /// Credits the faults of the effects that struck at some time. Returns whether there are any.
+    fn credit_later(&mut self, strikes: impl Fn(&Trap) -> bool) -> bool {
+        let mut has_struck = false;
+        for trap in self.past.iter().chain(&self.set).filter(|it| strikes(it)) {
+            (self.faults[trap.fault].struck, has_struck) = (true, true);
+        }
+        has_struck
+    }
+
+    /// Credits the faults of disks, after the run. `usual` is the mean latency of a disk without a fault.
+    pub(crate) fn count_disks(&mut self, disks: &[DiskUse], usual: Duration) {
+        self.syncs = disks.iter().map(|disk| disk.syncs).sum();
+        self.credit_later(|trap| match trap.kind {
+            TrapKind::Disk(node, Health::Lying) => disks[node].crashes_after_lies > 0,
+            TrapKind::Disk(node, _) => disks[node].failures > 0,
+            TrapKind::SlowDisk(node) => {
+                disks[node].syncs > 0 && disks[node].highest_latency != usual
+            }
+            _ => false,
+        });
+    }
+
+    /// Adds the latency of the disks as a fault, because the user has set it.
+    pub fn add_disk_latency(&mut self) {
+        self.faults.push(FaultUse {
+            struck: self.syncs > 0,
+            awaits: Some(Awaited::Write),
+            ..FaultUse::new("disk-latency", None, false)
+        });
+    }
+}
+
+impl Engine {
+    /// Credits an effect of a fault that has just been applied, or waits for what it strikes. `before` has
+    /// the hits before the effect.
+    pub(super) fn count_effect(
+        &mut self,
+        now: Duration,
+        fault: usize,
+        effect: Effect,
+        before: Hits,
+    ) {
+        let time = nanos(now) - nanos(self.origin.unwrap_or_default());
+        let last = self.single_messages.last().copied();
+        let (plan, impact) = (&self.plan, &mut self.impact);
+        // The network has one value for each of these, which the last effect sets.
+        let mut replace = |kind: TrapKind, is_harmful: bool| {
+            let same = std::mem::discriminant(&kind);
+            impact.end(time, |it| std::mem::discriminant(&it.kind) == same);
+            is_harmful.then_some(kind)
+        };
+        let trap = match effect {
+            Effect::Loss(p) => replace(TrapKind::Loss, p > 0.0),
+            Effect::Duplicate(p) => replace(TrapKind::Duplicate, p > 0.0),
+            Effect::LateCopy(p) => replace(TrapKind::LateCopy, p > 0.0),
+            Effect::Latency(latency) => replace(TrapKind::Latency, latency != plan.latency),
+            Effect::Slow(factor) => replace(TrapKind::Slow, factor != 1.0),
+            Effect::Hold(links) => {
+                let is_harmful = !links.is_empty();
+                replace(TrapKind::Hold(links), is_harmful)
+            }
+            Effect::Partition(links) => Some(TrapKind::Cut(links)),
+            Effect::Heal => {
+                let is_own = |it: &Trap| it.fault == fault && matches!(it.kind, TrapKind::Cut(_));
+                return impact.end(time, is_own);
+            }
+            Effect::DropNext(..) => last.map(|it| TrapKind::One(it, false)),
+            Effect::DelayNext(..) | Effect::HoldNext(..) => last.map(|it| TrapKind::One(it, true)),
+            Effect::Release => return impact.end(time, |it| matches!(it.kind, TrapKind::One(..))),
+            Effect::DiskHealth(node, health) => {
+                impact.end(
+                    time,
+                    |it| matches!(it.kind, TrapKind::Disk(of, _) if of == node),
+                );
+                (health != Health::Well).then_some(TrapKind::Disk(node, health))
+            }
+            Effect::DiskLatency(node, latency) => {
+                impact.end(time, |it| it.kind == TrapKind::SlowDisk(node));
+                (latency != plan.disk_latency).then_some(TrapKind::SlowDisk(node))
+            }
+            Effect::Kill(_) | Effect::Wipe(_) | Effect::Pause(_) => {
+                impact.faults[fault].awaits.get_or_insert(Awaited::Node);
+                impact.faults[fault].struck |= self.hits != before;
+                None
+            }
+            Effect::Rate(..) | Effect::Leap(..) => {
+                impact.faults[fault].struck |= self.hits != before;
+                None
+            }
+            Effect::Start(_) | Effect::Resume(_) => None,
+        };
+        if let Some(kind) = trap {
+            impact.set(fault, kind, time);
+        }
+    }
+
+    /// Credits the faults that struck a message which has just been sent, or dropped.
+    pub(super) fn count_message(&mut self, kind: EventKind, src: Address, dest: Address) {
+        let roles = [src, dest].map(|end| self.network.role(end));
+        // Nodes were the first on the network, in their order.
+        let (src, dest) = (src.index(), dest.index());
+        let (impact, hits) = (&mut self.impact, &mut self.hits);
+        match kind {
+            EventKind::Send if !roles.contains(&Role::Client) => {
+                impact.nodes_talked |= roles == [Role::Server; 2] && src != dest;
+                let got = self.network.last_treatment();
+                let is_delayed = impact.credit(|kind| match kind {
+                    TrapKind::Latency | TrapKind::Slow => true,
+                    TrapKind::Hold(links) => got.is_held && has_link(links, src, dest),
+                    TrapKind::One(held, true) => got.arranged == Some(*held),
+                    _ => false,
+                });
+                impact.credit(|kind| match kind {
+                    TrapKind::Loss => got.is_lost,
+                    TrapKind::Duplicate => got.is_duplicated,
+                    TrapKind::LateCopy => got.is_copied,
+                    TrapKind::One(held, false) => got.arranged == Some(*held),
+                    _ => false,
+                });
+                hits.delayed += u64::from(is_delayed);
+                hits.duplicated += u64::from(got.is_duplicated || got.is_copied);
+            }
+            // No fault drops a reply to a client that has timed out.
+            EventKind::Drop(why) if roles[1] != Role::Client => {
+                hits.dropped += 1;
+                if why == Dropped::Partition {
+                    impact
+                        .credit(|it| matches!(it, TrapKind::Cut(cut) if has_link(cut, src, dest)));
+                }
+            }
+            _ => {}
+        }
+    }
+}
+
+impl Run {
+    /// Credits the faults that struck messages on a network other than the engine's. No client is among
+    /// the ends of these events.
+    pub fn count_observed(&mut self, events: &[NetEvent]) {
+        let node = |name: &str| self.schedule.nodes.iter().position(|it| it == name);
+        let mut arrived: HashSet<u64> = HashSet::new();
+        for event in events {
+            let link = node(&event.src).zip(node(&event.dest));
+            self.impact.nodes_talked |= link.is_some_and(|(src, dest)| src != dest);
+            let is_copy = event.kind == EventKind::Recv && !arrived.insert(event.id);
+            let has_struck = self.impact.credit_later(|trap| {
+                // A message that the network loses or copies may be due after the fault.
+                let (has_begun, lasts) = (trap.since <= event.time, event.time <= trap.until);
+                let is_struck = match (&trap.kind, event.kind) {
+                    (TrapKind::Cut(cut), EventKind::Drop(Dropped::Partition)) => {
+                        lasts && link.is_some_and(|(src, dest)| has_link(cut, src, dest))
+                    }
+                    (TrapKind::Loss, EventKind::Drop(Dropped::Loss)) => true,
+                    (TrapKind::Duplicate, _) => is_copy,
+                    (TrapKind::Latency | TrapKind::Slow, EventKind::Send) => lasts,
+                    _ => false,
+                };
+                has_begun && is_struck
+            });
+            match event.kind {
+                EventKind::Send => self.hits.delayed += u64::from(has_struck),
+                EventKind::Recv => self.hits.duplicated += u64::from(has_struck),
+                EventKind::Drop(_) => self.hits.dropped += 1,
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::engine::journal::Journal;
+    use crate::faults::{Partition, Slow};
+    use crate::history::History;
+    use crate::workloads::Echo;
+
+    #[test]
+    fn messages_of_another_network_count_for_the_fault_that_struck_them() {
+        let mut plan = Plan::new(Echo, 2);
+        plan.faults = (Partition, Slow, Duplicate).into();
+        let mut run = Run::recorded(History::default(), Journal::default());
+        (run.impact, run.schedule.nodes) = (Impact::of(&plan), plan.setting.nodes);
+        run.impact
+            .set(0, TrapKind::Cut([(1, [0].into())].into()), 10);
+        run.impact.set(1, TrapKind::Slow, 10);
+        run.impact.set(2, TrapKind::Duplicate, 10);
+        run.impact.end(20, |_| true);
+        let mut observe = |time: i64, kind: EventKind, id: u64, count: usize| {
+            let (src, dest, body) = ("n0".into(), "n1".into(), "{}".into());
+            let event = NetEvent {
+                time,
+                kind,
+                id,
+                src,
+                dest,
+                body,
+            };
+            run.count_observed(&vec![event; count]);
+            Vec::from_iter(run.impact.faults.iter().map(|it| it.struck))
+        };
+        let cut = EventKind::Drop(Dropped::Partition);
+        assert_eq!(observe(25, EventKind::Send, 1, 1), [false; 3]);
+        assert_eq!(observe(15, EventKind::Recv, 2, 1), [false; 3]);
+        assert_eq!(observe(15, cut, 3, 1), [true, false, false]);
+        assert_eq!(observe(15, EventKind::Send, 4, 1), [true, true, false]);
+        assert_eq!(observe(25, EventKind::Recv, 4, 2), [true; 3]);
+        let hits = run.hits;
+        assert_eq!([hits.dropped, hits.delayed, hits.duplicated], [1; 3]);
+    }
+}
