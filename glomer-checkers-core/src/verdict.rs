@@ -1,7 +1,9 @@
 //! The verdict of a checker on a history.
 
 pub(crate) mod internal;
+pub(crate) mod phrase;
 
+use std::borrow::Cow;
 use std::fmt;
 use std::panic::Location;
 use std::time::Duration;
@@ -9,6 +11,7 @@ use std::time::Duration;
 use self::internal::{ReasonExt, Subject};
 use crate::edn::Edn;
 use crate::history::History;
+use crate::verdict::phrase::{Part, Phrase};
 use crate::words::{ENTRY, without_numbers};
 
 /// Whether a history is correct, from best to worst.
@@ -85,8 +88,9 @@ pub fn merge_validity(verdicts: impl IntoIterator<Item = Validity>) -> Validity 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reason {
     headline: String,
-    kind: Option<&'static str>,
+    kind: Option<Cow<'static, str>>,
     lines: Vec<Line>,
+    phrases: Phrases,
     others: Option<String>,
     operations: Vec<usize>,
     messages: Vec<u64>,
@@ -108,6 +112,16 @@ impl PartialEq for Source {
 
 /// The last line of a reason that exists only here.
 const MAELSTROM_ACCEPTS: &str = "Maelstrom would accept this.";
+
+/// The phrases that some lines of a reason were written from. They do not make equal reasons differ.
+#[derive(Clone, Debug, Default, Eq)]
+struct Phrases(Vec<Phrase>);
+
+impl PartialEq for Phrases {
+    fn eq(&self, _: &Phrases) -> bool {
+        true
+    }
+}
 
 /// A line of a [`Reason`].
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -140,6 +154,7 @@ impl Reason {
             headline: headline.into(),
             kind: None,
             lines: Vec::new(),
+            phrases: Phrases::default(),
             others: None,
             operations: Vec::new(),
             messages: Vec::new(),
@@ -161,10 +176,7 @@ impl Reason {
         operations: impl IntoIterator<Item = usize>,
     ) -> Reason {
         let mut sentences = sentences.into();
-        // Names of nodes stay in lower case.
-        if sentences.starts_with("the ") {
-            sentences.replace_range(..1, "T");
-        }
+        begin_sentence(&mut sentences);
         let cited: Vec<usize> = operations.into_iter().collect();
         let unnamed = cited.iter().filter(|index| !names(&sentences, **index));
         let unnamed: Vec<String> = unnamed.map(|index| format!("operation {index}")).collect();
@@ -176,6 +188,16 @@ impl Reason {
         self.lines.push(Line::Said(sentences, subjects));
         self.operations.extend(cited);
         self
+    }
+
+    /// Adds a line of evidence, and cites the operations that it names.
+    #[must_use]
+    pub(crate) fn says(mut self, mut phrase: Phrase) -> Reason {
+        if let Some(Part::Text(first)) = phrase.0.first_mut() {
+            begin_sentence(first);
+        }
+        self.phrases.0.push(phrase.clone());
+        self.because(phrase.to_string(), phrase.operations())
     }
 
     /// Adds a line on the messages that carried a value to a node that lacks it.
@@ -214,21 +236,23 @@ impl Reason {
     /// differ in more than numbers.
     #[must_use]
     pub fn of_kind(mut self, kind: &'static str) -> Reason {
-        self.kind = Some(kind);
+        self.kind = Some(kind.into());
         self
     }
 
     /// Returns the text that groups runs that fail in the same way: the one given to
-    /// [`of_kind`](Reason::of_kind), or the headline with all numbers replaced by `#`. A leading name
-    /// of an anomaly, such as `G1a`, stays.
+    /// [`of_kind`](Reason::of_kind), or the headline with all numbers replaced by `#`.
     pub fn kind(&self) -> String {
-        match (self.kind, self.headline.split_once(": ")) {
-            (Some(kind), _) => kind.to_owned(),
-            (None, Some((name, rest))) if name.starts_with('G') && !name.contains(' ') => {
-                format!("{name}: {}", without_numbers(rest))
-            }
-            (None, _) => without_numbers(&self.headline),
+        match &self.kind {
+            Some(kind) => kind.to_string(),
+            None => without_numbers(&self.headline),
         }
+    }
+
+    /// Makes the headline the kind, with its numbers: it names an anomaly such as `G1a`, and has no data.
+    pub(crate) fn of_anomaly(mut self) -> Reason {
+        self.kind = Some(self.headline.clone().into());
+        self
     }
 
     /// Cites operations that the lines already name, by the indices of their invocations.
@@ -273,6 +297,13 @@ impl fmt::Display for Reason {
         self.lines()
             .iter()
             .try_for_each(|line| write!(f, "\n  {line}"))
+    }
+}
+
+/// Gives a leading article a capital letter. Names of nodes stay in lower case.
+fn begin_sentence(text: &mut String) {
+    if text.starts_with("the ") {
+        text.replace_range(..1, "T");
     }
 }
 

@@ -8,6 +8,7 @@ mod clock;
 mod collect;
 mod entry;
 mod etcd;
+mod free_text;
 mod log;
 mod order;
 mod origins;

@@ -52,7 +52,7 @@ pub(crate) fn judge(reader: &Reader, log: &str) -> (Option<bool>, String) {
     let warnings = recording.warnings.iter().chain(verdict.warnings());
     said.extend(warnings.map(|warning| format!("Warning: {warning}")));
     let reasons = verdict.reasons().iter();
-    said.extend(reasons.map(|reason| format!("Why: {}", recording.cite(&reason.to_string()))));
+    said.extend(reasons.map(|reason| format!("Why: {}", recording.cite_reason(reason))));
     let validity = Some(verdict.validity()).filter(|validity| *validity != Validity::Unknown);
     (
         validity.map(|validity| validity == Validity::True),

@@ -1,5 +1,6 @@
 //! Tests of the checkers, of the histories that they read, and of the notation of these.
 
+mod citations;
 mod clean_transactions;
 mod edn;
 mod history;

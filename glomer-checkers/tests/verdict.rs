@@ -6,8 +6,8 @@ use glomer_checkers::internal::entry;
 use glomer_checkers::verdict::{Reason, Validity, Verdict, merge_validity};
 
 #[test]
-fn a_kind_keeps_the_name_of_an_anomaly() {
-    assert_eq!(Reason::new("G1a: T2 saw 3").kind(), "G1a: T# saw #");
+fn a_kind_has_no_numbers_whatever_the_headline_begins_with() {
+    assert_eq!(Reason::new("Group7: T2 saw 3").kind(), "Group#: T# saw #");
     assert_eq!(Reason::new("key 1: T2 saw 3").kind(), "key #: T# saw #");
 }
 

@@ -8,6 +8,7 @@ use crate::edn::Edn;
 use crate::history::Excerpt;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
 use crate::verdict::internal::ReasonExt;
+use crate::verdict::phrase::{Form, Part, aside, phrase};
 use crate::verdict::{Reason, Validity, Verdict};
 
 /// The maximum number of elements of each kind in results.
@@ -287,16 +288,20 @@ fn made_up<Op, Output>(history: &TypedHistory<Op, Output>, element: &Element) ->
         )),
     };
     if let Some((at, index, process)) = element.out.first() {
-        let who = history.who(*process);
-        let text = format!("{who} returned it at {at} (operation {index}).");
-        reason = reason.because(text, [*index]);
+        let who = history.node_phrase(*process);
+        reason = reason.says(phrase!(
+            "{} returned it at {} ({}).",
+            who,
+            *at,
+            aside(*index)
+        ));
     }
     if let (None, Some(failed)) = (element.first, element.failed) {
-        let text = format!(
-            "Operation {failed} tried to enqueue it, but is recorded as failed. If it may have taken \
-             effect, record it as :info."
-        );
-        reason = reason.because(text, [failed]);
+        reason = reason.says(phrase!(
+            "{} tried to enqueue it, but is recorded as failed. If it may have taken effect, record it \
+             as :info.",
+            Part::Operation(failed, Form::Start)
+        ));
     }
     reason
 }
@@ -313,9 +318,13 @@ fn too_often<Op, Output>(history: &TypedHistory<Op, Output>, element: &Element) 
     );
     let out = element.out.iter().take(element.attempts + 1);
     out.fold(Reason::new(headline), |reason, (at, index, process)| {
-        let who = history.who(*process);
-        let text = format!("{who} returned it at {at} (operation {index}).");
-        reason.because(text, [*index])
+        let who = history.node_phrase(*process);
+        reason.says(phrase!(
+            "{} returned it at {} ({}).",
+            who,
+            *at,
+            aside(*index)
+        ))
     })
 }
 
@@ -325,8 +334,11 @@ fn missing(element: &Element, is_empty: bool, taken: usize, unknown_drain: bool)
         Excerpt(&element.value)
     ));
     if let Some((index, at)) = element.known {
-        let text = format!("Its enqueue was acknowledged at {at} (operation {index}).");
-        reason = reason.because(text, [index]);
+        reason = reason.says(phrase!(
+            "Its enqueue was acknowledged at {} ({}).",
+            at,
+            aside(index)
+        ));
     }
     if !is_empty {
         let text = "No operation emptied the queue at the end, so it may still be there.";

@@ -23,6 +23,7 @@ use crate::edn::Edn;
 use crate::history::Excerpt;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
 use crate::verdict::internal::ReasonExt;
+use crate::verdict::phrase::{Phrase, aside, phrase};
 use crate::verdict::{Carried, Lack, Reason, Validity, Verdict};
 use crate::words::{entry, entry_as};
 
@@ -277,25 +278,21 @@ fn refused_but_read<Op, Output, E: Clone + Into<Edn>>(
     let (addition, reader) = (begun_at(history, added)?, begun_at(history, read)?);
     let error = addition.error.as_ref();
     let error = error.map(|error| format!(" with {}", Excerpt(error)));
-    let refusal = format!(
-        "{} refused it{} at {} (operation {}). A definite error promises that nothing changed.",
-        history.who(addition.process),
+    let refusal = phrase!(
+        "{} refused it{} at {} ({}). A definite error promises that nothing changed.",
+        history.node_phrase(addition.process),
         error.unwrap_or_default(),
         addition.completed.unwrap_or(added),
-        added.index
+        aside(added.index)
     );
-    let who = history.who(reader.process);
     let headline = format!(
         "value {} was read, but its addition failed",
         Excerpt(&edn(value))
     );
     let reason = Reason::new(headline)
         .of_kind("a value was read whose addition failed")
-        .because(refusal, [added.index])
-        .because(
-            format!("A client read it from {who} at {read}."),
-            [read.index],
-        );
+        .says(refusal)
+        .says(was_read(history, reader));
     Some(reason.and_others(found.count() - 1, "value"))
 }
 
@@ -311,10 +308,11 @@ fn describe_made_up<E: Clone + Into<Edn>>(found: &MadeUp<'_, E>) -> Reason {
     };
     Reason::new(headline)
         .of_kind("a value was read that no client had added")
-        .because(
-            format!("The read of {read} returned it (operation {index})."),
-            [index],
-        )
+        .says(phrase!(
+            "The read of {} returned it ({}).",
+            read,
+            aside(index)
+        ))
         .and_others(found.count - 1, "value")
 }
 
@@ -406,31 +404,37 @@ fn lost_or_never_read<Op, Output, E: Clone + Into<Edn>>(
     let value = edn(element.value);
     let shown = Excerpt(&value).to_string();
     let known = ended_at(history, known.at).map(|operation| {
-        let (who, index) = (history.who(operation.process), operation.invoked.index);
-        let did = if known.by_a_read {
-            format!("{who} first returned it")
-        } else {
-            format!("{who} acknowledged it")
+        let (who, index) = (
+            history.node_phrase(operation.process),
+            operation.invoked.index,
+        );
+        let did = match known.by_a_read {
+            true => "first returned",
+            false => "acknowledged",
         };
         let never = match element.last_present {
             Some(_) => "",
             None => ", and no read ever returned it",
         };
-        let text = format!("{did} at {} (operation {index}){never}.", known.at);
-        (text, index)
+        phrase!(
+            "{} {} it at {} ({}){}.",
+            who,
+            did,
+            known.at,
+            aside(index),
+            never
+        )
     });
     let returned = element
         .last_present
-        .and_then(|read| Some((read, begun_at(history, read)?)));
+        .and_then(|read| begun_at(history, read));
     let read = begun_at(history, *absent);
     let mut reason = Reason::new(format!("value {shown} is lost"));
-    if let Some((text, index)) = known {
-        reason = reason.because(text, [index]);
+    if let Some(known) = known {
+        reason = reason.says(known);
     }
-    if let Some((at, read)) = returned {
-        let (who, index) = (history.who(read.process), at.index);
-        let text = format!("A client read it from {who} at {at} (operation {index}).");
-        reason = reason.because(text, [index]);
+    if let Some(read) = returned {
+        reason = reason.says(was_read(history, read));
     }
     if let Some(read) = read {
         if let Some(node) = history.node(read.process) {
@@ -440,12 +444,13 @@ fn lost_or_never_read<Op, Output, E: Clone + Into<Edn>>(
                 until: absent.time,
             });
         }
-        let (who, index) = (history.who(read.process), absent.index);
-        let which = if read.is_final { "final read" } else { "read" };
-        reason = reason.because(
-            format!("The {which} from {who} at {absent} (operation {index}) lacks it."),
-            [index],
-        );
+        reason = reason.says(phrase!(
+            "The {} from {} at {} ({}) lacks it.",
+            if read.is_final { "final read" } else { "read" },
+            history.node_phrase(read.process),
+            *absent,
+            aside(absent.index)
+        ));
     }
     Some(reason.and_others(lost.len() - 1, "value"))
 }
@@ -479,14 +484,26 @@ fn never_read<Op, Output, E: Clone + Into<Edn>>(
     let Some(operation) = ended_at(history, known) else {
         return Some(reason);
     };
-    let index = operation.invoked.index;
-    Some(reason.because(
-        format!(
-            "Value {} was known at {known} (operation {index}), and no read began after that.",
-            Excerpt(&edn(element.value))
-        ),
-        [index],
-    ))
+    Some(reason.says(phrase!(
+        "Value {} was known at {} ({}), and no read began after that.",
+        Excerpt(&edn(element.value)).to_string(),
+        known,
+        aside(operation.invoked.index)
+    )))
+}
+
+/// Says that a read returned the value.
+fn was_read<Op, Output>(
+    history: &TypedHistory<Op, Output>,
+    read: &Operation<Op, Output>,
+) -> Phrase {
+    let (who, at) = (history.node_phrase(read.process), read.invoked);
+    phrase!(
+        "A client read it from {} at {} ({}).",
+        who,
+        at,
+        aside(at.index)
+    )
 }
 
 fn begun_at<Op, Output>(

@@ -4,6 +4,7 @@ use crate::edn::Edn;
 use crate::history::Excerpt;
 use crate::history::typed::{Moment, Operation, TypedHistory};
 use crate::verdict::internal::ReasonExt;
+use crate::verdict::phrase::{aside, phrase};
 use crate::verdict::{Reason, Verdict};
 
 /// The maximum number of duplicates in results.
@@ -89,20 +90,14 @@ fn again<Op, Output: Clone + Into<Edn> + Ord>(
     let (id, [earlier, later]) = (first[1].2, [first[0], first[1]].map(|(at, op, _)| (at, op)));
     let id: Edn = id.clone().into();
     let shown = |(at, operation): (Moment, &Operation<Op, Output>)| {
-        let (who, index) = (history.who(operation.process), operation.invoked.index);
-        (
-            format!(
-                "{who} gave out {} at {at} (operation {index})",
-                Excerpt(&id)
-            ),
-            index,
+        phrase!(
+            "{} gave out {} at {} ({}).",
+            history.node_phrase(operation.process),
+            Excerpt(&id).to_string(),
+            at,
+            aside(operation.invoked.index)
         )
     };
-    let ((earlier, one), (later, other)) = (shown(earlier), shown(later));
     let reason = Reason::new("the same id was given out more than once");
-    Some(
-        reason
-            .because(format!("{earlier}."), [one])
-            .because(format!("{later}."), [other]),
-    )
+    Some(reason.says(shown(earlier)).says(shown(later)))
 }

@@ -11,6 +11,7 @@ use crate::edn::Edn;
 use crate::history::notation::{Notation, NotedOp, NotedOutput};
 use crate::history::typed::cast::TypedHistoryExt;
 use crate::history::{self, Op as Entry, OpType, Process};
+use crate::verdict::phrase::{Part, Phrase, phrase};
 
 /// The position of an invocation or a completion in a history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -167,11 +168,16 @@ impl<Op, Output> TypedHistory<Op, Output> {
     /// Returns that node for use in a sentence: `n2`, or `the node of process 7` if it is unknown,
     /// as in histories of other tools.
     pub fn who(&self, process: u64) -> String {
+        self.node_phrase(process).to_string()
+    }
+
+    /// Returns the words of [`who`](TypedHistory::who) as a phrase.
+    pub(crate) fn node_phrase(&self, process: u64) -> Phrase {
         match (self.node(process), self.client(process)) {
-            (Some(node), _) => node.to_owned(),
-            (None, Some(Edn::String(name))) => format!("the node of client {name}"),
-            (None, Some(name)) => format!("the node of client {name}"),
-            (None, None) => format!("the node of process {process}"),
+            (Some(node), _) => node.into(),
+            (None, Some(Edn::String(name))) => format!("the node of client {name}").into(),
+            (None, Some(name)) => format!("the node of client {name}").into(),
+            (None, None) => phrase!("the node of {}", Part::Process(process)),
         }
     }
 

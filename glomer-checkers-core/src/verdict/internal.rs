@@ -4,6 +4,7 @@ use std::panic::Location;
 
 use serde::{Deserialize, Serialize};
 
+use super::phrase::Phrase;
 use super::{Carried, ERROR, Lack, Line, MAELSTROM_ACCEPTS, Reason, Validity, Verdict};
 use crate::edn::Edn;
 
@@ -51,6 +52,10 @@ pub trait ReasonExt {
     /// `another` and the singular. Adds nothing if `count` is 0.
     #[must_use]
     fn and_others(self, count: usize, singular: &str) -> Reason;
+
+    /// Writes the headline and the lines anew. `write` gets each text, and its phrase if it has one.
+    #[must_use]
+    fn rewritten(self, write: impl Fn(&str, Option<&Phrase>) -> String) -> Reason;
 
     /// Returns whether the last line says that Maelstrom would accept this.
     fn is_accepted_by_maelstrom(&self) -> bool;
@@ -116,6 +121,18 @@ impl ReasonExt for Reason {
             1 => self.same_for(format!("another {singular}")),
             count => self.same_for(format!("{count} other {singular}s")),
         }
+    }
+
+    fn rewritten(mut self, write: impl Fn(&str, Option<&Phrase>) -> String) -> Reason {
+        self.headline = write(&self.headline, None);
+        let mut phrases = std::mem::take(&mut self.phrases.0).into_iter().peekable();
+        for line in &mut self.lines {
+            if let Line::Said(text, ..) = line {
+                let phrase = phrases.next_if(|phrase| phrase.to_string() == *text);
+                *text = write(text, phrase.as_ref());
+            }
+        }
+        self
     }
 
     fn is_accepted_by_maelstrom(&self) -> bool {

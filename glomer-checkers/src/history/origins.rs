@@ -1,12 +1,11 @@
 //! Remembers where a file has each entry of its history, and cites entries in the file's own terms.
 
 use std::fmt;
-use std::ops::Range;
-use std::time::Duration;
 
-use super::HistoryError;
-use super::entry::{Op, OpType, Process};
-use super::typed::Moment;
+use glomer_checkers_core::internal::{Form, Part, Phrase};
+
+use super::entry::{Op, Process};
+use super::{History, HistoryError, free_text};
 
 /// The place of an entry in its file, from 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,14 +51,6 @@ pub(super) struct Style {
     pub(super) role: Option<&'static str>,
     /// Whether the number of an operation stays before its line.
     pub(super) keeps_numbers: bool,
-}
-
-/// A part of a sentence that refers to the history.
-#[derive(Clone, Copy)]
-enum Reference {
-    Operation(usize),
-    Process(u64),
-    Time,
 }
 
 impl Origins {
@@ -108,83 +99,6 @@ impl Origins {
         }
     }
 
-    /// Rewrites the operations, processes and times that a checker cites.
-    pub(super) fn cite(&self, ops: &[Op], style: Style, text: &str) -> String {
-        if self.places.is_empty() {
-            return text.to_owned();
-        }
-        let lines = text
-            .split('\n')
-            .map(|line| self.cite_line(ops, style, line));
-        lines.collect::<Vec<String>>().join("\n")
-    }
-
-    fn cite_line(&self, ops: &[Op], style: Style, line: &str) -> String {
-        let references = references(line);
-        let name = |op: &Op| match (op.client(), style.role) {
-            (Some(client), _) => Some(format!(
-                "client {}",
-                client
-                    .name()
-                    .map_or_else(|| client.to_string(), str::to_owned)
-            )),
-            (None, role) => Some(format!("{} {}", role?, op.process)),
-        };
-        let (mut cited, mut copied) = (String::new(), 0);
-        for (number, (range, reference)) in references.iter().enumerate() {
-            cited.push_str(&line[copied..range.start]);
-            let old = &line[range.clone()];
-            let new = match *reference {
-                Reference::Process(process) => ops
-                    .iter()
-                    .find(|op| op.process == Process::Client(process))
-                    .and_then(name),
-                Reference::Operation(index) => entries(ops, index).map(|(start, end)| {
-                    let places = self.places_of(start, end);
-                    let is_aside = cited.matches('(').count() > cited.matches(')').count();
-                    let sentence = cited.rsplit(". ").next().unwrap_or_default();
-                    let places = match (style.keeps_numbers, is_aside) {
-                        (true, true) => format!("{old}, {places}"),
-                        (true, false) => return format!("{old} ({places})"),
-                        (false, _) => places,
-                    };
-                    match name(&ops[start]) {
-                        _ if old.starts_with('O') => format!("The operation in {places}"),
-                        _ if !is_aside => format!("the operation in {places}"),
-                        Some(name) if !sentence.contains(&format!("{name} ")) => {
-                            format!("{places}, {name}")
-                        }
-                        _ => places,
-                    }
-                }),
-                Reference::Time => {
-                    // A time belongs to the next operation of its sentence.
-                    let (before, after) = references.split_at(number);
-                    let prefers_start = cited.ends_with("from ") || cited.ends_with("began at ");
-                    let mut near = after.iter().chain(before.iter().rev());
-                    let position = near.find_map(|(_, reference)| {
-                        let Reference::Operation(index) = *reference else {
-                            return None;
-                        };
-                        let (start, end) = entries(ops, index)?;
-                        let order = if prefers_start {
-                            [start, end]
-                        } else {
-                            [end, start]
-                        };
-                        order
-                            .into_iter()
-                            .find(|position| printed_time(&ops[*position]) == old)
-                    });
-                    position.map(|position| self.time(ops, position))
-                }
-            };
-            cited.push_str(new.as_deref().unwrap_or(old));
-            copied = range.end;
-        }
-        cited + &line[copied..]
-    }
-
     fn places_of(&self, start: usize, end: usize) -> String {
         match [start, end].map(|position| self.place(self.origin(position))) {
             [start, end] if start == end => start.to_string(),
@@ -194,59 +108,108 @@ impl Origins {
     }
 }
 
-/// Returns the positions of the entry with this index and of its end. Without an end, both are the
-/// same.
-fn entries(ops: &[Op], index: usize) -> Option<(usize, usize)> {
-    let start = ops.binary_search_by_key(&index, |op| op.index).ok()?;
-    let next = (start + 1..ops.len()).find(|next| ops[*next].process == ops[start].process);
-    let is_end =
-        |next: &usize| ops[start].kind == OpType::Invoke && ops[*next].kind != OpType::Invoke;
-    Some((start, next.filter(is_end).unwrap_or(start)))
+/// Writes the sentences of checkers in the terms of a file.
+pub(super) struct Terms<'a> {
+    origins: &'a Origins,
+    ops: &'a [Op],
+    pairs: Vec<(&'a Op, Option<&'a Op>)>,
+    style: Style,
 }
 
-fn printed_time(op: &Op) -> String {
-    let time = Duration::from_nanos(op.time.max(0).unsigned_abs());
-    Moment {
-        index: op.index,
-        time,
+impl<'a> Terms<'a> {
+    pub(super) fn new(origins: &'a Origins, history: &'a History, style: Style) -> Terms<'a> {
+        Terms {
+            origins,
+            ops: &history.0,
+            pairs: history.pairs(),
+            style,
+        }
     }
-    .to_string()
-}
 
-/// Finds `operation 4`, `process 1` and `0.118 s` in a line, but not in quoted values.
-fn references(line: &str) -> Vec<(Range<usize>, Reference)> {
-    let mut found = Vec::new();
-    let (mut in_string, mut is_escaped, mut previous) = (false, false, ' ');
-    for (at, c) in line.char_indices() {
-        match c {
-            _ if std::mem::take(&mut is_escaped) => {}
-            '\\' => is_escaped = true,
-            '"' => in_string = !in_string,
-            _ if !in_string && " (".contains(previous) => {
-                found.extend(reference(&line[at..]).map(|(length, it)| (at..at + length, it)));
+    /// Writes a text of a checker anew: from its phrase, if it has one.
+    pub(super) fn rewrite(&self, text: &str, phrase: Option<&Phrase>) -> String {
+        if self.origins.places.is_empty() {
+            return text.to_owned();
+        }
+        if let Some(phrase) = phrase {
+            return self.write(phrase);
+        }
+        let entries = |index: usize| Some(self.entries(index)?.map(|it| &self.ops[it]));
+        let lines = text.split('\n');
+        let lines = lines.map(|line| self.write(&free_text::phrase(line, entries)));
+        lines.collect::<Vec<String>>().join("\n")
+    }
+
+    fn write(&self, phrase: &Phrase) -> String {
+        let mut written = String::new();
+        // The words since the last operation are about the next one.
+        let mut since = 0;
+        for part in &phrase.0 {
+            let own = match part {
+                Part::Text(_) => None,
+                Part::Process(process) => {
+                    let mut ops = self.ops.iter();
+                    let first = ops.find(|op| op.process == Process::Client(*process));
+                    first.and_then(|op| self.client(op))
+                }
+                Part::Moment(moment) => {
+                    let position = self.position(moment.index);
+                    position.map(|position| self.origins.time(self.ops, position))
+                }
+                Part::Operation(index, form) => self.operation(*index, *form, &written[since..]),
+            };
+            written += &own.unwrap_or_else(|| part.to_string());
+            if matches!(part, Part::Operation(..)) {
+                since = written.len();
             }
-            _ => {}
         }
-        previous = c;
+        written
     }
-    found
-}
 
-/// Returns the reference at the start of a text, and its length.
-fn reference(text: &str) -> Option<(usize, Reference)> {
-    let digits = |text: &str| text.bytes().take_while(u8::is_ascii_digit).count();
-    let (word, rest) = text.split_once(' ')?;
-    let number = &rest[..digits(rest)];
-    let length = word.len() + 1 + number.len();
-    match word {
-        "operation" | "Operation" => Some((length, Reference::Operation(number.parse().ok()?))),
-        "process" => Some((length, Reference::Process(number.parse().ok()?))),
-        _ => {
-            let (seconds, fraction) = word.split_once('.')?;
-            let is_time =
-                digits(seconds) == seconds.len() && digits(fraction) == 3 && fraction.len() == 3;
-            let ends = !rest.strip_prefix('s')?.starts_with(char::is_alphanumeric);
-            (is_time && ends).then_some((word.len() + 2, Reference::Time))
+    /// Names an operation by its places, and by its client unless the words `before` it do.
+    fn operation(&self, index: usize, form: Form, before: &str) -> Option<String> {
+        let [start, end] = self.entries(index)?;
+        let (mut places, number) = (
+            self.origins.places_of(start, end),
+            Part::Operation(index, form),
+        );
+        match (self.style.keeps_numbers, form) {
+            (true, Form::Aside) => places = format!("{number}, {places}"),
+            (true, _) => return Some(format!("{number} ({places})")),
+            (false, _) => {}
         }
+        Some(match (form, self.client(&self.ops[start])) {
+            (Form::Start, _) => format!("The operation in {places}"),
+            (Form::Within, _) => format!("the operation in {places}"),
+            (Form::Aside, Some(client)) if !before.contains(&format!("{client} ")) => {
+                format!("{places}, {client}")
+            }
+            (Form::Aside, _) => places,
+        })
+    }
+
+    fn client(&self, op: &Op) -> Option<String> {
+        match op.client() {
+            Some(client) => Some(match client.name() {
+                Some(name) => format!("client {name}"),
+                None => format!("client {client}"),
+            }),
+            None => Some(format!("{} {}", self.style.role?, op.process)),
+        }
+    }
+
+    fn position(&self, index: usize) -> Option<usize> {
+        self.ops.binary_search_by_key(&index, |op| op.index).ok()
+    }
+
+    /// Returns the positions of the entry with this index and of its end. Without an end, both are the
+    /// same.
+    fn entries(&self, index: usize) -> Option<[usize; 2]> {
+        let pair = self.pairs.binary_search_by_key(&index, |(op, _)| op.index);
+        let end = pair.ok().and_then(|pair| self.pairs[pair].1);
+        Some([
+            self.position(index)?,
+            self.position(end.map_or(index, |end| end.index))?,
+        ])
     }
 }

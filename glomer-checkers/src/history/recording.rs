@@ -2,6 +2,7 @@
 
 use std::cell::OnceCell;
 
+use glomer_checkers_core::internal::ReasonExt;
 use rustc_hash::FxHashSet;
 
 use super::History;
@@ -9,11 +10,11 @@ use super::HistoryError;
 use super::collect::Collected;
 use super::entry::{KEY, OpType, Process};
 use super::order::CLIENT;
-use super::origins::{Origins, Style};
+use super::origins::{Origins, Style, Terms};
 use super::own::{self, Doubt, Named, Survey};
 use super::source::{LeftOut, Source};
 use crate::edn::Edn;
-use crate::verdict::Validity;
+use crate::verdict::{Reason, Validity};
 
 /// A history from a file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -160,26 +161,41 @@ impl Recording {
         lines
     }
 
-    /// Rewrites a reason or a warning of a checker in the terms of the file: its lines, the names of
-    /// its clients, and its own times.
+    /// Rewrites a reason of a checker in the terms of the file: its lines, the names of its clients, and
+    /// its own times.
+    pub fn cite_reason(&self, reason: &Reason) -> Reason {
+        let terms = self.terms(false);
+        (reason.clone()).rewritten(|text, phrase| terms.rewrite(text, phrase))
+    }
+
+    /// Rewrites a reason like [`cite_reason`](Self::cite_reason), but keeps the numbers of its operations.
+    #[doc(hidden)]
+    pub fn annotate_reason(&self, reason: &Reason) -> Reason {
+        let terms = self.terms(true);
+        (reason.clone()).rewritten(|text, phrase| terms.rewrite(text, phrase))
+    }
+
+    /// Rewrites a text of a checker, such as a warning, like [`cite_reason`](Self::cite_reason). Finds
+    /// `operation 4`, `process 1` and `0.118 s` by their words.
     pub fn cite(&self, text: &str) -> String {
-        self.origins.cite(&self.history.0, self.style(false), text)
+        self.terms(false).rewrite(text, None)
     }
 
     /// Rewrites a text like [`cite`](Self::cite), but keeps the numbers of its operations.
     pub fn annotate(&self, text: &str) -> String {
-        self.origins.cite(&self.history.0, self.style(true), text)
+        self.terms(true).rewrite(text, None)
     }
 
-    fn style(&self, keeps_numbers: bool) -> Style {
+    fn terms(&self, keeps_numbers: bool) -> Terms<'_> {
         let role = match self.own() {
             Some(log) => log.has_clients.then_some("client"),
             None => Some("process"),
         };
-        Style {
+        let style = Style {
             role,
             keeps_numbers,
-        }
+        };
+        Terms::new(&self.origins, &self.history, style)
     }
 
     /// Returns whether the reader took this value for the log's word for no value.

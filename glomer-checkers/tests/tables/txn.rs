@@ -134,6 +134,51 @@ fn g0_is_found() {
 }
 
 #[test]
+fn registers_whose_transactions_read_each_others_writes_have_a_cycle() {
+    let ok = |process: u8, txn: &str| format!("{process} ok txn {txn}\n");
+    let both = |one: &str, other: &str| {
+        format!(
+            "0 invoke txn {one}\n1 invoke txn {other}\n{}{}",
+            ok(0, one),
+            ok(1, other)
+        )
+    };
+    for (one, other) in [
+        ("[[:w 1 4] [:r 1 5] [:w 1 6]]", "[[:w 1 5] [:r 1 6]]"),
+        (
+            "[[:w 1 4] [:w 2 4] [:r 1 5]]",
+            "[[:w 1 5] [:w 2 5] [:r 2 4]]",
+        ),
+        (
+            "[[:w 2 4] [:r 2 5] [:w 1 4]]",
+            "[[:w 1 5] [:w 2 5] [:r 1 4]]",
+        ),
+    ] {
+        for model in ["read-uncommitted", "read-committed"] {
+            register("", model, "(:G0)", &both(one, other));
+        }
+    }
+    // Only the second read of each key shows the write of the other transaction.
+    let reread = both(
+        "[[:r 2 nil] [:w 1 4] [:r 2 5]]",
+        "[[:r 1 nil] [:w 2 5] [:r 1 4]]",
+    );
+    register("read-uncommitted", "read-committed", "(:G1c)", &reread);
+    // One order of the last writes explains these.
+    for (one, other) in [
+        ("[[:w 1 4] [:r 1 5]]", "[[:w 1 5]]"),
+        ("[[:w 1 4] [:r 1 5] [:w 1 6]]", "[[:w 1 5]]"),
+        (
+            "[[:w 1 4] [:w 2 4] [:r 1 5] [:r 2 5]]",
+            "[[:w 1 5] [:w 2 5]]",
+        ),
+    ] {
+        let results = txn("txn-rw-register", "read-committed", &both(one, other));
+        assert_has(&results, "{:valid? true}");
+    }
+}
+
+#[test]
 fn g1a_is_found() {
     append(
         "read-uncommitted",

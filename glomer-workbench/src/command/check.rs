@@ -140,7 +140,11 @@ fn print_answer(
         true => recording.cite(text),
         false => text.to_owned(),
     };
-    let why = Explanation::of_history(checked.by_importance()).brief();
+    let why = Explanation::of_history(checked.by_importance());
+    let why = match cites_file {
+        true => why.map_reasons(|it| recording.cite_reason(it)).brief(),
+        false => why.brief(),
+    };
     let ending = Ending::of(None, checked.validity());
     let is_for_person = io::stdout().is_terminal() && !args.json;
     let is_explained =
@@ -157,7 +161,7 @@ fn print_answer(
     }
     print_warnings(&checked.warnings().map(cited).collect::<Vec<String>>());
     if !why.is_empty() {
-        print_error(&cited(&why));
+        print_error(&why);
     }
     if let Some(error) = checked.workload.error() {
         print_error(&format!("Unknown: {}.", cited(error)));

@@ -4,6 +4,7 @@ mod disks;
 mod exhaustive;
 mod failing;
 mod invariants;
+mod isolation;
 mod judge;
 mod nothing_shown;
 mod shapes;

@@ -132,7 +132,7 @@ pub(crate) fn check<'h, Op, Output>(
     let reasons = if verdict.validity() == Validity::True {
         Vec::new()
     } else {
-        let who = |process| history.who(process);
+        let who = |process| history.node_phrase(process);
         why::reasons(&errors, &events, &names, &who, &beyond_jepsen)
     };
     let verdict = errors.into_iter().fold(verdict, |verdict, (kind, found)| {

@@ -7,7 +7,8 @@ use rustc_hash::FxHashMap;
 use crate::edn::Edn;
 use crate::history::{Excerpt, OpType};
 use crate::verdict::Reason;
-use crate::words::{entry_index, listed};
+use crate::verdict::phrase::{Form, Part, Phrase, aside, phrase};
+use crate::words::entry_index;
 
 use super::transaction::{Event, Id, Message, Names, transactions};
 use super::{ALLOWED, EMPTY, UNCOMMITTED, UNDELIVERED, UNSEEN};
@@ -43,7 +44,7 @@ pub(super) fn reasons(
     errors: &BTreeMap<&'static str, Edn>,
     events: &[Event<'_>],
     names: &Names<'_>,
-    who: &dyn Fn(u64) -> String,
+    who: &dyn Fn(u64) -> Phrase,
     beyond_jepsen: &[&str],
 ) -> Vec<Reason> {
     let by_end = events.iter().map(|event| (event.at().index, event));
@@ -98,7 +99,7 @@ struct Words<'a> {
     events: &'a [Event<'a>],
     by_end: FxHashMap<usize, &'a Event<'a>>,
     names: &'a Names<'a>,
-    who: &'a dyn Fn(u64) -> String,
+    who: &'a dyn Fn(u64) -> Phrase,
 }
 
 impl Words<'_> {
@@ -165,15 +166,13 @@ impl Words<'_> {
                 let (who, index) = ((self.who)(reader.process), reader.invoked.index);
                 let reason = new(format!("{who} never delivered {}", message()));
                 let reason = self.sent(reason, event("writer"), case);
-                reason.because(
-                    format!(
-                        "A client of {who} polled the key from offset {}, up to {} (operation \
-                         {index}), and never got it.",
-                        shown("from"),
-                        reader.at()
-                    ),
-                    [index],
-                )
+                reason.says(phrase!(
+                    "A client of {} polled the key from offset {}, up to {} ({}), and never got it.",
+                    who,
+                    shown("from"),
+                    reader.at(),
+                    aside(index)
+                ))
             }
             UNCOMMITTED => {
                 let returned = event("op")?;
@@ -206,10 +205,13 @@ impl Words<'_> {
     /// Adds a sentence on an action by the node of an event.
     fn did(&self, reason: Reason, event: &Event<'_>, what: &str) -> Reason {
         let (who, index) = ((self.who)(event.process), event.invoked.index);
-        reason.because(
-            format!("{who} {what} at {} (operation {index}).", event.at()),
-            [index],
-        )
+        reason.says(phrase!(
+            "{} {} at {} ({}).",
+            who,
+            what,
+            event.at(),
+            aside(index)
+        ))
     }
 
     fn at_offset(&self, message: &Message) -> String {
@@ -350,21 +352,17 @@ impl Words<'_> {
             .iter()
             .filter_map(|event| self.event(Some(event)))
             .collect();
-        let names: Vec<String> = events
+        let names: Vec<Phrase> = events
             .iter()
             .take(steps.len())
             .enumerate()
             .map(|(place, event)| {
                 let (who, index) = ((self.who)(event.process), event.invoked.index);
-                format!("T{} is operation {index} by {who}", place + 1)
+                let operation = Part::Operation(index, Form::Within);
+                phrase!("T{} is {} by {}", (place + 1).to_string(), operation, who)
             })
             .collect();
-        let names: Vec<&str> = names.iter().map(String::as_str).collect();
-        let indices = events
-            .iter()
-            .take(steps.len())
-            .map(|event| event.invoked.index);
-        let reason = reason.because(format!("{}.", listed(&names)), indices);
+        let reason = reason.says(phrase!("{}.", Phrase::join(names, ", ", " and ")));
         Some(
             steps
                 .iter()
@@ -377,13 +375,15 @@ impl Words<'_> {
                         let moment = |at: usize| events.get(at);
                         match (moment(place), moment(next)) {
                             (Some(first), Some(then)) => {
-                                format!(
-                                    "{from} ended at {}, and {to} began at {}",
+                                phrase!(
+                                    "{} ended at {}, and {} began at {}",
+                                    &*from,
                                     first.at(),
+                                    &*to,
                                     then.invoked
                                 )
                             }
-                            _ => "it ended first".to_owned(),
+                            _ => "it ended first".into(),
                         }
                     } else {
                         let shown =
@@ -393,8 +393,9 @@ impl Words<'_> {
                             shown("value"),
                             shown("key")
                         )
+                        .into()
                     };
-                    reason.because(format!("{but}{from} came before {to}: {why}."), [])
+                    reason.says(phrase!("{}{} came before {}: {}.", but, from, to, why))
                 }),
         )
     }
@@ -403,29 +404,47 @@ impl Words<'_> {
     fn unseen(&self, found: &Edn) -> Option<Reason> {
         let by_key = found.get("messages")?.as_map()?;
         let reason = Reason::new("acknowledged messages were never polled (unseen)");
-        Some(by_key.iter().take(SHOWN).fold(reason, |reason, (key, messages)| {
-            let count = found.get("unseen").and_then(|unseen| {
-                let mut counts = unseen.as_map()?.iter();
-                counts.find_map(|(other, count)| (other == key).then(|| count.as_int()))?
-            });
-            let messages = messages.as_seq().unwrap_or(&[]);
-            let some: Vec<String> = messages.iter().take(SHOWN).map(|value| Excerpt(value).to_string()).collect();
-            let more = usize::try_from(count.unwrap_or(0)).unwrap_or(0).saturating_sub(some.len());
-            let more = if more > 0 { format!(" and {more} more") } else { String::new() };
-            let first = messages.first().map(|value| self.sender(key, value));
-            let text = format!("Key {}: {}{more}.", Excerpt(key), some.join(", "));
-            match first.flatten() {
-                Some(sender) => {
-                    let (who, index) = ((self.who)(sender.process), sender.invoked.index);
-                    let acknowledged = format!(
-                        "{text} {who} acknowledged the first of them at {} (operation {index}).",
-                        sender.at()
-                    );
-                    reason.because(acknowledged, [index])
-                }
-                None => reason.because(text, []),
-            }
-        }))
+        Some(
+            by_key
+                .iter()
+                .take(SHOWN)
+                .fold(reason, |reason, (key, messages)| {
+                    let count = found.get("unseen").and_then(|unseen| {
+                        let mut counts = unseen.as_map()?.iter();
+                        counts.find_map(|(other, count)| (other == key).then(|| count.as_int()))?
+                    });
+                    let messages = messages.as_seq().unwrap_or(&[]);
+                    let some: Vec<String> = messages
+                        .iter()
+                        .take(SHOWN)
+                        .map(|value| Excerpt(value).to_string())
+                        .collect();
+                    let more = usize::try_from(count.unwrap_or(0))
+                        .unwrap_or(0)
+                        .saturating_sub(some.len());
+                    let more = if more > 0 {
+                        format!(" and {more} more")
+                    } else {
+                        String::new()
+                    };
+                    let first = messages.first().map(|value| self.sender(key, value));
+                    let text = format!("Key {}: {}{more}.", Excerpt(key), some.join(", "));
+                    match first.flatten() {
+                        Some(sender) => {
+                            let (who, index) = ((self.who)(sender.process), sender.invoked.index);
+                            let acknowledged = phrase!(
+                                "{} {} acknowledged the first of them at {} ({}).",
+                                text,
+                                who,
+                                sender.at(),
+                                aside(index)
+                            );
+                            reason.says(acknowledged)
+                        }
+                        None => reason.because(text, []),
+                    }
+                }),
+        )
     }
 
     fn sender(&self, key: &Edn, value: &Edn) -> Option<&Event<'_>> {

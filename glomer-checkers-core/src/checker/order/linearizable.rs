@@ -6,6 +6,7 @@ use std::fmt::Debug;
 use crate::checker::grouped::grouped;
 use crate::edn::Edn;
 use crate::history::typed::{Operation, Outcome, TypedHistory};
+use crate::verdict::phrase::{Form, Part, phrase};
 use crate::verdict::{Reason, Validity, Verdict, merge_validity};
 
 use super::calls::{Call, Ending, Found};
@@ -207,17 +208,20 @@ impl<M: Model> Searched<'_, M> {
                     None => reason,
                     Some(failed) => {
                         let (words, index) = (model.words(&failed.op, None), failed.invoked.index);
-                        let text = match history.node(failed.process) {
-                            None => format!(
-                                "Operation {index}, {words}, would explain it, but is recorded as \
-                                 failed. If it may have taken effect, record it as :info."
-                            ),
+                        let but = match history.node(failed.process) {
+                            None => "is recorded as failed. If it may have taken effect, record it as :info"
+                                .to_owned(),
                             Some(node) => format!(
-                                "Operation {index}, {words}, would explain it, but {node} refused it \
-                                 with a definite error, which promises that nothing changed."
+                                "{node} refused it with a definite error, which promises that nothing changed"
                             ),
                         };
-                        reason.because(text, [index])
+                        let failed = Part::Operation(index, Form::Start);
+                        reason.says(phrase!(
+                            "{}, {}, would explain it, but {}.",
+                            failed,
+                            words,
+                            but
+                        ))
                     }
                 })
             }
@@ -227,11 +231,12 @@ impl<M: Model> Searched<'_, M> {
                 let words = self.model.words(&operation.op, shown);
                 let index = operation.invoked.index;
                 let reason = Reason::new(format!("too many orders to try at {words}"));
-                let text = format!(
-                    "Up to operation {index}, the search exceeds {MAX_HELD} configurations at once, \
-                     or {MAX_STEPS} steps."
-                );
-                Some(reason.because(text, [index]))
+                Some(reason.says(phrase!(
+                    "Up to {}, the search exceeds {} configurations at once, or {} steps.",
+                    Part::Operation(index, Form::Within),
+                    MAX_HELD.to_string(),
+                    MAX_STEPS.to_string()
+                )))
             }
         }
     }

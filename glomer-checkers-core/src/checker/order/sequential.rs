@@ -8,6 +8,7 @@ use std::rc::Rc;
 use rustc_hash::{FxHashMap, FxHashSet, FxHasher};
 
 use crate::history::typed::{Operation, Outcome, TypedHistory};
+use crate::verdict::phrase::{Phrase, aside, phrase};
 use crate::verdict::{Reason, Validity, Verdict};
 
 use super::{Effect, Model, Operations};
@@ -105,13 +106,13 @@ pub fn sequentially_consistent<M: Model>(
             model.words(&operation.op, operation.output()),
             operation.invoked.index,
         );
-        format!("{words} (operation {index})")
+        phrase!("{} ({})", words, aside(index))
     };
     let (validity, stuck) = search.run();
     let verdict = Verdict::new(validity)
         .figure("object-count", search.initial.len())
         .figure("process-count", search.processes.len());
-    let heads: Vec<String> = stuck.iter().map(|operation| words(operation)).collect();
+    let heads: Vec<Phrase> = stuck.iter().map(|operation| words(operation)).collect();
     let indices = stuck.iter().map(|operation| operation.invoked.index);
     match validity {
         Validity::True => verdict,
@@ -122,11 +123,11 @@ pub fn sequentially_consistent<M: Model>(
         }
         Validity::False => {
             let reason = Reason::new("no order of all operations keeps the order of each process");
-            let text = format!(
+            let text = phrase!(
                 "At the furthest position that any order reaches, none of these can be next: {}.",
-                heads.join("; ")
+                Phrase::join(heads, "; ", "; ")
             );
-            verdict.because(reason.because(text, indices))
+            verdict.because(reason.says(text))
         }
     }
 }

@@ -2,6 +2,7 @@
 
 use crate::history::typed::{Moment, Operation};
 use crate::verdict::Reason;
+use crate::verdict::phrase::{aside, phrase};
 
 use super::Model;
 use super::calls::Room;
@@ -33,59 +34,54 @@ where
     let at = |place: usize, moment: Option<Moment>| {
         let operation = operations[place];
         let whose = node(operation.process).map(|node| format!("on {node} "));
-        let index = operation.invoked.index;
-        let cited = format!("{}(operation {index})", whose.unwrap_or_default());
+        let cited = phrase!(
+            "{}({})",
+            whose.unwrap_or_default(),
+            aside(operation.invoked.index)
+        );
         match moment {
-            Some(moment) => format!("at {moment} {cited}"),
-            None => format!("at an unknown time {cited}"),
+            Some(moment) => phrase!("at {} {}", moment, cited),
+            None => phrase!("at an unknown time {}", cited),
         }
     };
     let when = |place: usize| at(place, operations[place].completed);
-    let index = |place: usize| operations[place].invoked.index;
     let reason = Reason::new(format!("no order of operations explains {}", words(stuck)))
         .of_kind("no order of operations explains an operation");
-    let ended = format!("It ended {}.", when(stuck));
     let reason = match room {
         Room::Until { returned, made_by } => {
-            let text = format!(
-                "{ended} It was possible until {} ended {}.",
+            let reason = reason.says(phrase!(
+                "It ended {}. It was possible until {} ended {}.",
+                when(stuck),
                 words(returned),
                 when(returned)
-            );
-            let reason = reason.because(text, [index(stuck), index(returned)]);
+            ));
             let ends_later = |place: usize| {
                 let end = operations[place].completed;
                 end.is_none() || end > operations[returned].completed
             };
             match made_by {
                 // It took effect before its own end.
-                Some(made_by) if ends_later(made_by) => reason.because(
-                    format!(
-                        "It had become possible with {}, which began {}.",
-                        words(made_by),
-                        at(made_by, Some(operations[made_by].invoked))
-                    ),
-                    [index(made_by)],
-                ),
-                Some(made_by) => reason.because(
-                    format!(
-                        "It had become possible with {} {}.",
-                        words(made_by),
-                        when(made_by)
-                    ),
-                    [index(made_by)],
-                ),
+                Some(made_by) if ends_later(made_by) => reason.says(phrase!(
+                    "It had become possible with {}, which began {}.",
+                    words(made_by),
+                    at(made_by, Some(operations[made_by].invoked))
+                )),
+                Some(made_by) => reason.says(phrase!(
+                    "It had become possible with {} {}.",
+                    words(made_by),
+                    when(made_by)
+                )),
                 None => reason,
             }
         }
-        Room::Never => reason.because(
-            format!("{ended} No operation that had begun by then makes it possible."),
-            [index(stuck)],
-        ),
-        Room::Forgotten => reason.because(
-            format!("{ended} No operation shortly before makes it possible."),
-            [index(stuck)],
-        ),
+        Room::Never => reason.says(phrase!(
+            "It ended {}. No operation that had begun by then makes it possible.",
+            when(stuck)
+        )),
+        Room::Forgotten => reason.says(phrase!(
+            "It ended {}. No operation shortly before makes it possible.",
+            when(stuck)
+        )),
     };
     let mut left: Vec<String> = states.map(shortened).collect();
     left.sort();

@@ -13,6 +13,8 @@
 //! - `:internal` and `:future-read`: a read that contradicts the transaction's own writes. The models
 //!   of sessions allow this.
 //! - `:unrequested-result`: the result of another transaction.
+//! - `:G0` and `:G1c` of registers, if only later reads of a key show them. Elle uses the first operation
+//!   of a transaction on each key.
 //! - `:stale-read`, only under models with real-time order: an old value of a register.
 //!
 //! If no write succeeded, the verdict is unknown.
@@ -22,6 +24,7 @@
 
 mod clean;
 mod clean_registers;
+mod crossed;
 mod graph;
 mod internal;
 mod meaning;
@@ -45,6 +48,7 @@ use crate::words::{counted, entry, entry_index};
 use super::{ConsistencyModel, Validity, Verdict};
 use crate::verdict::Lack;
 use crate::verdict::internal::VerdictExt;
+use crate::verdict::phrase::Phrase;
 use clean::{Lists, MopRef, Order};
 use clean_registers::Registers;
 use sessions::Guarantee;
@@ -148,7 +152,7 @@ where
         _ if findings.anomalies.is_empty() => Verdict::new(findings.valid),
         _ => findings.verdict(findings.valid),
     };
-    let verdict = findings.because(verdict, &txns, &|process| history.who(process));
+    let verdict = findings.because(verdict, &txns, &|process| history.node_phrase(process));
     let warnings = findings.warnings().chain(txns.warning());
     without_starts(warnings.fold(verdict, Verdict::warn), *undecided)
 }
@@ -163,8 +167,8 @@ where
 /// - Any other anomaly makes the history invalid, even if the models allow it. A history in which no
 ///   transaction depends on another is unknown, although Maelstrom calls it invalid.
 ///
-/// It goes further where Maelstrom accepts what cannot be: a value that nobody wrote, or a result
-/// that contradicts the transaction's own operations.
+/// It goes further where Maelstrom accepts what cannot be: a value that nobody wrote, a result
+/// that contradicts the transaction's own operations, or transactions that read each other's writes.
 ///
 /// ```
 /// use std::time::Duration;
@@ -236,6 +240,7 @@ where
         }
         findings.add_unwritten_reads(&txns, &txns.made_up_reads());
         findings.add_impossible_reads(&txns, models);
+        findings.add_crossed_reads(&txns, models);
     }
     findings.add_unrequested_results(&txns, is_accepted);
     let verdict = match (txns.confused_registers(), txns.without_writes()) {
@@ -245,7 +250,7 @@ where
         }
         _ => findings.verdict(findings.register_validity()),
     };
-    let verdict = findings.because(verdict, &txns, &|process| history.who(process));
+    let verdict = findings.because(verdict, &txns, &|process| history.node_phrase(process));
     let warnings = findings.warnings().chain(unwritten_warning(&txns));
     let warnings = warnings.chain(txns.warning());
     without_starts(warnings.fold(verdict, Verdict::warn), *undecided)
@@ -638,19 +643,7 @@ impl Findings {
             }
             sessions::Found::Cycle(ends, steps) => {
                 let kind = format!("{name}-violation");
-                let shown = Edn::map([
-                    ("cycle", Edn::vector(ends.iter().map(|end| entry(*end)))),
-                    (
-                        "steps",
-                        Edn::list(steps.iter().map(|step| {
-                            Edn::map([
-                                ("type", Edn::kw(&step.relation)),
-                                ("why", step.why.as_str().into()),
-                            ])
-                        })),
-                    ),
-                    ("type", Edn::kw(&kind)),
-                ]);
+                let shown = shown_cycle(&kind, &ends, &steps);
                 let what = match (steps.is_empty(), ends.first()) {
                     (true, Some(end)) => {
                         let text = format!("T{end} does not see its own writes");
@@ -754,6 +747,25 @@ impl Findings {
         }
     }
 
+    /// Adds a cycle of transactions that read each other's writes.
+    fn add_crossed_reads(&mut self, txns: &TxnHistory<'_>, models: &[ConsistencyModel]) {
+        for (kind, model, with_reads) in [
+            ("G0", "read-uncommitted", false),
+            ("G1c", "read-committed", true),
+        ] {
+            // The models of sessions say nothing about the order within a transaction.
+            if self.valid != Validity::False
+                && forbid(models, kind)
+                && let Some(steps) = crossed::cycle(txns, with_reads)
+            {
+                let ends = steps.iter().chain(steps.first()).map(|step| step.from);
+                let shown = shown_cycle(kind, &ends.collect::<Vec<usize>>(), &steps);
+                self.rule_out(model, kind, std::iter::once(shown), Evidence::Cycle(steps));
+                self.accepted_by_elle.push(kind);
+            }
+        }
+    }
+
     /// Adds results of other transactions. `is_accepted` says whether Elle accepts the history.
     fn add_unrequested_results(&mut self, txns: &TxnHistory<'_>, is_accepted: bool) {
         let unrequested = txns.unrequested();
@@ -796,7 +808,7 @@ impl Findings {
         &self,
         verdict: Verdict,
         txns: &TxnHistory<'_>,
-        who: &dyn Fn(u64) -> String,
+        who: &dyn Fn(u64) -> Phrase,
     ) -> Verdict {
         if verdict.validity() == Validity::True || verdict.error().is_some() {
             return verdict;
@@ -866,6 +878,21 @@ impl Findings {
             .figure("not", names(&self.not))
             .figure("also-not", names(&self.also_not))
     }
+}
+
+/// Returns a cycle that this module found, in the form of Elle.
+fn shown_cycle(kind: &str, ends: &[usize], steps: &[Dependency]) -> Edn {
+    let steps = steps.iter().map(|step| {
+        Edn::map([
+            ("type", Edn::kw(&step.relation)),
+            ("why", step.why.as_str().into()),
+        ])
+    });
+    Edn::map([
+        ("cycle", Edn::vector(ends.iter().map(|end| entry(*end)))),
+        ("steps", Edn::list(steps)),
+        ("type", Edn::kw(kind)),
+    ])
 }
 
 /// Returns the first read of a transaction's own later write, unless `known` has it. Elle reports

@@ -5,7 +5,8 @@ use rustc_hash::FxHashMap;
 use crate::edn::Edn;
 use crate::history::{Excerpt, OpType};
 use crate::verdict::Reason;
-use crate::words::{capital, listed};
+use crate::verdict::phrase::{Phrase, aside, phrase};
+use crate::words::capital;
 
 use super::meaning::meaning;
 use super::transactions::{Entry, Mop, Transaction};
@@ -72,13 +73,13 @@ pub(super) fn rank(kind: &str) -> (usize, usize) {
 }
 
 /// Describes a case. `who` returns the node of a process.
-pub(super) fn reason(case: &Case, txns: &TxnHistory<'_>, who: &dyn Fn(u64) -> String) -> Reason {
+pub(super) fn reason(case: &Case, txns: &TxnHistory<'_>, who: &dyn Fn(u64) -> Phrase) -> Reason {
     let headline = match meaning(&case.kind) {
         Some(meaning) => format!("{}: {meaning}", case.kind),
         None => case.kind.clone(),
     };
     let names = Names::of(txns, who);
-    let reason = Reason::new(headline);
+    let reason = Reason::new(headline).of_anomaly();
     let reason = match &case.what {
         Evidence::Text(text, ends) => {
             let reason = names.introduce(reason, ends);
@@ -100,11 +101,12 @@ pub(super) fn reason(case: &Case, txns: &TxnHistory<'_>, who: &dyn Fn(u64) -> St
                     let (from, to) = (names.name(step.from, &ends), names.name(step.to, &ends));
                     let why = match step.relation.as_str() {
                         "realtime" => names.ended_before(step, &ends),
-                        _ => names.rename(&step.why, &ends),
+                        _ => names.rename(&step.why, &ends).into(),
                     };
-                    let reason =
-                        reason.because(format!("{but}{from} came before {to}: {why}."), []);
-                    reason.about(names.subjects(&[step.from, step.to]))
+                    let line = phrase!("{}{} came before {}: {}.", but, from, to, why);
+                    reason
+                        .says(line)
+                        .about(names.subjects(&[step.from, step.to]))
                 })
         }
         Evidence::Reads(key, values) => names.reads(reason, key, values),
@@ -116,11 +118,11 @@ pub(super) fn reason(case: &Case, txns: &TxnHistory<'_>, who: &dyn Fn(u64) -> St
 struct Names<'a> {
     txns: &'a TxnHistory<'a>,
     by_end: FxHashMap<usize, &'a Transaction>,
-    who: &'a dyn Fn(u64) -> String,
+    who: &'a dyn Fn(u64) -> Phrase,
 }
 
 impl<'a> Names<'a> {
-    fn of(txns: &'a TxnHistory<'a>, who: &'a dyn Fn(u64) -> String) -> Self {
+    fn of(txns: &'a TxnHistory<'a>, who: &'a dyn Fn(u64) -> Phrase) -> Self {
         let ends = txns.transactions().iter();
         let by_end = ends.filter_map(|transaction| {
             Some((transaction.completion.as_ref()?.at.index, transaction))
@@ -181,26 +183,25 @@ impl<'a> Names<'a> {
                 OpType::Info => ", indeterminate",
                 OpType::Ok | OpType::Invoke => "",
             };
-            let text = format!(
-                "{} is the transaction of {} from {from} to {} (operation {index}{failed})",
+            let text = phrase!(
+                "{} is the transaction of {} from {} to {} ({}{})",
                 self.name(end, ends),
                 (self.who)(done.process),
-                done.at
+                from,
+                done.at,
+                aside(index),
+                failed
             );
-            Some((text, self.mops(done), index))
+            Some((text, self.mops(done)))
         };
-        let described: Vec<(String, String, usize)> =
-            ends.iter().copied().filter_map(described).collect();
+        let described: Vec<(Phrase, String)> = ends.iter().copied().filter_map(described).collect();
         if described.len() <= SHOWN {
-            return described
-                .into_iter()
-                .fold(reason, |reason, (text, mops, index)| {
-                    reason.because(format!("{text}: {mops}."), [index])
-                });
+            let lines = described.into_iter();
+            let lines = lines.map(|(text, mops)| phrase!("{}: {}.", text, mops));
+            return lines.fold(reason, Reason::says);
         }
-        let texts: Vec<&str> = described.iter().map(|(text, ..)| text.as_str()).collect();
-        let indices = described.iter().map(|(.., index)| *index);
-        reason.because(format!("{}.", listed(&texts)), indices)
+        let texts = described.into_iter().map(|(text, _)| text).collect();
+        reason.says(phrase!("{}.", Phrase::join(texts, ", ", " and ")))
     }
 
     fn mops(&self, entry: &Entry) -> String {
@@ -217,19 +218,22 @@ impl<'a> Names<'a> {
         shown.collect::<Vec<String>>().join(", ")
     }
 
-    fn ended_before(&self, step: &Dependency, ends: &[usize]) -> String {
+    fn ended_before(&self, step: &Dependency, ends: &[usize]) -> Phrase {
         let (from, to) = (self.name(step.from, ends), self.name(step.to, ends));
-        let moments = (self.by_end.get(&step.from), self.by_end.get(&step.to));
-        match moments {
-            (Some(first), Some(then)) => {
-                let end = first.completion.as_ref().map(|end| end.at.to_string());
-                let end = end.unwrap_or_default();
-                format!(
-                    "{from} ended at {end}, and {to} began at {}",
-                    then.invocation.at
+        let first = self.by_end.get(&step.from);
+        let end = first.and_then(|first| first.completion.as_ref());
+        match (end, self.by_end.get(&step.to)) {
+            (Some(end), Some(then)) => {
+                let start = then.invocation.at;
+                phrase!(
+                    "{} ended at {}, and {} began at {}",
+                    from,
+                    end.at,
+                    to,
+                    start
                 )
             }
-            _ => self.rename(&step.why, ends),
+            _ => self.rename(&step.why, ends).into(),
         }
     }
 
@@ -239,20 +243,17 @@ impl<'a> Names<'a> {
             let mut oks = self.txns.oks();
             let ok = oks.find(|ok| ok.reads().any(|mop| mop.key == *key && mop.value == *value))?;
             let transaction = self.by_end.get(&ok.at.index)?;
-            let index = transaction.invocation.at.index;
-            let text = format!(
-                "{} read key {} as {} at {} (operation {index}).",
+            Some(phrase!(
+                "{} read key {} as {} at {} ({}).",
                 (self.who)(ok.process),
-                Excerpt(key),
-                Excerpt(value),
-                ok.at
-            );
-            Some((text, index))
+                Excerpt(key).to_string(),
+                Excerpt(value).to_string(),
+                ok.at,
+                aside(transaction.invocation.at.index)
+            ))
         });
         found
-            .fold(reason, |reason, (text, index)| {
-                reason.because(text, [index])
-            })
+            .fold(reason, Reason::says)
             .because("Neither list is a prefix of the other.", [])
     }
 }

@@ -68,6 +68,13 @@ impl Explanation {
         }
     }
 
+    /// Replaces each reason, for example by one in the terms of a file.
+    #[must_use]
+    pub fn map_reasons(mut self, new: impl Fn(&Reason) -> Reason) -> Explanation {
+        self.reasons = self.reasons.iter().map(new).collect();
+        self
+    }
+
     /// Explains the verdicts on a run, and adds what happened to messages.
     pub fn of_run<'v>(
         verdicts: impl IntoIterator<Item = (&'static str, &'v Verdict)>,

@@ -8,7 +8,7 @@ use crate::drivers::node_errors::NodeErrors;
 use crate::engine::journal::Journal;
 use crate::faults::Faults;
 use crate::history::Recording;
-use crate::internal::{ReasonExt, VerdictExt, capital};
+use crate::internal::{VerdictExt, capital};
 use crate::objects::Object;
 use crate::outcome::explanation::Explanation;
 use crate::outcome::results::{Ending, Results};
@@ -110,12 +110,7 @@ impl Page<'_> {
 pub(super) fn explanation(recording: &Recording, checked: &Verdicts) -> Explanation {
     let mut cited = Verdict::new(checked.validity());
     for reason in Explanation::of_history(checked.by_importance()).reasons() {
-        let mut new = Reason::new(recording.annotate(reason.headline()));
-        for (line, subjects) in reason.lines_with_subjects() {
-            new = new.because(recording.annotate(&line), []);
-            new = new.about(subjects.iter().copied());
-        }
-        cited = cited.because(new.citing(reason.operations().iter().copied()));
+        cited = cited.because(recording.annotate_reason(reason));
     }
     if let Some(error) = checked.workload.error() {
         cited = cited.because(Reason::new(recording.annotate(error)));
