@@ -52,6 +52,14 @@ fn written_files_have_virtual_time_stamps() {
 }
 
 #[test]
+fn a_write_to_a_full_pipe_ends_also_right_after_a_waiting_loop() {
+    let program = build_c("full_pipe");
+    let run = repeated(|| command(&program, &[]));
+    assert!(run.exit.is_some_and(|status| status.success()));
+    assert_eq!(run.output.matches('x').count(), 1 << 20);
+}
+
+#[test]
 fn a_short_computation_is_never_preempted() {
     assert_eq!(output("computes"), "done\n");
 }

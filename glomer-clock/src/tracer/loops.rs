@@ -15,6 +15,7 @@ use nix::unistd::Pid;
 use super::arch::Registers;
 use super::stops::{self, Stop};
 use super::tasks::{For, State, Wait};
+use super::watch::Heartbeat;
 use super::{Tracer, effort, ignore_killed};
 
 /// The number of instructions to look at.
@@ -49,7 +50,7 @@ impl Tracer {
         } else {
             STEPS
         };
-        match activity(tid, steps)? {
+        match activity(tid, steps, &self.beat)? {
             Activity::Computes => {
                 if let Some(task) = self.task(tid) {
                     task.loops = 0;
@@ -101,7 +102,7 @@ impl Tracer {
 }
 
 /// Runs some instructions of a thread, one at a time.
-fn activity(tid: Pid, steps: usize) -> io::Result<Activity> {
+fn activity(tid: Pid, steps: usize, beat: &Heartbeat) -> io::Result<Activity> {
     let Ok(begin) = Registers::of(tid) else {
         // The thread was killed.
         return Ok(Activity::Computes);
@@ -124,8 +125,9 @@ fn activity(tid: Pid, steps: usize) -> io::Result<Activity> {
         };
         let mut now = Registers::of(tid)?;
         now.hide_step(&seen[seen.len() - 1], tid)?;
-        // The watch may also stop the thread.
-        if !matches!(signal, libc::SIGTRAP | libc::SIGSTOP) {
+        // The watch may also stop the thread. That matters only if the instruction was a call that blocks.
+        let is_step = signal == libc::SIGTRAP || signal == libc::SIGSTOP && !beat.has_slept();
+        if !is_step {
             return Ok(Activity::Stopped(stop));
         }
         let visits = places.entry(now.instruction()).or_default();

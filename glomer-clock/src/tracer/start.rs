@@ -124,7 +124,7 @@ impl Tracer {
             bytes,
             input,
             output,
-            beat: Heartbeat::new(),
+            beat: Heartbeat::current(),
             has_signal_files: false,
             signals_sent: false,
             is_slow: false,

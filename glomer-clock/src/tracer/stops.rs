@@ -13,6 +13,7 @@ use rustix::io::Errno;
 use rustix::process::{Signal, WaitOptions, WaitStatus, pidfd_send_signal, waitpgid, waitpid};
 
 use super::tasks::Process;
+use super::watch::Heartbeat;
 
 /// Why a thread does not run.
 #[derive(Clone, Copy, Debug)]
@@ -65,15 +66,19 @@ pub(super) fn of_group(group: Pid) -> io::Result<Option<(Pid, Stop)>> {
     }
 }
 
-/// Waits for a stop of a thread.
+/// Waits for a stop of a thread that should stop at once. If it does not, the watch interrupts it.
 pub(super) fn wait_for(tid: Pid) -> io::Result<Stop> {
-    loop {
+    let beat = Heartbeat::current();
+    beat.begin_brief_wait(tid);
+    let stop = loop {
         match waitpid(rustix::process::Pid::from_raw(tid.as_raw()), OURS) {
-            Ok(Some((_, status))) => return Ok(Stop::of(status)),
+            Ok(Some((_, status))) => break Ok(Stop::of(status)),
             Ok(None) | Err(Errno::INTR) => {}
-            Err(error) => return Err(error.into()),
+            Err(error) => break Err(error.into()),
         }
-    }
+    };
+    beat.clear_wait();
+    stop
 }
 
 /// Returns the stop of a thread, if it has stopped.
