@@ -36,8 +36,9 @@ fn refuse_newer<E: Error>(version: NonZeroU64, newest: u64) -> Result<(), E> {
 /// If it is newer than `NEWEST`.
 pub(crate) fn known<'de, D: Deserializer<'de>, const NEWEST: u64>(
     input: D,
-) -> Result<(), D::Error> {
-    refuse_newer(NonZeroU64::deserialize(input)?, NEWEST)
+) -> Result<u64, D::Error> {
+    let version = NonZeroU64::deserialize(input)?;
+    refuse_newer(version, NEWEST).map(|()| version.get())
 }
 
 /// A JSON object with its version in front.

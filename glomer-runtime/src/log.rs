@@ -14,7 +14,7 @@ pub enum Level {
     /// A handler panicked, or the runtime could not write a reply.
     Error,
     /// The node received something unexpected: a line that is not a message, or a message of an
-    /// unknown type that expects no reply.
+    /// unknown type that expects no reply. Or a handler caught a panic, which only `Off` hides.
     #[default]
     Warn,
     /// The node started or ended.
@@ -58,6 +58,39 @@ pub struct Record {
     pub text: String,
     /// Whether a handler logged this, with [`Context::log`](crate::Context::log).
     pub is_from_handler: bool,
+    /// The panic that this record reports, if a handler or its library caught the panic.
+    #[doc(hidden)]
+    pub caught_panic: Option<CaughtPanic>,
+}
+
+/// A panic that did not end its step, because a handler or its library caught it.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct CaughtPanic {
+    /// The place in the source.
+    pub place: String,
+    /// The message of the panic.
+    pub message: String,
+}
+
+impl CaughtPanic {
+    const START: &str = "caught a panic at ";
+
+    /// Reads a line that a node in another process wrote to its standard error.
+    pub fn of_line(line: &str) -> Option<CaughtPanic> {
+        let text = line.strip_prefix("glomer warn: ")?;
+        let (place, message) = text.strip_prefix(Self::START)?.split_once(": ")?;
+        Some(CaughtPanic {
+            place: place.to_owned(),
+            message: message.to_owned(),
+        })
+    }
+}
+
+impl fmt::Display for CaughtPanic {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}{}: {}", Self::START, self.place, self.message)
+    }
 }
 
 impl Record {
@@ -66,6 +99,7 @@ impl Record {
             level,
             text: text.to_string(),
             is_from_handler: false,
+            caught_panic: None,
         }
     }
 }

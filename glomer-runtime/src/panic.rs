@@ -8,6 +8,8 @@ use std::panic::{self, AssertUnwindSafe, PanicHookInfo};
 use std::sync::Once;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use crate::log::{CaughtPanic, Level, Record};
+
 /// The number of panics that a thread keeps. A handler may catch any number of its own.
 const KEPT: usize = 8;
 
@@ -95,9 +97,29 @@ fn catch_panic<R>(f: impl FnOnce() -> R) -> Result<R, (String, Option<Panic>)> {
         let text = payload.downcast_ref::<&str>().copied();
         let text = text.or_else(|| payload.downcast_ref::<String>().map(String::as_str));
         let message = message(text);
-        let mut seen = SEEN.take().into_iter().rev();
-        let panic = seen.find(|panic| panic.message == message);
+        let panic = SEEN.with_borrow_mut(|seen| {
+            let last = seen.iter().rposition(|panic| panic.message == message)?;
+            Some(seen.remove(last))
+        });
         (message, panic)
+    })
+}
+
+/// Takes the records of the panics that the code of the last [`catch`] caught itself.
+pub(crate) fn take_caught() -> impl Iterator<Item = Record> {
+    SEEN.take().into_iter().map(|panic| {
+        let caught = CaughtPanic {
+            place: panic.place,
+            message: panic.message,
+        };
+        let mut record = match panic.backtrace {
+            Some(backtrace) => {
+                tracing(|| Record::new(Level::Warn, format!("{caught}\n{backtrace}")))
+            }
+            None => Record::new(Level::Warn, &caught),
+        };
+        record.caught_panic = Some(caught);
+        record
     })
 }
 

@@ -53,14 +53,16 @@ fn a_clock_with_a_changed_rate_keeps_its_offset_afterwards() {
 }
 
 #[test]
-fn a_clock_that_leaps_keeps_its_offset_after_a_crash() {
+fn a_clock_keeps_a_leap_until_a_crash_and_then_begins_at_zero_with_the_same_rate() {
     let mut cluster = cluster(1);
     cluster.leap("n1", secs(60));
     cluster.run_for(secs(1));
     assert_eq!(times(&mut cluster), [1_000, 61_000, 1_000]);
+    cluster.skew("n1", 3.0);
     cluster.restart("n1");
     cluster.run_for(secs(1));
-    assert_eq!(times(&mut cluster), [2_000, 62_000, 2_000]);
+    assert_eq!(times(&mut cluster), [2_000, 3_000, 2_000]);
+    assert_eq!(cluster.call("n1", Ticks {}), Ok(3));
 }
 
 #[test]

@@ -14,6 +14,11 @@ fn echo(_: &State, echo: String) -> String {
     echo
 }
 
+#[handler("time", reply = "ms")]
+fn time(_: &State, cx: &Context) -> u64 {
+    cx.now().as_millis() as u64
+}
+
 #[handler("print")]
 fn print(_: &State, text: String) {
     println!("{text}");

@@ -241,3 +241,15 @@ fn a_message_outside_of_a_turn_ends_the_node() {
     assert!(written.is_empty());
     assert!(stderr.contains("belongs to a turn"), "{stderr}");
 }
+
+#[test]
+fn the_time_of_a_restarted_node_counts_from_its_first_turn() {
+    let process = Process::start(PROBE, &[]);
+    let mut node = Node { process, turns: 0 };
+    node.turn_with(json!({"now": 5 * SECOND, "messages": 0, "seed": 1}), &[]);
+    let init = json!({"type": "init", "msg_id": 1, "node_id": "n1", "node_ids": ["n1"]});
+    let written = node.turn(7 * SECOND, &[init, json!({"type": "time", "msg_id": 2})]);
+    assert_eq!(written[1]["body"]["ms"], 2_000);
+    // The node has a periodic function of 1 ms.
+    assert_eq!(written[2]["body"]["next"], 7 * SECOND + SECOND / 1_000);
+}

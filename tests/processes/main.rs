@@ -12,6 +12,7 @@ mod replay;
 mod same_run;
 mod searched;
 mod stdio;
+mod surroundings;
 mod terminal;
 mod timeouts;
 mod verdicts;

@@ -7,6 +7,7 @@ mod foreign;
 mod histories;
 mod home;
 mod nodes;
+mod order;
 mod place;
 mod runs;
 mod support;

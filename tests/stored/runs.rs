@@ -158,10 +158,10 @@ fn files_of_a_newer_version_are_refused() {
     let place = Place::with("version-1/runs");
     let schedule = Path::new(INVALID).join("schedule.json");
     let text = fs::read_to_string(place.path("").join(&schedule)).unwrap();
-    let newer = text.replacen('{', "{\"version\": 4, \"new\": [],", 1);
+    let newer = text.replacen('{', "{\"version\": 5, \"new\": [],", 1);
     fs::write(place.path("").join(&schedule), newer).unwrap();
     let expected = format!(
-        "{}: written by a newer version of Glomer, in version 4 of its format",
+        "{}: written by a newer version of Glomer, in version 5 of its format",
         schedule.display()
     );
     for command in [

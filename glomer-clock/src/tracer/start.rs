@@ -74,6 +74,7 @@ impl Tracer {
             let error = error.into();
             return Err(Error::Forbidden { error });
         }
+        let beat = Heartbeat::current();
         let mut bytes = Rng::new(seed);
         let number = calls::number(seed);
         let begun = stdin
@@ -124,7 +125,7 @@ impl Tracer {
             bytes,
             input,
             output,
-            beat: Heartbeat::current(),
+            beat,
             has_signal_files: false,
             signals_sent: false,
             is_slow: false,

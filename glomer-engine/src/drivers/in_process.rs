@@ -9,7 +9,6 @@ use glomer_runtime::sim::{
 };
 use glomer_runtime::{Action as NodeAction, Output};
 
-use super::deliveries::{ArrivedMessage, DelayedDeliveries};
 use super::node_errors::NodeErrors;
 use super::node_records::NodeRecords;
 use super::run::{Incident, Run, Timing, Unsettled};
@@ -58,6 +57,7 @@ pub fn run_with(
     let mut nodes = InProcess {
         records,
         errors: vec![NodeErrors::default(); plan.setting.nodes.len()],
+        panics: NodeErrors::default(),
         host,
         turns: Vec::new(),
         stopped: Vec::new(),
@@ -71,12 +71,8 @@ pub fn run_with(
     let mut engine = Engine::new(plan);
     engine.change_messages(changes);
     engine.wait_after_recovery();
-    let turns = drive(
-        &mut engine,
-        &mut DelayedDeliveries::new(seed, turn_latency),
-        &mut nodes,
-    );
-    let mut node_errors = NodeErrors::default();
+    let turns = drive(&mut engine, turn_latency, &mut nodes);
+    let mut node_errors = nodes.panics;
     for errors in nodes.errors {
         node_errors.causes.extend(errors.causes);
         node_errors.others.extend(errors.others);
@@ -112,6 +108,8 @@ struct InProcess<'a> {
     stopped: Vec<usize>,
     /// Errors that each node reported.
     errors: Vec<NodeErrors>,
+    /// The panics that handlers caught, and the nodes that ended after a panic.
+    panics: NodeErrors,
     output: Output,
     timers: Timers,
     /// The incidents of the run, with times since its start.
@@ -123,11 +121,14 @@ struct InProcess<'a> {
 }
 
 impl VirtualNodes for InProcess<'_> {
-    fn start(&mut self, _: Duration, node: usize) -> Result<(), ProblemKind> {
+    fn start(&mut self, now: Duration, node: usize) -> Result<(), ProblemKind> {
         self.host.start(node).map_err(|error| {
             let error = error.to_string();
             ProblemKind::NotStarted { error }
-        })
+        })?;
+        // A process has such a first turn, too, from which its time counts.
+        self.host.tick(now, node);
+        Ok(())
     }
 
     fn kill(&mut self, node: usize) {
@@ -171,11 +172,9 @@ impl VirtualNodes for InProcess<'_> {
         std::mem::take(&mut self.stopped)
     }
 
-    fn deliver(&mut self, _: Duration, dest: &str, delivery: &ArrivedMessage) {
-        let mut line = Vec::new();
-        delivery.write(&mut line, dest);
+    fn deliver(&mut self, node: usize, mut line: Vec<u8>) {
         line.pop();
-        self.turns.push((delivery.node, Some(line)));
+        self.turns.push((node, Some(line)));
     }
 
     fn deadline(&self) -> Option<Duration> {
@@ -266,6 +265,10 @@ impl InProcess<'_> {
         self.host.swap_output(now, node, &mut self.output);
         if was_running && !self.host.is_running(node) {
             self.stopped.push(node);
+            let name = &self.host.names()[node];
+            if self.host.ended_after_panic(node) && !self.panics.ended.contains(name) {
+                self.panics.ended.push(name.clone());
+            }
         }
         if let Some(records) = &mut self.records
             && let Some(state) = self.host.changed_state(node)
@@ -277,6 +280,9 @@ impl InProcess<'_> {
                 records.log(node, now, &record);
             }
             let name = &self.host.names()[node];
+            if let Some(panic) = &record.caught_panic {
+                self.panics.add_caught(name, panic);
+            }
             if record.level == Level::Error {
                 self.errors[node].report(name, &record.text);
                 self.first_error.get_or_insert_with(|| {

@@ -3,7 +3,6 @@
 //! The [`engine`](crate::engine::Engine) decides the actions of a run. A driver performs them, on a
 //! single thread. The drivers for processes are in `glomer-workbench`.
 
-pub mod deliveries;
 mod drawn;
 pub mod in_process;
 pub mod node_errors;

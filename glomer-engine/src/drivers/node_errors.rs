@@ -18,6 +18,7 @@ use std::fs::File;
 use std::io::{self, BufRead, BufReader};
 use std::path::Path;
 
+use glomer_runtime::log::CaughtPanic;
 use memchr::memchr;
 
 use crate::edn::Edn;
@@ -45,6 +46,11 @@ pub struct NodeErrors {
     pub others: Vec<OtherLines>,
     /// The warnings of nodes about functions that never run, each once.
     pub unused_functions: Vec<String>,
+    /// The first panic of each place that a handler or its library caught, with the name of its node.
+    pub caught_panics: Vec<(String, CaughtPanic)>,
+    /// The nodes in this process that ended after a panic, as `end_on_panic` or a write of a part demands. A
+    /// process that ends so ends its run.
+    pub ended: Vec<String>,
 }
 
 /// The errors of a node that have the same cause.
@@ -103,10 +109,23 @@ impl NodeErrors {
             let text = String::from_utf8_lossy(&line);
             match text.trim_end().strip_prefix(MARK) {
                 Some(error) => self.count(first, node, error),
-                None => self.note(node, text.trim_end()),
+                None => {
+                    if let Some(panic) = CaughtPanic::of_line(&text) {
+                        self.add_caught(node, &panic);
+                    }
+                    self.note(node, text.trim_end());
+                }
             }
         }
         Ok(())
+    }
+
+    /// Adds a panic that a handler caught, unless its place is known.
+    pub fn add_caught(&mut self, node: &str, panic: &CaughtPanic) {
+        let known = &mut self.caught_panics;
+        if known.len() < MOST_CAUSES && known.iter().all(|(_, it)| it.place != panic.place) {
+            known.push((node.to_owned(), panic.clone()));
+        }
     }
 
     /// Adds a line that reports no error.

@@ -102,7 +102,9 @@ impl Run {
     pub fn of(mut engine: Engine, node_errors: NodeErrors, timing: Timing) -> Run {
         let startup = engine.origin().unwrap_or_default();
         let (hits, impact) = (engine.hits(), engine.take_impact());
-        let warnings = engine.warnings().to_vec();
+        let mut warnings = engine.warnings().to_vec();
+        let caught = node_errors.caught_panics.iter();
+        warnings.extend(caught.map(|(node, panic)| format!("{node} {panic}")));
         let (mut schedule, main_entries) = engine.take_schedule();
         let lacks_final_phase = engine.lacks_final_phase();
         let (history, journal, problem) = engine.finish();

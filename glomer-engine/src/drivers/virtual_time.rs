@@ -6,9 +6,8 @@ use std::time::Duration;
 use glomer_runtime::internal::World;
 use glomer_runtime::sim::{Health, Latency};
 
-use super::deliveries::{ArrivedMessage, DelayedDeliveries};
 use crate::engine::problem::{Problem, ProblemKind};
-use crate::engine::{Action, Engine};
+use crate::engine::{Action, Engine, wire};
 
 /// Maximum number of rounds at the same time. After that, nodes are in an endless loop.
 const ROUNDS_AT_ONCE: u32 = 10_000;
@@ -55,8 +54,8 @@ pub trait VirtualNodes {
     /// Returns the nodes that stopped in the last round because their disks failed.
     fn stopped(&mut self) -> Vec<usize>;
 
-    /// Delivers a message in the next turn of a node. A node that does not run never gets it.
-    fn deliver(&mut self, now: Duration, dest: &str, delivery: &ArrivedMessage);
+    /// Delivers a line, which ends with a line feed, in the next turn of a node.
+    fn deliver(&mut self, node: usize, line: Vec<u8>);
 
     /// Returns when the next node needs a turn, apart from deliveries.
     fn deadline(&self) -> Option<Duration>;
@@ -82,17 +81,13 @@ pub trait VirtualNodes {
     fn between_rounds(&mut self, now: Duration, engine: &mut Engine);
 }
 
-/// Runs an engine with these nodes from start to end. Returns the number of turns that the nodes
-/// had.
-pub fn drive(
-    engine: &mut Engine,
-    deliveries: &mut DelayedDeliveries,
-    nodes: &mut impl VirtualNodes,
-) -> u64 {
+/// Runs an engine with these nodes from start to end. Before a node handles a message, it waits for a
+/// random time of up to `turn_latency`. Returns the number of turns that the nodes had.
+pub fn drive(engine: &mut Engine, turn_latency: Duration, nodes: &mut impl VirtualNodes) -> u64 {
+    engine.use_virtual_time(turn_latency);
     engine.start(Duration::ZERO);
     let mut run = VirtualRun {
         engine,
-        deliveries,
         nodes,
         now: Duration::ZERO,
         rounds: 0,
@@ -115,7 +110,6 @@ pub fn drive(
 /// A run in virtual time, in rounds of turns.
 struct VirtualRun<'a, N> {
     engine: &'a mut Engine,
-    deliveries: &'a mut DelayedDeliveries,
     nodes: &'a mut N,
     now: Duration,
     /// Number of rounds at this moment.
@@ -128,11 +122,7 @@ struct VirtualRun<'a, N> {
 
 impl<N: VirtualNodes> World for VirtualRun<'_, N> {
     fn next_event(&self) -> Option<Duration> {
-        let events = [
-            self.engine.next_event(),
-            self.deliveries.deadline(),
-            self.nodes.deadline(),
-        ];
+        let events = [self.engine.next_event(), self.nodes.deadline()];
         // An event may have become due during the last round.
         events
             .into_iter()
@@ -154,20 +144,12 @@ impl<N: VirtualNodes> World for VirtualRun<'_, N> {
 
     fn perform(&mut self, with_timeouts: bool) {
         let VirtualRun {
-            engine,
-            deliveries,
-            nodes,
-            now,
-            ..
+            engine, nodes, now, ..
         } = self;
         let now = *now;
         engine.perform_due(now, with_timeouts);
         for action in engine.actions() {
-            perform(engine, deliveries, *nodes, now, action);
-        }
-        // Messages that arrive at this moment are still delivered in this round.
-        while let Some(delivery) = deliveries.next(now) {
-            nodes.deliver(now, engine.node_name(delivery.node), &delivery);
+            perform(engine, *nodes, now, action);
         }
         let done = nodes.round(now, &mut |node, line| engine.line(now, node, line));
         self.rounds += 1;
@@ -181,8 +163,7 @@ impl<N: VirtualNodes> World for VirtualRun<'_, N> {
             Err(problem) => engine.stop(*problem),
         }
         for node in nodes.stopped() {
-            engine.disk_failed(node);
-            deliveries.forget(node);
+            engine.disk_failed(now, node);
         }
         if self.rounds > ROUNDS_AT_ONCE {
             let names = self
@@ -198,13 +179,7 @@ impl<N: VirtualNodes> World for VirtualRun<'_, N> {
 }
 
 /// Performs an action of the engine.
-fn perform(
-    engine: &mut Engine,
-    deliveries: &mut DelayedDeliveries,
-    nodes: &mut impl VirtualNodes,
-    now: Duration,
-    action: Action,
-) {
+fn perform(engine: &mut Engine, nodes: &mut impl VirtualNodes, now: Duration, action: Action) {
     match action {
         Action::Spawn(node) => {
             if let Err(problem) = nodes.start(now, node) {
@@ -216,21 +191,13 @@ fn perform(
             id,
             src,
             body,
-            lane,
             ..
         } => {
-            let delivery = ArrivedMessage {
-                node,
-                id,
-                src,
-                body,
-            };
-            deliveries.arrive(now, lane, engine.node_name(node), delivery);
+            let mut line = Vec::new();
+            wire::write(&mut line, id, &src, engine.node_name(node), &body);
+            nodes.deliver(node, line);
         }
-        Action::Kill(node) => {
-            nodes.kill(node);
-            deliveries.forget(node);
-        }
+        Action::Kill(node) => nodes.kill(node),
         Action::Wipe(node) => {
             if let Err(problem) = nodes.wipe(node) {
                 engine.failed(node, problem);

@@ -107,8 +107,8 @@ impl Engine {
     }
 
     /// Notes that a node stopped because its disk failed.
-    pub fn disk_failed(&mut self, node: usize) {
-        self.mark_down(node);
+    pub fn disk_failed(&mut self, now: Duration, node: usize) {
+        self.mark_down(now, node);
         self.hits.stopped += 1;
         // The node may not have finished its start.
         if self.unready.remove(&node) {
@@ -116,13 +116,14 @@ impl Engine {
         }
     }
 
-    fn mark_down(&mut self, node: usize) {
+    fn mark_down(&mut self, now: Duration, node: usize) {
         self.nodes[node] = NodeState::Down;
         self.network.take_down(self.address(node));
+        self.drop_inbox(now, node);
     }
 
-    fn kill(&mut self, node: usize) {
-        self.mark_down(node);
+    fn kill(&mut self, now: Duration, node: usize) {
+        self.mark_down(now, node);
         self.actions.push(Action::Kill(node));
         self.hits.killed += 1;
         self.hits.killed_at_work += u64::from(self.clients.wait_for(node));
@@ -164,12 +165,12 @@ impl Engine {
                 if self.nodes[node] == NodeState::Down {
                     return Some((node, "already-dead"));
                 }
-                self.kill(node);
+                self.kill(now, node);
                 return Some((node, "killed"));
             }
             Effect::Wipe(node) => {
                 if self.nodes[node] != NodeState::Down {
-                    self.kill(node);
+                    self.kill(now, node);
                 }
                 self.actions.push(Action::Wipe(node));
                 self.hits.wiped += 1;
@@ -197,6 +198,7 @@ impl Engine {
                 }
                 self.nodes[node] = NodeState::Up;
                 self.actions.push(Action::Resume(node));
+                self.inboxes.resume(node);
                 return Some((node, "resumed"));
             }
             Effect::Hold(grudge) => {

@@ -44,6 +44,10 @@ impl Engine {
                         if self.ignores_output_of(node) {
                             return;
                         }
+                        let count = self.message_count.as_mut();
+                        if let Some(storm) = count.and_then(|it| it.add(now, line, message.body)) {
+                            return self.stop(Problem::without_node(storm));
+                        }
                         return self.send(now, src, dest, message.body.into());
                     }
                     (None, _) => unknown("src", &message.src),

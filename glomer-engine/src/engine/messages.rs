@@ -30,6 +30,7 @@ impl Engine {
         self.network.bring_up(self.address(node));
         self.actions.push(Action::Spawn(node));
         let client = self.open(Owner::Init(node));
+        self.inboxes.wait_for_init(node, client);
         let init = json!({
             "type": "init",
             "node_id": &*self.names[node],
@@ -115,6 +116,9 @@ impl Engine {
             node,
             mut body,
         } = request;
+        if let Some(count) = &mut self.message_count {
+            count.add_request(now);
+        }
         self.clients
             .request(client, number, node, &mut body, now + timeout);
         self.send(now, client, self.address(node), body.to_string().into());
@@ -161,35 +165,22 @@ impl Engine {
         self.journal.record(time, kind, id, src, dest, body);
     }
 
+    /// Records that a message was received or dropped.
+    pub(super) fn record_end(&mut self, now: Duration, kind: EventKind, end: &Passage<Arc<str>>) {
+        self.in_flight = self.in_flight.saturating_sub(end.message.len());
+        self.record(now, kind, end.id, end.src, end.dest, &end.message);
+    }
+
     pub(super) fn arrived(&mut self, now: Duration, passage: Passage<Arc<str>>) {
-        let Passage {
-            id,
-            src,
-            dest,
-            message: body,
-            due,
-            fate,
-            ..
-        } = passage;
-        let kind = match fate {
-            Fate::Delivered => EventKind::Recv,
-            Fate::Dropped(why) => EventKind::Drop(why),
-        };
-        self.in_flight = self.in_flight.saturating_sub(body.len());
-        self.record(now, kind, id, src, dest, &body);
-        if fate != Fate::Delivered {
-            return;
+        if let Fate::Dropped(why) = passage.fate {
+            return self.record_end(now, EventKind::Drop(why), &passage);
         }
+        let (src, dest) = (passage.src, passage.dest);
         match self.network.role(dest) {
-            Role::Server => self.actions.push(Action::Deliver {
-                node: dest.index(),
-                id,
-                src: self.names[src.index()].clone(),
-                body,
-                due,
-                lane: self.lane(src),
-            }),
+            Role::Server => self.reach_inbox(now, passage),
             Role::Client => {
+                self.record_end(now, EventKind::Recv, &passage);
+                let body = passage.message;
                 let Some(owner) = self.clients.waiting(dest) else {
                     return;
                 };
@@ -214,6 +205,8 @@ impl Engine {
                 }
             }
             Role::Service => {
+                self.record_end(now, EventKind::Recv, &passage);
+                let body = passage.message;
                 let name = self.names[src.index()].clone();
                 let rng = self.service_rngs.entry((dest, src));
                 let rng = rng.or_insert_with(|| {
@@ -225,19 +218,6 @@ impl Engine {
                     self.send(now, dest, src, reply.into());
                 }
             }
-        }
-    }
-
-    /// Returns a name for the origin of a message that does not depend on other events of the run.
-    fn lane(&self, src: Address) -> Arc<str> {
-        let nodes = self.nodes.len();
-        match self.clients.owner(src) {
-            Some(Owner::Thread(thread)) => {
-                let (round, node) = (thread / nodes, &self.names[thread % nodes]);
-                format!("client {round} of {node}").into()
-            }
-            Some(Owner::Init(_) | Owner::Setup(_)) => "init".into(),
-            None => self.names[src.index()].clone(),
         }
     }
 

@@ -9,6 +9,7 @@ mod connections;
 mod faults;
 mod foreign;
 pub mod impact;
+mod inboxes;
 pub mod journal;
 mod lines;
 mod messages;
@@ -17,6 +18,7 @@ mod output;
 mod phases;
 pub mod problem;
 mod progress;
+mod storm;
 mod unread;
 pub mod wire;
 
@@ -40,9 +42,11 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use self::clients::Clients;
 use self::impact::Impact;
+use self::inboxes::Inboxes;
 use self::journal::Journal;
 use self::journal::{NetEvent, StoredEvents};
 use self::problem::{Problem, ProblemKind};
+use self::storm::MessageCount;
 use self::unread::UnreadNodes;
 use crate::edn::Edn;
 use crate::faults::grudge::Grudge;
@@ -128,6 +132,9 @@ pub struct Engine {
     network: Network<Arc<str>>,
     names: Vec<Arc<str>>,
     nodes: Vec<NodeState>,
+    inboxes: Inboxes,
+    /// Whether a node handles its messages in the order of their arrival, if they have a latency.
+    keeps_order: bool,
     /// Nodes that have not replied to `init`, or are not set up yet.
     unready: BTreeSet<usize>,
     /// Type of the request that sets up each node; empty before and after the set-up.
@@ -172,6 +179,8 @@ pub struct Engine {
     journal: Journal,
     /// Total size of the messages in flight in bytes.
     in_flight: usize,
+    /// `None` in real time.
+    message_count: Option<MessageCount>,
     warnings: Vec<String>,
     /// Number of warnings about malformed replies.
     malformed_replies: usize,
@@ -236,12 +245,15 @@ impl Engine {
         let final_rng = seeds.fork();
         let count = plan.setting.nodes.len();
         let concurrency = plan.setting.concurrency;
+        let schedule = Schedule::of_plan(&plan);
         Engine {
             phase: Phase::Starting,
             origin: None,
             network,
             names,
             nodes: vec![NodeState::Down; count],
+            inboxes: Inboxes::new(count),
+            keeps_order: schedule.keeps_order(),
             unready: BTreeSet::new(),
             set_up_with: vec![String::new(); count],
             services,
@@ -257,7 +269,7 @@ impl Engine {
                 .map(|interval| Pace::new(interval, Duration::ZERO, pace_rng)),
             blocked: false,
             scheduled: plan.schedule.as_ref().map(|schedule| schedule.queues()),
-            schedule: Schedule::of_plan(&plan),
+            schedule,
             main_entries: 0,
             op_seeds,
             op_seed: None,
@@ -271,6 +283,7 @@ impl Engine {
             history_bytes: 0,
             journal: Journal::default(),
             in_flight: 0,
+            message_count: None,
             warnings: Vec::new(),
             malformed_replies: 0,
             wrong_src: BTreeSet::new(),
@@ -293,6 +306,14 @@ impl Engine {
             self.schedule = std::mem::take(&mut self.schedule).with_message(&change);
             self.network.change(change);
         }
+    }
+
+    /// Prepares a run in virtual time, in which a node handles each message after a random delay of up
+    /// to `turn_latency`.
+    pub(crate) fn use_virtual_time(&mut self, turn_latency: Duration) {
+        // The network uses the seed itself.
+        self.inboxes.use_virtual_time(!self.plan.seed, turn_latency);
+        self.message_count = Some(MessageCount::new(self.nodes.len()));
     }
 
     /// Starts the run.
@@ -528,6 +549,8 @@ impl Engine {
                 break;
             }
         }
+        // Last, because a node that is killed at this moment handles nothing.
+        self.deliver_due(now);
     }
 
     /// Returns the time of the engine's next event.
@@ -576,7 +599,8 @@ impl Engine {
             }
             _ => None,
         };
-        self.network.next_due().into_iter().chain(phase).min()
+        let events = [self.network.next_due(), self.inboxes.next_due(), phase];
+        events.into_iter().flatten().min()
     }
 
     /// Returns the state of the run.

@@ -12,7 +12,7 @@ use glomer_checkers_core::internal::counted;
 pub enum Action {
     /// Start the process of a node.
     Spawn(usize),
-    /// Deliver a message to a node.
+    /// Deliver a message to a node, which handles it now.
     Deliver {
         /// The receiver.
         node: usize,
@@ -24,9 +24,6 @@ pub enum Action {
         body: Arc<str>,
         /// Time at which the message was due.
         due: Duration,
-        /// Name for the origin of the message that does not depend on other events of the run. The
-        /// name of a client has its node and its number among the clients of that node.
-        lane: Arc<str>,
     },
     /// Kill the process of a node.
     Kill(usize),

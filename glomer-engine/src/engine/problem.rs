@@ -8,8 +8,8 @@ use super::wire::LineError;
 use crate::edn::Edn;
 use crate::workloads::text::excerpt;
 
-/// Returns the current directory of nodes in processes of their own: the temporary directory, as
-/// under Maelstrom.
+/// Returns the current directory of processes in real time: the temporary directory, as under
+/// Maelstrom. In virtual time, each run has an empty directory in it.
 pub fn directory() -> PathBuf {
     std::env::temp_dir()
 }
@@ -103,6 +103,15 @@ pub enum ProblemKind {
     StandsStill {
         /// The nodes that do so.
         nodes: Vec<String>,
+    },
+    /// Nodes exceeded the limit of messages in a second of virtual time.
+    Storm {
+        /// The limit in that second.
+        limit: u64,
+        /// The most frequent type among the last messages, apart from replies.
+        kind: String,
+        /// A line with such a message, shortened if it is long.
+        line: String,
     },
     /// The node did not complete its first turn in virtual time.
     NoVirtualTime {
@@ -244,7 +253,7 @@ impl Problem {
         }
     }
 
-    fn without_node(kind: ProblemKind) -> Problem {
+    pub(super) fn without_node(kind: ProblemKind) -> Problem {
         Problem {
             node: None,
             kind,
@@ -272,6 +281,7 @@ impl Problem {
             | ProblemKind::Flood { .. }
             | ProblemKind::Workload { .. }
             | ProblemKind::StandsStill { .. }
+            | ProblemKind::Storm { .. }
             | ProblemKind::NoVirtualTime { .. }
             | ProblemKind::Hangs { .. }
             | ProblemKind::LargeHistory { .. }
@@ -407,6 +417,10 @@ impl Problem {
                 "virtual time stands still: {} send messages without end at the same moment",
                 nodes.join(", ")
             ),
+            ProblemKind::Storm { limit, kind, line } => format!(
+                "`{kind}` goes round: nodes sent more than {limit} messages within a second of \
+                 virtual time, such as {line}"
+            ),
             ProblemKind::NoVirtualTime { instead } => {
                 let instead = match instead {
                     FirstTurnFailure::Ended { status } => {
@@ -439,8 +453,9 @@ impl Problem {
         } = &self.kind
         {
             return Some(format!(
-                "It had not replied to `init`. Nodes run in {}, as under Maelstrom, so paths must be \
-                 absolute: in arguments, and of files that a node opens.",
+                "It had not replied to `init`. Nodes run in {}, as under Maelstrom, or in an empty \
+                 directory there. So paths must be absolute: in arguments, and of files that a node \
+                 reads.",
                 directory().display()
             ));
         }
@@ -470,6 +485,10 @@ impl Problem {
             ),
             ProblemKind::StandsStill { .. } => Some(
                 "Set a latency for messages, or let the nodes pause before they repeat a message.",
+            ),
+            ProblemKind::Storm { .. } => Some(
+                "Check whether a node passes on a message that it has seen before, or answers each \
+                 message with several.",
             ),
             _ => None,
         };
@@ -502,6 +521,7 @@ impl ProblemKind {
             ProblemKind::Flood { .. } => "message-flood",
             ProblemKind::Workload { .. } => "workload",
             ProblemKind::StandsStill { .. } => "time-stands-still",
+            ProblemKind::Storm { .. } => "message-storm",
             ProblemKind::NoVirtualTime { .. } => "no-virtual-time",
             ProblemKind::Hangs { .. } => "node-hangs",
             ProblemKind::LargeHistory { .. } => "large-history",

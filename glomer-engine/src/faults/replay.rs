@@ -3,6 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use glomer_runtime::sim::Delivery;
+
 use super::plan::{Fault, Plan, Strike};
 use super::schedule::{CHOICE, MESSAGE, NamedEffect, PlannedFault, Schedule};
 use super::schedule_check::ScheduleError;
@@ -12,7 +14,7 @@ impl Schedule {
     pub(crate) fn of_plan(plan: &Plan) -> Schedule {
         let followed = plan.schedule.iter().flat_map(|schedule| &schedule.faults);
         let messages = followed.filter(|fault| fault.fault == MESSAGE);
-        Schedule {
+        let mut schedule = Schedule {
             workload: plan.workload.name().to_owned(),
             seed: plan.seed,
             nodes: plan.setting.nodes.clone(),
@@ -22,7 +24,12 @@ impl Schedule {
             operations: Vec::new(),
             // Other faults are added when they begin.
             faults: messages.cloned().collect(),
+        };
+        let may_keep_order = plan.schedule.as_deref().is_none_or(Schedule::keeps_order);
+        if plan.delivery == Delivery::InTurn && may_keep_order {
+            schedule.keep_order();
         }
+        schedule
     }
 
     /// Adds a fault that begins.

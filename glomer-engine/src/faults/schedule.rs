@@ -40,6 +40,10 @@
 //! first values: `{"fault":"choice","value":"[\"pre_vote\" \"true\"]","begin":0.0,"effects":[]}`. It
 //! also has the faults `hold` and `late-copy`. The effect `partition` of the first holds messages, and
 //! the effect `duplicate` of the second delays the copies.
+//!
+//! Version 4 is that of a run with [`Delivery::InTurn`](glomer_runtime::sim::Delivery::InTurn). In its
+//! replay, a node handles messages with a latency in the order of their arrival. In the replay of an earlier
+//! version, the turn latency reorders the messages of different senders, as it did in the recorded run.
 
 pub(crate) mod edits;
 
@@ -63,7 +67,11 @@ use crate::version;
 use crate::workloads::{AnyWorkload, Notation};
 
 /// Newest version of the format.
-pub(super) const VERSION: u64 = 3;
+pub(super) const VERSION: u64 = 4;
+
+/// The last of the arguments of a schedule that [keeps the order](Schedule::keeps_order). A file has its
+/// version instead. Programs may name all fields of a schedule, so this cannot be a field.
+const KEEPS_ORDER: &str = "--keeps-order";
 
 /// Name of the faults that set an option of the nodes.
 pub(super) const CHOICE: &str = "choice";
@@ -108,12 +116,8 @@ pub struct Schedule {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(super) struct ScheduleFile {
-    #[serde(
-        default,
-        rename = "version",
-        deserialize_with = "version::known::<_, VERSION>"
-    )]
-    _version: (),
+    #[serde(default, deserialize_with = "version::known::<_, VERSION>")]
+    version: u64,
     workload: String,
     #[serde(deserialize_with = "integer::deserialize")]
     seed: u64,
@@ -131,7 +135,7 @@ pub(super) struct ScheduleFile {
 
 impl From<ScheduleFile> for Schedule {
     fn from(file: ScheduleFile) -> Schedule {
-        Schedule {
+        let mut schedule = Schedule {
             workload: file.workload,
             seed: file.seed,
             nodes: file.nodes,
@@ -140,7 +144,11 @@ impl From<ScheduleFile> for Schedule {
             arguments: file.arguments,
             operations: file.operations,
             faults: file.faults,
+        };
+        if file.version >= 4 {
+            schedule.keep_order();
         }
+        schedule
     }
 }
 
@@ -361,6 +369,20 @@ impl Schedule {
         nodes.map(|(index, name)| (name.as_str(), index)).collect()
     }
 
+    /// Returns whether the turn latency keeps the order of all messages to a node, if they have a latency.
+    pub(crate) fn keeps_order(&self) -> bool {
+        self.arguments
+            .last()
+            .is_some_and(|word| word == KEEPS_ORDER)
+    }
+
+    /// Makes the replay [keep the order](Schedule::keeps_order).
+    pub(super) fn keep_order(&mut self) {
+        if !self.keeps_order() {
+            self.arguments.push(KEEPS_ORDER.to_owned());
+        }
+    }
+
     /// Adds the operations that clients invoked in these entries of a history.
     pub(crate) fn add_invoked(&mut self, entries: &[Op]) {
         let invocations = entries.iter().filter(|op| op.kind == OpType::Invoke);
@@ -427,7 +449,7 @@ impl Schedule {
     /// If a number is not finite.
     pub fn to_json(&self) -> serde_json::Result<String> {
         let mut text = Vec::new();
-        self.write_json(&self.arguments, false, &mut text)
+        self.write_json(self.command(), false, &mut text)
             .map_err(serde_json::Error::io)?;
         Ok(String::from_utf8_lossy(&text).into_owned())
     }

@@ -150,7 +150,10 @@ impl Context {
     }
 
     /// Returns the time since an arbitrary moment before the start of this node. It never goes
-    /// back. In the simulator, it is virtual time.
+    /// back while the node runs. In the simulator, it is virtual time.
+    ///
+    /// **After a restart, the time begins anew**, also in the simulator. So do not store it on the disk, or
+    /// send it to another node. Store a duration, and start the wait again in `init`.
     pub fn now(&self) -> Duration {
         self.core.now.get()
     }

@@ -155,6 +155,19 @@ impl Core {
         }
     }
 
+    /// Runs code of the user, like [`panic::catch`]. Logs the panics that the code caught itself at any level
+    /// but `off`, because the hook of the runtime keeps Rust from printing them.
+    pub(crate) fn catch<R>(&self, code: impl FnOnce() -> R) -> Result<R, String> {
+        let result = panic::catch(code);
+        self.log_caught_panics();
+        result
+    }
+
+    fn log_caught_panics(&self) {
+        let caught = panic::take_caught().filter(|_| self.log_level.get() > Level::Off);
+        caught.for_each(|record| self.records.push(record));
+    }
+
     pub(crate) fn take_log(&self) -> Vec<Record> {
         self.records.take()
     }
@@ -254,7 +267,7 @@ impl Core {
     /// writes.
     pub(crate) fn undo_step(&self) {
         // Destructors may send messages, so the tasks come first.
-        if let Err(report) = panic::catch(|| drop(self.tasks.abort_step())) {
+        if let Err(report) = self.catch(|| drop(self.tasks.abort_step())) {
             self.log(Level::Error, || format!("a destructor {report}"));
         }
         self.timers.abort_step();

@@ -8,7 +8,6 @@ use super::trigger::Trigger;
 use super::{MAX_POLLS, Node};
 use crate::core::{TimerAction, TimerKey};
 use crate::message::{Error, read};
-use crate::panic;
 
 /// The timers that a node has yet to run in this turn.
 pub(crate) struct DueTimers {
@@ -114,7 +113,7 @@ impl<S: 'static> Node<S> {
                 }
                 progress
             };
-            match panic::catch(step) {
+            match self.core.catch(step) {
                 Ok(Poll::Pending) => self.core.tasks.park(running),
                 Ok(Poll::Ready(())) if is_init => self.continue_init(),
                 Ok(Poll::Ready(())) => {}

@@ -6,7 +6,6 @@ use crate::log::Level;
 use crate::message::decode::decode;
 use crate::message::read::{self, Envelope};
 use crate::message::{Error, Init};
-use crate::panic;
 
 impl<S: 'static> Node<S> {
     pub(super) fn init(&mut self, envelope: &Envelope<'_>) {
@@ -32,7 +31,7 @@ impl<S: 'static> Node<S> {
                 .reply_with_error(request, &Error::precondition_failed(text));
         }
         let make = &mut self.make;
-        let state = match panic::catch(|| make(&init)) {
+        let state = match self.core.catch(|| make(&init)) {
             Ok(state) => state,
             Err(report) => {
                 self.core

@@ -6,7 +6,6 @@ use std::time::Duration;
 use super::Node;
 use crate::core::TimerAction;
 use crate::log::Level;
-use crate::panic;
 use crate::registry::{AnyEvery, Bound};
 
 /// Replaces a computed period that is zero, with which virtual time would stand still, or whose
@@ -83,7 +82,7 @@ impl<S: 'static> Node<S> {
             function, place, ..
         } = self.registry.every[index];
         self.core.begin_step();
-        let computed = panic::catch(|| function.period(&*self.states[place]));
+        let computed = self.core.catch(|| function.period(&*self.states[place]));
         let (mut period, jitter) = computed.unwrap_or_else(|report| {
             let what = format!("the period of {function}");
             self.panicked(&what, &report, None);

@@ -8,7 +8,6 @@ use crate::dispatch::{self, Target};
 use crate::log::Level;
 use crate::message::read::Envelope;
 use crate::message::{Error, Init, Message};
-use crate::panic;
 
 impl<S: 'static> Node<S> {
     /// Passes a message to its handler or its rpc.
@@ -54,7 +53,7 @@ impl<S: 'static> Node<S> {
         code: impl FnOnce(),
     ) {
         self.core.begin_step();
-        if let Err(report) = panic::catch(code) {
+        if let Err(report) = self.core.catch(code) {
             self.panicked(what, &report, request);
         }
     }

@@ -228,7 +228,7 @@ impl<S> Cluster<S> {
 
     /// Sets the rate of a node's clock, from now on. At rate 2, the clock is twice as fast as time;
     /// 1 ends the fault. The node uses this clock for `now`, `sleep`, timeouts and `#[every]`. A
-    /// clock never goes back, and keeps its rate and time after a crash.
+    /// clock never goes back. After a crash, it keeps its rate, and begins at zero.
     #[track_caller]
     pub fn skew(&mut self, node: &str, rate: f64) {
         let index = self.simulation.member(node);

@@ -122,6 +122,10 @@ struct Member {
     /// The lines that arrived during the pause.
     inbox: VecDeque<Vec<u8>>,
     clock: Clock,
+    /// What the clock showed when this incarnation began; `None` before its first turn.
+    origin: Option<Duration>,
+    /// Whether the last incarnation ended itself after a panic.
+    ended_after_panic: bool,
     /// The node's entry in `Host::alarms`, which is not after its deadline.
     alarm: Option<Duration>,
     waiting: bool,
@@ -129,6 +133,20 @@ struct Member {
     /// The log records of a node that ended itself.
     final_log: Vec<Record>,
     states: Option<StateChanges>,
+}
+
+impl Member {
+    /// Returns the time that the node sees. As in a process, it begins anew with each incarnation.
+    fn time_at(&mut self, now: Duration) -> Duration {
+        let shown = self.clock.at(now);
+        shown.saturating_sub(*self.origin.get_or_insert(shown))
+    }
+
+    /// Returns the first moment at which the node sees at least this time.
+    fn when(&self, time: Duration) -> Duration {
+        let origin = self.origin.unwrap_or_default();
+        self.clock.when(origin.saturating_add(time))
+    }
 }
 
 impl Host {
@@ -147,6 +165,8 @@ impl Host {
                     paused: false,
                     inbox: VecDeque::new(),
                     clock: Clock::default(),
+                    origin: None,
+                    ended_after_panic: false,
                     alarm: None,
                     waiting: false,
                     disk: SimulatedDisk::new(Latency::default(), disk_seed(seed, &name)),
@@ -208,7 +228,8 @@ impl Host {
     // Starts and ends.
 
     /// Starts a node with a new state and its disk, after ending it if it runs. It then needs
-    /// `init`, like any node.
+    /// `init`, like any node. After a restart, the node's [time](crate::Context::now) begins at zero with
+    /// its first turn.
     ///
     /// # Errors
     /// As [`Node::with`](crate::Node::with).
@@ -216,6 +237,8 @@ impl Host {
         self.kill(node);
         let member = &mut self.members[node];
         let seed = node_seed(self.seed, &self.names[node], member.incarnation);
+        member.origin = (member.incarnation == 0).then_some(Duration::ZERO);
+        member.ended_after_panic = false;
         member.incarnation += 1;
         let mut started = (member.program.make)(seed)?;
         started.set_log_level(self.log_level);
@@ -296,7 +319,7 @@ impl Host {
             self.run(node, &[], |running| running.refuse(line, why));
             return;
         }
-        let shown = self.members[node].clock.at(now);
+        let shown = self.members[node].time_at(now);
         if self.observer.is_some() {
             let running = self.members[node].node.as_mut();
             if let Some(overdue) = running.and_then(|running| running.overdue_timers(shown)) {
@@ -338,7 +361,7 @@ impl Host {
             return;
         }
         member.disk.note_end(now);
-        let shown = member.clock.at(now);
+        let shown = member.time_at(now);
         if let Some(running) = &mut member.node
             && running.deadline().is_some_and(|due| due <= shown)
             && let Some(due) = running.due_timers(shown)
@@ -384,6 +407,7 @@ impl Host {
             }
         }
         if is_over {
+            self.members[node].ended_after_panic = true;
             self.end(node, OVER);
         }
     }
@@ -442,7 +466,7 @@ impl Host {
     // Clocks.
 
     /// Sets the rate of a node's clock, from now on. At rate 2, the clock is twice as fast as time.
-    /// A clock survives a crash of its node.
+    /// The rate survives a crash of the node.
     ///
     /// # Panics
     /// As [`Clock::set_rate`].
@@ -590,7 +614,7 @@ impl Host {
             return;
         };
         let waiting = !running.is_idle() || member.disk.is_busy();
-        let turn = running.deadline().map(|due| member.clock.when(due));
+        let turn = running.deadline().map(|due| member.when(due));
         if let Some(due) = turn.into_iter().chain(member.disk.due()).min() {
             let due = due.max(now);
             // If the deadline is later now, the next tick finds that.
@@ -624,6 +648,9 @@ pub trait HostExt {
     /// Returns the state of a node as text, if the host follows it and it has changed since the last call.
     fn changed_state(&mut self, node: usize) -> Option<&str>;
 
+    /// Returns whether a node is down because it [ended after a panic](crate::Context::end_on_panic).
+    fn ended_after_panic(&self, node: usize) -> bool;
+
     /// Takes the descriptions of the timers that a node has run, if the host follows states.
     fn take_timers(&mut self, node: usize) -> Vec<String>;
 
@@ -640,6 +667,10 @@ impl HostExt for Host {
     fn changed_state(&mut self, node: usize) -> Option<&str> {
         let member = &mut self.members[node];
         member.states.as_mut()?.change(member.node.as_ref()?)
+    }
+
+    fn ended_after_panic(&self, node: usize) -> bool {
+        self.members[node].ended_after_panic
     }
 
     fn take_timers(&mut self, node: usize) -> Vec<String> {

@@ -78,6 +78,8 @@ pub(super) struct Simulation {
     pub(super) node_ids: String,
     pub(super) log_level: Level,
     pub(super) tolerate_panics: bool,
+    /// The places of the panics that handlers have caught. Each gets one warning.
+    caught_panics: BTreeSet<String>,
     pub(super) timeout: Duration,
     pub(super) now: Duration,
     /// The number of events that are still possible before time must advance.
@@ -167,6 +169,7 @@ impl Simulation {
             node_ids: json!(host.names()).to_string(),
             log_level: options.log_level,
             tolerate_panics: options.tolerate_panics,
+            caught_panics: BTreeSet::new(),
             timeout: options.timeout,
             now: Duration::ZERO,
             allowance: EVENTS_AT_ONCE,
@@ -565,6 +568,11 @@ impl Simulation {
             self.log.push_back((self.now, node, record.clone()));
             let record = record.clone();
             self.record(RecordedEvent::Logged { node, record });
+        }
+        if let Some(panic) = &record.caught_panic
+            && self.caught_panics.insert(panic.place.clone())
+        {
+            warn(&format!("{} {panic}", self.network.name(node)));
         }
         if record.level == Level::Error && !self.tolerate_panics {
             panic!(

@@ -58,6 +58,8 @@ pub(super) struct Greeting {
     /// The name of the node. The clock knows it before `init`.
     name: String,
     seed: u64,
+    /// The time of the first turn. The node's time counts from it, as from the start of a process.
+    origin: Duration,
     /// Whether the clock asks for the states of the node.
     state: bool,
     chooser: Chooser,
@@ -70,6 +72,7 @@ impl Greeting {
         Some(Self {
             name: turn.dest.into_owned(),
             seed: turn.body.seed?,
+            origin: Duration::from_nanos(turn.body.now),
             state: turn.body.state,
             chooser: turn.body.choose,
         })
@@ -145,7 +148,7 @@ pub(super) fn serve(
             messages,
             ..
         } = turn.body;
-        now = now.max(Duration::from_nanos(nanos));
+        now = now.max(Duration::from_nanos(nanos).saturating_sub(greeting.origin));
         let mut handled = 0;
         node.begin(now);
         while handled < messages {
@@ -175,6 +178,7 @@ pub(super) fn serve(
                 // A deadline that u64 nanoseconds cannot hold is centuries away.
                 next: node
                     .deadline()
+                    .map(|due| due.saturating_add(greeting.origin))
                     .and_then(|due| due.as_nanos().try_into().ok()),
                 state: states.as_mut().and_then(|states| states.change(node)),
                 timers: node.take_timers(),

@@ -196,7 +196,7 @@ fn condition<'s>(schedule: &'s Schedule, option: &str) -> Option<&'s str> {
     let value = schedule.recorded(&name);
     if option == "require-progress" {
         // The option needs no value, so the next word may be another option, or missing.
-        let is_given = value.is_some() || schedule.arguments.contains(&name);
+        let is_given = value.is_some() || schedule.command().contains(&name);
         return (is_given && value != Some("false")).then_some("true");
     }
     let value = value?;

@@ -18,7 +18,7 @@ use crate::engine::problem::Problem;
 use crate::faults::MessageChange;
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
-use crate::internal::ProgramExt;
+use crate::internal::{ProgramExt, ScheduleExt};
 use crate::outcome::checks::FailedCheck;
 use crate::outcome::difference;
 use crate::outcome::draw::{draw, fit_clients};
@@ -335,7 +335,7 @@ impl Test {
             turn_latency.unwrap_or_else(|| drivers::turn_latency(plan.workload.name(), seed));
         let invariants = self.invariants.iter().map(|new| new()).collect();
         let arguments = match &plan.schedule {
-            Some(schedule) => schedule.arguments.clone(),
+            Some(schedule) => schedule.command().to_vec(),
             None if self.sets_latency() => Vec::new(),
             None => SearchSettings::of(seed, plan.time_limit).words(),
         };
@@ -353,7 +353,7 @@ impl Test {
             invariants,
             recorded,
         );
-        run.schedule.arguments = arguments;
+        run.schedule.set_command(arguments);
         if self.gives("disk-latency") && !plan.disk_latency.mean().is_zero() {
             run.impact.add_disk_latency();
         }

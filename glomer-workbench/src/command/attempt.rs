@@ -243,10 +243,15 @@ impl RunSetup<'_> {
     }
 }
 
-/// Returns whether a node did not complete a turn. Another run would wait for it again.
+/// Returns whether a node hung, or nodes sent a storm of messages. Each further run would take as long.
 pub(super) fn hangs(run: &Run) -> bool {
     let problem = run.problem.as_ref();
-    problem.is_some_and(|problem| matches!(problem.kind, ProblemKind::Hangs { .. }))
+    problem.is_some_and(|problem| {
+        matches!(
+            problem.kind,
+            ProblemKind::Hangs { .. } | ProblemKind::Storm { .. }
+        )
+    })
 }
 
 impl CheckedRun {

@@ -43,7 +43,7 @@ impl RunSetup<'_> {
         if let Some(schedule) = self.schedule.filter(|_| self.replays_smallest()) {
             let small = RunDir::within(dir.path().join(SMALLEST))?;
             small.write_with(SCHEDULE, |file| {
-                schedule.write_json(&schedule.arguments, true, file)
+                schedule.write_json(schedule.command(), true, file)
             })?;
         }
         Ok(dir)

@@ -58,7 +58,7 @@ pub(super) fn of_run(
 /// Returns the options of a run from before `run.json` had a case. Its schedule has the words of its command.
 fn migrate(schedule: &Schedule, workloads: &Workloads) -> io::Result<TestOptions> {
     match schedule.has_command() {
-        true => test::options(&schedule.arguments, workloads),
+        true => test::options(schedule.command(), workloads),
         false => Err(io::Error::other(
             "\"arguments\" is missing, the command that created the run",
         )),

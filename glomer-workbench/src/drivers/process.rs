@@ -22,6 +22,7 @@ use nix::sched::{CpuSet, sched_getaffinity, sched_setaffinity};
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 use rustix::io::ioctl_fionread;
+use tempfile::TempDir;
 
 use super::{open_files, reaper};
 use crate::engine::problem::directory;
@@ -39,16 +40,28 @@ pub struct Launch {
 }
 
 impl Launch {
-    /// Returns the command that starts a node with this folder as its disk.
-    pub(crate) fn command(&self, disk: &Path) -> Command {
+    /// Returns the command that starts a node in a directory, with a folder as its disk.
+    pub(crate) fn command(&self, directory: &Path, disk: &Path) -> Command {
         let mut command = Command::new(&self.program);
-        command.args(&self.args).current_dir(directory());
+        command.args(&self.args).current_dir(directory);
         command
             .env("GLOMER_DISK", disk)
             // All nodes are on the network from the start.
             .env("GLOMER_PEERS", "ready");
         command
     }
+}
+
+/// Creates an empty current directory for nodes, so that they find no file of another run. All such paths have
+/// the same length, on which addresses in memory may depend.
+pub(super) fn empty_directory() -> io::Result<TempDir> {
+    TempDir::with_prefix_in("glomer-nodes-", directory()).map_err(|error| {
+        let text = format!(
+            "cannot create a directory for the nodes in {}: {error}; set TMPDIR to a writable directory",
+            directory().display()
+        );
+        io::Error::new(error.kind(), text)
+    })
 }
 
 /// The state of a node's output after a read.
@@ -110,7 +123,17 @@ impl NodeProcess {
     /// # Errors
     /// If the program cannot be started.
     pub fn spawn(launch: &Launch, disk: &Path, log: File) -> io::Result<NodeProcess> {
-        let mut command = launch.command(disk);
+        NodeProcess::spawn_in(launch, &directory(), disk, log)
+    }
+
+    /// Starts a node like [`spawn`](NodeProcess::spawn), with another current directory.
+    pub(super) fn spawn_in(
+        launch: &Launch,
+        directory: &Path,
+        disk: &Path,
+        log: File,
+    ) -> io::Result<NodeProcess> {
+        let mut command = launch.command(directory, disk);
         reaper::tag(&mut command);
         let command = command
             .stdin(Stdio::piped())

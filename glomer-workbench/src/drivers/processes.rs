@@ -197,7 +197,6 @@ impl ProcessDriver<'_> {
                     src,
                     body,
                     due,
-                    lane: _,
                 } => self.deliver(node, id, &src, &body, due),
                 Action::Kill(node) => {
                     if let Some(process) = &self.processes[node] {

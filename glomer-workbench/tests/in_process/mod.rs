@@ -7,6 +7,7 @@ mod invariants;
 mod isolation;
 mod judge;
 mod nothing_shown;
+mod record;
 mod shapes;
 mod small;
 

@@ -107,7 +107,7 @@ fn the_name_of_a_run_has_the_offset_of_a_named_time_zone() {
 #[test]
 fn check_names_the_history_of_a_run_for_a_file_with_its_results() {
     let report = super::screen::failing(
-        "-w lin-kv --node-count 2 --concurrency 4 --time-limit 2 --rate 20 --latency 300 --seed 2",
+        "-w lin-kv --node-count 2 --concurrency 4 --time-limit 2 --rate 20 --latency 300 --seed 3",
     );
     for name in ["jepsen.log", "results.edn", "results.json"] {
         let file = report.0.path().join(name);

@@ -1,5 +1,8 @@
 //! Faults that choose their targets by the states of nodes.
 
+use std::cell::Cell;
+use std::time::Duration;
+
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{ms, secs};
 use glomer_workbench::faults::Aimed;
@@ -16,9 +19,22 @@ struct Member {
     is_quiet: bool,
 }
 
+thread_local! {
+    /// The time of n0, which never leads. The time of another node begins anew after its kill.
+    static TIME: Cell<Duration> = const { Cell::new(Duration::ZERO) };
+}
+
+#[handler("init", message = Begin)]
+fn share_time(_: &Member, cx: &Context) {
+    if cx.node_id() == "n0" {
+        TIME.set(cx.now());
+    }
+}
+
 #[every("10ms")]
 fn elect(member: &mut Member, cx: &Context) {
-    member.leads = cx.node_id() == if cx.now() < secs(2) { "n1" } else { "n2" };
+    share_time(member, cx);
+    member.leads = cx.node_id() == if TIME.get() < secs(2) { "n1" } else { "n2" };
     if member.leads && !member.is_quiet {
         cx.peers().for_each(|peer| cx.send(peer, Beat {}));
     }

@@ -12,7 +12,9 @@ struct Restarting;
 
 #[handler("init", message = Start)]
 fn start(_: &Restarting, cx: &Context) {
-    cx.sometimes("a node restarted", cx.now() > ms(100));
+    let has_run: Option<bool> = cx.disk().load("has run").unwrap();
+    cx.disk().put("has run", &true);
+    cx.sometimes("a node restarted", has_run.is_some());
 }
 
 #[handler("echo", reply = "echo")]

@@ -20,7 +20,7 @@ struct Counting {
     sent: u64,
     /// The numbers from each peer, in the order of their arrival.
     received: BTreeMap<String, Vec<u64>>,
-    /// The longest time that a message took.
+    /// The longest time that a message took, unless a node has restarted.
     slowest: Duration,
     /// For each peer: how many of its numbers had arrived before each new connection.
     connections: BTreeMap<String, Vec<usize>>,
@@ -44,7 +44,7 @@ fn send_next(node: &mut Counting, cx: &Context) {
 
 #[handler("count")]
 fn count(node: &mut Counting, cx: &Context, number: u64, at: Duration) {
-    node.slowest = node.slowest.max(cx.now() - at);
+    node.slowest = node.slowest.max(cx.now().saturating_sub(at));
     node.received
         .entry(cx.sender().to_owned())
         .or_default()

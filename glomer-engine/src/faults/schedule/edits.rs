@@ -7,6 +7,12 @@ pub trait ScheduleExt {
     /// Returns the value of an option, in its long form, of the command that created the schedule.
     fn recorded(&self, option: &str) -> Option<&str>;
 
+    /// Returns the arguments of the command that created the schedule, as its file has them.
+    fn command(&self) -> &[String];
+
+    /// Sets the arguments that [`command`](ScheduleExt::command) returns.
+    fn set_command(&mut self, words: Vec<String>);
+
     /// Returns whether the arguments are a whole command. A schedule of a test may have options alone.
     fn has_command(&self) -> bool;
 
@@ -62,7 +68,7 @@ pub trait ScheduleExt {
 
 impl ScheduleExt for Schedule {
     fn recorded(&self, option: &str) -> Option<&str> {
-        let words = self.arguments.split(|word| word == "--").next()?;
+        let words = self.command().split(|word| word == "--").next()?;
         // The last value of a repeated option counts.
         words.iter().enumerate().rev().find_map(|(place, word)| {
             match word.strip_prefix(option)? {
@@ -70,6 +76,14 @@ impl ScheduleExt for Schedule {
                 rest => rest.strip_prefix('='),
             }
         })
+    }
+
+    fn command(&self) -> &[String] {
+        &self.arguments[..self.arguments.len() - usize::from(self.keeps_order())]
+    }
+
+    fn set_command(&mut self, words: Vec<String>) {
+        self.arguments.splice(..self.command().len(), words);
     }
 
     fn has_command(&self) -> bool {
@@ -226,7 +240,7 @@ impl ScheduleExt for Schedule {
             MESSAGE => 2,
             _ => 1,
         });
-        let version = versions.max().unwrap_or(1);
+        let version = versions.fold(if self.keeps_order() { 4 } else { 1 }, u64::max);
         writeln!(output, "{{\n  \"version\": {version},")?;
         if is_shrunk {
             writeln!(output, "  \"shrunk\": true,")?;

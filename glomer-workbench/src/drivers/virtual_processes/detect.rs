@@ -2,7 +2,8 @@
 
 use std::fs;
 use std::io;
-use std::path::{Path, absolute};
+use std::path::Path;
+use std::process::ExitStatus;
 use std::sync::OnceLock;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -10,16 +11,16 @@ use std::time::Duration;
 use glomer_clock::Error;
 use serde_json::Value;
 
+use super::node::CLOCK;
 use super::trial::{Response, Trial};
 use super::{RunControl, StateUse, run_as};
 use crate::drivers::logs::STDERR_LINES;
-use crate::drivers::process::{Launch, describe};
+use crate::drivers::process::{Launch, describe, empty_directory};
 use crate::drivers::run::Run;
 use crate::drivers::stderr::last_lines;
 use crate::engine::problem::{FirstTurnFailure, Problem, ProblemKind};
 use crate::engine::wire;
 use crate::faults::plan::Plan;
-use crate::internal::text::excerpt;
 
 /// How the programs of a command get their time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -66,8 +67,9 @@ pub fn run_any(
         progress: control.progress.as_deref_mut(),
         ..control
     };
+    let unknown = ClockSupport::Unknown;
     let mut run = run_as(
-        ClockSupport::Unknown,
+        unknown,
         plan.clone(),
         turn_latency,
         launch,
@@ -84,37 +86,59 @@ pub fn run_any(
         let _ = clock.0.set(ClockSupport::ClockProtocol);
         return Ok(run);
     };
-    // Nodes have another current directory.
-    let folder = absolute(logs.with_extension("trial"))?;
-    fs::create_dir_all(&folder)?;
+    let folder = empty_directory()?;
     let trial = Trial {
         launch,
-        folder: &folder,
+        folder: folder.path(),
         interrupt: control.interrupt,
     };
-    let support = detect(&trial);
-    let last_output = last_lines(&trial.log(), STDERR_LINES);
-    fs::remove_dir_all(&folder)?;
+    let detected = detect(&trial);
     if control.interrupt.load(Ordering::Relaxed) {
         run.problem = Some(Problem::interrupted());
         return Ok(run);
     }
-    let support = match support? {
+    let support = match detected? {
         Ok(support) => support,
-        Err(failure) => {
-            let has_ended = matches!(failure, Some(FirstTurnFailure::Ended { .. }));
-            if let Some(failure) = failure.filter(|_| has_ended || is_silent(instead)) {
-                *instead = failure;
-            }
-            if stderr.is_empty() || has_ended && !last_output.is_empty() {
-                *stderr = last_output;
-            }
+        Err(status) => {
+            let status = describe(status);
+            *instead = FirstTurnFailure::Ended { status };
+            *stderr = last_lines(&trial.log(), STDERR_LINES);
             return Ok(run);
         }
     };
     fs::remove_dir_all(logs)?;
-    let support = *clock.0.get_or_init(|| support);
-    run_as(support, plan, turn_latency, launch, logs, control, states)
+    // Only a run shows whether the program is a node: its `init` may need services, peers or time.
+    let nodes = plan.setting.nodes.clone();
+    let mut second = run_as(support, plan, turn_latency, launch, logs, control, states)?;
+    let mut events = second.journal.events().iter();
+    let has_sent = events.any(|event| nodes.iter().any(|node| **node == *event.src));
+    if support == ClockSupport::None
+        && !has_sent
+        && let Some(problem) = &mut second.problem
+    {
+        if let Some(instead) = refusal(&problem.kind, instead) {
+            problem.kind = ProblemKind::NoVirtualTime { instead };
+        }
+    } else {
+        let _ = clock.0.set(support);
+    }
+    Ok(second)
+}
+
+/// Returns why a program is not a node, from the end of a run in which it sent no message, and from its
+/// response to the first turn. Returns `None` if the problem of the run says enough.
+fn refusal(end: &ProblemKind, first_turn: &FirstTurnFailure) -> Option<FirstTurnFailure> {
+    let wrote = matches!(first_turn, FirstTurnFailure::Wrote { .. });
+    match end {
+        ProblemKind::Crashed { status, .. } => Some(FirstTurnFailure::Ended {
+            status: status.clone(),
+        }),
+        ProblemKind::NoInit { .. } | ProblemKind::StandsStill { .. } if wrote => {
+            Some(first_turn.clone())
+        }
+        ProblemKind::Stranger { name, .. } if wrote && name == CLOCK => Some(first_turn.clone()),
+        _ => None,
+    }
 }
 
 /// Runs a plan like [`run_any`], under `glomer-clock` also if the programs speak the clock protocol.
@@ -162,10 +186,6 @@ pub fn run_traced(
     run_as(support, plan, turn_latency, launch, logs, control, states)
 }
 
-fn is_silent(instead: &FirstTurnFailure) -> bool {
-    matches!(instead, FirstTurnFailure::Nothing { .. })
-}
-
 /// Returns whether a line ends the first turn. Many programs reply to `clock` with `clock_ok`, as
 /// they reply to every message, but without the time of their next turn.
 pub(super) fn is_clock_reply(line: &[u8]) -> bool {
@@ -174,12 +194,6 @@ pub(super) fn is_clock_reply(line: &[u8]) -> bool {
         body["type"] == "clock_ok" && body["in_reply_to"] == 1 && body.get("next").is_some()
     });
     ends_turn == Some(true)
-}
-
-/// Returns whether a program that wrote this line after its `init` is a node, or makes a mistake
-/// that the run explains: it wrote to the client that sent `init`, or no message.
-fn is_of_node(line: &[u8]) -> bool {
-    wire::read(line, |message| message.dest == "c0").unwrap_or(true)
 }
 
 const CLOCK_TURN: &str = concat!(
@@ -191,46 +205,24 @@ const INIT: &str = concat!(
     "\n"
 );
 
-/// The kind of a program. If it is not a node, what it did instead: it ended, or wrote something in
-/// its first turn.
-type Detected = Result<ClockSupport, Option<FirstTurnFailure>>;
-
-/// Starts a program that did not end its first turn in time, and finds out whether it is slow, or a
-/// node that does not speak the clock protocol.
+/// Starts a program that did not end its first turn in time, and finds out whether it is slow, or does not
+/// speak the clock protocol. The inner error is the status of a program that ends at its start, on a machine
+/// that cannot run it under `glomer-clock`.
 ///
 /// # Errors
-/// If the program is such a node, and this machine cannot run it in virtual time.
-fn detect(trial: &Trial<'_>) -> io::Result<Detected> {
+/// If the program needs `glomer-clock`, and this machine cannot run that.
+fn detect(trial: &Trial<'_>) -> io::Result<Result<ClockSupport, ExitStatus>> {
+    let ends_turn = |it: &Response| it.output.split(|byte| *byte == b'\n').any(is_clock_reply);
     let no_tracer = match trial.traced(CLOCK_TURN)? {
-        Ok(clock) => return classify(&clock, || Ok(trial.traced(INIT)??)),
+        Ok(response) if ends_turn(&response) => return Ok(Ok(ClockSupport::ClockProtocol)),
+        Ok(_) => return Ok(Ok(ClockSupport::None)),
         Err(error @ (Error::Unsupported | Error::Forbidden { .. })) => error,
         Err(error) => return Err(error.into()),
     };
     // A node that ignores the turn replies to `init`, so the trial need not wait for its timeout.
-    let is_reply = |line: &[u8]| is_clock_reply(line) || is_of_node(line);
-    let clock = trial.in_real_time(&[CLOCK_TURN, INIT].concat(), is_reply)?;
-    match classify(&clock, || trial.in_real_time(INIT, is_of_node))? {
-        Ok(ClockSupport::None) => Err(no_tracer.into()),
-        detected => Ok(detected),
-    }
-}
-
-/// Returns the kind of a program from its responses to a first turn and to `init`.
-fn classify(clock: &Response, init: impl FnOnce() -> io::Result<Response>) -> io::Result<Detected> {
-    let mut lines = clock.output.split(|byte| *byte == b'\n');
-    if lines.any(is_clock_reply) {
+    if ends_turn(&trial.in_real_time(&[CLOCK_TURN, INIT].concat())?) {
         return Ok(Ok(ClockSupport::ClockProtocol));
     }
-    let init = init()?;
-    if let Some(status) = init.exit {
-        let status = describe(status);
-        return Ok(Err(Some(FirstTurnFailure::Ended { status })));
-    }
-    let mut lines = init.output.trim_ascii_end().split(|byte| *byte == b'\n');
-    if lines.any(is_of_node) {
-        return Ok(Ok(ClockSupport::None));
-    }
-    let line = clock.output.split(|byte| *byte == b'\n').next();
-    let line = line.filter(|line| !line.is_empty()).map(excerpt);
-    Ok(Err(line.map(|line| FirstTurnFailure::Wrote { line })))
+    let exit = trial.in_real_time(INIT)?.exit;
+    exit.map(Err).ok_or_else(|| no_tracer.into())
 }

@@ -29,12 +29,11 @@ use self::nodes::ProcessNodes;
 use self::search_notes::SearchNotes;
 use self::state_checks::StateChecker;
 use self::state_lines::StateLines;
-use super::deliveries::DelayedDeliveries;
 use super::disks::Disks;
 use super::logs::{LOG, NodeLogs};
 use super::node_names;
 use super::open_files::{OpenFiles, PER_NODE, PER_TRACED_NODE};
-use super::process::{Launch, OneCore};
+use super::process::{Launch, OneCore, empty_directory};
 use super::progress::Progress;
 use super::run::{Incident, Run, Timing};
 use super::spool::Spool;
@@ -118,6 +117,7 @@ fn run_as(
         }
     });
     let disks = Disks::new(folder, &names)?;
+    let directory = empty_directory()?;
     let spool = Spool::new(folder, &plan);
     let logs = NodeLogs::new(folder, &names)?;
     // The engine uses the seed itself.
@@ -131,6 +131,7 @@ fn run_as(
         chooser: plan.chooser(),
         logs,
         disks,
+        directory: directory.path(),
         slots: names
             .iter()
             .map(|name| NodeSlot::new(name.as_str()))
@@ -157,11 +158,7 @@ fn run_as(
     let mut engine = Engine::new(plan);
     // Nodes that speak the clock protocol know that all nodes are running.
     engine.warn_of_unread_output(Warn::Late);
-    let turns = drive(
-        &mut engine,
-        &mut DelayedDeliveries::new(seed, turn_latency),
-        &mut nodes,
-    );
+    let turns = drive(&mut engine, turn_latency, &mut nodes);
     let unfinished = nodes.unfinished();
     nodes.end(&mut engine);
     if let Some(error) = nodes.failure {

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::io;
 use std::os::fd::AsFd;
+use std::path::Path;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
@@ -19,7 +20,6 @@ use super::search_notes::SearchNotes;
 use super::state_checks::StateChecker;
 use super::state_lines::StateLines;
 use super::traced::Traced;
-use crate::drivers::deliveries::ArrivedMessage;
 use crate::drivers::disks::Disks;
 use crate::drivers::logs::NodeLogs;
 use crate::drivers::process::{self, Launch, NodeProcess, ReadState, describe};
@@ -56,6 +56,8 @@ pub(super) struct ProcessNodes<'a> {
     pub(super) launch: &'a Launch,
     pub(super) logs: NodeLogs,
     pub(super) disks: Disks,
+    /// The current directory of all nodes.
+    pub(super) directory: &'a Path,
     pub(super) follower: Option<Follower>,
     pub(super) notes: SearchNotes,
     pub(super) chooser: Chooser,
@@ -102,17 +104,19 @@ impl VirtualNodes for ProcessNodes<'_> {
         let slot = &self.slots[node];
         let seed = node_seed(self.seed, &slot.name, slot.incarnation);
         let spawned = self.logs.open(node).and_then(|log| {
-            let disk = self.disks.of(node)?;
+            let (launch, disk, directory) = (self.launch, self.disks.of(node)?, self.directory);
             Ok(match self.support {
                 ClockSupport::ClockProtocol | ClockSupport::Unknown => {
-                    VirtualProcess::ClockProtocol(NodeProcess::spawn(self.launch, disk, log)?)
+                    VirtualProcess::ClockProtocol(NodeProcess::spawn_in(
+                        launch, directory, disk, log,
+                    )?)
                 }
                 ClockSupport::TracedProtocol => VirtualProcess::TracedProtocol(Box::new(
-                    Traced::spawn(self.launch, disk, log, seed)?,
+                    Traced::spawn(launch, directory, disk, log, seed)?,
                 )),
-                ClockSupport::None => {
-                    VirtualProcess::Traced(Box::new(Traced::spawn(self.launch, disk, log, seed)?))
-                }
+                ClockSupport::None => VirtualProcess::Traced(Box::new(Traced::spawn(
+                    launch, directory, disk, log, seed,
+                )?)),
             })
         });
         let process = spawned.map_err(|error| {
@@ -175,12 +179,12 @@ impl VirtualNodes for ProcessNodes<'_> {
         Vec::new()
     }
 
-    fn deliver(&mut self, _: Duration, dest: &str, delivery: &ArrivedMessage) {
-        let slot = &mut self.slots[delivery.node];
+    fn deliver(&mut self, node: usize, mut line: Vec<u8>) {
+        let slot = &mut self.slots[node];
         if slot.process.is_some() {
-            delivery.write(&mut slot.inbox, dest);
+            slot.inbox.append(&mut line);
             slot.messages += 1;
-            self.update_due(delivery.node);
+            self.update_due(node);
         }
     }
 
@@ -413,13 +417,13 @@ impl ProcessNodes<'_> {
                 return Ok(());
             }
             match state {
-                ReadState::More => continue,
                 ReadState::TooLong => {
                     let limit = process::LINE_LIMIT;
                     return failed(ProblemKind::LineTooLong { limit });
                 }
                 ReadState::Closed => return failed(closed(process, is_first_turn, slot.has_sent)),
-                ReadState::Waiting => {}
+                // The limit of a turn also applies to a node that writes without end.
+                ReadState::Waiting | ReadState::More => {}
             }
             let began = *began.get_or_insert_with(Instant::now);
             if may_lack_protocol && !process.has_read_all() {

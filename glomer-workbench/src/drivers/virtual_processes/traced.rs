@@ -42,12 +42,18 @@ pub(super) struct Traced {
 }
 
 impl Traced {
-    /// Starts a node with this folder as its disk. Its standard error goes to `log`.
+    /// Starts a node in a directory, with a folder as its disk. Its standard error goes to `log`.
     ///
     /// # Errors
     /// If the program cannot be started, or not in virtual time.
-    pub(super) fn spawn(launch: &Launch, disk: &Path, log: File, seed: u64) -> io::Result<Traced> {
-        let command = launch.command(&of_fixed_length(disk));
+    pub(super) fn spawn(
+        launch: &Launch,
+        directory: &Path,
+        disk: &Path,
+        log: File,
+        seed: u64,
+    ) -> io::Result<Traced> {
+        let command = launch.command(directory, &of_fixed_length(disk));
         let spawned = Program::spawn_with(command, seed, Stdio::from(log));
         let program = spawned.map_err(|error| match error {
             Error::NotStarted { error } => explained(&launch.program, error),

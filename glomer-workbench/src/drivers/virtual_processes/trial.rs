@@ -18,7 +18,7 @@ const LOOK_INTERVAL: Duration = Duration::from_millis(10);
 /// A program to try out.
 pub(super) struct Trial<'a> {
     pub(super) launch: &'a Launch,
-    /// The folder for its disk and its log.
+    /// The folder for its files, its disk and its log.
     pub(super) folder: &'a Path,
     pub(super) interrupt: &'a AtomicBool,
 }
@@ -40,7 +40,7 @@ impl Trial<'_> {
     /// impossible.
     pub(super) fn traced(&self, input: &str) -> io::Result<Result<Response, Error>> {
         let log = Stdio::from(File::create(self.log())?);
-        let program = Program::spawn_with(self.launch.command(self.folder), 0, log);
+        let program = Program::spawn_with(self.launch.command(self.folder, self.folder), 0, log);
         Ok(program.map(|mut program| {
             // If a program does not rest, the run reports that later, with the name of the node.
             let turn = program.turn(Duration::ZERO, input.as_bytes());
@@ -52,15 +52,10 @@ impl Trial<'_> {
         }))
     }
 
-    /// Runs the program until it writes a line that `is_last` accepts, it ends, or the timeout of a
-    /// turn has passed.
-    pub(super) fn in_real_time(
-        &self,
-        input: &str,
-        is_last: impl Fn(&[u8]) -> bool,
-    ) -> io::Result<Response> {
+    /// Runs the program until it writes a line, it ends, or the timeout of a turn has passed.
+    pub(super) fn in_real_time(&self, input: &str) -> io::Result<Response> {
         let log = File::create(self.log())?;
-        let mut process = NodeProcess::spawn(self.launch, self.folder, log)?;
+        let mut process = NodeProcess::spawn_in(self.launch, self.folder, self.folder, log)?;
         process.output().extend_from_slice(input.as_bytes());
         process.flush();
         let (began, mut buffer) = (Instant::now(), Vec::new());
@@ -70,7 +65,7 @@ impl Trial<'_> {
             response.exit = process.exit_status();
             let mut is_done = response.exit.is_some();
             let state = process.read_lines(&mut buffer, |line| {
-                is_done |= is_last(line);
+                is_done = true;
                 response.output.extend_from_slice(line);
                 response.output.push(b'\n');
             });

@@ -1,0 +1,86 @@
+//! Ends a run in virtual time whose nodes send far more messages than any network could carry.
+//!
+//! In real time, such nodes fall behind, and the run ends at its time limit. Virtual time waits for each
+//! turn, so it would hardly advance.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use super::problem::ProblemKind;
+use crate::edn::Edn;
+use crate::workloads::text::excerpt;
+
+/// The virtual time in which messages are counted.
+const WINDOW: Duration = Duration::from_secs(1);
+
+/// Maximum number of messages in that time, for each node.
+const PER_NODE: u64 = 20_000;
+
+/// Small clusters have the limit of this number of nodes.
+const FEWEST_NODES: u64 = 5;
+
+/// Further messages that each request of a client allows, for each pair of nodes. Nodes that pass a value on to
+/// all others, and acknowledge it, need two.
+const PER_REQUEST_AND_PAIR: u64 = 4;
+
+/// Number of messages before the limit whose types are counted.
+const SAMPLE: u64 = 1_000;
+
+/// The messages that nodes have sent in the current second.
+pub(super) struct MessageCount {
+    nodes: u64,
+    began: Duration,
+    sent: u64,
+    requests: u64,
+    /// For each type in the sample: the number of its messages, and the first one.
+    types: BTreeMap<String, (u64, String)>,
+}
+
+impl MessageCount {
+    pub(super) fn new(nodes: usize) -> MessageCount {
+        MessageCount {
+            nodes: nodes as u64,
+            began: Duration::ZERO,
+            sent: 0,
+            requests: 0,
+            types: BTreeMap::new(),
+        }
+    }
+
+    fn advance(&mut self, now: Duration) {
+        if now >= self.began + WINDOW {
+            (self.began, self.sent, self.requests) = (now, 0, 0);
+            self.types.clear();
+        }
+    }
+
+    /// Counts a request of a client.
+    pub(super) fn add_request(&mut self, now: Duration) {
+        self.advance(now);
+        self.requests += 1;
+    }
+
+    /// Counts a message of a node. Returns the problem if the message exceeds the limit.
+    pub(super) fn add(&mut self, now: Duration, line: &[u8], body: &str) -> Option<ProblemKind> {
+        self.advance(now);
+        self.sent += 1;
+        let for_requests = PER_REQUEST_AND_PAIR * self.nodes * self.nodes * self.requests;
+        let limit = PER_NODE * self.nodes.max(FEWEST_NODES) + for_requests;
+        if self.sent + SAMPLE <= limit {
+            return None;
+        }
+        let read = Edn::from_json(body).unwrap_or(Edn::Nil);
+        // Replies only follow the requests that go round.
+        let weight = u64::from(read.get("in_reply_to").is_none());
+        let kind = super::foreign_kind(body);
+        let kind = kind.as_deref().or_else(|| read.get("type")?.name());
+        let kind = excerpt(kind.unwrap_or_default().as_bytes());
+        self.types.entry(kind).or_insert((0, excerpt(line))).0 += weight;
+        if self.sent <= limit {
+            return None;
+        }
+        let types = std::mem::take(&mut self.types).into_iter();
+        let (kind, (_, line)) = types.max_by_key(|(_, (count, _))| *count)?;
+        Some(ProblemKind::Storm { limit, kind, line })
+    }
+}

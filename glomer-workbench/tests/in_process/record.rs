@@ -1,0 +1,274 @@
+//! The record of a run is what happened, and each run ends.
+
+use std::panic::catch_unwind;
+use std::time::Duration;
+
+use glomer_runtime::Node;
+use glomer_runtime::prelude::*;
+use glomer_runtime::sim::{Delivery, Latency, ms, secs};
+use glomer_workbench::faults::schedule::Schedule;
+use glomer_workbench::faults::{Kill, Pause};
+use glomer_workbench::internal::drivers::node_errors::NodeErrors;
+use glomer_workbench::internal::engine::journal::{EventKind, NetEvent};
+use glomer_workbench::{Test, Tested, workloads};
+use serde_json::Value;
+
+/// Answers each message at once, so its answers show when and in which order it handled them.
+#[derive(Default)]
+struct Witness;
+
+#[handlers]
+impl Witness {
+    #[handler("echo", reply = "echo")]
+    fn echo(&self, cx: &Context, echo: Value) -> Value {
+        for peer in cx.peers() {
+            cx.send(peer, Note {});
+        }
+        echo
+    }
+
+    #[handler("note")]
+    fn note(&self, cx: &Context) {
+        cx.send(cx.sender(), Noted {});
+    }
+
+    #[handler("noted")]
+    fn noted(&self) {}
+}
+
+fn echoes(nodes: usize) -> Test {
+    let test = Test::new(workloads::Echo)
+        .nodes(nodes)
+        .concurrency(2 * nodes);
+    test.time_limit(secs(3)).shrink(Duration::ZERO)
+}
+
+fn is(event: &NetEvent, kinds: &[&str]) -> bool {
+    let body: Value = serde_json::from_str(&event.body).unwrap();
+    kinds.iter().any(|kind| body["type"] == *kind)
+}
+
+/// Checks runs with kills and pauses, in both kinds of delivery, with and without latency.
+fn check_with_faults(check: fn(&[NetEvent], &str)) {
+    for delivery in [Delivery::OnTime, Delivery::InTurn] {
+        for latency in [ms(0), ms(10)] {
+            let test = echoes(3).rate(100.0).seeds(0..4).turn_latency(ms(10));
+            let test = test.delivery(delivery).latency(Latency::constant(latency));
+            let test = test.nemesis((Kill, Pause)).nemesis_interval(ms(50));
+            let test = test.judge(move |tested| {
+                for node in &tested.run.schedule.nodes {
+                    check(tested.run.journal.events(), node);
+                }
+            });
+            test.run::<Witness>().assert_valid();
+        }
+    }
+}
+
+#[test]
+fn a_message_is_received_when_its_node_handles_it() {
+    check_with_faults(|events, node| {
+        let received = events.iter().filter(|it| it.kind == EventKind::Recv);
+        let received = received.filter(|it| &*it.dest == node && is(it, &["init", "echo", "note"]));
+        let sent = events.iter().filter(|it| it.kind == EventKind::Send);
+        let answers =
+            sent.filter(|it| &*it.src == node && is(it, &["init_ok", "echo_ok", "noted"]));
+        let received: Vec<(i64, &str)> = received.map(|it| (it.time, &*it.src)).collect();
+        let mut answers: Vec<(i64, &str)> = answers.map(|it| (it.time, &*it.dest)).collect();
+        assert!(!answers.is_empty());
+        // The record ends with the last operation, and lacks the output of the turns at that moment.
+        let end = events.last().unwrap().time;
+        answers.extend(received.iter().skip(answers.len()).filter(|it| it.0 == end));
+        assert_eq!(received, answers);
+    });
+}
+
+#[test]
+fn init_is_the_first_message_of_each_incarnation() {
+    check_with_faults(|events, node| {
+        let mut is_starting = false;
+        for event in events.iter().filter(|it| &*it.dest == node) {
+            match event.kind {
+                EventKind::Send => is_starting |= is(event, &["init"]),
+                EventKind::Recv if std::mem::take(&mut is_starting) => {
+                    assert!(is(event, &["init"]), "{event:?}");
+                }
+                EventKind::Recv | EventKind::Drop(_) => {}
+            }
+        }
+    });
+}
+
+/// Returns the number of requests that `n0` handled before the message that they waited behind: the oldest
+/// one in flight from the other node.
+fn overtaking_requests(tested: &Tested) -> usize {
+    let (mut in_flight, mut behind, mut count) = (Vec::new(), Vec::new(), 0);
+    for event in tested.run.journal.events() {
+        match (event.kind, &*event.src, &*event.dest) {
+            (EventKind::Send, "n1", "n0") => in_flight.push(event.id),
+            (_, "n1", "n0") => in_flight.retain(|id| *id != event.id),
+            (EventKind::Send, _, "n0") => {
+                behind.extend(in_flight.first().map(|it| (event.id, *it)))
+            }
+            (_, _, "n0") => {
+                let overtakes = |first: &&u64| behind.contains(&(event.id, **first));
+                count += in_flight.iter().filter(overtakes).count();
+            }
+            _ => {}
+        }
+    }
+    count
+}
+
+/// Returns the number of overtaking requests of a test's only run, and the JSON of its schedule.
+fn overtaking_in(test: Test) -> (usize, String) {
+    let test = test
+        .delivery(Delivery::InTurn)
+        .latency(Latency::constant(ms(100)));
+    let tests = test.judge(|_| panic!("keep the run")).run::<Witness>();
+    let tested = tests.refused().unwrap();
+    (
+        overtaking_requests(tested),
+        tested.run.schedule.to_json().unwrap(),
+    )
+}
+
+#[test]
+fn in_turn_a_request_stays_behind_the_message_that_it_waited_for_except_in_an_older_schedule() {
+    let (count, json) = overtaking_in(echoes(2).rate(30.0).seeds([1]));
+    assert_eq!(count, 0);
+    let replay = |json: &str| overtaking_in(echoes(2).schedule(Schedule::from_json(json).unwrap()));
+    assert_eq!(replay(&json), (0, json.clone()));
+
+    let older = json.replace("\"version\": 4", "\"version\": 1");
+    let (count, again) = replay(&older);
+    assert!(count > 0);
+    assert!(again.contains("\"version\": 1"), "{again}");
+}
+
+/// Stores a time of its clock, which means nothing after a restart.
+#[derive(Default)]
+struct Timekeeper;
+
+#[handlers]
+impl Timekeeper {
+    #[handler("init", message = Wake)]
+    fn init(&self, cx: &Context) -> Result<(), Error> {
+        let last: Duration = cx.disk().load("last")?.unwrap_or_default();
+        assert!(last <= cx.now(), "the last request is in the future");
+        Ok(())
+    }
+
+    #[handler("echo", reply = "echo", message = TimedEcho)]
+    fn echo(&self, cx: &Context, echo: Value) -> Value {
+        cx.disk().put("last", &cx.now());
+        echo
+    }
+}
+
+#[test]
+fn a_search_finds_a_time_that_was_stored_on_the_disk() {
+    let test = echoes(1)
+        .concurrency(50)
+        .nemesis(Kill)
+        .nemesis_interval(ms(500))
+        .seeds(0..5);
+    let text = test.run::<Timekeeper>().refused().unwrap().to_string();
+    assert!(text.contains("the last request is in the future"), "{text}");
+}
+
+/// Catches a panic in each request, as an executor does with its tasks. With `ends`, its own panic follows.
+#[derive(Default)]
+struct Executor {
+    ends: bool,
+}
+
+#[handlers]
+impl Executor {
+    #[handler("echo", reply = "echo", message = Task)]
+    fn echo(&self, cx: &Context, echo: Value) -> Value {
+        cx.end_on_panic();
+        catch_unwind(|| panic!("a task failed")).unwrap_err();
+        assert!(!self.ends, "the executor failed");
+        echo
+    }
+}
+
+#[test]
+fn a_caught_panic_gives_one_warning_with_its_text_and_place() {
+    let tests = echoes(2).seeds([0]).run::<Executor>();
+    let [warning] = &tests.warnings()[..] else {
+        panic!("{:?}", tests.warnings());
+    };
+    assert!(
+        warning.contains(&format!(" caught a panic at {}:", file!())),
+        "{warning}"
+    );
+    assert!(warning.ends_with(": a task failed"), "{warning}");
+    tests.assert_valid();
+}
+
+#[test]
+fn the_log_of_a_process_reports_a_caught_panic() {
+    let mut node = Node::<Executor>::new(0).unwrap();
+    for body in [
+        r#""init","node_id":"n0","node_ids":["n0"]"#,
+        r#""echo","echo":1"#,
+    ] {
+        let line = format!(r#"{{"src":"c0","dest":"n0","body":{{"msg_id":1,"type":{body}}}}}"#);
+        node.handle(Duration::ZERO, line.as_bytes());
+    }
+    let log: Vec<String> = node.take_log().iter().map(ToString::to_string).collect();
+    let mut errors = NodeErrors::default();
+    errors.take("n0", log.join("\n").as_bytes()).unwrap();
+    let [(_, panic)] = &errors.caught_panics[..] else {
+        panic!("{log:?}");
+    };
+    assert!(panic.place.starts_with(file!()), "{panic}");
+    assert_eq!((&*panic.message, errors.total()), ("a task failed", 0));
+}
+
+#[test]
+fn the_record_names_the_node_that_ended_after_a_panic() {
+    let tests = echoes(2).seeds([0]).run_with(|init| Executor {
+        ends: init.node_id == "n1",
+    });
+    let errors = &tests.refused().unwrap().run.node_errors;
+    assert_eq!(errors.ended, ["n1"]);
+    // The panic that ended the node is an error, and not a caught one.
+    assert_eq!((errors.caught_panics.len(), errors.total()), (1, 1));
+}
+
+/// Passes each rumour on to all peers, however often it has heard it.
+#[derive(Default)]
+struct Gossip;
+
+#[handlers]
+impl Gossip {
+    #[handler("echo", reply = "echo", message = Whisper)]
+    fn echo(&self, cx: &Context, echo: Value) -> Value {
+        self.rumour(cx);
+        echo
+    }
+
+    #[handler("rumour")]
+    fn rumour(&self, cx: &Context) {
+        for peer in cx.peers() {
+            cx.send(peer, Rumour {});
+        }
+    }
+}
+
+#[test]
+fn a_storm_ends_its_run_and_names_the_message() {
+    let test = echoes(3).latency(Latency::constant(ms(0))).seeds([0]);
+    let tests = test.run::<Gossip>();
+    let run = &tests.refused().unwrap().run;
+    let problem = run.problem.as_ref().unwrap();
+    assert_eq!(problem.name(), "message-storm");
+    assert!(
+        problem.headline().starts_with("`rumour` goes round"),
+        "{problem}"
+    );
+    assert!((99_000..101_000).contains(&run.journal.servers().sent));
+}

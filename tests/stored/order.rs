@@ -1,0 +1,25 @@
+//! A stored schedule replays in the order in which it was recorded.
+
+use std::fs;
+use std::path::Path;
+
+use glomer_tests::place::{Place, stderr};
+
+/// The options with which the schedules were recorded. The two runs differ only in their order.
+const OPTIONS: &str = "--latency 100 --recovery-time 1 --schedule schedule.json";
+
+#[test]
+fn a_schedule_of_each_version_gives_its_stored_history() {
+    let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("stored/order");
+    let histories = ["schedule-1", "schedule-4"].map(|name| {
+        let (place, stored) = (Place::new(), stored.join(name));
+        let file = "schedule.json";
+        fs::copy(stored.join(file), place.0.path().join(file)).unwrap();
+        let output = place.test(Path::new(env!("CARGO_BIN_EXE_flood")), OPTIONS);
+        assert!(output.status.success(), "{}", stderr(&output));
+        let history = fs::read_to_string(stored.join("history.edn")).unwrap();
+        assert_eq!(place.kept("history.edn"), history, "{name}");
+        history
+    });
+    assert_ne!(histories[0], histories[1]);
+}
