@@ -4,6 +4,7 @@ pub(crate) mod internal;
 pub(crate) mod phrase;
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 use std::fmt;
 use std::panic::Location;
 use std::time::Duration;
@@ -94,6 +95,7 @@ pub struct Reason {
     others: Option<String>,
     operations: Vec<usize>,
     messages: Vec<u64>,
+    nodes: Vec<String>,
     /// The first value that a node lacks, and the place of the line on its messages, if any.
     missing: Option<(Carried, Option<usize>)>,
     is_accepted_by_maelstrom: bool,
@@ -158,6 +160,7 @@ impl Reason {
             others: None,
             operations: Vec::new(),
             messages: Vec::new(),
+            nodes: Vec::new(),
             missing: None,
             is_accepted_by_maelstrom: false,
             source: Source(Location::caller()),
@@ -287,6 +290,20 @@ impl Reason {
     /// Returns the numbers of the messages that the reason cites.
     pub fn messages(&self) -> &[u64] {
         &self.messages
+    }
+
+    /// Returns the numbers of the messages that the lines speak of, in ascending order. The further
+    /// [`messages`](Reason::messages) belong to the cited operations, or also carried a missing value.
+    pub fn named_messages(&self) -> Vec<u64> {
+        let subjects = self.lines_with_subjects().into_iter().flat_map(|it| it.1);
+        let messages: BTreeSet<u64> = subjects.filter_map(|it| it.message()).collect();
+        messages.into_iter().collect()
+    }
+
+    /// Returns the nodes that the reason is about. Only the reasons of a run have them, since a history
+    /// does not contain nodes.
+    pub fn nodes(&self) -> &[String] {
+        &self.nodes
     }
 }
 

@@ -3,6 +3,7 @@
 mod always;
 mod clock;
 mod cluster;
+mod diagrams;
 mod disk;
 mod explained;
 mod failing;

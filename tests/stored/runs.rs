@@ -102,7 +102,7 @@ fn explain_reads_the_messages_of_other_tools() {
     );
     let (code, text) = place.glomer("explain run -w broadcast");
     assert_eq!(code, Some(1), "{text}");
-    for part in ["Why: value 7 is lost.", "a → b #2 lost"] {
+    for part in ["Why: value 7 is lost.", "a → b #2 gossip message=7: lost"] {
         assert!(text.contains(part), "{part} in {text}");
     }
     for messages in ["", "\n"] {

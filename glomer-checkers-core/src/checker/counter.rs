@@ -20,6 +20,8 @@ const MAX_NODES: usize = 12;
 const ERRORS_SHOWN: usize = 32;
 /// The maximum number of additions that a reason names.
 const MAX_NAMED: usize = 3;
+/// The maximum number of sums in the search for other additions that explain a wrong read.
+const MAX_SUMS: usize = 1_000;
 
 /// The meaning of an operation for a counter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -371,20 +373,56 @@ fn why<Op, Output>(
         );
         return Some(reason.because(text, [first.invoked.index]));
     }
-    let missing = come_to(history, nearest - read, added, |operation| {
+    // The ends of the ranges say nothing about which indeterminate additions took effect.
+    let is_certain = |difference| acceptable == [(sum, sum)] && has_one_subset(added, difference);
+    let is_remote = |operation: &Operation<Op, Output>| {
         history.node(operation.process) != history.node(reader.process)
-    });
+    };
+    let missing = come_to(
+        history,
+        |delta| contains(acceptable, read + delta),
+        added,
+        is_remote,
+    );
     if let Some((which, operations)) = missing {
-        return Some(reason.because(format!("The difference is {which}."), operations));
+        let text = match is_certain(sum - read) {
+            true => format!("The difference is {which}."),
+            false => format!("The loss of {which} would fit. {OTHERS_MAY_FIT}"),
+        };
+        return Some(reason.because(text, operations));
     }
-    let twice = come_to(history, read - nearest, added, |_| true);
-    Some(match twice {
-        Some((which, operations)) => {
-            let text = format!("The difference is {which}. It may have been counted twice.");
-            reason.because(text, operations)
+    let twice = come_to(
+        history,
+        |delta| contains(acceptable, read - delta),
+        added,
+        |_| true,
+    );
+    let Some((which, operations)) = twice else {
+        return Some(reason);
+    };
+    let text = match is_certain(read - sum) {
+        true => format!("The difference is {which}. It may have been counted twice."),
+        false => format!("A double count of {which} would fit. {OTHERS_MAY_FIT}"),
+    };
+    Some(reason.because(text, operations))
+}
+
+const OTHERS_MAY_FIT: &str = "Other additions may fit, too.";
+
+/// Returns whether exactly one set of additions is known to have this sum.
+fn has_one_subset<Op, Output>(added: &[Addition<'_, Op, Output>], wanted: i128) -> bool {
+    // For each sum, whether several sets have it.
+    let mut sums: BTreeMap<i128, bool> = BTreeMap::from([(0, false)]);
+    for (_, delta) in added.iter().filter(|(_, delta)| *delta != 0) {
+        for (sum, are_several) in sums.clone() {
+            let known = sums.entry(sum + delta);
+            known.and_modify(|it| *it = true).or_insert(are_several);
         }
-        None => reason,
-    })
+        if sums.len() > MAX_SUMS || sums.get(&wanted) == Some(&true) {
+            return false;
+        }
+    }
+    sums.contains_key(&wanted)
 }
 
 /// Adds the number of further wrong reads to the reason for the first one.
@@ -399,11 +437,11 @@ fn with_other_reads(reason: Reason, wrong: &[(Moment, i128)]) -> Reason {
 
 type Addition<'h, Op, Output> = (&'h Operation<Op, Output>, i128);
 
-/// Finds additions that sum up to `wanted`, among those for which `may_be` returns true: all
-/// additions, a few single ones, or all additions of the fewest possible nodes.
+/// Finds additions whose sum `fits`, among those for which `may_be` returns true: all
+/// additions, a few single ones, all additions of the fewest possible nodes, or many single ones.
 fn come_to<Op, Output>(
     history: &TypedHistory<Op, Output>,
-    wanted: i128,
+    fits: impl Fn(i128) -> bool,
     added: &[Addition<'_, Op, Output>],
     may_be: impl Fn(&Operation<Op, Output>) -> bool,
 ) -> Option<(String, Vec<usize>)> {
@@ -431,23 +469,26 @@ fn come_to<Op, Output>(
         }
         Some((text, cited))
     };
-    if !all.is_empty() && sums.values().sum::<i128>() == wanted {
+    if !all.is_empty() && fits(sums.values().sum()) {
         return of_nodes(&all);
     }
-    let same: Vec<_> = added().filter(|(_, delta)| *delta == wanted).collect();
+    let same: Vec<_> = added().filter(|(_, delta)| fits(*delta)).collect();
     if (1..=MAX_NAMED).contains(&same.len()) {
-        let named = same.iter().map(|(operation, _)| {
+        let named = same.iter().map(|(operation, delta)| {
             let (who, index) = (history.who(operation.process), operation.invoked.index);
-            format!("{who} at {} (operation {index})", operation.invoked)
+            format!(
+                "{delta} by {who} at {} (operation {index})",
+                operation.invoked
+            )
         });
         let named: Vec<String> = named.collect();
         let named: Vec<&str> = named.iter().map(String::as_str).collect();
         let which = if same.len() == 1 {
-            "the only addition"
+            "the addition"
         } else {
             "one of the additions"
         };
-        let text = format!("{which} of {wanted}, by {}", listed(&named));
+        let text = format!("{which} of {}", listed(&named));
         let operations = same.iter().map(|(operation, _)| operation.invoked.index);
         return Some((text, operations.collect()));
     }
@@ -457,8 +498,12 @@ fn come_to<Op, Output>(
             .map(|(_, (node, sum))| (*node, *sum))
     };
     let found = (1_u32..1 << sums.len().min(MAX_NODES))
-        .filter(|subset| chosen(*subset).map(|(_, sum)| sum).sum::<i128>() == wanted)
-        .min_by_key(|subset| subset.count_ones())?;
+        .filter(|subset| fits(chosen(*subset).map(|(_, sum)| sum).sum()))
+        .min_by_key(|subset| subset.count_ones());
+    let Some(found) = found else {
+        return (!same.is_empty())
+            .then(|| (format!("one of {} additions", same.len()), Vec::new()));
+    };
     let nodes: Vec<&str> = chosen(found).map(|(node, _)| node).collect();
     of_nodes(&nodes)
 }

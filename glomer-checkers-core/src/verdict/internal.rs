@@ -32,8 +32,8 @@ impl Subject {
     }
 }
 
-/// A line of a [`Reason`], with its subject if it has one.
-pub type Sentence = (String, Option<Subject>);
+/// A line of a [`Reason`], with its subjects. The main subject comes first.
+pub type Sentence = (String, Vec<Subject>);
 
 /// The methods of [`Reason`] that are not part of the API.
 pub trait ReasonExt {
@@ -76,6 +76,9 @@ pub trait ReasonExt {
 
     /// Cites further messages.
     fn mark(&mut self, messages: impl IntoIterator<Item = u64>);
+
+    /// Adds nodes that the reason is about.
+    fn name_nodes<'n>(&mut self, nodes: impl IntoIterator<Item = &'n str>);
 }
 
 impl ReasonExt for Reason {
@@ -162,7 +165,7 @@ impl ReasonExt for Reason {
                     let (text, messages) = describe(&what);
                     let place = text.as_ref().map(|_| self.lines.len());
                     self.missing.get_or_insert((what, place));
-                    let line = text.map(|(text, it)| Line::Said(text, Vec::from_iter(it)));
+                    let line = text.map(|(text, it)| Line::Said(text, it));
                     self.lines.extend(line);
                     self.messages.extend(messages);
                 }
@@ -175,6 +178,12 @@ impl ReasonExt for Reason {
         self.messages.extend(messages);
         self.messages.sort();
         self.messages.dedup();
+    }
+
+    fn name_nodes<'n>(&mut self, nodes: impl IntoIterator<Item = &'n str>) {
+        self.nodes.extend(nodes.into_iter().map(str::to_owned));
+        self.nodes.sort();
+        self.nodes.dedup();
     }
 }
 

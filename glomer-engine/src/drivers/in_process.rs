@@ -86,6 +86,9 @@ pub fn run_with(
     nodes.timers.finish(&mut run);
     run.cases = nodes.host.take_cases();
     run.unsettled = nodes.unsettled;
+    if run.fails_in_the_end() {
+        run.last_states = nodes.host.state_excerpts(0);
+    }
     run.note_choices(&chooser, nodes.host.choices());
     run.checked_states = nodes.host.checked_states();
     let timed = |(now, incident)| Incident {

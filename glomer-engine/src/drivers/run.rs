@@ -14,7 +14,7 @@ use crate::engine::journal::Journal;
 use crate::engine::problem::Problem;
 use crate::engine::{Engine, Hits};
 use crate::faults::schedule::Schedule;
-use crate::history::History;
+use crate::history::{History, OpType};
 
 /// The record of a run.
 pub struct Run {
@@ -53,6 +53,8 @@ pub struct Run {
     pub choices: BTreeMap<String, Chosen>,
     /// The check of the states that did not hold after the recovery time.
     pub unsettled: Option<Unsettled>,
+    /// Names of nodes with their states at the end, if an operation of the final phase did not succeed.
+    pub last_states: Vec<(String, String)>,
 }
 
 /// A turn of a node in which something went wrong.
@@ -128,6 +130,7 @@ impl Run {
             cases: BTreeMap::new(),
             choices: BTreeMap::new(),
             unsettled: None,
+            last_states: Vec::new(),
         }
     }
 
@@ -142,6 +145,12 @@ impl Run {
         }));
         self.schedule.add_choices(&choices);
         self.choices = choices;
+    }
+
+    /// Returns whether an operation of the final phase did not succeed, so that the states of nodes matter.
+    pub fn fails_in_the_end(&self) -> bool {
+        let mut last = self.history.0.iter().rev().take_while(|op| op.is_final);
+        last.any(|op| matches!(op.kind, OpType::Fail | OpType::Info))
     }
 
     /// Describes each option that nodes asked for: `pre_vote = true`.
@@ -176,6 +185,7 @@ impl Run {
             cases: BTreeMap::new(),
             choices: BTreeMap::new(),
             unsettled: None,
+            last_states: Vec::new(),
         }
     }
 }

@@ -82,6 +82,14 @@ impl StateRecorder {
         states.last = text;
     }
 
+    /// Returns the names of the first five nodes whose last states are known, with these states.
+    pub fn last(&self) -> Vec<(String, String)> {
+        let all = self.names.iter().zip(&self.nodes);
+        let known = all.filter(|(_, states)| states.left_out.is_none() && !states.last.is_empty());
+        let named = known.map(|(name, states)| (name.as_str().to_owned(), states.last.clone()));
+        named.take(5).collect()
+    }
+
     /// Writes a file for each node that has shown its state. Times are measured from `origin`.
     ///
     /// # Errors

@@ -10,6 +10,7 @@ use super::cast::SettingExt;
 use super::run::{TypedRun, WorkloadRun};
 use super::{Notation, NotedOp, Setting, Workload};
 use crate::checker::Availability;
+use crate::edn::Edn;
 use crate::history::History;
 use crate::history::typed::TypedHistory;
 use crate::verdict::Verdict;
@@ -32,6 +33,7 @@ trait Erased: Any + Send + Sync {
     fn depends_on(&self, setting: &Setting) -> Vec<(&'static str, String)>;
     fn value_fields(&self) -> &'static [&'static str];
     fn can_read(&self, operation: &Notation) -> Result<(), String>;
+    fn keys(&self, operation: &Notation) -> Vec<Edn>;
     fn dependencies(&self, operations: &[(usize, Notation)]) -> Vec<Option<usize>>;
 }
 
@@ -132,6 +134,11 @@ impl AnyWorkload {
         self.0.can_read(operation)
     }
 
+    /// Returns the keys that an operation of a schedule uses, if the workload names them.
+    pub fn keys(&self, operation: &Notation) -> Vec<Edn> {
+        self.0.keys(operation)
+    }
+
     /// Returns, for each operation, the index of the last earlier operation that it depends on.
     /// `operations` has pairs of a thread and its operation, in the order of their start.
     pub(crate) fn dependencies(&self, operations: &[(usize, Notation)]) -> Vec<Option<usize>> {
@@ -212,6 +219,10 @@ impl<W: Workload> Erased for W {
 
     fn can_read(&self, operation: &Notation) -> Result<(), String> {
         W::Op::read(operation).map(|_| ())
+    }
+
+    fn keys(&self, operation: &Notation) -> Vec<Edn> {
+        W::Op::read(operation).map_or(Vec::new(), |op| W::keys_of(&op))
     }
 
     fn dependencies(&self, operations: &[(usize, Notation)]) -> Vec<Option<usize>> {

@@ -302,6 +302,13 @@ impl<W: Workload, A: Workload> Workload for Extended<W, A> {
         }
     }
 
+    fn keys_of(op: &Self::Op) -> Vec<Edn> {
+        match op {
+            Either::Base(op) => W::keys_of(op),
+            Either::Added(op) => A::keys_of(op),
+        }
+    }
+
     fn value_fields() -> &'static [&'static str] {
         W::value_fields()
     }

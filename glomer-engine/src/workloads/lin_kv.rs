@@ -226,6 +226,10 @@ impl Workload for LinKv {
         }
     }
 
+    fn keys_of(op: &Op) -> Vec<Edn> {
+        vec![op.key.clone()]
+    }
+
     fn check(&self, history: &TypedHistory<Op, KeyedOutput>) -> Verdict {
         objects::registers(history)
     }

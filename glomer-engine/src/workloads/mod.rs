@@ -288,6 +288,13 @@ pub trait Workload: Clone + Send + Sync + Sized + 'static {
         false
     }
 
+    /// Returns the keys of the objects that an operation uses. Shrinking first tries a run with only the
+    /// keys of the operations that the reason cites.
+    #[doc(hidden)]
+    fn keys_of(_: &Self::Op) -> Vec<Edn> {
+        Vec::new()
+    }
+
     /// Returns the fields of messages that hold the values of clients. The report follows a value
     /// through these fields, and the explanation of a failure says what became of the messages
     /// that carried it.

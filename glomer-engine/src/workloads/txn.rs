@@ -240,6 +240,11 @@ macro_rules! transactions {
                 $check(history, &self.0.models)
             }
 
+            fn keys_of(txn: &Self::Op) -> Vec<Edn> {
+                let key = |mop: &$mop<Edn, Edn>| mop.note().as_seq()?.get(1).cloned();
+                txn.0.iter().filter_map(key).collect()
+            }
+
             /// Keys are numbers, too.
             fn value_fields() -> &'static [&'static str] {
                 &["txn.txn.*.2", "txn_ok.txn.*.2"]

@@ -654,8 +654,8 @@ pub trait HostExt {
     /// Takes the descriptions of the timers that a node has run, if the host follows states.
     fn take_timers(&mut self, node: usize) -> Vec<String>;
 
-    /// Returns the states of the first nodes as text, each cut to one or two lines, with their names. The
-    /// state of `first` comes first.
+    /// Returns the states of up to five nodes as text, each cut after 16,384 characters, with their names. The
+    /// state of `first` comes first. Of more nodes, those with different states take precedence.
     fn state_excerpts(&self, first: usize) -> Vec<(String, String)>;
 }
 
@@ -680,7 +680,7 @@ impl HostExt for Host {
 
     fn state_excerpts(&self, first: usize) -> Vec<(String, String)> {
         const NODES: usize = 5;
-        const LENGTH: usize = 160;
+        const LENGTH: usize = 16 << 10;
         let others = (0..self.members.len()).filter(|other| *other != first);
         let excerpt = |node: usize| {
             let mut state = self.state_text(node)?;
@@ -690,6 +690,15 @@ impl HostExt for Host {
             Some((self.names[node].clone(), state))
         };
         let nodes = [first].into_iter().chain(others);
-        nodes.filter_map(excerpt).take(NODES).collect()
+        let mut states: Vec<(String, String)> = Vec::new();
+        for (node, state) in nodes.filter_map(excerpt) {
+            states.push((node, state));
+            if states.len() > NODES {
+                let is_repeated =
+                    |place: &usize| states[..*place].iter().any(|it| it.1 == states[*place].1);
+                states.remove((0..=NODES).rfind(is_repeated).unwrap_or(NODES));
+            }
+        }
+        states
     }
 }

@@ -1,8 +1,11 @@
 //! Explains the turn in which an invariant broke or a node reported an error: its time, its cause, the
 //! messages before it, and the states.
 
+use glomer_runtime::driver::is_client;
 use glomer_runtime::sim::Dropped;
 
+use super::states::with_states;
+use super::wrap::shortened;
 use crate::drivers::run::{Incident, Run};
 use crate::engine::journal::{EventKind, NetEvent};
 use crate::engine::problem::Problem;
@@ -103,20 +106,15 @@ fn with_circumstances(mut reason: Reason, run: &Run, incident: &Incident) -> Rea
             EventKind::Drop(Dropped::Down) => ", while the node was down",
             EventKind::Send | EventKind::Recv => "",
         };
-        let whole = crate::engine::readable(&event.body);
-        let mut body: String = whole.chars().take(BODY).collect();
-        if body.len() < whole.len() {
-            body.push('…');
-        }
-        let (time, src) = (seconds(event.time), &event.src);
-        reason = reason.because(format!("  {time} from {src}{fate}: {body}"), []);
+        let body = shortened(&crate::engine::readable(&event.body), BODY);
+        let (time, id, src) = (seconds(event.time), event.id, &event.src);
+        reason = reason.because(format!("  {time} #{id} from {src}{fate}: {body}"), []);
         reason = reason.about([Subject::Ended(event.id, event.time)]);
     }
     reason.mark(last.iter().map(|event| event.id));
-    for (node, state) in &incident.states {
-        reason = reason.because(format!("State of {node}: {state}"), []);
-    }
-    reason
+    let senders = last.iter().map(|event| &*event.src);
+    reason.name_nodes(senders.filter(|it| !is_client(it)).chain([&*incident.node]));
+    with_states(reason, &incident.states)
 }
 
 fn seconds(nanos: i64) -> String {

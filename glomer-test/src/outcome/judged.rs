@@ -12,9 +12,17 @@ use crate::drivers::run::Run;
 use crate::faults::plan::Plan;
 use crate::verdict::Validity;
 
-/// Explains why a run shows nothing.
-const ASKED_NOTHING: &str = "Each time, faults had stopped the node or had left it without a majority \
-    of the nodes, or it replied that it was not available yet. So the run shows nothing.";
+/// Explains why a run of this number of nodes shows nothing.
+fn why_nothing_was_asked(nodes: usize) -> String {
+    let cut_off = match nodes {
+        1 => "",
+        _ => ", could reach at most half of the cluster because of faults",
+    };
+    format!(
+        "Each time, the node was killed or paused{cut_off}, or replied that it was not available yet. So the \
+         run shows nothing."
+    )
+}
 
 /// A judgement, with the input of the judge.
 #[derive(Clone, Debug)]
@@ -71,7 +79,7 @@ impl Judged {
         let (leading, others) = reasons.split_at(reasons.iter().take_while(is_of_driver).count());
         let mut why = Explanation::of_findings(others, run, expected);
         if self.asked_nothing() {
-            why.explain(ASKED_NOTHING, None);
+            why.explain(&why_nothing_was_asked(expected.setting.nodes.len()), None);
         }
         // Maelstrom may reject the run that a schedule was shrunk from, or reject this run for another reason.
         if self.rules.is_shrunk || !self.answers.failed.is_empty() && !is_by_chance(&self.answers) {

@@ -1,7 +1,5 @@
 //! The results of a run, in Maelstrom's terms.
 
-use std::collections::BTreeSet;
-
 use hdrhistogram::Histogram;
 
 pub use super::ending::{Ending, FAILURE};
@@ -17,7 +15,7 @@ use crate::engine::journal::{Counts, Journal};
 use crate::faults::plan::Plan;
 use crate::history::OpType;
 use crate::internal::{Subject, VerdictExt};
-use crate::verdict::{Reason, Validity, Verdict};
+use crate::verdict::{Validity, Verdict};
 use glomer_engine::internal::version::{self, Versioned};
 
 /// Name of the file with the results as JSON.
@@ -92,18 +90,6 @@ impl Results {
     pub fn set_timing(&mut self, of_run: &Timing) {
         let (key, figures) = timing(of_run);
         self.map.insert(key, figures);
-    }
-
-    /// Returns the operations that the reasons refer to, as indices in the schedule of the run.
-    pub(crate) fn operations_of_reasons(&self, run: &Run) -> BTreeSet<usize> {
-        let reasons = self.why.reasons().iter();
-        let of_reasons: BTreeSet<usize> = reasons.flat_map(Reason::operations).copied().collect();
-        let invoked = run.history.client_ops();
-        let invoked = invoked.filter(|op| op.kind == OpType::Invoke);
-        // Later operations belong to the final phase.
-        let scheduled = invoked.take(run.schedule.operations.len()).enumerate();
-        let found = scheduled.filter(|(_, op)| of_reasons.contains(&op.index));
-        found.map(|(place, _)| place).collect()
     }
 }
 

@@ -329,7 +329,7 @@ impl Summary {
                 )
             }
             Inconclusive::NoReply if most.setting.1 == 0.0 => {
-                "operations failed without a fault and without latency; see the logs of the nodes"
+                "operations failed without a fault and without latency; run that seed alone, and read the files in node-logs of its folder"
                     .to_owned()
             }
             Inconclusive::NoReply => format!(

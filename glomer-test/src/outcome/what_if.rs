@@ -1,13 +1,15 @@
 //! Finds a message whose loss or delivery would make a failing run valid.
 
-use super::journal_body::JournalBody;
+use std::cmp::Reverse;
+
 use super::results::Results;
+use super::tested::Tested;
+use super::traffic::{Message, Traffic};
 use crate::drivers::run::Run;
-use crate::engine::foreign_kind;
-use crate::engine::journal::{EventKind, NetEvent, involves_client};
 use crate::faults::{ChangedFate, MessageChange};
 use crate::history::OpType;
 use crate::internal::{Subject, quoted};
+use crate::verdict::Reason;
 
 /// Maximum number of messages whose other fate is tried.
 const MOST_TRIED: usize = 50;
@@ -17,12 +19,37 @@ const MOST_TRIED: usize = 50;
 pub struct SavingChange {
     /// The change.
     pub change: MessageChange,
-    pub(crate) sentence: String,
-    /// The number of the message in the journal.
+    /// Number of the message in the journal.
     message: u64,
+    sentence: String,
 }
 
 impl SavingChange {
+    /// Returns the change that gives a message the other fate. `number` is its number on its link.
+    fn of(message: &Message<'_>, number: u64) -> SavingChange {
+        let (fate, outcome) = match message.is_dropped() {
+            true => (ChangedFate::Deliver, "delivered"),
+            false => (ChangedFate::Drop, "lost"),
+        };
+        let (kind, sent) = (&message.kind, &message.sent);
+        let (id, at) = (sent.id, sent.time as f64 / 1e9);
+        SavingChange {
+            change: MessageChange::new(&sent.src, &sent.dest, number, fate),
+            message: id,
+            sentence: format!(
+                "With the {kind} #{id} of {at:.3} s from {} to {} {outcome}, the run is valid.",
+                sent.src, sent.dest
+            ),
+        }
+    }
+
+    /// Returns the change with this text, which an earlier search found for a stored run.
+    pub fn named(tested: &Tested, text: &str) -> Option<SavingChange> {
+        let traffic = Traffic::of(&tested.run, &tested.plan, |_| true);
+        let all = changes(&tested.run, &traffic, 0..traffic.messages.len());
+        all.into_iter().find(|it| it.change.to_string() == text)
+    }
+
     /// Adds the option that tries the change, for a run of the command.
     pub fn with_option(mut self) -> SavingChange {
         let word = quoted(&self.change.to_string());
@@ -32,26 +59,84 @@ impl SavingChange {
 
     /// Adds the change to the explanation of a run.
     pub fn explain(self, results: &mut Results) {
+        results.why.name_nodes([&self.change.from, &self.change.to]);
         results.explain(&self.sentence, Subject::Sent(self.message));
         results.why.remedy = Some(self.change);
     }
 }
 
-/// Looks for a change to a single message that makes a failing run valid: first the delivery of each
-/// dropped message, then the loss of each delivered one. `is_valid` repeats the run with a change.
+/// Returns the changes that may make a failing run valid, the most likely first.
 ///
-/// # Errors
-/// Those of `is_valid`.
-pub(crate) fn saving_change<E>(
+/// The loss of almost any message shifts what follows, and so hides a rare failure. So a message must concern the
+/// failure: it carried the missing value, it led to a subject of the reason, or a fault struck it after the
+/// first cited operation began, at a node that the reason names.
+pub(crate) fn candidates(tested: &Tested) -> Vec<SavingChange> {
+    let (run, why) = (&tested.run, tested.reasons().next());
+    let traffic = Traffic::of(run, &tested.plan, |_| true);
+    let cited = why.map(Reason::operations).unwrap_or_default();
+    let nodes = why.map(Reason::nodes).unwrap_or_default();
+    let invoked = run
+        .history
+        .client_ops()
+        .filter(|op| op.kind == OpType::Invoke);
+    let begin = invoked
+        .filter(|op| cited.is_empty() || cited.contains(&op.index))
+        .map(|op| op.time)
+        .min();
+
+    let mut subjects = traffic.places(&why.map(Reason::named_messages).unwrap_or_default());
+    subjects.extend(traffic.of_operations(cited));
+    let mut leading = traffic.causes(&subjects);
+    leading.extend(subjects);
+    let mut related = traffic.with_consequences(&traffic.select(|message| {
+        message
+            .operation
+            .is_some_and(|index| cited.is_empty() || cited.contains(&index))
+    }));
+    related.extend(traffic.places(why.map(Reason::messages).unwrap_or_default()));
+    related.extend(&leading);
+
+    let is_near = |message: &Message<'_>| {
+        let is_named = |node: &String| *node == *message.sent.src || *node == *message.sent.dest;
+        Some(message.last_time()) >= begin && (nodes.is_empty() || nodes.iter().any(is_named))
+    };
+    let ranked = traffic
+        .messages
+        .iter()
+        .enumerate()
+        .filter_map(|(place, message)| {
+            let rank = match (message.is_struck(), related.contains(&place)) {
+                // Nothing shows which of the operations of such a run the failure is about.
+                _ if cited.is_empty() && !message.is_dropped() && !leading.contains(&place) => {
+                    return None;
+                }
+                (true, true) => 0,
+                (true, false) if is_near(message) => 1,
+                (false, true) if leading.contains(&place) => 2,
+                _ => return None,
+            };
+            Some((rank, !message.is_dropped(), Reverse(place)))
+        });
+    let mut ranked: Vec<_> = ranked.collect();
+    ranked.sort_unstable();
+    let mut changes = changes(run, &traffic, ranked.into_iter().map(|(.., place)| place.0));
+    changes.truncate(MOST_TRIED);
+    changes
+}
+
+/// Returns the changes to those of these messages that go from one node to another.
+fn changes(
     run: &Run,
-    mut is_valid: impl FnMut(&MessageChange) -> Result<bool, E>,
-) -> Result<Option<SavingChange>, E> {
-    for saving in changes(run).into_iter().take(MOST_TRIED) {
-        if is_valid(&saving.change)? {
-            return Ok(Some(saving));
-        }
-    }
-    Ok(None)
+    traffic: &Traffic<'_>,
+    places: impl Iterator<Item = usize>,
+) -> Vec<SavingChange> {
+    let is_node = |name: &str| run.schedule.nodes.iter().any(|node| node == name);
+    let numbers = run.journal.numbers_on_links();
+    let messages = places.map(|place| &traffic.messages[place]);
+    messages
+        .filter(|it| is_node(&it.sent.src) && is_node(&it.sent.dest))
+        .filter_map(|it| Some(SavingChange::of(it, *numbers.get(&it.sent.id)?)))
+        .collect()
 }
 
 /// Returns whether fewer operations have a result after a change. Then the change hides the failure
@@ -65,47 +150,4 @@ pub(crate) fn silences_operations(before: &Run, after: &Run) -> bool {
     };
     count(after, OpType::Ok) < count(before, OpType::Ok)
         || count(after, OpType::Info) > count(before, OpType::Info)
-}
-
-/// Returns changes to single messages between nodes.
-pub fn changes(run: &Run) -> Vec<SavingChange> {
-    let nodes = &run.schedule.nodes;
-    let is_node = |name: &str| nodes.iter().any(|node| node == name);
-    let events = run.journal.events();
-    let numbers = run.journal.numbers_on_links();
-    let mut sent = Vec::new();
-    for event in events.iter().filter(|event| event.kind == EventKind::Send) {
-        let (from, to) = (&*event.src, &*event.dest);
-        if involves_client(from, to) || !is_node(from) || !is_node(to) {
-            continue;
-        }
-        sent.push((event, numbers[&event.id]));
-    }
-    let fate_of = |id: u64| {
-        events
-            .iter()
-            .find(|event| event.id == id && event.kind != EventKind::Send)
-    };
-    let change = |(event, number): &(&NetEvent, u64), fate, outcome| {
-        let kind =
-            foreign_kind(&event.body).unwrap_or_else(|| JournalBody::parse(&event.body).kind);
-        let kind = kind.replace(char::is_control, " ");
-        let at = event.time as f64 / 1e9;
-        SavingChange {
-            change: MessageChange::new(&event.src, &event.dest, *number, fate),
-            message: event.id,
-            sentence: format!(
-                "With the {kind} of {at:.3} s from {} to {} {outcome}, the run is valid.",
-                event.src, event.dest
-            ),
-        }
-    };
-    let was_dropped = |(event, _): &&(&NetEvent, u64)| {
-        fate_of(event.id).is_some_and(|end| matches!(end.kind, EventKind::Drop(_)))
-    };
-    let dropped = sent.iter().filter(was_dropped);
-    let arrived = sent.iter().filter(|message| !was_dropped(message));
-    let delivered = dropped.map(|message| change(message, ChangedFate::Deliver, "delivered"));
-    let lost = arrived.map(|message| change(message, ChangedFate::Drop, "lost"));
-    delivered.chain(lost).collect()
 }

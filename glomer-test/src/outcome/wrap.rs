@@ -1,14 +1,25 @@
 //! Breaks text into lines of a terminal.
 
-/// Width of text that is not for a certain terminal.
-pub const WIDTH: usize = 80;
-
 /// Returns the number of columns that text takes in a terminal. Escape sequences for colors take none.
 pub fn columns(text: &str) -> usize {
     let mut parts = text.split('\u{1b}');
     let first = parts.next().unwrap_or_default();
     let others = parts.map(|part| part.split_once('m').map_or("", |(_, rest)| rest));
     others.chain([first]).map(|part| part.chars().count()).sum()
+}
+
+/// Returns the number of rows that a text takes in a terminal of this width, which wraps long lines.
+pub(crate) fn rows(text: &str, width: usize) -> usize {
+    let rows = |line| columns(line).div_ceil(width.max(1)).max(1);
+    text.lines().map(rows).sum()
+}
+
+/// Cuts a text after this number of characters, and marks the cut.
+pub(crate) fn shortened(text: &str, most: usize) -> String {
+    match text.char_indices().nth(most) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text.to_owned(),
+    }
 }
 
 /// Breaks text into lines of at most `width` columns, behind these characters. What has none of them

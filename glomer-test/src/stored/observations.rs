@@ -16,6 +16,8 @@ pub struct Observations {
     checked_states: Vec<Result<u64, String>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     unsettled: Option<Unsettled>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    last_states: Vec<(String, String)>,
     violation: Option<Incident>,
     first_error: Option<Incident>,
     /// The errors of nodes, which logs may have only in part.
@@ -32,6 +34,7 @@ impl Observations {
             rules: tested.rules(),
             checked_states: run.checked_states.clone(),
             unsettled: run.unsettled.clone(),
+            last_states: run.last_states.clone(),
             violation: run.violation.clone(),
             first_error: run.first_error.clone(),
             errors: run.node_errors.causes.clone(),
@@ -51,6 +54,7 @@ impl Observations {
     pub fn restore(self, run: &mut Run) -> Rules {
         run.checked_states = self.checked_states;
         run.unsettled = self.unsettled;
+        run.last_states = self.last_states;
         run.violation = self.violation;
         run.first_error = self.first_error;
         run.node_errors.causes = self.errors;

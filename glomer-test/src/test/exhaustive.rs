@@ -179,7 +179,7 @@ impl Test {
             coverage: Some(coverage(deviations, &requests)),
             warnings,
             refused: refused.map(Box::new),
-            smallest: smallest.map(Box::new),
+            shrunk: smallest.map(Box::new),
             ..Tests::new(self.plan.workload.name(), summary)
         }
     }

@@ -23,15 +23,12 @@ use crate::checker::{Availability, ConsistencyModel};
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
 use crate::faults::{Faults, MessageChange};
-use crate::outcome::shrink::TURNS;
+use crate::outcome::shrink::{TURNS, turns_within};
 use crate::outcome::tested::Tested;
 use crate::stored::schedule::StoredSchedule;
 use crate::workloads::{Topology, Workload};
 
 pub use results::Tests;
-
-/// Default of [`Test::shrink`], which corresponds to [`TURNS`].
-const SHRINK_LIMIT: Duration = Duration::from_secs(30);
 
 /// A test that runs a workload on nodes in this process, in virtual time, once for each seed, on
 /// all cores.
@@ -363,8 +360,7 @@ impl Test {
     /// the search off. The limit counts turns of nodes, not time: a million turns for 30 s. A seed
     /// therefore gives the same smallest run on every machine.
     pub fn shrink(mut self, limit: Duration) -> Test {
-        let part = limit.as_secs_f64() / SHRINK_LIMIT.as_secs_f64();
-        self.shrink_turns = (TURNS as f64 * part) as u64;
+        self.shrink_turns = turns_within(limit);
         self
     }
 

@@ -11,13 +11,14 @@ use glomer_runtime::sim::command_for;
 use super::screen::Screen;
 use super::stored_run;
 use crate::internal::without_numbers;
-use crate::outcome::diagram::diagram_in_lines;
+use crate::outcome::diagram::Diagram;
 use crate::outcome::finding::Kind;
 use crate::outcome::incident::without_backtraces;
 use crate::outcome::rules::ErrorRule;
-use crate::outcome::shrink::Shrunk;
+use crate::outcome::shrink::{NotShrunk, Shrunk};
 use crate::outcome::summary::Summary;
 use crate::outcome::tested::{Tested, WIDTH};
+use crate::outcome::wrap::rows;
 use crate::verdict::Validity;
 
 /// Maximum number of lines with the figures of a checker that gives no reason.
@@ -29,8 +30,11 @@ const WARNINGS_OF_RUNS: usize = 5;
 /// Maximum number of lines for the warnings in a failure.
 const WARNING_LINES: usize = 6;
 
-/// Number of lines that the reasons of a failure leave for its diagram.
-const LEAST_DIAGRAM: usize = 8;
+/// Reasons of up to this many rows are whole, also if the failure then needs more than a screen.
+const WHOLE_REASONS: usize = 26;
+
+/// Minimum number of rows of longer reasons.
+const LEAST_REASONS: usize = 12;
 
 /// The results of a [`Test`](super::Test).
 #[must_use = "call `assert_valid` to check the verdicts"]
@@ -44,7 +48,8 @@ pub struct Tests {
     pub(super) refused: Option<Box<Tested>>,
     /// The settings that the seed of the refused run drew.
     pub(super) drawn: Vec<String>,
-    pub(super) smallest: Option<Box<Shrunk<Tested>>>,
+    /// The result of shrinking, if the test tried it.
+    pub(super) shrunk: Option<Box<Result<Shrunk<Tested>, NotShrunk>>>,
 }
 
 impl Tests {
@@ -57,7 +62,7 @@ impl Tests {
             coverage: None,
             refused: None,
             drawn: Vec::new(),
-            smallest: None,
+            shrunk: None,
         }
     }
 
@@ -100,7 +105,7 @@ impl Tests {
     /// Returns the smallest run that fails in the same way as [`refused`](Tests::refused), if
     /// shrinking found a smaller one.
     pub fn smallest(&self) -> Option<&Shrunk<Tested>> {
-        self.smallest.as_deref()
+        self.shrunk.as_deref()?.as_ref().ok()
     }
 
     /// Checks that no run failed. Prints the [evidence](Tests::evidence) and the
@@ -138,7 +143,7 @@ impl Tests {
         fail(self.failure(tested))
     }
 
-    /// Describes the failure of the test, on one screen.
+    /// Describes the failure of the test, on one screen if its subjects fit.
     fn failure(&self, tested: &Tested) -> String {
         let verdict = match tested.validity() {
             Validity::Unknown => "unknown",
@@ -160,12 +165,15 @@ impl Tests {
         let report = stored_run::store(|dir| stored_run::write(dir, tested, self.smallest()));
         let _ = writeln!(text, "{report}");
         let shown = self.smallest().map_or(tested, |it| &it.outcome);
-        if let Some(smallest) = &self.smallest {
-            let _ = writeln!(
+        let _ = match self.shrunk.as_deref() {
+            Some(Ok(smallest)) => writeln!(
                 text,
                 "\nSmallest run that fails in the same way: {smallest}"
-            );
-        }
+            ),
+            Some(Err(whole)) if whole.is_smallest => writeln!(text, "\n{whole}"),
+            Some(Err(whole)) => writeln!(text, "\n{whole} Raise it with `Test::shrink`."),
+            None => Ok(()),
+        };
         let mut end = String::new();
         if shown.rules().errors == ErrorRule::Fail && shown.run.node_errors.total() > 0 {
             end.push_str("To accept errors of nodes, call `.tolerate_panics()`.\n");
@@ -176,16 +184,23 @@ impl Tests {
             );
         }
         let _ = write!(end, "To repeat this run: {}", command_for(tested.seed));
-        let has_diagram = self.smallest.is_some() || shown.run.violation.is_some();
-        let room = screen.room(&[&text, &end]);
-        let for_diagram = if has_diagram { LEAST_DIAGRAM } else { 0 };
-        let why = screen.cut(&reasons(shown), room.saturating_sub(for_diagram));
-        // An empty line comes before the diagram.
-        let lines = screen.room(&[&text, &why, &end]).saturating_sub(1);
-        let messages = shown.results.why.messages();
-        if has_diagram && let Some(diagram) = diagram_in_lines(WIDTH, lines, &shown.run, &messages)
-        {
-            let _ = writeln!(text, "\n{diagram}");
+        let way_to_all = match (&self.shrunk, screen.is_endless) {
+            (Some(_), false) => "The command in the last line prints all.",
+            (Some(_), true) => "The whole run is above.",
+            (None, _) => "The report has all.",
+        };
+        let diagram = Diagram::of(shown, WIDTH);
+        let least = diagram.in_lines(0, way_to_all);
+        let mut why = reasons(shown);
+        if rows(&why, WIDTH) > WHOLE_REASONS {
+            why = screen.cut(&why, screen.room(&[&text, &least, &end]).max(LEAST_REASONS));
+        }
+        let drawn = diagram.in_lines(screen.room(&[&text, &why, &end]), way_to_all);
+        if !drawn.is_empty() {
+            let _ = writeln!(text, "{drawn}");
+        }
+        if screen.is_endless && self.shrunk.is_some() {
+            text = format!("The whole run:\n{}\n\n{text}", Diagram::whole(shown, WIDTH));
         }
         text + &why + &end
     }

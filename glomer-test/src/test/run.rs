@@ -28,7 +28,7 @@ use crate::outcome::incident::without_backtraces;
 use crate::outcome::rules::{ErrorRule, Role, Rules};
 use crate::outcome::search::{Step, Threads, search};
 use crate::outcome::shrink::replays::{Purpose, Replays};
-use crate::outcome::shrink::{Limits, Shrunk};
+use crate::outcome::shrink::{Limits, NotShrunk, Shrunk};
 use crate::outcome::summary::Summary;
 use crate::verdict::Validity;
 
@@ -207,7 +207,7 @@ impl Test {
                 .map(|it| self.drawn(it))
                 .unwrap_or_default(),
             refused: refused.map(Box::new),
-            smallest: smallest.map(Box::new),
+            shrunk: smallest.map(Box::new),
             ..tests
         }
     }
@@ -238,11 +238,12 @@ impl Test {
     }
 
     /// Repeats a failed run for its page, and returns the smallest run that fails in the same way.
+    /// Returns `None` if there was no search for one.
     pub(super) fn examine(
         &self,
         tested: &mut Tested,
         program: &Programs<'_>,
-    ) -> Option<Shrunk<Tested>> {
+    ) -> Option<Result<Shrunk<Tested>, NotShrunk>> {
         let began = Instant::now();
         let again = self.run_plan(tested.plan.clone(), program, Some(state_budget()));
         let took = began.elapsed();
@@ -275,8 +276,11 @@ impl Test {
             whole: tested,
             run: &run,
         };
-        let mut found = self.smallest(&replays)?;
-        if let Ok(Some(saving)) = replays.saving_change(&found) {
+        let (limits, began) = (Limits::of_turns(self.shrink_turns, cores()), Instant::now());
+        let mut found = self.smallest(&replays, limits)?;
+        if let Ok(found) = &mut found
+            && let Ok(Some(saving)) = replays.saving_change(found, (limits, began), &|| false)
+        {
             saving.explain(&mut found.outcome.results);
         }
         Some(found)
@@ -299,27 +303,30 @@ impl Test {
     }
 
     /// Shrinks a run, unless an earlier run of this test has.
-    fn smallest(&self, replays: &Replays<'_>) -> Option<Shrunk<Tested>> {
+    fn smallest(
+        &self,
+        replays: &Replays<'_>,
+        limits: Limits,
+    ) -> Option<Result<Shrunk<Tested>, NotShrunk>> {
         let (whole, failure) = (&replays.whole.run.schedule, replays.whole.failure()?);
         let kind: &str = failure.place.as_ref().unwrap_or(&failure.name);
         let workload: &str = self.plan.workload.name();
         let cache = SearchCache::of_test(workload, whole, kind, self.shrink_turns);
-        if let Some(cached) = cache.as_ref().and_then(SearchCache::get)
-            && let Ok(Some(found)) = replays.remembered(cached.schedule?, cached.is_smallest)
-        {
-            return Some(found);
+        if let Some(cached) = cache.as_ref().and_then(SearchCache::get) {
+            let Some(schedule) = cached.schedule else {
+                return Some(Err(NotShrunk::new(whole, cached.is_smallest)));
+            };
+            if let Ok(Some(found)) = replays.remembered(schedule, cached.is_smallest) {
+                return Some(Ok(found));
+            }
         }
-        let limits = Limits {
-            turns: self.shrink_turns,
-            threads: cores(),
-        };
         let found = replays.smallest(limits, &|| false).ok()?;
-        if let Some(cache) = cache {
-            let smallest = found.as_ref();
-            let is_smallest = smallest.is_some_and(|found| found.is_smallest);
-            cache.store(smallest.map(|found| &found.schedule), is_smallest);
+        match (cache, &found) {
+            (Some(cache), Ok(found)) => cache.store(Some(&found.schedule), found.is_smallest),
+            (Some(cache), Err(whole)) => cache.store(None, whole.is_smallest),
+            (None, _) => {}
         }
-        found
+        Some(found)
     }
 
     /// Runs a plan and checks the result. With a budget for `states`, records the nodes for a page.

@@ -3,6 +3,7 @@
 use std::env;
 
 use crate::outcome::tested::WIDTH;
+use crate::outcome::wrap;
 
 /// Number of rows of a screen, without the two with which a panic starts.
 const ROWS: usize = 38;
@@ -17,7 +18,7 @@ const CUT: &str = "… The command in the last line prints the rest.\n";
 #[derive(Clone, Copy)]
 pub(super) struct Screen {
     /// Whether the user repeats a single seed, and so gets all of its failure.
-    is_endless: bool,
+    pub(super) is_endless: bool,
 }
 
 impl Screen {
@@ -29,10 +30,7 @@ impl Screen {
 
     /// Returns the number of rows that these texts leave.
     pub(super) fn room(self, texts: &[&str]) -> usize {
-        match self.is_endless {
-            true => usize::MAX,
-            false => ROWS.saturating_sub(texts.iter().copied().map(rows).sum()),
-        }
+        ROWS.saturating_sub(texts.iter().copied().map(rows).sum())
     }
 
     /// Cuts a text to this number of rows: first its long lines, and then its end.
@@ -57,10 +55,6 @@ impl Screen {
     }
 }
 
-/// Returns the number of rows that a text takes in a terminal, which wraps long lines.
 fn rows(text: &str) -> usize {
-    let lines = text.lines();
-    lines
-        .map(|line| line.chars().count().div_ceil(WIDTH).max(1))
-        .sum()
+    wrap::rows(text, WIDTH)
 }

@@ -6,22 +6,24 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
+use super::attempt::CheckedRun;
 use super::brief::{Paint, brief};
 use super::layout::{self, print, print_error};
-use super::stored_page::PageOf;
+use super::stored_page::{PageOf, has_related};
 use super::stored_run::{self, StoredRun, is_run};
+use super::this_program::{shell_command, this_program};
 use crate::drivers::terminal;
 use crate::internal::Workloads;
-use crate::outcome::diagram::diagram_within;
+use crate::outcome::diagram::Diagram;
 use crate::outcome::results::Ending;
 use crate::outcome::summary::Summary;
-use crate::report::store::{self, RunDir};
+use crate::report::store::{self, RunDir, SMALLEST};
 
 /// Folder of today's page, in that of the run.
 pub(super) const EXPLAINED: &str = "explained";
 
-/// Maximum number of network events of a run whose messages appear in the terminal.
-const SHORT: usize = 40;
+/// Number of lines up to which further messages fill a diagram.
+const DIAGRAM_LINES: usize = 40;
 
 /// The options of `glomer explain`.
 #[derive(Clone, Debug, clap::Args)]
@@ -38,6 +40,10 @@ pub struct Args {
     /// Print the results as JSON
     #[arg(long)]
     pub json: bool,
+
+    /// Print all operations, faults and messages, not only those that explain the failure
+    #[arg(long, conflicts_with = "json")]
+    pub all: bool,
 }
 
 /// Checks a stored run, prints its results with their explanation, and writes its page.
@@ -61,19 +67,48 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     if let Some(problems) = attempt.problems() {
         print(&problems)?;
     }
+    if args.all {
+        print(&format!(
+            "\n{}\n",
+            Diagram::whole(&attempt, layout::width())
+        ))?;
+    }
     if !why.is_empty() {
-        print(&format!("{}\n", paint.why(&why.brief())))?;
-        if attempt.run.journal.since(0).nth(SHORT).is_none()
-            && let Some(diagram) = diagram_within(layout::width(), &attempt.run, &why.messages())
-        {
-            print(&format!("{diagram}\n"))?;
-        }
+        let diagram = if args.all {
+            String::new()
+        } else {
+            diagram(&attempt, &args.dir)
+        };
+        print(&format!("{}{diagram}\n", paint.why(&why.brief())))?;
+    }
+    if has_related(&args.dir, SMALLEST) {
+        let command = command(&args.dir.join(SMALLEST), &[]);
+        print(&format!(
+            "To see the smallest run that fails in the same way:\n  {command}\n"
+        ))?;
     }
     print(&paint.closing(&Summary::of(&attempt)))?;
     if let Some(page) = page {
         print_error(&format!("Full report: {}", page.display()));
     }
     Ok(ending.exit_code())
+}
+
+/// Returns the diagram of the failed run in `dir` behind an empty line, if it has one.
+pub(super) fn diagram(attempt: &CheckedRun, dir: &Path) -> String {
+    let way_to_all = format!("To see all:\n  {}", command(dir, &["--all"]));
+    match Diagram::of(attempt, layout::width()).in_lines(DIAGRAM_LINES, &way_to_all) {
+        diagram if diagram.is_empty() => diagram,
+        diagram => format!("\n\n{diagram}"),
+    }
+}
+
+/// Returns the command that explains the run in `dir`.
+fn command(dir: &Path, options: &[&str]) -> String {
+    let mut words = this_program();
+    words.extend(["explain".to_owned(), dir.display().to_string()]);
+    words.extend(options.iter().map(|option| (*option).to_owned()));
+    shell_command(&words)
 }
 
 /// Reads a stored run. Returns it with the path of its page: in its folder, or else in the temporary

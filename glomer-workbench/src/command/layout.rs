@@ -8,7 +8,10 @@ use terminal_size::{Width, terminal_size_of};
 
 use super::this_program::{shell_command, this_program};
 use crate::drivers::terminal;
-use crate::outcome::wrap::{self, WIDTH, wrap};
+use crate::outcome::wrap::{self, wrap};
+
+/// Width of diagrams in files and pipes.
+const WIDTH: usize = 100;
 
 /// Further indentation of the second and later lines of a broken one.
 const INDENT: usize = 2;

@@ -11,13 +11,13 @@ use super::attempt::{CheckedRun, Original, RunSetup};
 use super::options::{ClockKind, GivenArguments, TURN_LATENCY, TestOptions};
 use super::smallest::Smallest;
 use super::this_program::{shell_command, this_program};
-use super::{consent, layout, page_cache};
+use super::{consent, explain, page_cache};
 use crate::drivers::disks::Disks;
 use crate::drivers::logs::{LOG, TIMES};
 use crate::drivers::{NodeKind, node_names, spool, states};
 use crate::faults::MessageChange;
 use crate::internal::ScheduleExt;
-use crate::outcome::diagram::diagram_within;
+use crate::outcome::shrink::NotShrunk;
 use crate::report::store::{self, RunDir, SCHEDULE, SMALLEST};
 use crate::report::summary::RunSummary;
 use crate::report::{self, compare};
@@ -56,21 +56,54 @@ impl RunSetup<'_> {
     /// If a file cannot be written.
     pub(super) fn save_smallest(
         &self,
+        whole: &CheckedRun,
         found: Option<Smallest>,
         logs: &Path,
         dir: &Path,
     ) -> io::Result<Option<String>> {
-        let text = found
-            .map(|found| self.save_found(found, logs, dir))
-            .transpose()?;
+        let text = match found {
+            Some(Smallest::Found { size, mut attempt }) => {
+                Some(self.save_found(&size, &mut attempt, logs, dir)?)
+            }
+            Some(Smallest::Whole(why)) => Some(self.describe_whole(&why, whole, dir)),
+            None => None,
+        };
         if logs.exists() {
             fs::remove_dir_all(logs)?;
         }
         Ok(text)
     }
 
-    fn save_found(&self, mut found: Smallest, logs: &Path, dir: &Path) -> io::Result<String> {
-        let Smallest { size, attempt } = &mut found;
+    /// Describes a run of which shrinking could remove nothing.
+    fn describe_whole(&self, why: &NotShrunk, attempt: &CheckedRun, dir: &Path) -> String {
+        let mut text = format!("{why}\n{}{}", attempt.why(), explain::diagram(attempt, dir));
+        text.push('\n');
+        if !why.is_smallest {
+            let limit = attempt
+                .options
+                .shrink_limit
+                .saturating_mul(4)
+                .max(30)
+                .to_string();
+            let words =
+                ["shrink", &dir.display().to_string(), "--limit", &limit].map(str::to_owned);
+            let command = shell_command(&[this_program(), words.to_vec()].concat());
+            text += &format!("\nTo shrink it with a higher limit:\n  {command}");
+        }
+        let file = self.schedule.map(|_| dir.join(SCHEDULE));
+        text + &format!(
+            "\nTo repeat this run:\n  {}",
+            attempt.command(file.as_deref())
+        )
+    }
+
+    fn save_found(
+        &self,
+        size: &str,
+        attempt: &mut CheckedRun,
+        logs: &Path,
+        dir: &Path,
+    ) -> io::Result<String> {
         attempt.options.is_smallest = true;
         let small = RunDir::within(dir.join(SMALLEST))?;
         attempt.copy_logs_to(logs, &small.logs())?;
@@ -78,13 +111,8 @@ impl RunSetup<'_> {
         let replay = attempt.command(Some(&file));
         attempt.save(&small, &replay)?;
         report::link_smallest(dir, size)?;
-        let mut text = format!("{size}\n");
-
-        let why = &attempt.results.why;
-        text += &attempt.why();
-        if let Some(diagram) = diagram_within(layout::width(), &attempt.run, &why.messages()) {
-            text += &format!("\n\n{diagram}");
-        }
+        let diagram = explain::diagram(attempt, small.path());
+        let mut text = format!("{size}\n{}{diagram}", attempt.why());
         let page = small.path().join("index.html");
         text += &format!(
             "\n\nReport: {}\nTo repeat this run:\n  {replay}",

@@ -13,7 +13,7 @@ use super::attempt::{CheckedRun, RunSetup};
 use super::brief::Paint;
 use super::layout::{fitted, print};
 use super::scratch::Scratch;
-use super::search_summary::{SearchSummary, with_articles};
+use super::search_summary::{SearchSummary, failure_in_words};
 use super::seeds::Seeds;
 use super::test;
 use crate::drivers::process::{cores, stay_on_one_core};
@@ -235,7 +235,7 @@ impl SeedSearch<'_> {
             }
             _ => None,
         };
-        let (kind, drawn, place) = (with_articles(&kind), drawn(attempt), place(dir));
+        let (kind, drawn, place) = (failure_in_words(attempt), drawn(attempt), place(dir));
         let problem = attempt
             .run
             .problem
@@ -290,6 +290,6 @@ impl SeedSearch<'_> {
         let logs = logs.with_extension("shrink");
         let progress = Progress::new(true);
         let found = self.job.shrink(attempt, &logs, threads, &progress)?;
-        self.job.save_smallest(found, &logs, dir)
+        self.job.save_smallest(attempt, found, &logs, dir)
     }
 }

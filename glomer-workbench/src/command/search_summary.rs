@@ -23,6 +23,8 @@ pub(super) struct SearchSummary {
     hits: Hits,
     /// The seeds of each kind of failure, in ascending order.
     kinds: BTreeMap<String, Vec<u64>>,
+    /// Each kind of failure in the words of its smallest seed.
+    words: BTreeMap<String, String>,
     /// The seeds that may not repeat their runs, in ascending order, with the reasons.
     unrepeatable: BTreeMap<u64, String>,
 }
@@ -42,6 +44,7 @@ impl SearchSummary {
             runs,
             hits: Hits::default(),
             kinds: BTreeMap::new(),
+            words: BTreeMap::new(),
             unrepeatable: BTreeMap::new(),
         }
     }
@@ -53,6 +56,10 @@ impl SearchSummary {
         if attempt.has_failed() {
             let seeds = self.kinds.entry(attempt.main_failure()).or_default();
             seeds.insert(seeds.partition_point(|other| *other < seed), seed);
+            if seeds[0] == seed {
+                self.words
+                    .insert(attempt.main_failure(), failure_in_words(attempt));
+            }
         }
         let unrepeatable = run.timing.unrepeatable().map(|why| (seed, why.to_owned()));
         self.unrepeatable.extend(unrepeatable);
@@ -143,16 +150,26 @@ impl fmt::Display for SearchSummary {
             } else {
                 format!(" (also {})", others.join(", "))
             };
-            let kind = with_articles(kind);
+            let kind = &self.words[kind];
             write!(f, "\n{:>6}  {:<14} {kind}{also}", seeds.len(), seeds[0])?;
         }
         Ok(())
     }
 }
 
+/// Returns the kind of a run's failure for a person. If words cannot replace all numbers of the kind, the
+/// headline of this run stands for it.
+pub(super) fn failure_in_words(attempt: &CheckedRun) -> String {
+    let kind = with_articles(&attempt.main_failure());
+    match attempt.reasons().next() {
+        Some(reason) if kind.contains('#') => reason.headline().to_owned(),
+        _ => kind,
+    }
+}
+
 /// Returns the name of a kind of failure with articles instead of the numbers of things: `a value
 /// is lost` for `value # is lost`.
-pub(super) fn with_articles(kind: &str) -> String {
+fn with_articles(kind: &str) -> String {
     let words: Vec<&str> = kind.split(' ').collect();
     let mut readable: Vec<String> = Vec::new();
     let mut place = 0;

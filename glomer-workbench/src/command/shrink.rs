@@ -171,12 +171,10 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     }
     let found = job.shrink(&attempt, logs, cores(), &progress)?;
     progress.clear();
-    let smallest = job.save_smallest(found, logs, dir)?;
-    print(
-        smallest
-            .as_deref()
-            .unwrap_or("No smaller run fails in the same way."),
-    )?;
+    let smallest = job.save_smallest(&attempt, found, logs, dir)?;
+    print(smallest.as_deref().unwrap_or(
+        "Not shrunk: the search was interrupted, or the failure does not depend on the schedule.",
+    ))?;
     Ok(attempt.ending().exit_code())
 }
 

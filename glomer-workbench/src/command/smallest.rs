@@ -13,17 +13,17 @@ use crate::drivers::progress::Progress;
 use crate::internal::ScheduleExt;
 use crate::outcome::results::Ending;
 use crate::outcome::shrink::replays::{Purpose, Replays};
-use crate::outcome::shrink::{Limits, TURNS};
+use crate::outcome::shrink::{Limits, NotShrunk, turns_within};
 
-/// Default of `--shrink-limit`, which corresponds to [`TURNS`]. It is the maximum duration if starting the
-/// programs takes longer than their turns.
-const LIMIT: Duration = Duration::from_secs(30);
-
-/// The smallest run that fails in the same way as another one.
-pub(super) struct Smallest {
-    /// The sizes of both runs, in words.
-    pub(super) size: String,
-    pub(super) attempt: CheckedRun,
+/// The result of the search for the smallest run that fails in the same way as another one.
+pub(super) enum Smallest {
+    Found {
+        /// The sizes of both runs, in words.
+        size: String,
+        attempt: Box<CheckedRun>,
+    },
+    /// The search could remove nothing.
+    Whole(NotShrunk),
 }
 
 impl RunSetup<'_> {
@@ -81,28 +81,28 @@ impl RunSetup<'_> {
         progress.set_activity("shrinking the run");
         let began = Instant::now();
         let limit = Duration::from_secs(attempt.options.shrink_limit);
-        let is_interrupted = || {
-            self.interrupt.load(Ordering::Relaxed)
-                || (self.clock.takes_long() || attempt.options.traced) && began.elapsed() >= limit
-        };
-        let limits = Limits {
-            turns: (TURNS as f64 * limit.div_duration_f64(LIMIT)) as u64,
-            threads,
-        };
-        let Some(mut found) = replays.smallest(limits, &is_interrupted)? else {
-            return Ok(None);
+        let mut limits = Limits::of_turns(turns_within(limit), threads);
+        // The start of such programs takes longer than their turns.
+        if self.clock.takes_long() || attempt.options.traced {
+            limits.time = limit;
+        }
+        let is_interrupted = || self.interrupt.load(Ordering::Relaxed);
+        let mut found = match replays.smallest(limits, &is_interrupted)? {
+            Ok(found) => found,
+            Err(_) if is_interrupted() => return Ok(None),
+            Err(whole) => return Ok(Some(Smallest::Whole(whole))),
         };
         progress.set_activity("looking for a message that caused the failure");
-        if let Some(saving) = replays.saving_change(&found)? {
+        if let Some(saving) = replays.saving_change(&found, (limits, began), &is_interrupted)? {
             saving.with_option().explain(&mut found.outcome.results);
         }
-        Ok(Some(Smallest {
+        Ok(Some(Smallest::Found {
             size: found.to_string(),
-            attempt: CheckedRun {
+            attempt: Box::new(CheckedRun {
                 tested: found.outcome,
                 options: attempt.options.clone(),
                 original: None,
-            },
+            }),
         }))
     }
 }

@@ -186,8 +186,8 @@ impl Folder<'_> {
         };
         let mut attempt = facts.judge(plan, run, options);
         if let Some(remedy) = summary.remedy.as_ref().filter(|_| is_known) {
-            let mut changes = what_if::changes(&attempt.run).into_iter();
-            if let Some(found) = changes.find(|it| it.change.to_string() == *remedy) {
+            let found = what_if::SavingChange::named(&attempt, remedy);
+            if let Some(found) = found {
                 let found = if is_of_test {
                     found
                 } else {
@@ -624,6 +624,7 @@ fn recorded_verdict(recorded: &Edn, summary: &RunSummary) -> Verdict {
             let own = subjects.next().into_iter().flatten();
             reason = reason.because(line, []).about(own.copied());
         }
+        reason.name_nodes(items(stored, "nodes").filter_map(Edn::name));
         reason.mark(summary.marked.get(place).into_iter().flatten().copied());
         verdict = verdict.because(reason);
     }

@@ -381,7 +381,10 @@ pub(super) fn save(
         let difference = attempt.save(&dir, &attempt.command(file.as_deref()))?;
         let logs = dir.logs().with_extension("shrink");
         let found = job.shrink(&attempt, &logs, cores(), progress)?;
-        Ok((difference, job.save_smallest(found, &logs, dir.path())?))
+        Ok((
+            difference,
+            job.save_smallest(&attempt, found, &logs, dir.path())?,
+        ))
     };
     let stored = store();
     progress.clear();

@@ -205,9 +205,9 @@ fn a_failure_ends_with_its_explanation_and_a_command_that_repeats_it() {
     let size = explained.lines().next().unwrap();
     assert!(size.contains(" → 2 operations, "), "{size}");
     // The diagram shows the lost message, although neither operation refers to it.
-    let lost = r#"{"type":"done","job":"#;
+    let lost = " done job=";
     assert!(explained.contains(lost), "{text}");
-    assert!(explained.contains(" lost\n"), "{text}");
+    assert!(explained.contains(": lost\n"), "{text}");
     // The explanation comes last.
     let (_, last) = explained.rsplit_once("\nWhy: job ").unwrap();
     let last: Vec<&str> = last.lines().take_while(|line| !line.is_empty()).collect();
@@ -242,6 +242,14 @@ fn a_failure_ends_with_its_explanation_and_a_command_that_repeats_it() {
         "{text}"
     );
     assert!(text.contains(last[0]), "{text}");
+    // The seed also prints the messages that the diagram leaves out.
+    let (whole, rest) = text.split_once(" is invalid with seed ").expect(&text);
+    let beats = |text: &str| text.matches(" beat\n").count();
+    assert!(
+        whole.contains("The whole run:\n") && beats(whole) > 10,
+        "{text}"
+    );
+    assert!(beats(rest) < 4, "{text}");
     let text = again("0");
     assert!(text.contains("\nWhy: job "), "{text}");
     assert!(!text.contains("The smallest run"), "{text}");

@@ -581,6 +581,6 @@ fn a_panic_before_the_first_operation_is_the_reason() {
 fn a_diagram_starts_with_the_first_operation() {
     let text = failure(echo_test().always(is_closed).run::<Door>());
     let (_, diagram) = text.split_once("     seconds ").expect(&text);
-    assert_has(diagram, &["\"echo\""]);
+    assert_has(diagram, &["operation 0: echo"]);
     assert!(!diagram.contains("init_ok"), "{text}");
 }

@@ -1,5 +1,6 @@
 //! Runs workloads against nodes in this process with the public type `Test`.
 
+mod diagrams;
 mod disks;
 mod exhaustive;
 mod failing;
@@ -505,7 +506,7 @@ fn a_failing_run_is_shrunk_and_its_schedule_fails_again() {
         "\nWhy: value ",
         " → 1 operation, 1 fault (",
         "     seconds n",
-        " ×",
+        "×",
         "dropped by a partition",
         "\nThe seed drew: ",
     ] {

@@ -82,7 +82,7 @@ fn a_failure_shows_the_description_instead_of_the_bytes() {
     let is_arrow = |line: &&str| line.contains("n0 → n1");
     let mut arrows = text.lines().filter(is_arrow);
     assert!(
-        arrows.any(|line| line.ends_with(r#"Append of "round" 1"#)),
+        arrows.any(|line| line.ends_with(r#"Append of "round" 1: lost"#)),
         "{text}"
     );
     assert!(
@@ -103,5 +103,5 @@ fn the_message_that_would_save_a_run_is_named_by_its_kind() {
                 assert!(heartbeats <= appends || !turn.state.has_echoed);
             });
     let text: String = failure(test.run::<Library>());
-    assert!(text.contains("With the Append of "), "{text}");
+    assert!(text.contains("With the Append #"), "{text}");
 }

@@ -3,6 +3,8 @@
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Latency, ms, secs};
 use glomer_workbench::faults::{Duplicate, Loss};
+use glomer_workbench::internal::{Cast, TypedHistoryExt};
+use glomer_workbench::prelude::{CounterOp, Operation, Outcome, TypedHistory, counter};
 use glomer_workbench::{Test, workloads};
 
 use super::{plain_test, why};
@@ -32,7 +34,7 @@ fn explains_missing_additions_of_other_nodes() {
 Why: the sum of n0 is 3 too high.
   n0 returned -12 at 15.000 s (operation 44).
   17 additions were acknowledged. Their sum is -15.
-  The difference is the sum of all additions by n1 and n2.
+  The loss of the sum of all additions by n1 and n2 would fit. Other additions may fit, too.
   2 other reads are wrong, too."
     );
 }
@@ -46,8 +48,36 @@ fn the_smallest_run_cites_the_addition_that_a_node_lacks() {
         text.contains("1 addition was acknowledged. It adds "),
         "{text}"
     );
-    assert!(text.contains("the sum of all additions by n"), "{text}");
+    assert!(
+        text.contains("The difference is the sum of all additions by n"),
+        "{text}"
+    );
     assert_eq!(why.reasons()[0].operations().len(), 2, "{text}");
+}
+
+#[test]
+fn an_unanswered_addition_leaves_open_which_addition_is_missing() {
+    let add = |process, delta, outcome| {
+        Operation::new(process, Some(delta), ms(process)).ended(ms(10), outcome)
+    };
+    let read = Operation::new(0, None, ms(20)).ended(ms(30), Outcome::Ok(8));
+    let additions =
+        [(1, -2), (2, -3), (4, 10)].map(|(process, delta)| add(process, delta, Outcome::Ok(0)));
+    let operations = additions
+        .into_iter()
+        .chain([add(5, 1, Outcome::Info), read]);
+    let nodes = ["n0", "n1", "n2"].map(str::to_owned).to_vec();
+    let history =
+        TypedHistory::<Option<i64>, i128>::from_iter(operations).with_cast(Cast::new(nodes, 6));
+    let verdict = counter(&history, |operation| match operation.op {
+        Some(delta) => Some(CounterOp::Add(delta)),
+        None => operation.output().copied().map(CounterOp::Read),
+    });
+    assert_eq!(
+        verdict.reasons()[0].lines()[2],
+        "The loss of one of the additions of -2 by n1 at 0.001 s (operation 0) and -3 by n2 at 0.002 s \
+         (operation 1) would fit. Other additions may fit, too."
+    );
 }
 
 /// Sends each addition to its peers once, without retries and without detecting duplicates.
@@ -90,7 +120,7 @@ fn explains_a_lost_addition() {
 Why: the sum of n0 is 1 too low.
   n0 returned 13 at 15.001 s (operation 48).
   12 additions were acknowledged. Their sum is 14.
-  The difference is the only addition of 1, by n1 at 4.958 s (operation 44).
+  The loss of the addition of 1 by n1 at 4.958 s (operation 44) would fit. Other additions may fit, too.
   Another read is wrong, too."
     );
 }
@@ -101,7 +131,7 @@ fn explains_an_addition_that_counted_twice() {
 Why: the sum of n0 is 1 too high.
   n0 returned 449 at 15.001 s (operation 56).
   12 additions were acknowledged. Their sum is 448.
-  The difference is one of the additions of 1, by n1 at 2.606 s (operation 28), n0 at 3.289 s (operation 34) and n1 at 4.900 s (operation 52). It may have been counted twice.
+  A double count of one of the additions of 1 by n1 at 2.606 s (operation 28), 1 by n0 at 3.289 s (operation 34) and 1 by n1 at 4.900 s (operation 52) would fit. Other additions may fit, too.
   Another read is wrong, too.");
 }
 
@@ -158,6 +188,6 @@ fn explains_a_stale_read_of_seq_kv() {
 Why: the sum of n1 is 2 too low.
   n1 returned 21 at 15.023 s (operation 63).
   10 additions were acknowledged. Their sum is 23.
-  The difference is the only addition of 2, by n0 at 4.477 s (operation 56).
+  The loss of the addition of 2 by n0 at 4.477 s (operation 56) would fit. Other additions may fit, too.
   seq-kv returned an old value to n1 at 15.012 s: 21 for key \"sum\", which had 23 by then. seq-kv allows stale reads; a node that first writes a new value to any key reads the latest state.");
 }

@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use crate::drivers::run::{Run, Unsettled};
 use crate::faults::plan::Plan;
 use crate::history::{Op, OpType, Process};
-use crate::internal::{SettingExt, counted, listed};
+use crate::internal::{ReasonExt, SettingExt, counted, listed};
 use crate::outcome::finding::{Finding, Kind};
+use crate::outcome::states::with_states;
 use crate::verdict::Reason;
 
 /// Returns the findings if a node failed its probes, or a check of the states did not hold in the end.
@@ -52,7 +53,9 @@ fn stuck_nodes(run: &Run, plan: &Plan) -> Option<Finding> {
         completed.time as f64 / 1e9,
         error.unwrap_or_default()
     );
-    let reason = reason.of_kind(NO_PROGRESS).because(detail, [invoked.index]);
+    let mut reason = reason.of_kind(NO_PROGRESS).because(detail, [invoked.index]);
+    reason.name_nodes(names);
+    let reason = with_states(reason, &run.last_states);
     Some(Finding::new(Kind::NoProgress, reason))
 }
 
@@ -61,12 +64,10 @@ const NO_PROGRESS: &str = "a node made no progress";
 fn unsettled(check: &Unsettled) -> Finding {
     let lines: Vec<&str> = check.message.lines().map(str::trim).collect();
     let (message, place) = (lines.join("; "), &check.place);
-    let mut reason = Reason::new(format!(
+    let reason = Reason::new(format!(
         "{message} (`eventually` at {place}, after the faults ended)"
     ));
-    for (node, state) in &check.states {
-        reason = reason.because(format!("State of {node}: {state}"), []);
-    }
+    let reason = with_states(reason, &check.states);
     Finding {
         place: Some(place.clone()),
         ..Finding::new(Kind::NoProgress, reason)

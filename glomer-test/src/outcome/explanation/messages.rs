@@ -35,6 +35,36 @@ pub(super) struct Messages<'a> {
     carrying: Vec<(Carried, Vec<ValueMessage<'a>>)>,
 }
 
+/// The messages and nodes that sentences speak of.
+#[derive(Default)]
+struct Named {
+    messages: Vec<u64>,
+    nodes: Vec<String>,
+}
+
+impl Named {
+    fn add(&mut self, sent: &NetEvent) {
+        self.messages.push(sent.id);
+        let nodes = [&sent.src, &sent.dest]
+            .into_iter()
+            .filter(|it| !is_client(it));
+        self.nodes.extend(nodes.map(|node| node.to_string()));
+    }
+}
+
+/// The way of a value to a node that lacks it.
+struct Path<'m> {
+    node: &'m str,
+    /// The time of the read that showed that, in ns.
+    until: i64,
+    /// The nodes that clients sent the value to.
+    origins: BTreeSet<&'m str>,
+    /// The messages between nodes and services that carried the value until then.
+    carrying: Vec<&'m ValueMessage<'m>>,
+    /// The first later message that carried the value to the node.
+    too_late: Option<&'m NetEvent>,
+}
+
 /// A message that carries a value.
 struct ValueMessage<'a> {
     sent: Cow<'a, NetEvent>,
@@ -119,7 +149,7 @@ impl<'a> Messages<'a> {
     }
 
     /// Returns the messages with each value that were sent until its time: requests of clients, and
-    /// messages between nodes and services.
+    /// messages between nodes and services. The first later one to the node that lacks the value follows.
     fn carrying(&self, wanted: Vec<Carried>) -> Vec<(Carried, Vec<ValueMessage<'a>>)> {
         let mut found: Vec<_> = wanted
             .into_iter()
@@ -142,11 +172,20 @@ impl<'a> Messages<'a> {
                     let question = heard.get(&event.src).and_then(|id| places.get(id)).cloned();
                     let question = question.unwrap_or_default();
                     for (value, (what, messages)) in found.iter_mut().enumerate() {
-                        if event.time <= until(what) && self.has(&event, &what.value) {
+                        let is_in_time = event.time <= until(what);
+                        let may_be_next = *event.dest == what.node
+                            && !is_request(&event)
+                            && messages
+                                .last()
+                                .is_none_or(|it: &ValueMessage<'_>| it.sent.time <= until(what));
+                        if (is_in_time || may_be_next) && self.has(&event, &what.value) {
                             let question = question.iter().find(|(other, _)| *other == value);
                             let question = question.map(|(_, place)| &messages[*place].sent);
                             let is_reply =
                                 question.is_some_and(|question| replies_to(&event, question));
+                            if is_reply && !is_in_time {
+                                continue;
+                            }
                             let places = places.entry(event.id).or_default();
                             places.push((value, messages.len()));
                             messages.push(ValueMessage {
@@ -191,12 +230,19 @@ impl<'a> Messages<'a> {
     }
 
     /// Describes what happened to a value on its way to a node that lacks it, if the journal shows
-    /// that. Also returns the numbers of the messages that carried the value.
-    pub(super) fn describe(&self, what: &Carried) -> (Option<Sentence>, Vec<u64>) {
+    /// that. Also returns the numbers of the messages that carried the value, and adds the nodes that the
+    /// sentences speak of to `nodes`.
+    pub(super) fn describe(
+        &self,
+        what: &Carried,
+        nodes: &mut Vec<String>,
+    ) -> (Option<Sentence>, Vec<u64>) {
         let until = until(what);
         let Some((_, all)) = self.carrying.iter().find(|(value, _)| value == what) else {
             return (None, Vec::new());
         };
+        nodes.push(what.node.clone());
+        let (all, too_late) = all.split_at(all.partition_point(|it| it.sent.time <= until));
         let (requests, carrying): (Vec<_>, Vec<_>) =
             all.iter().partition(|message| message.is_request());
         let origins: BTreeSet<&str> = requests.iter().map(|message| &*message.sent.dest).collect();
@@ -210,7 +256,7 @@ impl<'a> Messages<'a> {
                     seconds(journal_end)
                 )
             });
-            return (text.map(|text| (text, None)), ids);
+            return (text.map(|text| (text, Vec::new())), ids);
         };
         if carrying.is_empty() {
             // The value may travel in a form that only the nodes understand.
@@ -226,19 +272,40 @@ impl<'a> Messages<'a> {
                 return (None, ids);
             }
         }
-        let path = self.describe_path(what, until, &origins, &requests, &carrying);
-        (path.map(|(text, subject)| (text, Some(subject))), ids)
+        let path = Path {
+            node: &what.node,
+            until,
+            origins,
+            carrying,
+            too_late: too_late.first().map(|message| &*message.sent),
+        };
+        let mut named = Named::default();
+        let described = self.describe_path(&what.value, &path, &requests, &mut named);
+        nodes.append(&mut named.nodes);
+        let sentence = described.map(|(text, main)| {
+            let others = named
+                .messages
+                .iter()
+                .filter(|it| Some(**it) != main.message());
+            (
+                text,
+                [main]
+                    .into_iter()
+                    .chain(others.map(|it| Subject::Sent(*it)))
+                    .collect(),
+            )
+        });
+        (sentence, ids)
     }
 
     fn describe_path(
         &self,
-        what: &Carried,
-        until: i64,
-        origins: &BTreeSet<&str>,
+        value: &Edn,
+        path: &Path<'_>,
         requests: &[&ValueMessage<'_>],
-        carrying: &[&ValueMessage<'_>],
+        named: &mut Named,
     ) -> Option<(String, Subject)> {
-        let node = what.node.as_str();
+        let (node, until, carrying) = (path.node, path.until, &path.carrying);
         let to_node: Vec<&ValueMessage<'_>> = carrying
             .iter()
             .copied()
@@ -259,25 +326,26 @@ impl<'a> Messages<'a> {
         let Some((last, message)) = arrivals.last().copied() else {
             return Some(if carrying.is_empty() {
                 (
-                    self.in_no_message(node, until, requests[0]),
+                    self.in_no_message(path, requests[0], named),
                     requests[0].arrival(),
                 )
             } else if to_node.is_empty() {
-                self.never_sent(node, until, origins, carrying)
+                self.never_sent(path, named)
             } else {
                 let text = format!(
                     "{} {}",
-                    self.attempts(node, until, &to_node),
-                    self.not_sent_again(node, until)
+                    self.attempts(node, until, &to_node, named),
+                    self.not_sent_again(path, named)
                 );
                 (text, to_node[0].sending())
             });
         };
         // The node still had the value when it sent it.
         let was_killed = self.kills(node, last, until).next().is_some();
-        let sent = was_killed.then(|| self.last_sent_by(node, &what.value, last, until));
+        let sent = was_killed.then(|| self.last_sent_by(node, value, last, until));
         let last_had = sent.flatten().unwrap_or(last);
         let Some(killed) = self.kills(node, last_had, until).min() else {
+            named.add(&message.sent);
             let source = &message.sent.src;
             let text = format!(
                 "{node} received it from {source} at {}, but does not have it.",
@@ -292,6 +360,7 @@ impl<'a> Messages<'a> {
             .iter()
             .find(|(time, _)| since.is_none_or(|kill| *time > kill));
         let (arrived_at, message) = first.copied().unwrap_or((last, message));
+        named.add(&message.sent);
         let source = match message.is_request() {
             true => "a client",
             false => &message.sent.src,
@@ -312,9 +381,9 @@ impl<'a> Messages<'a> {
             return Some((text, arrival));
         }
         if !in_vain.is_empty() {
-            text += &format!("{} ", self.attempts(node, until, &in_vain));
+            text += &format!("{} ", self.attempts(node, until, &in_vain, named));
         }
-        Some((text + &self.not_sent_again(node, until), arrival))
+        Some((text + &self.not_sent_again(path, named), arrival))
     }
 
     /// Returns whether nodes or services sent anything to a node between two times.
@@ -326,9 +395,18 @@ impl<'a> Messages<'a> {
 
     /// Describes what a node sent after a request with a value that no message between nodes shows.
     /// The messages may have the value in a form that only the nodes understand.
-    fn in_no_message(&self, node: &str, until: i64, request: &ValueMessage<'_>) -> String {
-        let origin = &*request.sent.dest;
-        let (mut has_sent, mut to_node, mut dropped) = (false, BTreeSet::new(), 0);
+    fn in_no_message(
+        &self,
+        path: &Path<'_>,
+        request: &ValueMessage<'_>,
+        named: &mut Named,
+    ) -> String {
+        let (node, until, origin) = (path.node, path.until, &*request.sent.dest);
+        named.add(&request.sent);
+        if let Some(text) = path.sent_too_late("", named) {
+            return text;
+        }
+        let (mut has_sent, mut to_node, mut dropped) = (false, BTreeSet::new(), Vec::new());
         let later = self.journal.since(request.sent.time);
         for event in later.take_while(|event| event.time <= until) {
             if &*event.src != origin || is_client(&event.dest) {
@@ -337,10 +415,12 @@ impl<'a> Messages<'a> {
             has_sent |= event.kind == EventKind::Send;
             match event.kind {
                 EventKind::Send if &*event.dest == node => drop(to_node.insert(event.id)),
-                EventKind::Drop(_) if to_node.contains(&event.id) => dropped += 1,
+                EventKind::Drop(_) if to_node.contains(&event.id) => dropped.push(event.id),
                 _ => {}
             }
         }
+        named.messages.extend(dropped.first().or(to_node.first()));
+        let dropped = dropped.len();
         let sent = match (to_node.len(), dropped) {
             (0, _) => format!("no message to {node}"),
             (1, 1) => format!("1 message to {node}, which was dropped"),
@@ -361,25 +441,26 @@ impl<'a> Messages<'a> {
     }
 
     /// Explains that no message carried the value to the node.
-    fn never_sent(
-        &self,
-        node: &str,
-        until: i64,
-        origins: &BTreeSet<&str>,
-        carrying: &[&ValueMessage<'_>],
-    ) -> (String, Subject) {
-        if let Some(lost) = self.lost_on_its_way(node, until, origins, carrying) {
+    fn never_sent(&self, path: &Path<'_>, named: &mut Named) -> (String, Subject) {
+        if let Some(lost) = self.lost_on_its_way(path, named) {
             return lost;
         }
+        let (node, until, carrying) = (path.node, path.until, &path.carrying);
         let receivers: BTreeSet<&str> = carrying
             .iter()
             .filter(|message| !message.received.is_empty())
             .map(|message| &*message.sent.dest)
             .collect();
+        named
+            .nodes
+            .extend(receivers.iter().map(|it| (*it).to_owned()));
+        let too_late = path.sent_too_late("", named);
         let nobody = self.within_journal(until, &format!("nobody sent it to {node}."));
         let text = if receivers.is_empty() {
-            format!("No other node got it, either. {}", capital(&nobody))
+            let then = too_late.unwrap_or(capital(&nobody));
+            format!("No other node got it, either. {then}")
         } else {
+            let nobody = too_late.unwrap_or(nobody);
             let receivers: Vec<&str> = receivers.into_iter().collect();
             format!("{} got it; {nobody}", listed(&receivers))
         };
@@ -389,15 +470,10 @@ impl<'a> Messages<'a> {
 
     /// Explains that the value did not reach a node which would have passed it on. Returns `None`
     /// if a neighbour of this node had the value.
-    fn lost_on_its_way(
-        &self,
-        node: &str,
-        until: i64,
-        origins: &BTreeSet<&str>,
-        carrying: &[&ValueMessage<'_>],
-    ) -> Option<(String, Subject)> {
+    fn lost_on_its_way(&self, path: &Path<'_>, named: &mut Named) -> Option<(String, Subject)> {
+        let (node, until, carrying) = (path.node, path.until, &path.carrying);
         let distances = self.neighbours.as_ref()?.distances(node);
-        let mut informed = origins.clone();
+        let mut informed = path.origins.clone();
         let arrived =
             |message: &&&ValueMessage<'_>| message.received.iter().any(|time| *time <= until);
         informed.extend(
@@ -419,15 +495,23 @@ impl<'a> Messages<'a> {
             .copied()
             .filter(|message| &*message.sent.dest == nearest);
         let to_nearest: Vec<&ValueMessage<'_>> = to_nearest.collect();
-        let attempts = self.attempts(nearest, until, &to_nearest);
+        let attempts = self.attempts(nearest, until, &to_nearest, named);
         let text = format!("{attempts} So {nearest} could not pass it on to {node}.");
         Some((text, to_nearest[0].sending()))
     }
 
     /// Describes what happened to messages to the node, none of which arrived.
-    fn attempts(&self, node: &str, until: i64, messages: &[&ValueMessage<'_>]) -> String {
+    fn attempts(
+        &self,
+        node: &str,
+        until: i64,
+        messages: &[&ValueMessage<'_>],
+        named: &mut Named,
+    ) -> String {
         let count = messages.len();
         let (first, last) = (&messages[0].sent, &messages[count - 1].sent);
+        named.add(first);
+        named.add(last);
         let until_last = seconds(last.time);
         let more = match count {
             1 => String::new(),
@@ -509,9 +593,11 @@ impl<'a> Messages<'a> {
         }
     }
 
-    /// Says that no node sent the value again, as far as the journal shows.
-    fn not_sent_again(&self, node: &str, until: i64) -> String {
-        capital(&self.within_journal(until, &format!("nobody sent it to {node} again.")))
+    /// Says that no node sent the value again in time, as far as the journal shows.
+    fn not_sent_again(&self, path: &Path<'_>, named: &mut Named) -> String {
+        let never = format!("nobody sent it to {} again.", path.node);
+        let too_late = path.sent_too_late(" again", named);
+        too_late.unwrap_or_else(|| capital(&self.within_journal(path.until, &never)))
     }
 
     /// Returns a sentence about something that did not happen, with the end of the journal if that
@@ -559,6 +645,20 @@ impl<'a> Messages<'a> {
             .filter(|event| event.src == client || event.dest == client)
             .map(|event| event.id)
             .collect()
+    }
+}
+
+impl Path<'_> {
+    /// Names the message that carried the value to the node too late, if one did.
+    fn sent_too_late(&self, again: &str, named: &mut Named) -> Option<String> {
+        let sent = self.too_late?;
+        named.add(sent);
+        Some(format!(
+            "{} sent it to {}{again} only at {}, after the read had begun.",
+            sent.src,
+            self.node,
+            seconds(sent.time)
+        ))
     }
 }
 
@@ -651,7 +751,8 @@ mod tests {
             };
             let fields = ValueFields::new(&[], &self.0);
             let wanted = vec![what.clone()];
-            (Messages::new(&self.0, &fields, &periods, wanted).describe(&what)).0
+            let messages = Messages::new(&self.0, &fields, &periods, wanted);
+            messages.describe(&what, &mut Vec::new()).0
         }
     }
 
@@ -673,6 +774,24 @@ mod tests {
                 "n0 sent it to n1 at 0.900 s, but the message had not arrived by 1.000 s. Nobody \
                  sent it to n1 again."
             )
+        );
+    }
+
+    #[test]
+    fn a_message_after_the_read_is_named() {
+        let spread = r#"{"type":"spread","values":[7]}"#;
+        let late = "only at 1.001 s, after the read had begun.";
+        let mut net = Net::adding();
+        net.message(1_001, TO_N1, spread, (1_002, EventKind::Recv));
+        assert_eq!(net.explained(""), Some(format!("n0 sent it to n1 {late}")));
+        let mut net = Net::adding();
+        net.message(20, TO_N1, spread, (30, EventKind::Drop(Dropped::Loss)));
+        net.message(1_001, TO_N1, spread, (1_002, EventKind::Recv));
+        net.message(1_500, TO_N1, spread, (1_502, EventKind::Recv));
+        let lost = "n0 sent it to n1 at 0.020 s, but the network lost the message.";
+        assert_eq!(
+            net.explained(""),
+            Some(format!("{lost} n0 sent it to n1 again {late}"))
         );
     }
 
@@ -804,7 +923,7 @@ mod tests {
 
     #[test]
     fn a_sentence_is_about_the_message_that_it_names_first() {
-        let subject = |net: &Net, history: &str| net.sentence(history).unwrap().1.unwrap();
+        let subject = |net: &Net, history: &str| net.sentence(history).unwrap().1[0];
         let spread = r#"{"type":"spread","values":[7]}"#;
         let lost = EventKind::Drop(Dropped::Loss);
         let mut net = Net::adding();

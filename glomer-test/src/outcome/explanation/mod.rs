@@ -141,7 +141,18 @@ impl Explanation {
         let messages = Messages::new(&run.journal, &fields, &periods, wanted.into_inner());
         let pairs = run.history.pairs();
         for reason in &mut why.reasons {
-            *reason = reason.clone().with_messages(|what| messages.describe(what));
+            let named = RefCell::new(Vec::new());
+            let describe = |what: &_| messages.describe(what, &mut named.borrow_mut());
+            *reason = reason.clone().with_messages(describe);
+            reason.name_nodes(named.into_inner().iter().map(String::as_str));
+            let nodes = reason.operations().iter().filter_map(|index| {
+                let place = run.history.0.binary_search_by_key(index, |op| op.index);
+                match run.history.0[place.ok()?].process {
+                    Process::Client(process) => cast.node(process),
+                    Process::Nemesis => None,
+                }
+            });
+            reason.name_nodes(nodes.collect::<Vec<&str>>());
             let of_operations = reason.operations().iter();
             let of_operations: Vec<u64> = of_operations
                 .filter_map(|index| pairs.binary_search_by_key(index, |(op, _)| op.index).ok())
@@ -208,6 +219,13 @@ impl Explanation {
         Some(())
     }
 
+    /// Adds nodes that the first reason is about.
+    pub(crate) fn name_nodes(&mut self, nodes: [&str; 2]) {
+        if let Some(first) = self.reasons.first_mut() {
+            first.name_nodes(nodes);
+        }
+    }
+
     /// Adds a sentence to the first reason.
     pub(crate) fn explain(&mut self, sentence: &str, subject: Option<Subject>) {
         if let Some(first) = self.reasons.first_mut() {
@@ -239,6 +257,11 @@ impl Explanation {
                 ("what", reason.headline().into()),
                 ("because", Edn::vector(reason.lines())),
                 ("operations", Edn::vector(operations)),
+                ("messages", Edn::vector(reason.named_messages())),
+                (
+                    "nodes",
+                    Edn::vector(reason.nodes().iter().map(String::as_str)),
+                ),
             ])
         });
         (!self.is_empty()).then(|| Edn::vector(shown))

@@ -5,9 +5,10 @@ mod frequency;
 mod race;
 pub mod replays;
 mod stretch;
+mod suspects;
 
-use std::collections::BTreeSet;
 use std::fmt;
+use std::mem;
 use std::ops::Range;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::thread;
@@ -18,13 +19,19 @@ use glomer_runtime::Rng;
 use self::frequency::Frequency;
 use self::race::Race;
 use self::stretch::{draw_stretch, without_stretch};
+use self::suspects::{Cut, Suspects};
 use crate::faults::schedule::Schedule;
 use crate::internal::{AnyWorkload, ScheduleExt, counted};
 
 /// Default number of turns of nodes that shrinking may take. A core needs about 30 s for them.
 pub const TURNS: u64 = 1_000_000;
-/// Maximum duration in real time. Shrinking reaches it only if handlers block or are slow.
-const TIME_LIMIT: Duration = Duration::from_secs(300);
+/// The limit in seconds that corresponds to [`TURNS`].
+const USUAL_LIMIT: Duration = Duration::from_secs(30);
+/// Minimum limit of real time for nodes whose turns count. Shrinking reaches it only if handlers block or are
+/// slow.
+const PATIENCE: Duration = Duration::from_secs(300);
+/// Number of parts into which the first steps cut the operations and the faults.
+const LARGE_PARTS: usize = 8;
 /// Number of seeds with which a smaller schedule must pass before it counts as passing.
 const REDRAWS: usize = 8;
 /// A failure is rare unless two of this many other seeds show it with the same schedule.
@@ -33,6 +40,8 @@ const OTHER_SEEDS: usize = 6;
 const STRETCH_RUNS: u64 = 1_000;
 /// Number of operations and faults that is too small to be worth the search for stretches of time.
 const FEW_PARTS: usize = 6;
+/// Number of operations and faults that is too small to be worth a second search.
+const FEWEST_PARTS: usize = 3;
 /// Time for which a smaller run continues after its last operation or fault.
 const REMAINING_TIME: Duration = Duration::from_millis(1);
 
@@ -79,13 +88,39 @@ impl<T> fmt::Display for Shrunk<T> {
     }
 }
 
+/// A search that could leave out no part of a run.
+#[derive(Clone, Debug)]
+pub struct NotShrunk {
+    /// Size of the schedule.
+    size: String,
+    /// Whether no part can be left out. Otherwise, the search reached its limit.
+    pub is_smallest: bool,
+}
+
+impl NotShrunk {
+    pub(crate) fn new(schedule: &Schedule, is_smallest: bool) -> NotShrunk {
+        let size = schedule.size();
+        NotShrunk { size, is_smallest }
+    }
+}
+
+impl fmt::Display for NotShrunk {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let why = match self.is_smallest {
+            true => "No smaller run fails in the same way",
+            false => "Not shrunk: the search reached its limit before it could remove anything",
+        };
+        write!(f, "{why} ({}).", self.size)
+    }
+}
+
 /// The result of a run with a smaller schedule.
 #[derive(Debug)]
-pub struct Tried<T> {
+struct Tried<T> {
     /// Number of turns that its nodes had.
-    pub turns: u64,
+    turns: u64,
     /// Result of the run, if it fails in the same way.
-    pub outcome: Option<T>,
+    outcome: Option<T>,
 }
 
 /// The limits of a search.
@@ -94,62 +129,84 @@ pub struct Limits {
     /// Maximum number of turns of nodes. The result depends on this number, not on the speed of the
     /// machine.
     pub turns: u64,
+    /// Maximum duration in real time.
+    pub time: Duration,
     /// Number of parallel runs.
     pub threads: usize,
 }
 
+impl Limits {
+    /// Returns the limits for this number of turns, with ten times the real time that they usually take.
+    pub fn of_turns(turns: u64, threads: usize) -> Limits {
+        let usual = USUAL_LIMIT.as_secs_f64() * turns as f64 / TURNS as f64;
+        let time = Duration::try_from_secs_f64(10.0 * usual).unwrap_or(Duration::MAX);
+        Limits {
+            turns,
+            time: time.max(PATIENCE),
+            threads,
+        }
+    }
+}
+
+/// Returns the number of turns for a limit that the user gave in seconds.
+pub fn turns_within(limit: Duration) -> u64 {
+    (TURNS as f64 * limit.div_duration_f64(USUAL_LIMIT)) as u64
+}
+
 /// Shrinks a failing schedule. It leaves out operations, faults, clients, nodes, and the time after
-/// the last of them. For a rare failure, it also leaves out stretches of time. The end of faults, the recovery time and the final phase stay, since correct
-/// nodes fail without them.
+/// the last of them. For a rare failure, it also leaves out stretches of time. The end of faults, the
+/// recovery time and the final phase stay, since correct nodes fail without them.
 ///
-/// `attempt` runs a schedule; its first argument is the number of the thread. `explaining` has
-/// the indices of the operations that explain the failure; the search first tries these operations
-/// alone. Returns `None` if no part can be left out.
-pub fn shrink<T: Send>(
+/// `attempt` runs a schedule; its first argument is the number of the thread.
+fn shrink<T: Send>(
     schedule: &Schedule,
-    explaining: &BTreeSet<usize>,
+    suspects: &Suspects,
     workload: &AnyWorkload,
     limits: Limits,
     is_interrupted: impl Fn() -> bool + Sync,
     attempt: impl Fn(usize, &Schedule) -> Tried<T> + Sync,
-) -> Option<Shrunk<T>> {
+) -> Result<Shrunk<T>, NotShrunk> {
     let began = Instant::now();
     let mut shrinker = Shrinker {
         smallest: schedule.clone(),
         outcome: None,
         workload,
-        keeps_seed: false,
+        keeps_seed: true,
         attempt,
-        is_interrupted: || is_interrupted() || began.elapsed() >= TIME_LIMIT,
+        is_interrupted: || is_interrupted() || began.elapsed() >= limits.time,
         limits,
         is_over: false,
         runs: 0,
     };
-    if !explaining.is_empty() && explaining.len() < schedule.operations.len() {
-        let alone = schedule.with_operations(explaining);
-        shrinker.fails(&alone);
-    }
-    if shrinker.is_rare() {
+    // Each smaller schedule first gets one run, since slow nodes have time for only a few dozen.
+    shrinker.cut_large_parts(suspects);
+    if parts(&shrinker.smallest) > FEW_PARTS && shrinker.is_rare() {
         shrinker.shrink_rare_failure();
     } else {
-        shrinker.end_early();
-        // First large parts of either kind, since each run without them is faster.
-        for parts in [2, 8] {
-            shrinker.leave_out_faults(parts);
-            shrinker.leave_out_operations(parts);
-        }
+        shrinker.leave_out_all();
     }
+    shrinker.keeps_seed = false;
     shrinker.leave_out_all();
-    Some(Shrunk {
+    let is_smallest = !shrinker.is_over;
+    if is_smallest && parts(&shrinker.smallest) > FEWEST_PARTS {
+        shrinker.start_again(schedule);
+    }
+    Ok(Shrunk {
         schedule: shrinker.smallest,
-        outcome: shrinker.outcome?,
+        outcome: shrinker
+            .outcome
+            .ok_or_else(|| NotShrunk::new(schedule, is_smallest))?,
         before: schedule.size(),
         runs: shrinker.runs,
         took: began.elapsed(),
-        is_smallest: !shrinker.is_over,
+        is_smallest,
         is_remembered: false,
         frequency: None,
     })
+}
+
+fn parts(schedule: &Schedule) -> usize {
+    schedule.operations.len() + schedule.faults.len()
 }
 
 struct Shrinker<'a, T, A, I> {
@@ -173,6 +230,46 @@ where
     A: Fn(usize, &Schedule) -> Tried<T> + Sync,
     I: Fn() -> bool + Sync,
 {
+    /// Leaves out what the reason does not point to, and then large parts of the faults and the operations.
+    fn cut_large_parts(&mut self, suspects: &Suspects) {
+        for cut in Cut::ALL {
+            let smaller = suspects.cut(cut, &self.smallest, self.workload);
+            if let Some(smaller) = smaller.filter(|it| *it != self.smallest) {
+                self.fails(&smaller);
+            }
+        }
+        // Halves of both come first, since each run without them is faster.
+        self.leave_out_faults(2);
+        self.leave_out_operations(2);
+        let mut before = usize::MAX;
+        while (FEW_PARTS + 1..before).contains(&parts(&self.smallest)) {
+            before = parts(&self.smallest);
+            self.leave_out_faults(LARGE_PARTS);
+            self.leave_out_operations(LARGE_PARTS);
+        }
+    }
+
+    /// Shrinks the whole schedule once more, with several seeds for each step, and keeps the smaller result.
+    /// Steps with one seed may have kept operations only because they decide the latencies of others: for the
+    /// planted mistake `counter-loses-adds`, they leave 4 operations, and this search leaves 2.
+    fn start_again(&mut self, whole: &Schedule) {
+        let first = (
+            mem::replace(&mut self.smallest, whole.clone()),
+            self.outcome.take(),
+        );
+        if first.0 != *whole && !self.is_rare() {
+            self.end_early();
+            for parts in [2, LARGE_PARTS] {
+                self.leave_out_faults(parts);
+                self.leave_out_operations(parts);
+            }
+            self.leave_out_all();
+        }
+        if self.is_over || parts(&first.0) <= parts(&self.smallest) {
+            (self.smallest, self.outcome) = first;
+        }
+    }
+
     /// Returns whether the failure needs luck with the seed, such as rare latencies.
     fn is_rare(&mut self) -> bool {
         let whole = self.smallest.clone();
@@ -188,8 +285,6 @@ where
     /// With the same seed, a run stays the same up to the first removed part, and often similar after it.
     /// When no part can be left out, a run without a stretch of time may fail, and need other parts.
     fn shrink_rare_failure(&mut self) {
-        self.keeps_seed = true;
-        let parts = |schedule: &Schedule| schedule.operations.len() + schedule.faults.len();
         let (mut fewest, mut last_run) = (usize::MAX, 0);
         loop {
             self.cut_end();
@@ -201,7 +296,6 @@ where
                 break;
             }
         }
-        self.keeps_seed = false;
     }
 
     /// Leaves out a random stretch of time. Tries until the search has had `last_run` runs.
@@ -407,6 +501,8 @@ fn locked<T>(race: &Mutex<Race<T>>) -> MutexGuard<'_, Race<T>> {
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
+
     use super::*;
     use crate::edn::Edn;
     use crate::faults::schedule::{NamedEffect, Planned, PlannedFault};
@@ -447,6 +543,7 @@ mod tests {
 
     const LIMITS: Limits = Limits {
         turns: TURNS,
+        time: Duration::MAX,
         threads: 2,
     };
 
@@ -467,12 +564,13 @@ mod tests {
         let whole = schedule();
         shrink(
             &whole,
-            &BTreeSet::new(),
+            &Suspects::default(),
             &workload,
             limits,
             || false,
             attempt,
         )
+        .ok()
     }
 
     /// Clients take locks and return them.
@@ -550,7 +648,7 @@ mod tests {
             turns: 1,
             outcome: fails(schedule).then_some(()),
         };
-        let none = BTreeSet::new();
+        let none = Suspects::default();
         let shrunk = shrink(&schedule, &none, &workload, LIMITS, || false, attempt);
         let smallest = operations_of(&shrunk.unwrap().schedule);
         assert_eq!(smallest, [Op::Take(17), Op::Give(17)]);
@@ -660,62 +758,79 @@ mod tests {
             turns: 1,
             outcome: Some(()),
         };
-        let none = BTreeSet::new();
+        let none = Suspects::default();
         let shrunk = shrink(&whole, &none, &workload, LIMITS, || true, attempt);
-        assert!(shrunk.is_none());
+        let text = shrunk.unwrap_err().to_string();
+        assert!(
+            text.starts_with("Not shrunk: the search reached its limit"),
+            "{text}"
+        );
     }
 
     #[test]
     fn the_result_depends_on_the_number_of_turns_and_not_on_threads() {
         let within = |turns, threads| {
-            let limits = Limits { turns, threads };
+            let limits = Limits {
+                turns,
+                threads,
+                ..LIMITS
+            };
             let fails = |schedule: &Schedule| {
                 // Some runs take longer than others.
                 (0..schedule.seed % 3 * 9).for_each(|_| thread::yield_now());
-                has(schedule, 17) && has(schedule, 300) && schedule.seed % 3 != 1
+                has(schedule, 17) && has(schedule, 300) && schedule.seed % 3 != 2
             };
             let found = shrunk_within(limits, fails);
             found.map(|found| (found.schedule, found.runs, found.is_smallest))
         };
         let mut sizes = BTreeSet::new();
-        for turns in [2_000, 4_000, 6_000, 7_000, TURNS] {
+        for turns in [500, 1_000, 1_500, 2_000, 4_000, TURNS] {
             let alone = within(turns, 1);
             assert_eq!(alone, within(turns, 4), "{turns} turns");
             let Some((schedule, _, is_smallest)) = alone else {
                 continue;
             };
             let size = schedule.operations.len();
-            assert!(is_smallest == (size == 2), "{size} with {turns} turns");
+            assert!(size == 2 || !is_smallest, "{size} with {turns} turns");
+            assert!(is_smallest || turns < TURNS);
             sizes.insert(size);
         }
         assert!(sizes.len() > 1 && sizes.contains(&2), "{sizes:?}");
     }
 
     #[test]
-    fn the_end_faults_and_halves_of_the_operations_are_removed_first() {
+    fn what_the_reason_does_not_point_to_is_removed_first_with_one_run_each() {
+        let mut whole = schedule();
+        for (number, op) in whole.operations.iter_mut().enumerate() {
+            (op.f, op.value) = ("write".to_owned(), Edn::vector([number % 5, number]));
+        }
+        // The reason cites a later operation of the same key and client.
+        let [needed, cited] = [40, 100].map(|place| whole.operations[place].clone());
+        let suspects = Suspects {
+            operations: vec![cited.clone()],
+            end: Some(cited.at),
+        };
         let tried = Mutex::new(Vec::new());
-        let shrunk = shrunk_within(
-            Limits {
-                threads: 1,
-                ..LIMITS
-            },
-            |schedule| {
-                let size = (schedule.operations.len(), schedule.faults.len());
-                tried.lock().unwrap().push(size);
-                has(schedule, 399)
-            },
-        );
-        assert_eq!(shrunk.unwrap().schedule.operations.len(), 1);
-        let mut sizes = tried.into_inner().unwrap();
-        sizes.dedup();
-        // The whole schedule shows that the failure is not rare.
-        assert_eq!(sizes.remove(0), (400, 14));
-        let early: Vec<usize> = sizes[..7]
-            .iter()
-            .map(|(operations, _)| *operations)
-            .collect();
-        assert_eq!(early, [63, 125, 188, 250, 313, 375, 400]);
-        assert_eq!(sizes[7..10], [(400, 0), (0, 0), (200, 0)]);
+        let attempt = |_, schedule: &Schedule| {
+            let Schedule {
+                operations, faults, ..
+            } = schedule;
+            tried.lock().unwrap().push((operations.len(), faults.len()));
+            let fails = operations.contains(&needed) && operations.contains(&cited);
+            Tried {
+                turns: 1,
+                outcome: fails.then_some(()),
+            }
+        };
+        let workload = AnyWorkload::new(crate::workloads::LinKv::default());
+        let limits = Limits {
+            threads: 1,
+            ..LIMITS
+        };
+        let shrunk = shrink(&whole, &suspects, &workload, limits, || false, attempt);
+        assert_eq!(shrunk.unwrap().schedule.size(), "2 operations, 0 faults");
+        let sizes = [(1, 14), (101, 11), (21, 11), (4, 11), (4, 0)];
+        assert_eq!(tried.into_inner().unwrap()[..5], sizes);
     }
 
     #[test]

@@ -5,13 +5,17 @@ use std::io;
 use std::sync::{Arc, OnceLock};
 use std::time::Instant;
 
-use super::{Limits, Shrunk, Tried, frequency, shrink};
+use super::suspects::Suspects;
+use super::{Limits, NotShrunk, Shrunk, Tried, frequency, shrink};
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
 use crate::internal::ScheduleExt;
 use crate::outcome::results::Ending;
 use crate::outcome::tested::Tested;
-use crate::outcome::what_if::{SavingChange, saving_change, silences_operations};
+use crate::outcome::what_if::{self, SavingChange, silences_operations};
+
+/// The search for a saving message gets one of this many parts of the limits.
+const PARTS: u32 = 10;
 
 /// The purpose of a replay.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,18 +38,19 @@ pub struct Replays<'a> {
 }
 
 impl Replays<'_> {
-    /// Searches for the smallest run that fails in the same way.
+    /// Searches for the smallest run that fails in the same way. It leaves a part of the limits to
+    /// [`saving_change`](Replays::saving_change).
     pub fn smallest(
         &self,
         limits: Limits,
         is_interrupted: &(dyn Fn() -> bool + Sync),
-    ) -> io::Result<Option<Shrunk<Tested>>> {
-        let Tested {
-            run, results, plan, ..
-        } = self.whole;
-        if self.whole.failure().is_none() {
-            return Ok(None);
-        }
+    ) -> io::Result<Result<Shrunk<Tested>, NotShrunk>> {
+        let Tested { run, plan, .. } = self.whole;
+        let limits = Limits {
+            turns: limits.turns - limits.turns / u64::from(PARTS),
+            time: limits.time - limits.time / PARTS,
+            ..limits
+        };
         let failed = OnceLock::new();
         let attempt = |thread, schedule: &Schedule| {
             let once = || self.failing(schedule, Purpose::VerdictOn(thread));
@@ -60,11 +65,10 @@ impl Replays<'_> {
             });
             Tried { turns, outcome }
         };
-        let explaining = results.operations_of_reasons(run);
         let ends = || failed.get().is_some() || is_interrupted();
         let found = shrink(
             &run.schedule,
-            &explaining,
+            &Suspects::of(self.whole),
             &plan.workload,
             limits,
             ends,
@@ -73,21 +77,22 @@ impl Replays<'_> {
         if let Some(error) = failed.into_inner() {
             return Err(error);
         }
-        let Some(mut found) = found else {
-            return Ok(None);
+        let mut found = match found {
+            Ok(found) => found,
+            not_shrunk => return Ok(not_shrunk),
         };
         // The run keeps the options that the user set, although the search removed them from its schedule.
         found.schedule = found.schedule.with_choices_of(&found.outcome.run.schedule);
         let for_page = || self.failing(&found.schedule, Purpose::Page);
         if self.runs_differ() {
             let Some((outcome, frequency)) = frequency::count(for_page)? else {
-                return Ok(None);
+                return Ok(Err(NotShrunk::new(&run.schedule, found.is_smallest)));
             };
             (found.outcome, found.frequency) = (outcome, Some(frequency));
         } else if let (_, Some(outcome)) = for_page()? {
             found.outcome = outcome;
         }
-        Ok(Some(found))
+        Ok(Ok(found))
     }
 
     /// Replays the result of an earlier search. Returns `None` if it no longer fails in the same way.
@@ -110,19 +115,36 @@ impl Replays<'_> {
         }))
     }
 
-    /// Looks for a change to a single message that makes the smallest run valid.
-    pub fn saving_change(&self, found: &Shrunk<Tested>) -> io::Result<Option<SavingChange>> {
+    /// Looks for a change to a single message that makes the smallest run valid, with the rest of the limits
+    /// of a search that began at this time.
+    pub fn saving_change(
+        &self,
+        found: &Shrunk<Tested>,
+        (limits, began): (Limits, Instant),
+        is_interrupted: &dyn Fn() -> bool,
+    ) -> io::Result<Option<SavingChange>> {
         // If runs differ, a valid one says nothing about the message.
         if self.runs_differ() {
             return Ok(None);
         }
-        saving_change(&found.outcome.run, |change| {
-            let changed = found.schedule.clone().with_message(change);
-            let tried = self.replay(changed, Purpose::Verdict)?;
-            Ok(tried.is_some_and(|it| {
-                it.ending() == Ending::Valid && !silences_operations(&found.outcome.run, &it.run)
-            }))
-        })
+        // A fixed number of turns gives the same message for a remembered run.
+        let mut turns = limits.turns / u64::from(PARTS);
+        for saving in what_if::candidates(&found.outcome) {
+            if turns == 0 || began.elapsed() >= limits.time || is_interrupted() {
+                break;
+            }
+            let changed = found.schedule.clone().with_message(&saving.change);
+            let Some(tried) = self.replay(changed, Purpose::Verdict)? else {
+                continue;
+            };
+            if tried.ending() == Ending::Valid
+                && !silences_operations(&found.outcome.run, &tried.run)
+            {
+                return Ok(Some(saving));
+            }
+            turns = turns.saturating_sub(tried.run.timing.turns());
+        }
+        Ok(None)
     }
 
     fn runs_differ(&self) -> bool {

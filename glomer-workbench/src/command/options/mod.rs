@@ -299,7 +299,9 @@ pub struct TestOptions {
 
     /// Limit of the search for the smallest run, in seconds
     ///
-    /// It counts turns of nodes, a million for 30 s, so a seed has the same smallest run on every machine.
+    /// It includes the search for a message that would have saved the run. For nodes that speak the clock
+    /// protocol, it counts turns, a million for 30 s, so a seed has the same smallest run on every machine. For
+    /// other programs, it is also real time, so a slow machine may leave a larger run.
     #[arg(long, value_name = "SECONDS", default_value_t = 30, value_parser = positive::<u64>)]
     #[arg(help_heading = "Seeds and searches", hide_short_help = true)]
     pub shrink_limit: u64,

@@ -179,6 +179,9 @@ fn run_as(
     let mut run = Run::of(engine, errors, timing);
     nodes.notes.finish(&nodes.chooser, &mut run);
     nodes.timers.finish(&mut run);
+    if let Some(states) = nodes.states.as_ref().filter(|_| run.fails_in_the_end()) {
+        run.last_states = states.last();
+    }
     run.violation = nodes.violation.map(|(now, incident)| Incident {
         time: now.as_nanos() as i64 - origin.as_nanos() as i64,
         ..incident

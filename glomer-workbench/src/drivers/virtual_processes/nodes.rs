@@ -90,7 +90,7 @@ pub(super) struct ProcessNodes<'a> {
 
 /// Returns the start of a state, for an explanation.
 fn start_of(state: &str) -> String {
-    const LENGTH: usize = 160;
+    const LENGTH: usize = 16 << 10;
     match state.char_indices().nth(LENGTH) {
         Some((end, _)) => format!("{}…", &state[..end]),
         None => state.to_owned(),

@@ -1,0 +1,247 @@
+//! Shows the states of nodes in a reason, and the places at which they differ.
+//!
+//! A state is the text of `Debug`, or JSON. Both nest their parts in brackets, with commas between them.
+
+use super::wrap::shortened;
+use crate::internal::{ReasonExt, counted};
+use crate::verdict::Reason;
+
+/// Maximum number of characters of a state that is shown whole.
+const WHOLE: usize = 160;
+/// In states up to this length, a reader sees the differences without help.
+const OBVIOUS: usize = 40;
+/// Maximum number of characters of a value at a place.
+const VALUE: usize = 80;
+/// Maximum number of places.
+const PLACES: usize = 10;
+/// Maximum depth of a place.
+const DEPTH: usize = 8;
+
+/// Adds the states of nodes to a reason: short ones whole, and of long ones the first, and where they differ.
+pub(crate) fn with_states(mut reason: Reason, states: &[(String, String)]) -> Reason {
+    reason.name_nodes(states.iter().map(|(node, _)| &**node));
+    let texts: Vec<&str> = states.iter().map(|(_, state)| &**state).collect();
+    let longest = texts.iter().map(|text| text.chars().count()).max();
+    let shown = if longest > Some(WHOLE) {
+        1
+    } else {
+        states.len()
+    };
+    for (node, state) in &states[..shown] {
+        reason = reason.because(format!("State of {node}: {}", shortened(state, WHOLE)), []);
+    }
+    if longest <= Some(OBVIOUS) || states.len() < 2 {
+        return reason;
+    }
+    let places = differences("", &texts, DEPTH);
+    if places.is_empty() {
+        return reason.because(
+            format!("The states of {} are equal.", counted(states.len(), "node")),
+            [],
+        );
+    }
+    reason = reason.because("The states differ:", []);
+    for (path, values) in places.iter().take(PLACES) {
+        let mut groups: Vec<(Vec<&str>, &str)> = Vec::new();
+        for ((node, _), value) in states.iter().zip(values) {
+            match groups.iter_mut().find(|(_, known)| known == value) {
+                Some((nodes, _)) => nodes.push(node),
+                None => groups.push((vec![node], value)),
+            }
+        }
+        let groups = groups.iter();
+        let groups = groups
+            .map(|(nodes, value)| format!("{} at {}", shortened(value, VALUE), nodes.join(", ")));
+        let colon = if path.is_empty() { "" } else { ": " };
+        let values = groups.collect::<Vec<_>>().join("; ");
+        reason = reason.because(format!("  {path}{colon}{values}"), []);
+    }
+    match places.len().saturating_sub(PLACES) {
+        0 => reason,
+        more => reason.because(format!("  and in {}", counted(more, "other place")), []),
+    }
+}
+
+/// Returns the places at which texts differ: the path of each, and the value of each text there.
+fn differences(path: &str, texts: &[&str], depth: usize) -> Vec<(String, Vec<String>)> {
+    if texts.iter().all(|text| *text == texts[0]) {
+        return Vec::new();
+    }
+    let groups: Option<Vec<Group<'_>>> = texts.iter().map(|text| Group::parse(text)).collect();
+    let groups = groups.filter(|all| depth > 0 && all.iter().all(|it| it.start == all[0].start));
+    let Some(groups) = groups else {
+        return vec![(path.to_owned(), from_first_difference(texts))];
+    };
+    if groups[0].end == ")" && groups.iter().all(|group| group.items.len() == 1) {
+        let inner: Vec<&str> = groups.iter().map(|group| group.items[0]).collect();
+        // The reader needs the `Some` of a short value, too.
+        if inner.iter().any(|text| Group::parse(text).is_some()) {
+            return differences(path, &inner, depth - 1);
+        }
+    }
+    let fields: Option<Vec<Vec<(&str, &str)>>> = groups.iter().map(Group::fields).collect();
+    let names =
+        |fields: &[(&str, &str)]| fields.iter().map(|it| it.0.to_owned()).collect::<Vec<_>>();
+    let Some(fields) = fields.filter(|all| all.iter().all(|it| names(it) == names(&all[0]))) else {
+        return vec![(path.to_owned(), without_common_items(&groups))];
+    };
+    let of_field = |(place, (name, _)): (usize, &(&str, &str))| {
+        let values: Vec<&str> = fields.iter().map(|fields| fields[place].1).collect();
+        let word = name.trim_matches('"');
+        let is_word = word.starts_with(char::is_alphabetic)
+            && word.chars().all(|c| c.is_alphanumeric() || c == '_');
+        let path = match (is_word, path) {
+            (true, "") => word.to_owned(),
+            (true, _) => format!("{path}.{word}"),
+            (false, _) => format!("{path}[{name}]"),
+        };
+        differences(&path, &values, depth - 1)
+    };
+    fields[0].iter().enumerate().flat_map(of_field).collect()
+}
+
+/// Returns long texts from shortly before their first difference.
+fn from_first_difference(texts: &[&str]) -> Vec<String> {
+    let same = |text: &&str| {
+        text.chars()
+            .zip(texts[0].chars())
+            .take_while(|(a, b)| a == b)
+            .count()
+    };
+    let skipped = texts
+        .iter()
+        .map(same)
+        .min()
+        .unwrap_or(0)
+        .saturating_sub(VALUE / 4);
+    let cut = if skipped > 0 { "…" } else { "" };
+    let rest = |text: &&str| cut.chars().chain(text.chars().skip(skipped)).collect();
+    texts.iter().map(rest).collect()
+}
+
+/// Returns collections with `…` for the items that all of them have: for lists, at their start.
+fn without_common_items(groups: &[Group<'_>]) -> Vec<String> {
+    let is_list = groups[0].end != "}";
+    let is_at = |place: &usize| {
+        groups
+            .iter()
+            .all(|it| it.items.get(*place) == groups[0].items.get(*place))
+    };
+    let prefix = (0..groups[0].items.len()).take_while(is_at).count();
+    let is_common = |item: &str| groups.iter().all(|group| group.items.contains(&item));
+    let shown = groups.iter().map(|group| {
+        let mut items = group.items[prefix..].to_vec();
+        items.retain(|item| is_list || !is_common(item));
+        if items.len() < group.items.len() {
+            items.insert(0, "…");
+        }
+        format!("{}{}{}", group.start, items.join(", "), group.end)
+    });
+    shown.collect()
+}
+
+/// A text with items in brackets: `Node { term: 3, log: [] }`.
+struct Group<'a> {
+    /// The text up to and with the opening bracket.
+    start: &'a str,
+    items: Vec<&'a str>,
+    end: &'a str,
+}
+
+impl<'a> Group<'a> {
+    fn parse(text: &'a str) -> Option<Group<'a>> {
+        let open = text
+            .find(['{', '[', '(', '"'])
+            .filter(|it| !text[*it..].starts_with('"'))?;
+        let inner = text[open + 1..].strip_suffix(['}', ']', ')'])?;
+        let items = split(inner, ',')?.into_iter().map(str::trim);
+        Some(Group {
+            start: &text[..=open],
+            items: items.filter(|item| !item.is_empty()).collect(),
+            end: &text[text.len() - 1..],
+        })
+    }
+
+    /// Returns the names and values of the items, if all have a name.
+    fn fields(&self) -> Option<Vec<(&'a str, &'a str)>> {
+        let field = |item: &&'a str| {
+            let name = *split(item, ':')?.first()?;
+            Some((name, item.get(name.len() + 1..)?.trim()))
+        };
+        self.items.iter().map(field).collect()
+    }
+}
+
+/// Splits a text at a character outside of brackets and strings. Returns `None` if brackets do not match.
+fn split(text: &str, at: char) -> Option<Vec<&str>> {
+    let (mut parts, mut start) = (Vec::new(), 0);
+    let (mut depth, mut in_string, mut is_escaped) = (0_usize, false, false);
+    for (place, c) in text.char_indices() {
+        match c {
+            _ if is_escaped => is_escaped = false,
+            '\\' => is_escaped = true,
+            '"' => in_string = !in_string,
+            _ if in_string => {}
+            '{' | '[' | '(' => depth += 1,
+            '}' | ']' | ')' => depth = depth.checked_sub(1)?,
+            _ if c == at && depth == 0 => {
+                parts.push(&text[start..place]);
+                start = place + 1;
+            }
+            _ => {}
+        }
+    }
+    parts.push(&text[start..]);
+    (depth == 0 && !in_string).then_some(parts)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn lines(states: &[&str]) -> Vec<String> {
+        let named = states.iter().enumerate();
+        let named: Vec<_> = named
+            .map(|(n, it)| (format!("n{n}"), (*it).to_owned()))
+            .collect();
+        with_states(Reason::new("the states differ"), &named).lines()
+    }
+
+    #[test]
+    fn long_states_show_only_their_differences() {
+        let state = |last: &str, term: u8| {
+            let many: Vec<String> = (0..100).map(|it| it.to_string()).collect();
+            let many = many.join(", ");
+            format!(
+                "Node {{ name: \"a, }}\", set: Set({{{many}{last}}}), raft: Raft {{ log: [{many}{last}], term: {term} }} }}"
+            )
+        };
+        let lines = lines(&[&state("", 1), &state(", 700", 1), &state("", 2)]);
+        assert!(
+            lines[0].starts_with("State of n0: Node { name: "),
+            "{lines:?}"
+        );
+        let expected = [
+            "The states differ:",
+            "  set: {…} at n0, n2; {…, 700} at n1",
+            "  raft.log: […] at n0, n2; […, 700] at n1",
+            "  raft.term: 1 at n0, n1; 2 at n2",
+        ];
+        assert_eq!(lines[1..], expected);
+    }
+
+    #[test]
+    fn json_and_cut_texts_are_compared_too() {
+        let long = "x".repeat(200);
+        let [one, other] = ["1", "2"].map(|it| format!(r#"{{"a":"{long}","b":{{"c":{it}}}}}"#));
+        assert_eq!(lines(&[&one, &other])[2], "  b.c: 1 at n0; 2 at n1");
+        let [one, other] = ["1", "2"].map(|it| format!("Node([{long}{it}…"));
+        let start = "x".repeat(VALUE / 4);
+        assert_eq!(
+            lines(&[&one, &other])[2],
+            format!("  …{start}1… at n0; …{start}2… at n1")
+        );
+        assert_eq!(lines(&[&one, &one])[1], "The states of 2 nodes are equal.");
+        assert_eq!(lines(&["Node({5})", "Node({})"]).len(), 2);
+    }
+}

@@ -1,0 +1,282 @@
+//! The messages of a run, each with its fate, its causes and its operation.
+
+use std::borrow::Cow;
+use std::collections::{BTreeSet, HashMap};
+use std::sync::Arc;
+
+use glomer_runtime::driver::is_client;
+
+use super::journal_body::JournalBody;
+use crate::drivers::run::Run;
+use crate::edn::Edn;
+use crate::engine::foreign_kind;
+use crate::engine::journal::{EventKind, NetEvent, involves_client};
+use crate::faults::ChangedFate;
+use crate::faults::plan::Plan;
+use crate::history::{OpType, Process};
+use crate::internal::SettingExt;
+use crate::workloads::Setting;
+
+/// A message counts as a consequence of one that its sender received within this time before, in ns. The
+/// node may have waited for its disk.
+pub(super) const SOON: i64 = 20_000_000;
+
+/// A message is late if it takes longer than this multiple of the usual latency, and than this time in ns.
+const LATE: (i64, i64) = (6, 50_000_000);
+
+/// Maximum number of earlier messages in the chain that leads to a message.
+const CHAIN: usize = 8;
+
+/// The end of a message, or of a copy of it.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct End {
+    /// Number of events in the journal before this one.
+    pub(super) order: usize,
+    pub(super) time: i64,
+    pub(super) kind: EventKind,
+}
+
+/// A message, from its sender to its receiver.
+#[derive(Debug)]
+pub(super) struct Message<'a> {
+    pub(super) sent: Cow<'a, NetEvent>,
+    /// Number of events in the journal before its sending.
+    pub(super) order: usize,
+    /// The type, or the kind of a foreign message.
+    pub(super) kind: String,
+    pub(super) body: JournalBody,
+    /// A copied message has several ends, and one in flight has none.
+    pub(super) ends: Vec<End>,
+    /// The index of the operation whose client sent or got the message.
+    pub(super) operation: Option<usize>,
+    pub(super) is_late: bool,
+    /// The place of the message that this one replies to.
+    pub(super) request: Option<usize>,
+    /// The places of the messages that made the sender send this one.
+    causes: Vec<usize>,
+}
+
+impl Message<'_> {
+    pub(super) fn involves_client(&self) -> bool {
+        involves_client(&self.sent.src, &self.sent.dest)
+    }
+
+    pub(super) fn is_dropped(&self) -> bool {
+        let first = self.ends.first();
+        first.is_some_and(|end| end.kind != EventKind::Recv)
+    }
+
+    /// Returns whether the message was dropped, copied or late. No fault drops a reply to a client that has
+    /// timed out.
+    pub(super) fn is_struck(&self) -> bool {
+        !is_client(&self.sent.dest) && (self.is_dropped() || self.ends.len() > 1 || self.is_late)
+    }
+
+    /// Returns whether another message made the sender send this one. Otherwise, a timer or a client did.
+    pub(super) fn has_cause(&self) -> bool {
+        !self.causes.is_empty()
+    }
+
+    /// Returns the time of the last event of the message.
+    pub(super) fn last_time(&self) -> i64 {
+        self.ends.last().map_or(self.sent.time, |end| end.time)
+    }
+}
+
+/// The messages of a run, in the order of their sending. A *place* is an index in this order.
+#[derive(Debug)]
+pub(super) struct Traffic<'a> {
+    pub(super) messages: Vec<Message<'a>>,
+    places: HashMap<u64, usize>,
+}
+
+impl<'a> Traffic<'a> {
+    /// Reads the messages of a run whose sending `keep` selects.
+    pub(super) fn of(run: &'a Run, plan: &Plan, keep: impl Fn(&NetEvent) -> bool) -> Self {
+        let mut traffic = Traffic {
+            messages: Vec::new(),
+            places: HashMap::new(),
+        };
+        let mut timers = run.journal.timers().iter().peekable();
+        // The messages of the last turn of each node, and its time.
+        let mut turns: HashMap<Arc<str>, (i64, Vec<usize>)> = HashMap::new();
+        let mut requests: HashMap<(Arc<str>, Edn), usize> = HashMap::new();
+        for (order, event) in run.journal.all().enumerate() {
+            while let Some(timer) = timers.next_if(|timer| timer.time <= event.time) {
+                turns.retain(|node, (time, _)| **node != timer.node || *time >= timer.time);
+            }
+            let (time, kind) = (event.time, event.kind);
+            if kind != EventKind::Send {
+                let Some(place) = traffic.place(event.id) else {
+                    continue;
+                };
+                traffic.messages[place].ends.push(End { order, time, kind });
+                // The next request of a client belongs to another operation.
+                if kind == EventKind::Recv && !is_client(&event.dest) {
+                    let turn = turns.entry(event.dest.clone()).or_default();
+                    if turn.0 != time {
+                        *turn = (time, Vec::new());
+                    }
+                    turn.1.push(place);
+                }
+            } else if keep(&event) {
+                let (place, body) = (traffic.messages.len(), JournalBody::parse(&event.body));
+                let turn = turns.get(&event.src).filter(|turn| time - turn.0 <= SOON);
+                let mut causes = turn.map(|turn| turn.1.clone()).unwrap_or_default();
+                let answered = body.field("in_reply_to");
+                let answered =
+                    answered.and_then(|id| requests.get(&(event.dest.clone(), id.clone())));
+                let request = answered.copied();
+                if request.is_some() {
+                    causes.retain(|it| !traffic.messages[*it].involves_client());
+                }
+                causes.extend(request);
+                if let Some(id) = body.field("msg_id") {
+                    requests.insert((event.src.clone(), id.clone()), place);
+                }
+                traffic.places.insert(event.id, place);
+                let kind = foreign_kind(&event.body).unwrap_or_else(|| body.kind.clone());
+                traffic.messages.push(Message {
+                    kind: kind.replace(char::is_control, " "),
+                    sent: event,
+                    order,
+                    body,
+                    ends: Vec::new(),
+                    operation: None,
+                    is_late: false,
+                    request,
+                    causes,
+                });
+            }
+        }
+        traffic.find_late_messages(run, plan);
+        traffic.find_operations(run, &plan.setting);
+        traffic
+    }
+
+    fn find_late_messages(&mut self, run: &Run, plan: &Plan) {
+        let flight = |message: &Message<'_>| Some(message.ends.first()?.time - message.sent.time);
+        let between_nodes = self.messages.iter().filter(|it| !it.involves_client());
+        let mut flights: Vec<i64> = between_nodes.filter_map(flight).collect();
+        flights.sort_unstable();
+        let median = flights.get(flights.len().saturating_sub(1) / 2);
+        let mean = i64::try_from(plan.latency.mean().as_nanos()).unwrap_or(i64::MAX);
+        let most = median
+            .map_or(mean, |it| mean.max(*it))
+            .saturating_mul(LATE.0);
+        for message in &mut self.messages {
+            message.is_late = !message.is_dropped() && flight(message) > Some(most.max(LATE.1));
+        }
+        for (_, fate, place) in self.changed(run) {
+            self.messages[place].is_late |= matches!(fate, ChangedFate::Delay(_));
+        }
+    }
+
+    /// Returns the messages whose fate the schedule changes: the change as text, the fate, and the place.
+    pub(super) fn changed(&self, run: &Run) -> Vec<(String, ChangedFate, usize)> {
+        let changes = run.schedule.messages().unwrap_or_default().into_iter();
+        let found = changes.filter_map(|change| {
+            let mut on_link = run.journal.all().filter(|event| {
+                event.kind == EventKind::Send
+                    && *event.src == change.from
+                    && *event.dest == change.to
+            });
+            let sent = on_link.nth(usize::try_from(change.number).ok()?.checked_sub(1)?)?;
+            Some((change.to_string(), change.fate, self.place(sent.id)?))
+        });
+        found.collect()
+    }
+
+    /// Gives the messages of clients their operations. The journal does not name them, but an operation sends
+    /// its first request at the time of its invocation, and a client belongs to one thread.
+    ///
+    /// The search goes backwards, since the set-up of nodes may have the time of the first operation.
+    fn find_operations(&mut self, run: &Run, setting: &Setting) {
+        let cast = setting.cast();
+        let mut threads: HashMap<Arc<str>, u64> = HashMap::new();
+        // The first request of each operation.
+        let mut firsts: HashMap<usize, usize> = HashMap::new();
+        let mut later = self.messages.len();
+        for op in run.history.0.iter().rev() {
+            let (OpType::Invoke, Process::Client(process)) = (op.kind, op.process) else {
+                continue;
+            };
+            let thread = process % setting.concurrency.max(1) as u64;
+            let end = self.messages[..later].partition_point(|it| it.sent.time <= op.time);
+            let at_once = (0..end).rev();
+            let mut at_once = at_once.take_while(|it| self.messages[*it].sent.time == op.time);
+            let Some(last) = at_once.find(|place| {
+                let Message { sent, kind, .. } = &self.messages[*place];
+                is_client(&sent.src)
+                    && kind != "init"
+                    && Some(&*sent.dest) == cast.node(process)
+                    && threads.get(&sent.src).is_none_or(|it| *it == thread)
+            }) else {
+                continue;
+            };
+            // An operation may start with several requests.
+            let client = &self.messages[last].sent.src;
+            let together = self.messages[..last].iter().rev();
+            let together =
+                together.take_while(|it| it.sent.src == *client && it.sent.time == op.time);
+            later = last - together.count();
+            threads.insert(client.clone(), thread);
+            firsts.insert(later, op.index);
+        }
+        let mut current: HashMap<Arc<str>, usize> = HashMap::new();
+        for (place, message) in self.messages.iter_mut().enumerate() {
+            let NetEvent { src, dest, .. } = &*message.sent;
+            current.extend(firsts.get(&place).map(|index| (src.clone(), *index)));
+            message.operation = current.get(src).or(current.get(dest)).copied();
+        }
+    }
+
+    /// Returns the place of the message with this number.
+    pub(super) fn place(&self, id: u64) -> Option<usize> {
+        self.places.get(&id).copied()
+    }
+
+    /// Returns the places of the messages with these numbers.
+    pub(super) fn places(&self, ids: &[u64]) -> Vec<usize> {
+        ids.iter().filter_map(|id| self.place(*id)).collect()
+    }
+
+    /// Returns the places of the messages that meet a condition.
+    pub(super) fn select(&self, condition: impl Fn(&Message<'_>) -> bool) -> Vec<usize> {
+        let places = 0..self.messages.len();
+        places.filter(|it| condition(&self.messages[*it])).collect()
+    }
+
+    /// Returns the requests and replies of the operations with these indices.
+    pub(super) fn of_operations(&self, indices: &[usize]) -> Vec<usize> {
+        self.select(|it| it.operation.is_some_and(|index| indices.contains(&index)))
+    }
+
+    /// Returns the messages that led to these, for each the nearest first.
+    pub(super) fn causes(&self, places: &[usize]) -> Vec<usize> {
+        let chain = |place: &usize| {
+            let mut chain = vec![*place];
+            for next in 0..CHAIN {
+                let causes = chain.get(next).map(|it| &self.messages[*it].causes);
+                for cause in causes.into_iter().flatten() {
+                    if !chain.contains(cause) {
+                        chain.push(*cause);
+                    }
+                }
+            }
+            chain.into_iter().skip(1).take(CHAIN)
+        };
+        places.iter().flat_map(chain).collect()
+    }
+
+    /// Returns these messages and all that followed from them.
+    pub(super) fn with_consequences(&self, places: &[usize]) -> BTreeSet<usize> {
+        let mut all: BTreeSet<usize> = places.iter().copied().collect();
+        for (place, message) in self.messages.iter().enumerate() {
+            if message.causes.iter().any(|cause| all.contains(cause)) {
+                all.insert(place);
+            }
+        }
+        all
+    }
+}

@@ -1,0 +1,263 @@
+//! The failure of a test shows its cause: the operations and faults of the smallest run, the messages that
+//! its reason names, and the differences between states.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::panic::{self, AssertUnwindSafe};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+use glomer_runtime::prelude::*;
+use glomer_runtime::sim::{Latency, Turn, ms, secs};
+use glomer_workbench::edn::Edn;
+use glomer_workbench::faults::{Kill, LateCopy, Partition};
+use glomer_workbench::workloads::{GSet, TxnListAppend};
+use glomer_workbench::{Test, Tests};
+use serde_json::Value;
+
+/// Offers each element to its peers once, among many pulses. A copy of an offer counts again.
+#[derive(Debug, Default)]
+struct Offering {
+    /// Makes the state too long for a line.
+    padding: [[u64; 20]; 4],
+    elements: BTreeSet<u64>,
+    offers: usize,
+}
+
+#[handler("add", message = AddOffered)]
+fn add(node: &mut Offering, cx: &Context, element: u64) {
+    node.elements.insert(element + node.padding[0][0]);
+    cx.peers().for_each(|peer| cx.send(peer, Offer { element }));
+}
+
+#[handler("offer")]
+fn offer(node: &mut Offering, element: u64) {
+    node.elements.insert(element);
+    node.offers += 1;
+}
+
+#[handler("read", reply = "value", message = ReadOffered)]
+fn read(node: &Offering) -> BTreeSet<u64> {
+    node.elements.clone()
+}
+
+#[every("200ms")]
+fn beat(_: &Offering, cx: &Context) {
+    cx.peers().for_each(|peer| cx.send(peer, Pulse {}));
+}
+
+#[handler("pulse")]
+fn pulse(_: &Offering) {}
+
+fn sets() -> Test {
+    let test = Test::new(GSet::default()).nodes(2).rate(5.0);
+    let test = test.latency(Latency::constant(ms(10)));
+    test.time_limit(secs(4)).nemesis_interval(secs(1))
+}
+
+fn failure(tests: Tests) -> String {
+    let failure = panic::catch_unwind(AssertUnwindSafe(|| tests.assert_valid()));
+    *failure.unwrap_err().downcast().unwrap()
+}
+
+#[track_caller]
+fn assert_has(text: &str, parts: &[&str]) {
+    for part in parts {
+        assert!(text.contains(part), "{part:?} is not in:\n{text}");
+    }
+}
+
+/// Checks that the diagram has each subject that the results name. Returns the text of the failure.
+#[track_caller]
+fn with_subjects(tests: Tests) -> String {
+    let smallest = tests
+        .smallest()
+        .unwrap_or_else(|| panic!("{tests}: {:?}", tests.refused()));
+    let results = &smallest.outcome.results.map;
+    let why: Edn = results.get("why").unwrap().as_seq().unwrap()[0].clone();
+    let subjects = |key: &str| why.get(key).unwrap().as_seq().unwrap();
+    let text = failure(tests);
+    let (_, diagram) = text.split_once("     seconds ").expect(&text);
+    let (diagram, _) = diagram.split_once("\nWhy: ").expect(&text);
+    for index in subjects("operations") {
+        assert_has(diagram, &[&format!(" operation {index}: ")]);
+    }
+    for id in subjects("messages") {
+        assert_has(diagram, &[&format!(" #{id} ")]);
+    }
+    assert!(!subjects("nodes").is_empty(), "{why}");
+    for node in subjects("nodes") {
+        assert_has(diagram.lines().next().unwrap(), &[node.name().unwrap()]);
+    }
+    text
+}
+
+#[test]
+fn a_lost_value_shows_its_message_and_counts_the_heartbeats() {
+    let tests = sets().nemesis(Partition).run::<Offering>();
+    let why = tests.smallest().unwrap().outcome.reasons().next().unwrap();
+    let offer = why.named_messages().pop().unwrap();
+    let text = with_subjects(tests);
+    let parts = [
+        &*format!(" #{offer} offer element="),
+        &*format!("With the offer #{offer} of "),
+        ": dropped by a partition",
+        " s  partition until ",
+        "\nLeft out: ",
+        " pulse",
+        "The command in the last line prints all.",
+    ];
+    assert_has(&text, &parts);
+    assert!(text.lines().count() <= 38, "{text}");
+}
+
+#[test]
+fn a_failure_of_eventually_shows_its_run_and_where_the_states_differ() {
+    let once = |nodes: &BTreeMap<&str, &Offering>| {
+        assert!(nodes.values().all(|it| it.offers <= it.elements.len()));
+    };
+    let text = with_subjects(sets().nemesis(LateCopy).eventually(once).run::<Offering>());
+    let parts = [
+        " → 1 operation, 1 fault (",
+        " s  late-copy until ",
+        ": add ",
+        "== late-copy ends ==",
+        " offer delivered: a copy, after ",
+        "The states differ:\n    offers: ",
+        "2 at n",
+    ];
+    assert_has(&text, &parts);
+    assert!(!text.contains("network-healed"), "{text}");
+}
+
+#[test]
+fn an_invariant_shows_the_chain_from_the_request_to_its_turn() {
+    let none = |_: &mut (), turn: &Turn<'_, Offering>| assert_eq!(turn.state.offers, 0);
+    let text = with_subjects(sets().always(none).run::<Offering>());
+    let chain = [": add element=", " offer element=", " breaks an invariant"];
+    let places = chain.map(|part| text.find(part).expect(&text));
+    assert!(places.is_sorted(), "{text}");
+}
+
+/// Refuses all requests after a restart.
+#[derive(Debug, Default)]
+struct Sulking {
+    has_restarted: bool,
+    lists: BTreeMap<u64, Vec<Value>>,
+}
+
+#[handler("init")]
+fn start_sulking(node: &mut Sulking, cx: &Context) -> Result<(), Error> {
+    node.has_restarted = cx.disk().load("started")?.unwrap_or(false);
+    cx.disk().put("started", &true);
+    Ok(())
+}
+
+#[handler("txn", reply = "txn", message = TxnSulking)]
+fn txn(
+    node: &mut Sulking,
+    mut txn: Vec<(String, u64, Value)>,
+) -> Result<Vec<(String, u64, Value)>, Error> {
+    if node.has_restarted {
+        return Err(Error::temporarily_unavailable("later"));
+    }
+    for (f, key, value) in &mut txn {
+        let list = node.lists.entry(*key).or_default();
+        match f.as_str() {
+            "r" => *value = list.clone().into(),
+            _ => list.push(value.clone()),
+        }
+    }
+    Ok(txn)
+}
+
+#[test]
+fn a_lack_of_progress_shows_its_fault_and_the_states() {
+    let test = Test::new(TxnListAppend::default())
+        .nodes(1)
+        .time_limit(secs(4));
+    let test = test.nemesis(Kill).nemesis_interval(secs(1));
+    let text = with_subjects(test.require_progress().run::<Sulking>());
+    let parts = [
+        " made no progress",
+        " s  kill",
+        "== kill ends: n",
+        ": Sulking { has_restarted: true, ",
+    ];
+    assert_has(&text, &parts);
+}
+
+/// Ignores the elements of a peer that has greeted it. It sends them again and again.
+#[derive(Default)]
+struct Greeted {
+    is_greeted: bool,
+    elements: BTreeSet<u64>,
+}
+
+#[handler("init")]
+fn start_greeted(_: &Greeted, cx: &Context) {
+    cx.peers().for_each(|peer| cx.send(peer, Greet {}));
+}
+
+#[handler("greet")]
+fn greet(node: &mut Greeted) {
+    node.is_greeted = true;
+}
+
+#[handler("add", message = AddGreeted)]
+fn add_greeted(node: &mut Greeted, element: u64) {
+    node.elements.insert(element);
+}
+
+#[every("200ms")]
+fn resend(node: &Greeted, cx: &Context) {
+    for peer in cx.peers() {
+        let elements = node.elements.clone();
+        cx.send(peer, Take { elements });
+    }
+}
+
+#[handler("take")]
+fn take(node: &mut Greeted, elements: BTreeSet<u64>) {
+    if !node.is_greeted {
+        node.elements.extend(elements);
+    }
+}
+
+#[handler("read", reply = "value", message = ReadGreeted)]
+fn read_greeted(node: &Greeted) -> BTreeSet<u64> {
+    node.elements.clone()
+}
+
+#[test]
+fn a_message_from_before_the_cited_operations_is_no_remedy() {
+    let text = with_subjects(sets().run::<Greeted>());
+    assert_has(&text, &[" is lost.", "but does not have it."]);
+    assert!(!text.contains("the run is valid"), "{text}");
+}
+
+#[test]
+fn the_search_for_a_saving_message_shares_the_limit_of_shrinking() {
+    let runs = AtomicUsize::new(0);
+    // One turn, so one run of shrinking counts.
+    let test = sets().shrink(Duration::from_micros(40));
+    let tests = test.seeds([0]).run_programs(|node| {
+        runs.fetch_add(usize::from(node == 0), Ordering::Relaxed);
+        glomer_runtime::sim::Program::of::<Greeted>()
+    });
+    assert!(!tests.smallest().unwrap().is_smallest);
+    // The test looks at the programs, runs the seed twice, shrinks once unless it remembers the result,
+    // and runs for the page.
+    assert!(runs.into_inner() <= 5);
+}
+
+#[test]
+fn a_line_says_that_the_limit_left_the_run_whole() {
+    let test = sets().seeds([0]).shrink(Duration::from_micros(40));
+    let test = test.judge(|tested| assert!(tested.run.schedule.operations.is_empty()));
+    let parts = [
+        "\nNot shrunk: the search reached its limit before it could remove anything (",
+        "Raise it with `Test::shrink`.",
+        "To repeat this run: GLOMER_SEED=0 ",
+    ];
+    assert_has(&failure(test.run::<Offering>()), &parts);
+}
