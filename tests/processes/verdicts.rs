@@ -230,11 +230,11 @@ fn a_valid_search_ends_with_its_evidence_and_its_caveat() {
     let (_, text) = glomer(&Place::new(), &options, STOPS);
     let parts = [
         "--topology has no effect on the workload unique-ids",
-        "Warning: the fault `partition` had no effect",
+        "; the nodes sent each other no message, so `partition` had no effect",
         "\nValid, but n0 completed nothing after ",
     ];
     assert_has(&text, &parts);
-    let evidence = |line: &str| line.starts_with("3 runs: ") && line.ends_with(" with a result)");
+    let evidence = |line: &str| line.starts_with("3 runs: ") && line.contains(" with a result)");
     assert!(text.lines().any(evidence), "{text}");
 }
 
@@ -294,19 +294,23 @@ fn functions_without_a_state_are_named_with_the_remedy() {
 const SHORT: &str = "test -w broadcast --node-count 1 --time-limit 2 --clock virtual --seed 1";
 
 #[test]
-fn no_option_that_adds_a_fault_or_a_check_is_green_without_an_effect() {
-    let idle = |fault: &str| format!("\nValid, but the fault `{fault}` had no effect.");
+fn no_option_that_adds_a_fault_or_a_check_is_silent_without_an_effect() {
+    let idle =
+        |fault: &str| format!("the nodes sent each other no message, so `{fault}` had no effect");
     let faults = [
         "partition",
         "one-way-partition",
         "loss",
         "duplicate",
         "slow",
-        "wipe",
     ];
     let faults = faults.map(|fault| (format!("--nemesis {fault}"), idle(fault)));
     let always = ["p-loss", "p-duplicate"].map(|fault| (format!("--{fault} 0.5"), idle(fault)));
     let others = [
+        (
+            "--nemesis wipe",
+            "\nValid, but the fault `wipe` had no effect.",
+        ),
         (
             "--nemesis-interval 1",
             "--nemesis-interval has no effect without --nemesis",

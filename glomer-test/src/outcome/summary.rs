@@ -12,7 +12,8 @@ use super::incident::without_backtraces;
 use super::judge::Inconclusive;
 use super::rules::{ErrorRule, Role};
 use super::tested::Tested;
-use crate::internal::{counted, without_numbers};
+use crate::engine::impact::Awaited;
+use crate::internal::{counted, listed, without_numbers};
 use crate::verdict::Validity;
 
 /// A search warns if at least one of this many runs showed nothing.
@@ -40,6 +41,8 @@ pub struct Summary {
     states: u64,
     coverage: Coverage,
     faults: BTreeMap<String, FaultUse>,
+    /// Whether a node sent a message to another one.
+    nodes_talked: bool,
     /// Whether the runs repeat a schedule, which has its own faults.
     is_replay: bool,
     /// Whether the recovery time has an effect.
@@ -118,6 +121,7 @@ impl Summary {
         self.coverage.add(&tested.run);
         self.is_replay = rules.role == Role::Replay;
         self.succeeded.extend(answers.succeeded.iter().cloned());
+        self.nodes_talked |= tested.run.impact.nodes_talked;
         for fault in &evidence.faults {
             let all = self.faults.entry(fault.name.clone());
             all.and_modify(|all| all.add(fault))
@@ -278,7 +282,27 @@ impl Summary {
                 amount(self.inconclusive_runs(), "run")
             );
         }
+        if let Some(needless) = self.needless_faults() {
+            let _ = write!(line, "; {needless}");
+        }
         line + &self.coverage.evidence()
+    }
+
+    /// Names the faults of the network if the nodes do not use it. Such nodes are immune to these faults.
+    pub fn needless_faults(&self) -> Option<String> {
+        let needless = self.faults.values().filter(|it| self.is_needless(it));
+        let names: Vec<String> = needless.map(|it| format!("`{}`", it.name)).collect();
+        let names: Vec<&str> = names.iter().map(String::as_str).collect();
+        (!names.is_empty()).then(|| {
+            let names: String = listed(&names);
+            format!("the nodes sent each other no message, so {names} had no effect")
+        })
+    }
+
+    fn is_needless(&self, fault: &FaultUse) -> bool {
+        // Who aims a fault at a node or at a type of messages expects messages.
+        let is_aimed: bool = fault.is_aimed || fault.awaits == Some(Awaited::OneMessage);
+        !self.nodes_talked && !fault.struck && fault.awaits_messages() && !is_aimed
     }
 
     /// Returns the warnings about the search as a whole: many runs showed nothing, or a fault did nothing.
@@ -300,7 +324,7 @@ impl Summary {
         self.faults
             .values()
             .filter(is_asked_for)
-            .filter(|fault| !fault.struck)
+            .filter(|fault| !fault.struck && !self.is_needless(fault))
     }
 
     fn many_inconclusive(&self) -> Option<String> {

@@ -429,7 +429,11 @@ fn show(
     }
     let summary = Summary::of(attempt);
     if ending == Ending::Valid {
-        for warning in summary.warnings() {
+        for warning in summary
+            .warnings()
+            .into_iter()
+            .chain(summary.needless_faults())
+        {
             progress.print_always(&fitted(warning));
         }
     }

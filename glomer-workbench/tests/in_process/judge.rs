@@ -132,17 +132,32 @@ fn the_evidence_counts_what_the_runs_examined() {
 }
 
 #[test]
+fn faults_of_a_network_that_nodes_do_not_use_are_evidence() {
+    let with = |faults: Faults| echo_test().nemesis(faults).nemesis_interval(ms(300));
+    for (test, name) in [
+        (with(Partition.into()), "partition"),
+        (with(OneWayPartition.into()), "one-way-partition"),
+        (with(Loss.into()), "loss"),
+        (with(Duplicate.into()), "duplicate"),
+        (with(Slow.into()), "slow"),
+        (echo_test().p_loss(0.5), "p-loss"),
+        (echo_test().p_duplicate(0.5), "p-duplicate"),
+        (echo_test().exhaustive(0).p_loss(0.5), "p-loss"),
+    ] {
+        let tests = test.run::<EchoNode>();
+        let expected = format!("; the nodes sent each other no message, so `{name}` had no effect");
+        assert_has(&tests.evidence(), &[&expected]);
+        assert_eq!(tests.warnings(), Vec::<String>::new());
+    }
+}
+
+#[test]
 fn each_fault_and_setting_without_an_effect_gets_a_warning() {
     // Echo nodes send no messages to each other, and have no disks.
     let with = |faults: Faults| echo_test().nemesis(faults).nemesis_interval(ms(300));
     let never = OneMessage::held("never");
     let models = ["serializable".parse().unwrap()];
     for (test, warning) in [
-        (with(Partition.into()), "`partition` had no effect"),
-        (with(OneWayPartition.into()), "partition` had no effect"),
-        (with(Loss.into()), "`loss` had no effect"),
-        (with(Duplicate.into()), "`duplicate` had no effect"),
-        (with(Slow.into()), "`slow` had no effect"),
         (with(FailingDisk.into()), "disk` had no effect"),
         (with(SlowDisk.into()), "`slow-disk` had no effect"),
         (with((LyingDisk, Kill).into()), "`lying-disk` had no effect"),
@@ -172,14 +187,8 @@ fn each_fault_and_setting_without_an_effect_gets_a_warning() {
             echo_test().recovery_time(secs(1)),
             "`recovery_time` has no effect on the workload echo",
         ),
-        (
-            echo_test().exhaustive(0).p_loss(0.5),
-            "`p-loss` had no effect",
-        ),
         (with(never.clone().into()), "`hold-message` had no effect"),
         (with(Kill.into()).time_limit(secs(0)), "`kill` never began"),
-        (echo_test().p_loss(0.5), "`p-loss` had no effect"),
-        (echo_test().p_duplicate(0.5), "`p-duplicate` had no effect"),
         (
             echo_test().nemesis_interval(secs(1)),
             "`nemesis_interval` has no effect without `nemesis`",
@@ -247,17 +256,21 @@ fn the_effects_of_a_fault_decide_whether_it_struck_and_not_its_name() {
     let warnings = |tests: Tests| tests.warnings().concat();
     let quiet = |fault: Own| {
         let test = echo_test().nodes(2).nemesis(fault);
-        warnings(test.nemesis_interval(ms(300)).run::<EchoNode>())
+        let tests = test.nemesis_interval(ms(300)).run::<EchoNode>();
+        tests.evidence() + &warnings(tests)
     };
-    for (effect, why) in [
-        (cut(), "it dropped no message"),
-        (Effect::Slow(3.0), "it met no message between nodes"),
-        (Effect::DiskHealth(0, Health::Failing), "it met no write"),
+    let no_message = "no message, so `own` had no effect";
+    for (effect, expected) in [
+        (cut(), no_message),
+        (Effect::Slow(3.0), no_message),
+        (
+            Effect::DiskHealth(0, Health::Failing),
+            "`own` had no effect, because it met no write",
+        ),
     ] {
-        let expected = format!("`own` had no effect, because {why}");
-        assert_has(&quiet(Own("own", effect)), &[&expected]);
+        assert_has(&quiet(Own("own", effect)), &[expected]);
     }
-    assert_eq!(quiet(Own("slow", Effect::Pause(0))), "");
+    assert!(quiet(Own("slow", Effect::Pause(0))).ends_with(" faults (slow)"));
     let test = lin_kv().seeds([0]).nemesis(Own("own", cut()));
     let talking = warnings(test.tolerate_unknown().run::<Store>());
     assert!(!talking.contains("had no effect"), "{talking}");
