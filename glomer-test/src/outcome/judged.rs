@@ -103,14 +103,12 @@ impl Judged {
                 format!("{what}; with so few operations, that can happen to correct nodes")
             }),
         });
-        let logs = run.node_errors.others.iter();
-        let ended = logs.filter(|log| log.tail.iter().any(|line| line.contains("`end_on_panic`")));
+        let ended = run.node_errors.ended.iter();
         let ended = ended.filter(|_| self.rules.errors == ErrorRule::Tolerate);
-        let ended = ended.map(|log| {
+        let ended = ended.map(|node| {
             format!(
-                "{} ended after a panic, as `end_on_panic` or a write of a part demands; it stays down unless \
-                 a fault restarts it, and checks of states skip it",
-                log.node
+                "{node} ended after a panic, as `end_on_panic` or a write of a part demands; it stays down \
+                 unless a fault restarts it, and checks of states skip it"
             )
         });
         ended.chain(caveats).collect()
