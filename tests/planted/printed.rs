@@ -27,7 +27,7 @@ pub(crate) fn assert_command_of_test_passes(name: &str, tests: Tests) {
     shell.arg(env::current_exe().unwrap());
     let (code, text) = run(shell.env(nodes::FIXED, name));
     assert!(
-        code == Some(0) && text.contains("1 run: "),
+        code == Some(0) && (text.contains("1 run: ") || text.contains("with its other seeds")),
         "{name}: {printed}\n{text}"
     );
 }

@@ -45,6 +45,8 @@ pub struct Summary {
     nodes_talked: bool,
     /// Whether the runs repeat a schedule, which has its own faults.
     is_replay: bool,
+    /// Whether the search runs only a few of its seeds.
+    is_partial: bool,
     /// Whether the recovery time has an effect.
     has_recovery: bool,
     succeeded: BTreeSet<String>,
@@ -93,6 +95,14 @@ impl Summary {
     pub fn allowing_unreached(cases: &[String]) -> Summary {
         Summary {
             coverage: Coverage::with_optional(cases),
+            ..Summary::default()
+        }
+    }
+
+    /// Returns the summary of a search that runs only a few of its seeds.
+    pub(crate) fn of_some_seeds() -> Summary {
+        Summary {
+            is_partial: true,
             ..Summary::default()
         }
     }
@@ -180,11 +190,6 @@ impl Summary {
         self.validities[validity as usize]
     }
 
-    /// Returns whether all runs showed nothing.
-    pub(crate) fn showed_nothing(&self) -> bool {
-        self.inconclusive_runs() == self.total()
-    }
-
     fn inconclusive_runs(&self) -> u64 {
         self.inconclusive.values().map(|it| it.runs).sum()
     }
@@ -237,7 +242,7 @@ impl Summary {
 
     /// Returns whether the runs must reach each case. A single run or a replay may leave one out.
     fn must_reach_cases(&self) -> bool {
-        self.total() > 1 && !self.is_replay
+        self.total() > 1 && !self.is_replay && !self.is_partial
     }
 
     /// Names the cases that fail the search, because no run reached them and no run failed.

@@ -129,52 +129,42 @@ impl Test {
     /// Runs seeds until one fails.
     #[track_caller]
     fn search(&self, seeds: Vec<u64>, program: &Programs<'_>) -> Tests {
-        let Some(chosen) = chosen_seed() else {
-            return self.run_seeds(&seeds, program);
-        };
-        let (summary, refused, _) = self.run_until_failure(&[chosen], Threads::This, program);
-        if refused.is_some() || !summary.showed_nothing() || seeds == [chosen] {
-            return self.conclude(summary, refused, program);
-        }
-        // Correct nodes have such a run, and so do nodes that refuse everything.
-        let mut tests = self.run_seeds(&seeds, program);
-        let warning =
-            format!("the run of GLOMER_SEED={chosen} shows nothing, so the test ran all its seeds");
-        tests.warnings.insert(0, warning);
-        tests
-    }
-
-    fn run_seeds(&self, seeds: &[u64], program: &Programs<'_>) -> Tests {
-        let threads = Threads::New(cores());
-        let (summary, refused, unrepeatable) = self.run_until_failure(seeds, threads, program);
-        let mut tests = self.conclude(summary, refused, program);
-        tests.warnings.splice(0..0, unrepeatable);
-        tests
-    }
-
-    /// Returns the summary of the runs, the first that fails, and a warning if the first seed does not
-    /// repeat its run.
-    fn run_until_failure(
-        &self,
-        seeds: &[u64],
-        threads: Threads,
-        program: &Programs<'_>,
-    ) -> (Summary, Option<Tested>, Option<String>) {
-        let summary = Mutex::new(Summary::allowing_unreached(&self.optional_cases));
-        let repeated = seeds.first().copied().filter(|_| seeds.len() > 1);
-        let unrepeatable = OnceLock::new();
-        let Ok(refused) = search(&summary, threads, seeds.iter().copied(), |_, seed| {
-            let tested = self.run_plan(self.plan_of(seed), program, None);
-            if Some(seed) == repeated && !self.refuses(&tested) {
-                unrepeatable.get_or_init(|| self.repeat(&tested, program));
-            }
-            self.step(tested)
+        let chosen: Option<u64> = chosen_seed();
+        let summary = Mutex::new(match chosen {
+            Some(_) => Summary::of_some_seeds(),
+            None => Summary::allowing_unreached(&self.optional_cases),
         });
-        (
-            summary.into_inner().unwrap_or_else(PoisonError::into_inner),
-            refused.map(|(_, tested)| tested),
-            unrepeatable.into_inner().flatten(),
-        )
+        let locked = || summary.lock().unwrap_or_else(PoisonError::into_inner);
+        let threads = chosen.map_or(Threads::New(cores()), |_| Threads::This);
+        let repeated = seeds
+            .first()
+            .filter(|_| seeds.len() > 1 && chosen.is_none());
+        // Correct nodes have runs that show nothing, and so do nodes that refuse everything.
+        let others = seeds.iter().copied().filter(|seed| Some(*seed) != chosen);
+        let others = others.take_while(|_| chosen.is_none() || locked().shortfall().is_some());
+        let unrepeatable = OnceLock::new();
+        let Ok(refused) = search(
+            &summary,
+            threads,
+            chosen.into_iter().chain(others),
+            |_, seed| {
+                let tested = self.run_plan(self.plan_of(seed), program, None);
+                if Some(&seed) == repeated && !self.refuses(&tested) {
+                    unrepeatable.get_or_init(|| self.repeat(&tested, program));
+                }
+                self.step(tested)
+            },
+        );
+        let summary: Summary = locked().clone();
+        let further = chosen.filter(|_| summary.total() > 1).map(|seed| {
+            format!("the run of GLOMER_SEED={seed} shows nothing, so the test went on with its other seeds")
+        });
+        let mut tests = self.conclude(summary, refused.map(|(_, tested)| tested), program);
+        let first = further
+            .into_iter()
+            .chain(unrepeatable.into_inner().flatten());
+        tests.warnings.splice(0..0, first);
+        tests
     }
 
     /// Returns what a run means for the search of this test.

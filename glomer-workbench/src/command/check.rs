@@ -170,9 +170,6 @@ fn print_answer(
     if !is_for_person {
         return Ok(());
     }
-    if why.ends_with(":why.") {
-        print_error(&"`--json` prints the results.");
-    }
     let caveat: Option<&str> = checked.stats.warnings().first().map(String::as_str);
     print(&Paint::of_stdout().verdict(ending, caveat))
 }

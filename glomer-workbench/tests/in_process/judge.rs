@@ -147,7 +147,7 @@ fn faults_of_a_network_that_nodes_do_not_use_are_evidence() {
         let tests = test.run::<EchoNode>();
         let expected = format!("; the nodes sent each other no message, so `{name}` had no effect");
         assert_has(&tests.evidence(), &[&expected]);
-        assert_eq!(tests.warnings(), Vec::<String>::new());
+        assert!(!tests.warnings().concat().contains(name), "{name}");
     }
 }
 

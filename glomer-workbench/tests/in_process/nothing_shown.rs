@@ -99,7 +99,10 @@ fn the_line_of_a_seed_that_shows_nothing_fails_only_with_the_wrong_node() {
     let (before, _) = text.split_once(" shows nothing").expect(&text);
     let seed: &str = before.rsplit(' ').next().unwrap();
     let (passes, text) = run(&[("GLOMER_SEED", seed)]);
-    assert!(passes && text.contains("ran all its seeds"), "{text}");
+    assert!(
+        passes && text.contains("went on with its other seeds"),
+        "{text}"
+    );
     let (passes, text) = run(&[("GLOMER_SEED", seed), ("REFUSES", "1")]);
     assert!(
         !passes && text.contains("succeeded in any of the 30 runs"),

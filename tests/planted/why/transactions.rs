@@ -62,7 +62,7 @@ Why: incompatible-order: reads of one key disagree about the order of its elemen
   n0 read key 8 as [1 2 3 4 5 6 7 8] at 1.829 s (operation 72).
   n1 read key 8 as [1 2 4 3 5 6 7 8 9] at 1.896 s (operation 74).
   Neither list is a prefix of the other. The same holds for 3 other cases.
-3 more reasons are in the results, under :why."
+The report and --json have 3 more reasons."
     );
 }
 

@@ -298,12 +298,10 @@ impl Explanation {
             .is_some_and(|first| first.lines().len() + 1 > LINES);
         match (left, cut) {
             (0, false) => {}
-            (0, true) => lines.push("  The rest is in the results, under :why.".to_owned()),
-            (1, _) => lines.push("One more reason is in the results, under :why.".to_owned()),
+            (0, true) => lines.push("  The report and --json have the rest.".to_owned()),
+            (1, _) => lines.push("The report and --json have one more reason.".to_owned()),
             (left, _) => {
-                lines.push(format!(
-                    "{left} more reasons are in the results, under :why."
-                ));
+                lines.push(format!("The report and --json have {left} more reasons."));
             }
         }
         [leading, lines].concat().join("\n")
@@ -377,16 +375,16 @@ mod tests {
         assert_eq!(
             why(&[2, 3, 1]).brief(),
             "Why: value 0 is lost.\n  Line 0.\n  Line 1.\nAlso: value 1 is lost.\n  Line 0.\n  \
-             Line 1.\n  Line 2.\nOne more reason is in the results, under :why."
+             Line 1.\n  Line 2.\nThe report and --json have one more reason."
         );
         let long = why(&[9]).brief();
         assert!(
-            long.ends_with("  The rest is in the results, under :why."),
+            long.ends_with("  The report and --json have the rest."),
             "{long}"
         );
         let many = why(&[4, 4, 4]).brief();
         assert!(
-            many.ends_with("2 more reasons are in the results, under :why."),
+            many.ends_with("The report and --json have 2 more reasons."),
             "{many}"
         );
     }
