@@ -1,0 +1,110 @@
+//! The run, its replay, `explain` and `check FOLDER` agree, except for the rules of docs/reference/verdicts.md.
+
+use std::fs;
+
+use serde_json::Value;
+
+use super::Trial;
+use super::printed::NO_SHRINKING;
+use crate::case::Way;
+use crate::child;
+use crate::place::quoted;
+use crate::stored::{Operation, Stored};
+use crate::tally::{Check, Tally};
+
+pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
+    let Some(run) = trial.outcome.runs.first() else {
+        return;
+    };
+    let explained = trial.place.run_on("explain", &run.folder, "--json");
+    let checked = trial.place.run_on("check", &run.folder, "");
+    let shown = || {
+        [trial.outcome, &explained, &checked]
+            .map(|it| it.shown())
+            .join("\n")
+    };
+    if trial.outcome.code == 255 {
+        let has_none = [explained.code, checked.code].iter().all(|code| *code > 1);
+        return tally.check(Check::InterruptedRunHasNoVerdict, has_none, shown);
+    }
+    let results: Value = serde_json::from_str(&explained.stdout).unwrap_or_default();
+    let is_same = results["valid?"] == run.results["valid?"]
+        && results["why"][0]["what"] == run.why()["what"];
+    tally.check(Check::ExplainAgrees, is_same, shown);
+
+    let code = match run.results["valid?"].as_bool() {
+        Some(true) => 0,
+        Some(false) => 1,
+        None => 2,
+    };
+    let agrees = checked.code == code && explained.code == code;
+    tally.check(Check::CheckAgrees, agrees, shown);
+    check_replay(trial, run, tally);
+}
+
+fn check_replay(trial: &Trial<'_>, run: &Stored, tally: &mut Tally) {
+    let schedule = run.folder.join("schedule.json");
+    let schedule = schedule.to_string_lossy();
+    let replay = match trial.case.way {
+        Way::Test => {
+            let variables = format!("{NO_SHRINKING} {}={}", child::SCHEDULE, quoted(&schedule));
+            trial.place.run_test(&variables)
+        }
+        // The other ways add options of their own, and print them in the commands that another law runs.
+        Way::Run => {
+            let mut case = trial.case.clone();
+            let dropped = ["seed", "what-if", "shrink-limit"];
+            case.options.retain(|name, _| !dropped.contains(name));
+            case.set("no-shrink", "");
+            case.set("schedule", schedule);
+            trial.place.run_case(&case)
+        }
+        _ => return,
+    };
+    // A replay may be valid where its run shows nothing, and a valid `Test` stores no run.
+    let has_verdict = run.results["valid?"] != "unknown" && !run.lacks_a_function();
+    let agrees = match replay.runs.first() {
+        Some(again) => {
+            let is_same = again.results["valid?"] == run.results["valid?"];
+            content(again) == content(run) && (is_same || !has_verdict)
+        }
+        None => replay.code != 255 && !has_verdict,
+    };
+    tally.check(Check::ReplayAgrees, agrees, || {
+        let again = replay
+            .runs
+            .first()
+            .into_iter()
+            .flat_map(|it| &it.operations);
+        let difference = again
+            .zip(&run.operations)
+            .find(|(again, first)| again.content() != first.content());
+        let (first, again) = (trial.outcome.shown(), replay.shown());
+        format!("{first}\n{again}\nFirst different operation: {difference:?}")
+    });
+}
+
+fn content(run: &Stored) -> Vec<impl PartialEq> {
+    run.operations.iter().map(Operation::content).collect()
+}
+
+/// Cuts the history of a stored run at a line, as a full disk or a copy may.
+pub(super) fn check_cut_run(trial: &Trial<'_>, tally: &mut Tally) {
+    let rng = trial.rng("cut");
+    let run = trial.outcome.runs.first();
+    let Some(run) = run.filter(|run| run.operations.len() > 1 && rng.chance(0.2)) else {
+        return;
+    };
+    let kept = 1 + rng.below(run.operations.len() as u64 - 1) as usize;
+    for file in ["history.edn", "history.jsonl"] {
+        let history = run.read(file);
+        let history: String = history.split_inclusive('\n').take(kept).collect();
+        fs::write(run.folder.join(file), history).unwrap();
+    }
+    for command in ["explain", "check"] {
+        let outcome = trial.place.run_on(command, &run.folder, "");
+        tally.check(Check::CutRunIsRefused, outcome.code == 255, || {
+            format!("The history keeps {kept} lines.\n{}", outcome.shown())
+        });
+    }
+}

@@ -1,0 +1,119 @@
+//! A claim such as "nobody sent it again" holds.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+
+use super::Trial;
+use super::printed::without_shrinking;
+use crate::stored::{Message, Operation, Stored, list, number};
+use crate::tally::{Check, Tally};
+use crate::terminal::{self, Claim, ROUNDING};
+
+pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
+    for run in trial.runs() {
+        for line in run.why_lines() {
+            for claim in terminal::claims(line) {
+                let check = match claim {
+                    Claim::Sent(..) => Check::MessageWasSent,
+                    Claim::NotSentTo(..) | Claim::NotSentBy(_) => Check::MessageWasNotSent,
+                    _ => Check::OperationIsAsCited,
+                };
+                if let Some(holds) = holds(&claim, run) {
+                    tally.check(check, holds, || {
+                        let (folder, why) = (run.folder.display(), run.why_lines().join("\n"));
+                        format!("The files of {folder} refute {claim:?} in:\n{why}")
+                    });
+                }
+            }
+        }
+    }
+    let change = trial
+        .smallest()
+        .and_then(|it| it.summary["remedy"].as_str());
+    let commands = terminal::commands(&trial.outcome.text);
+    let replay = commands.iter().find(|it| it.contains(" --schedule "));
+    if let Some((change, replay)) = change.zip(replay) {
+        let option = format!(" test --what-if {change} ");
+        let command = without_shrinking(replay).replacen(" test ", &option, 1);
+        let changed = trial.place.run(&command);
+        tally.check(Check::ChangeMakesRunValid, changed.code == 0, || {
+            format!("{}\n{}", trial.outcome.shown(), changed.shown())
+        });
+    }
+}
+
+/// Returns whether a claim holds, or `None` if the files cannot show that.
+pub(super) fn holds(claim: &Claim, run: &Stored) -> Option<bool> {
+    let mut operations = run.operations.iter();
+    let is_near = |exact: i64, stated: &i64| (exact - stated).abs() <= ROUNDING;
+    let fits = |given: &Option<String>, value: &str| given.as_ref().is_none_or(|it| it == value);
+    // Clients of `kafka` complete these without a node.
+    let has_result = |op: &Operation| op.is_ok() && !["crash", "assign"].contains(&op.f.as_str());
+    Some(match claim {
+        Claim::NoneSucceeded(node, f, after) => !operations.any(|op| {
+            has_result(op) && fits(node, &op.node) && fits(f, &op.f) && op.ended > *after
+        }),
+        Claim::NoOperation => run.operations.is_empty(),
+        Claim::FinalReadFailed(node) => {
+            operations.any(|op| op.is_final && op.node == *node && !op.is_ok())
+        }
+        Claim::FaultNeverBegan(fault) => run.events("fault").all(|it| it["fault"] != *fault),
+        Claim::FaultHadNoEffect(fault) => !had_effect(fault, run)?,
+        Claim::OperationAt(index, time, node) => operations.any(|op| {
+            let is_then = is_near(op.began, time) || op.ended.is_some_and(|it| is_near(it, time));
+            op.index == *index && is_then && fits(node, &op.node)
+        }),
+        Claim::Sent(src, dest, time) => {
+            carriers(run)?.any(|it| it.src == *src && it.dest == *dest && is_near(it.sent, time))
+        }
+        Claim::NotSentTo(node, after) => {
+            !carriers(run)?.any(|it| it.dest == *node && it.sent > *after)
+        }
+        Claim::NotSentBy(node) => !carriers(run)?.any(|it| it.src == *node),
+    })
+}
+
+/// Returns the messages between nodes that have the lost value.
+fn carriers(run: &Stored) -> Option<impl Iterator<Item = &Message>> {
+    fn has(json: &Value, value: u64) -> bool {
+        match json {
+            Value::Array(items) => items.iter().any(|it| *it == value || has(it, value)),
+            Value::Object(fields) => fields.values().any(|it| has(it, value)),
+            _ => false,
+        }
+    }
+    let value = terminal::lost_value(run.why_lines().first()?)?;
+    let is_between_nodes = |it: &&Message| run.is_node(&it.src) && run.is_node(&it.dest);
+    let messages = run.messages.values().filter(is_between_nodes);
+    // In the messages of Raft, other numbers look like values.
+    let is_plain = messages.clone().all(|it| it.body["term"].is_null());
+    is_plain.then(|| messages.filter(move |it| has(&it.body, value)))
+}
+
+/// Returns whether a fault struck a message, or `None` if another fault may have done the same.
+fn had_effect(fault: &str, run: &Stored) -> Option<bool> {
+    let began = |names: &[&str]| {
+        let mut faults = run.events("fault");
+        faults.any(|it| it["fault"] != fault && names.iter().any(|name| it["fault"] == *name))
+    };
+    let dropped = |cause: &str| run.events("drop").any(|it| it["cause"] == cause);
+    let is_changed = list(&run.schedule["faults"])
+        .iter()
+        .any(|it| it["fault"] == "message");
+    match fault {
+        "partition" | "one-way-partition" => {
+            let others = ["partition", "one-way-partition", "isolate-holder"];
+            (!began(&others)).then(|| dropped("partition"))
+        }
+        "loss" | "p-loss" if !is_changed => Some(dropped("loss")),
+        "duplicate" | "p-duplicate" if !began(&["late-copy"]) => {
+            let mut seen = BTreeSet::new();
+            Some(
+                run.events("receive")
+                    .any(|it| !seen.insert(number(&it["id"]))),
+            )
+        }
+        _ => None,
+    }
+}

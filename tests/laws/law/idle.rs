@@ -1,0 +1,37 @@
+//! A node that refuses or ignores everything never looks good, in any way to run it.
+
+use super::Trial;
+use crate::case::Way;
+use crate::catalogue::Behaviour;
+use crate::tally::{Check, Tally};
+use crate::terminal;
+
+/// A run may be valid with a caveat if it is too small to show anything: with at most so many operations, and
+/// so many refused ones. docs/reference/verdicts.md has these limits.
+const SMALL: (usize, usize) = (50, 10);
+
+pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
+    if trial.case.node.behaviour != Behaviour::Idle {
+        return;
+    }
+    let check = match trial.case.way {
+        Way::Test => Check::IdleFailsTest,
+        Way::Exhaustive => Check::IdleFailsExhaustive,
+        Way::Challenge(_) => Check::IdleFailsChallenge,
+        _ => Check::IdleFailsCommand,
+    };
+    for (number, outcome) in trial.place.outcomes().iter().enumerate() {
+        // `explain` and `check` store no run, and a `Test` that passes does not either.
+        let runs = match outcome.runs.is_empty() {
+            true => &trial.outcome.runs,
+            false => &outcome.runs,
+        };
+        let is_small = runs.iter().all(|run| {
+            let refused = run.operations.iter().filter(|op| op.outcome == "fail");
+            run.size()[0] <= SMALL.0 && refused.count() <= SMALL.1
+        });
+        let may_pass = is_small && (number > 0 || !runs.is_empty());
+        let holds = !terminal::is_all_clear(&outcome.text) && (outcome.code != 0 || may_pass);
+        tally.check(check, holds, || outcome.shown());
+    }
+}

@@ -1,0 +1,76 @@
+//! The laws, one in each file.
+
+mod agreement;
+mod claims;
+mod clocks;
+mod correct;
+mod idle;
+mod printed;
+mod record;
+mod subjects;
+mod words;
+
+use glomer_runtime::Rng;
+
+use crate::case::Case;
+use crate::place::{Outcome, Place};
+use crate::stored::Stored;
+use crate::tally::Tally;
+use crate::terminal::{self, Diagram};
+
+/// A case that has run.
+struct Trial<'a> {
+    case: &'a Case,
+    place: &'a Place,
+    outcome: &'a Outcome,
+}
+
+impl Trial<'_> {
+    /// Returns the stored runs, and their smallest runs.
+    fn runs(&self) -> impl Iterator<Item = &Stored> {
+        self.outcome.runs.iter().flat_map(Stored::with_smallest)
+    }
+
+    /// Returns the smallest run, if the output describes exactly one.
+    fn smallest(&self) -> Option<&Stored> {
+        let mut all = self
+            .outcome
+            .runs
+            .iter()
+            .flat_map(|it| it.smallest.as_deref());
+        let is_described = !self.case.has("json") && !self.case.has("results");
+        all.next().filter(|_| all.next().is_none() && is_described)
+    }
+
+    /// Returns the diagram of the [`smallest`](Trial::smallest) run.
+    fn diagram(&self) -> Option<Diagram<'_>> {
+        terminal::diagrams(&self.outcome.text).pop()
+    }
+
+    /// Returns random numbers for this purpose.
+    fn rng(&self, purpose: &str) -> Rng {
+        Rng::named(self.case.seed, &[purpose])
+    }
+}
+
+/// Runs a case, and checks each law that applies to it.
+pub(crate) fn check(case: &Case, place: &Place, tally: &mut Tally) {
+    let outcome = &place.run_case(case);
+    let trial = &Trial {
+        case,
+        place,
+        outcome,
+    };
+    correct::check(trial, tally);
+    record::check(trial, tally);
+    subjects::check(trial, tally);
+    claims::check(trial, tally);
+    printed::check(trial, tally);
+    words::check(trial, tally);
+    clocks::check(trial, tally);
+    agreement::check(trial, tally);
+    // This law also applies to the commands of the others.
+    idle::check(trial, tally);
+    // No other law could read the run after this.
+    agreement::check_cut_run(trial, tally);
+}

@@ -1,0 +1,87 @@
+//! A printed command or test line repeats the failure, and passes with the correct node.
+
+use super::Trial;
+use super::correct::blames;
+use crate::catalogue::{Behaviour, Source};
+use crate::place::{Outcome, quoted};
+use crate::tally::{Check, Tally};
+use crate::{SEARCH, child, nodes, terminal};
+
+/// Shrinking takes most of the time of a failure, and does not change it.
+pub(super) const NO_SHRINKING: &str = "GLOMER_SHRINK=0";
+
+pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
+    let Trial {
+        case,
+        place,
+        outcome,
+    } = trial;
+    if outcome.code == 0 || outcome.code == 255 {
+        return;
+    }
+    let fix = format!("{}={}", nodes::FIXED, case.node.name);
+    let fix = (case.node.behaviour == Behaviour::Wrong).then_some(fix);
+    let show = |again: &Outcome| format!("{}\n{}", outcome.shown(), again.shown());
+    // A correct node may have runs that show nothing. Their commands need not fail.
+    let must_repeat = outcome.is_invalid() || case.node.behaviour == Behaviour::Idle;
+    if !must_repeat {
+        return;
+    }
+    for printed in terminal::commands(&outcome.text).into_iter().take(2) {
+        let command = without_shrinking(printed);
+        let again = place.run(&command);
+        tally.check(Check::CommandRepeats, repeats(trial, &again), || {
+            show(&again)
+        });
+        if let Some(fix) = &fix {
+            let fixed = place.run(&format!("{fix} {command}"));
+            let passes = match printed.contains(" --schedule ") {
+                true => fixed.code == 0,
+                false => fixed.code != 255 && !blames(&fixed),
+            };
+            tally.check(Check::CommandPassesAfterFix, passes, || show(&fixed));
+        }
+    }
+    if let Some(line) = terminal::test_line(&outcome.text)
+        && case.node.source == Source::Planted
+    {
+        let variables = format!("{NO_SHRINKING} {}={}", child::LINE, quoted(line));
+        let again = place.run_test(&variables);
+        tally.check(Check::LineRepeats, repeats(trial, &again), || show(&again));
+        if let Some(fix) = &fix {
+            let fixed = place.run_test(&format!("{fix} {variables}"));
+            tally.check(Check::LinePassesAfterFix, fixed.code == 0, || show(&fixed));
+        }
+    }
+    if let Some((variables, arguments)) = terminal::cargo_test(&outcome.text) {
+        assert!(terminal::names(arguments, SEARCH), "{arguments}");
+        let again = place.run_test(&format!("{NO_SHRINKING} {variables}"));
+        let holds = repeats(trial, &again);
+        tally.check(Check::SeedOfTestRepeats, holds, || show(&again));
+        if let Some(fix) = &fix {
+            let fixed = place.run_test(&format!("{fix} {variables}"));
+            // A test in which no run of the correct node shows anything fails with any seed.
+            let shows_nothing = || !fixed.is_invalid() && place.run_test(fix).code != 0;
+            let passes = fixed.code == 0 || shows_nothing();
+            tally.check(Check::SeedOfTestPassesAfterFix, passes, || show(&fixed));
+        }
+    }
+}
+
+/// Adds `--no-shrink` to a printed command.
+pub(super) fn without_shrinking(command: &str) -> String {
+    match command.contains(" --no-shrink") {
+        true => command.to_owned(),
+        false => command.replacen(" test ", " test --no-shrink ", 1),
+    }
+}
+
+/// Returns whether a command fails, and has the *Why* of a run of the case if the node has a mistake.
+fn repeats(trial: &Trial<'_>, again: &Outcome) -> bool {
+    let why = again.runs.first().map(|run| &run.why()["what"]);
+    let is_same = trial.runs().any(|run| Some(&run.why()["what"]) == why);
+    let has_mistake = trial
+        .runs()
+        .any(|run| run.is_invalid() && !run.lacks_a_function());
+    !matches!(again.code, 0 | 255) && (is_same || !has_mistake)
+}

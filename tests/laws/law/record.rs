@@ -1,0 +1,139 @@
+//! The record is what happened: events, diagram and page have the order in which a witness read and wrote.
+
+use serde_json::Value;
+
+use super::Trial;
+use crate::catalogue::{Behaviour, Source};
+use crate::page::Page;
+use crate::stored::{Message, Stored, number, time};
+use crate::tally::{Check, Tally};
+
+/// A line in the log of a witness.
+#[derive(Debug)]
+enum Entry {
+    Started,
+    Read(Value),
+    Wrote(Value),
+}
+
+pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
+    let node = trial.case.node;
+    let is_silent = trial.case.way.is_test() && node.behaviour == Behaviour::Idle;
+    if node.source != Source::Witness || is_silent {
+        return;
+    }
+    for run in trial.runs() {
+        let mut arrows = Page::of(run).arrows;
+        arrows.retain(|arrow| arrow.is_received);
+        arrows.sort_by_key(|arrow| arrow.steps.1);
+        let on_page: Vec<u64> = arrows.iter().map(|arrow| arrow.id).collect();
+        for node in &run.nodes {
+            let log = log(run, node);
+            check_init(node, &log, tally);
+            let problem = compare_events(run, node, &log).err();
+            tally.check(Check::EventsHaveOrderOfNode, problem.is_none(), || {
+                format!("{}: {node} {}", run.folder.display(), problem.unwrap())
+            });
+            check_arrivals(Check::PageHasOrderOfNode, run, node, &on_page, tally);
+        }
+    }
+    if let Some((run, diagram)) = trial.smallest().zip(trial.diagram()) {
+        let arrivals = diagram.rows.iter().filter(|(_, arrives)| *arrives);
+        let ids: Vec<u64> = arrivals.map(|(id, _)| *id).collect();
+        for node in &run.nodes {
+            check_arrivals(Check::DiagramHasOrderOfNode, run, node, &ids, tally);
+        }
+    }
+}
+
+fn log(run: &Stored, node: &str) -> Vec<Entry> {
+    let message = |json: &str| serde_json::from_str(json).unwrap();
+    let entry = |line: &str| match line.split_at_checked(2) {
+        Some(("< ", json)) => Some(Entry::Read(message(json))),
+        Some(("> ", json)) => Some(Entry::Wrote(message(json))),
+        _ => (line == "started").then_some(Entry::Started),
+    };
+    let log = run.read(&format!("node-logs/{node}.log"));
+    log.lines().filter_map(entry).collect()
+}
+
+fn check_init(node: &str, log: &[Entry], tally: &mut Tally) {
+    for pair in log.windows(2) {
+        if let [Entry::Started, Entry::Read(first)] = pair {
+            tally.check(Check::InitIsFirst, first["body"]["type"] == "init", || {
+                format!("After a start, {node} first read {first}")
+            });
+        }
+    }
+}
+
+/// Returns whether a witness means this message. The witness of a `Test` logs only some fields.
+fn is_same(logged: &Value, message: &Message) -> bool {
+    let mut fields = logged["body"].as_object().expect("a body").iter();
+    logged["src"] == message.src
+        && (logged["dest"].is_null() || logged["dest"] == message.dest)
+        && fields.all(|(name, value)| message.body[name] == *value)
+}
+
+/// Compares the events of a node with its log. A turn may have several messages, so the events of one moment
+/// may have all reads before the writes.
+fn compare_events(run: &Stored, node: &str, log: &[Entry]) -> Result<(), String> {
+    let events = run.events.iter().enumerate();
+    let of_node = |kind: &'static str, end: fn(&Message) -> &str| {
+        let events = events.clone().filter(move |(_, it)| it["event"] == kind);
+        let events = events.map(|(place, it)| (place, time(it), &run.messages[&number(&it["id"])]));
+        events.filter(move |(_, _, message)| end(message) == node)
+    };
+    let mut received = of_node("receive", |message| &message.dest);
+    // The network sends this message in the name of a node.
+    let sent = of_node("send", |message| &message.src);
+    let mut sent = sent.filter(|(_, _, message)| message.body["type"] != "reconnected");
+    let (mut last_read, mut now) = (0, i64::MIN);
+    for entry in log {
+        let (logged, event) = match entry {
+            Entry::Started => continue,
+            Entry::Read(logged) => (logged, received.next()),
+            Entry::Wrote(logged) => (logged, sent.next()),
+        };
+        // The end of a run may cut the last turn short.
+        let Some((place, time, message)) = event else {
+            return match run.summary["lacks_final_phase"] == true || run.is_invalid() {
+                true => Ok(()),
+                false => Err(format!("logged {entry:?}, which has no event")),
+            };
+        };
+        if !is_same(logged, message) {
+            return Err(format!("logged {logged} where the events have {message:?}"));
+        }
+        if time < now || place < last_read {
+            return Err(format!("logged {logged} later than its event at {time} ns"));
+        }
+        now = time;
+        if matches!(entry, Entry::Read(_)) {
+            last_read = place;
+        }
+    }
+    match received.next() {
+        Some((_, time, message)) if run.summary["lacks_final_phase"] != true => {
+            Err(format!("never read {message:?}, received at {time} ns"))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Checks that a node read those of these messages that went to it, in this order.
+fn check_arrivals(check: Check, run: &Stored, node: &str, ids: &[u64], tally: &mut Tally) {
+    let log = log(run, node);
+    let mut entries = log.iter();
+    let shown = ids.iter().map(|id| (id, &run.messages[id]));
+    for (id, message) in shown.filter(|(_, message)| message.dest == node) {
+        let is_read = entries.any(|it| matches!(it, Entry::Read(it) if is_same(it, message)));
+        tally.check(check, is_read, || {
+            let folder = run.folder.display();
+            format!(
+                "{folder}: {node} did not read #{id} {} at that place",
+                message.body
+            )
+        });
+    }
+}

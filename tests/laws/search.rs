@@ -1,0 +1,175 @@
+//! Runs the cases of many seeds, and reports the broken laws.
+
+use std::collections::BTreeMap;
+use std::env;
+use std::num::NonZero;
+use std::ops::Range;
+use std::panic::{self, AssertUnwindSafe};
+use std::sync::Mutex;
+use std::thread;
+use std::time::{Duration, Instant, SystemTime};
+
+use crate::case::{Case, Way};
+use crate::place::Place;
+use crate::tally::{Check, EXPECTED_FAILURES, Tally};
+use crate::{SEARCH, law};
+
+/// The seeds of `.ci/run`, which take about 3 minutes on two cores.
+pub(crate) const FIXED_SEEDS: Range<u64> = 0..600;
+
+/// The seeds that a search runs.
+enum Scope {
+    Fixed,
+    /// Those of `LAWS_SEEDS`.
+    Given(Range<u64>),
+    /// New seeds, for the time of `LAWS_MINUTES`.
+    New(Duration),
+}
+
+impl Scope {
+    fn from_environment() -> Scope {
+        if let Ok(seeds) = env::var("LAWS_SEEDS") {
+            let seed = |text: &str| -> u64 { text.parse().expect("LAWS_SEEDS is N or N..M") };
+            return Scope::Given(match seeds.split_once("..") {
+                Some((first, end)) => seed(first)..seed(end),
+                None => seed(&seeds)..seed(&seeds) + 1,
+            });
+        }
+        env::var("LAWS_MINUTES").map_or(Scope::Fixed, |minutes| {
+            let minutes: f64 = minutes.parse().expect("LAWS_MINUTES is a number");
+            Scope::New(Duration::from_secs_f64(60.0 * minutes))
+        })
+    }
+
+    fn seeds(&self) -> Range<u64> {
+        match self {
+            Scope::Fixed => FIXED_SEEDS,
+            Scope::Given(seeds) => seeds.clone(),
+            Scope::New(_) => SystemTime::UNIX_EPOCH.elapsed().unwrap().as_millis() as u64..u64::MAX,
+        }
+    }
+}
+
+/// The results of all cases.
+#[derive(Default)]
+struct Totals {
+    cases: u64,
+    checked: BTreeMap<Check, u64>,
+    /// The seeds that broke each check.
+    broken: BTreeMap<Check, Vec<u64>>,
+}
+
+impl Totals {
+    /// Adds the results of a case, and prints the first failure of each check.
+    fn add(&mut self, case: &Case, tally: Tally, shows_expected: bool) {
+        self.cases += 1;
+        for (check, count) in tally.checked {
+            *self.checked.entry(check).or_default() += count;
+        }
+        for (check, evidence) in tally.broken {
+            let seeds = self.broken.entry(check).or_default();
+            if seeds.is_empty() && (shows_expected || !is_expected(check)) {
+                println!("\n{}\n{case}\n{evidence}", headline(check, case.seed));
+            }
+            seeds.push(case.seed);
+            seeds.sort_unstable();
+        }
+    }
+
+    fn print(&self) {
+        println!("\nlaw  check                       examined  broken by seeds");
+        for check in Check::ALL {
+            let checked = self.checked.get(check).unwrap_or(&0);
+            let seeds = self.broken.get(check).map_or(String::new(), |seeds| {
+                format!("{}: {:?}", seeds.len(), &seeds[..seeds.len().min(8)])
+            });
+            let name = format!("{check:?}");
+            println!("{:>3}  {name:<27} {checked:>8}  {seeds}", check.law());
+        }
+    }
+
+    /// Returns what fails the search.
+    fn failures(&self, scope: &Scope) -> Vec<String> {
+        let broken = self.broken.iter().filter(|(it, _)| !is_expected(**it));
+        let mut failures: Vec<String> = broken.map(|(it, seeds)| headline(*it, seeds[0])).collect();
+        if !matches!(scope, Scope::Fixed) {
+            return failures;
+        }
+        for check in Check::ALL {
+            if !self.checked.contains_key(check) && !check.needs_real_time() {
+                failures.push(format!(
+                    "{check:?} examined nothing. If Glomer's words changed, change tests/laws/terminal.rs."
+                ));
+            } else if is_expected(*check) && !self.broken.contains_key(check) {
+                failures.push(format!(
+                    "{check:?} holds now. Remove it from EXPECTED_FAILURES in tests/laws/tally.rs."
+                ));
+            }
+        }
+        failures
+    }
+}
+
+fn is_expected(check: Check) -> bool {
+    EXPECTED_FAILURES.iter().any(|(it, _)| *it == check)
+}
+
+fn headline(check: Check, seed: u64) -> String {
+    format!(
+        "Seed {seed} breaks law {} ({check:?}): {}\n  LAWS_SEEDS={seed} cargo test --test laws {SEARCH}",
+        check.law(),
+        check.sentence_of_law(),
+    )
+}
+
+fn check_case(case: &Case, keeps_files: bool) -> Tally {
+    let (place, mut tally) = (Place::new(case, keeps_files), Tally::default());
+    if keeps_files {
+        println!("{case}\nIts files stay in {}", place.path().display());
+    }
+    let ended = panic::catch_unwind(AssertUnwindSafe(|| law::check(case, &place, &mut tally)));
+    tally.check(Check::CaseEnds, ended.is_ok(), || {
+        let last = place.outcomes().last().map(|it| it.shown());
+        format!(
+            "The panic is above. Last command:\n{}",
+            last.unwrap_or_default()
+        )
+    });
+    tally
+}
+
+/// Runs the seeds that the environment asks for, on `LAWS_JOBS` threads or on all cores.
+///
+/// # Panics
+/// If a seed breaks a law, or if the fixed seeds leave a check unused.
+pub(crate) fn run() {
+    let (scope, began) = (Scope::from_environment(), Instant::now());
+    let jobs: usize = match env::var("LAWS_JOBS") {
+        Ok(jobs) => jobs.parse().expect("LAWS_JOBS is a number"),
+        Err(_) => thread::available_parallelism().map_or(1, NonZero::get),
+    };
+    let all = scope.seeds();
+    let is_single = all.end - all.start == 1;
+    let (seeds, totals) = (Mutex::new(all.clone()), Mutex::new(Totals::default()));
+    let next = || match scope {
+        Scope::New(time) if began.elapsed() >= time => None,
+        _ => seeds.lock().unwrap().next(),
+    };
+    let work = || {
+        for case in std::iter::from_fn(next).map(Case::draw) {
+            // Real time is slow, and its runs do not repeat.
+            if case.way != Way::BothClocks || is_single || matches!(scope, Scope::New(_)) {
+                let tally = check_case(&case, is_single);
+                totals.lock().unwrap().add(&case, tally, is_single);
+            }
+        }
+    };
+    thread::scope(|threads| (0..jobs).for_each(|_| drop(threads.spawn(work))));
+    let totals = totals.into_inner().unwrap();
+    totals.print();
+    let (cases, first, time) = (totals.cases, all.start, began.elapsed());
+    println!("{cases} cases from seed {first} on, in {time:.0?}");
+    assert!(cases > 0, "the search ran no case");
+    let failures = totals.failures(&scope);
+    assert!(failures.is_empty(), "\n{}", failures.join("\n"));
+}

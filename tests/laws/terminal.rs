@@ -1,0 +1,186 @@
+//! All that the laws know of Glomer's sentences and of its diagram. After a change of words, change this file.
+
+use crate::place::GLOMER;
+
+/// Returns whether an output calls the node correct without a caveat.
+pub(crate) fn is_all_clear(text: &str) -> bool {
+    let is_done = |line: &str| line.starts_with("Challenge ") && line.ends_with(" is done.");
+    text.contains("Everything looks good!") || text.lines().any(is_done)
+}
+
+/// Returns the printed commands of `glomer test`.
+pub(crate) fn commands(text: &str) -> Vec<&str> {
+    let program = GLOMER.rsplit('/').next().unwrap_or_default();
+    let is_command = |line: &&str| match line.split_once(" test ") {
+        Some((start, _)) => start.ends_with(program) && (start == GLOMER || !start.contains(' ')),
+        None => false,
+    };
+    text.lines().map(str::trim).filter(is_command).collect()
+}
+
+/// Returns the printed line of Rust.
+pub(crate) fn test_line(text: &str) -> Option<&str> {
+    text[text.find("Test::new(")?..].lines().next()
+}
+
+/// Returns the variables and the arguments of a printed `cargo test`.
+pub(crate) fn cargo_test(text: &str) -> Option<(&str, &str)> {
+    let mut lines = text.lines().rev();
+    lines.find_map(|line| line[line.find("GLOMER_SEED=")?..].split_once(" cargo test "))
+}
+
+/// A diagram of messages.
+pub(crate) struct Diagram<'a> {
+    pub(crate) lanes: Vec<&'a str>,
+    /// The number of the message in each row, and whether the message arrives in that row.
+    pub(crate) rows: Vec<(u64, bool)>,
+}
+
+pub(crate) fn diagrams(text: &str) -> Vec<Diagram<'_>> {
+    let mut diagrams: Vec<Diagram<'_>> = Vec::new();
+    for line in text.lines() {
+        if let Some(lanes) = line.strip_prefix("     seconds ") {
+            let (lanes, rows) = (lanes.split_whitespace().collect(), Vec::new());
+            diagrams.push(Diagram { lanes, rows });
+        } else if let Some(diagram) = diagrams.last_mut()
+            && let Some((left, right)) = line.split_once(" → ")
+            && fill::<2>("{}.{} ", left.trim_start())
+                .is_some_and(|[_, decimals]| decimals.len() == 6)
+            && let Some([_, id, _]) = fill("{} #{} {}", &format!("{right} "))
+        {
+            let id = id.parse().expect(line);
+            diagram.rows.push((id, left.contains(['►', '◄'])));
+        }
+    }
+    diagrams
+}
+
+/// A statement about a run that its files can refute. Times are in ns, and rounded by `ROUNDING`.
+#[derive(Debug)]
+pub(crate) enum Claim {
+    /// No operation succeeded at this node, with this function and after this time, as far as these are given.
+    NoneSucceeded(Option<String>, Option<String>, Option<i64>),
+    NoOperation,
+    FinalReadFailed(String),
+    FaultNeverBegan(String),
+    FaultHadNoEffect(String),
+    /// The operation with this index began or ended at this time, at this node if one is given.
+    OperationAt(u64, i64, Option<String>),
+    /// The first node sent the lost value to the second at this time.
+    Sent(String, String, i64),
+    /// No node sent the lost value to this node after this time.
+    NotSentTo(String, i64),
+    /// This node sent the lost value to no other node.
+    NotSentBy(String),
+}
+
+/// The most by which a time in a sentence differs from the exact one, in ns.
+pub(crate) const ROUNDING: i64 = 500_001;
+
+/// Returns the claim of a warning, if this file knows its words.
+pub(crate) fn claim_of_warning(warning: &str) -> Option<Claim> {
+    if let Some([node]) =
+        fill("{} gave no result ", warning).or(fill("{} replied to no request", warning))
+    {
+        Some(Claim::NoneSucceeded(Some(node), None, None))
+    } else if let Some([node, time]) = fill("{} completed nothing after {} s", warning) {
+        // This time has one decimal.
+        let time = nanos(&time)? + 100 * ROUNDING;
+        Some(Claim::NoneSucceeded(Some(node), None, Some(time)))
+    } else if let Some([node, f]) = fill("{} completed no `{}`", warning) {
+        Some(Claim::NoneSucceeded(Some(node), Some(f), None))
+    } else if let Some([f]) = fill("no `{}` succeeded", warning) {
+        Some(Claim::NoneSucceeded(None, Some(f), None))
+    } else if let Some([node]) = fill("final read from {} failed", warning) {
+        Some(Claim::FinalReadFailed(node))
+    } else if let Some([fault]) = fill("fault `{}` never began", warning) {
+        Some(Claim::FaultNeverBegan(fault))
+    } else if let Some([fault]) = fill("fault `{}` had no effect", warning) {
+        Some(Claim::FaultHadNoEffect(fault))
+    } else {
+        let is_empty = warning.contains("clients performed no operation");
+        is_empty.then_some(Claim::NoOperation)
+    }
+}
+
+/// Returns whether an output says that a second run with the same seed was different.
+pub(crate) fn doubts_repeatability(text: &str) -> bool {
+    text.contains("may not repeat its run") || text.contains("a second run with ")
+}
+
+/// Returns the value that a headline calls lost.
+pub(crate) fn lost_value(headline: &str) -> Option<u64> {
+    let [value] = fill("{} is lost", headline)?;
+    value.parse().ok()
+}
+
+/// Returns the claims in a line of a reason.
+pub(crate) fn claims(line: &str) -> Vec<Claim> {
+    let mut claims = Vec::new();
+    let mut latest = i64::MIN;
+    for sentence in line.split_inclusive(". ") {
+        let times = sentence.split(" s").filter_map(|it| it.rsplit(' ').next());
+        latest = latest.max(times.filter_map(nanos).max().unwrap_or(latest));
+        claims.extend(claim_of_operation(sentence));
+        let sent = ["at", "only at", "again only at"]
+            .map(|at| format!("{{}} sent it to {{}} {at} {{}} s"));
+        if let Some([src, dest, time]) = sent.iter().find_map(|it| fill(it, sentence)) {
+            claims.extend(nanos(&time).map(|time| Claim::Sent(src, dest, time)));
+        }
+        if let Some([node]) = fill("obody sent it to {} again.", sentence) {
+            claims.push(Claim::NotSentTo(node, latest + ROUNDING));
+        } else if let Some([node]) = fill("obody sent it to {}.", sentence) {
+            claims.push(Claim::NotSentTo(node, i64::MIN));
+        } else if let Some([node]) = fill("{} sent it to no other node.", sentence) {
+            claims.push(Claim::NotSentBy(node));
+        }
+    }
+    claims
+}
+
+fn claim_of_operation(sentence: &str) -> Option<Claim> {
+    let (time, node, index) = match fill(" at {} s on {} (operation {})", sentence) {
+        Some([time, node, index]) => (time, Some(node), index),
+        None => fill(" at {} s (operation {})", sentence).map(|[time, it]| (time, None, it))?,
+    };
+    Some(Claim::OperationAt(index.parse().ok()?, nanos(&time)?, node))
+}
+
+/// Returns a line of a reason without the state of a node and without the body of a message.
+pub(crate) fn without_data(line: &str) -> &str {
+    match line.starts_with("State of ") {
+        true => "",
+        false => line.split('{').next().unwrap_or(line),
+    }
+}
+
+/// Returns whether a text has this name as a word.
+pub(crate) fn names(text: &str, name: &str) -> bool {
+    let mut words = text.split(|c: char| !c.is_alphanumeric() && !"-_".contains(c));
+    words.any(|word| word == name)
+}
+
+/// Reads seconds with a decimal point.
+fn nanos(seconds: &str) -> Option<i64> {
+    let seconds: f64 = seconds.parse().ok().filter(|_| seconds.contains('.'))?;
+    Some((seconds * 1e9).round() as i64)
+}
+
+/// Finds a pattern in a text, and returns the words that stand for its `{}`.
+fn fill<const N: usize>(pattern: &str, text: &str) -> Option<[String; N]> {
+    let from = |start: usize| {
+        let mut parts = pattern.split("{}");
+        let mut rest = text[start..].strip_prefix(parts.next()?)?;
+        let mut words = Vec::new();
+        for part in parts {
+            let (word, after) = rest.split_once(part)?;
+            if word.contains(' ') {
+                return None;
+            }
+            words.push(word.to_owned());
+            rest = after;
+        }
+        words.try_into().ok()
+    };
+    text.char_indices().find_map(|(start, _)| from(start))
+}
