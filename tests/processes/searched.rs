@@ -169,3 +169,11 @@ fn the_last_line_names_an_option_that_no_node_offered() {
     let last = "Valid, but no node offered the option `lise`";
     assert!(text.contains(last), "{text}");
 }
+
+#[test]
+fn a_refused_request_is_not_a_wrong_echo() {
+    let place = Place::new();
+    let (code, text) = test(&place, "--seed 0 --rate 20 -- starting");
+    assert_eq!(code, Some(0), "{text}");
+    assert_ne!(place.results()["stats"]["fail-count"], 0);
+}
