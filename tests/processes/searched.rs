@@ -1,6 +1,7 @@
 //! What nodes in processes of their own can ask of a search.
 
 use glomer_tests::place::Place;
+use glomer_workbench::faults::schedule::Schedule;
 
 /// Tests the node `searched` in virtual time. Returns the exit code, and the output in one line.
 fn test(place: &Place, options: &str) -> (Option<i32>, String) {
@@ -176,4 +177,35 @@ fn a_refused_request_is_not_a_wrong_echo() {
     let (code, text) = test(&place, "--seed 0 --rate 20 -- starting");
     assert_eq!(code, Some(0), "{text}");
     assert_ne!(place.results()["stats"]["fail-count"], 0);
+}
+
+#[test]
+fn a_seed_that_leaves_out_a_fault_leaves_out_its_probability() {
+    let common = "test -w broadcast --clock virtual --node-count 4 --time-limit 2 --rate 20 --seed 0 --runs 12 \
+        --no-shrink --nemesis partition,loss,duplicate --nemesis-interval 1 --p-loss 1 --p-duplicate 1";
+    for swarm in [None, Some("--swarm")] {
+        let node = env!("CARGO_BIN_EXE_witness");
+        let mut words: Vec<&str> = common.split_whitespace().chain(swarm).collect();
+        words.extend(["--bin", node, "--"]);
+        let place = Place::new();
+        let (code, text) = place.glomer(&[&words[..], &["correct", "broadcast"]].concat());
+        assert_eq!(code, Some(0), "{text}");
+
+        // The runs of a wrong node are stored, with the options that repeat them.
+        place.glomer(&[&words[..], &["sends-once", "broadcast"]].concat());
+        let mut left_out = 0;
+        for run in std::fs::read_dir(place.0.path().join("store/broadcast")).unwrap() {
+            let schedule = Schedule::open(run.unwrap().path().join("schedule.json")).unwrap();
+            for fault in ["loss", "duplicate"] {
+                let mut words = schedule.arguments.iter().flat_map(|it| it.split(','));
+                let has_fault = words.any(|word| word == fault);
+                assert_eq!(
+                    schedule.arguments.contains(&format!("--p-{fault}")),
+                    has_fault
+                );
+                left_out += usize::from(!has_fault);
+            }
+        }
+        assert!(left_out > 0);
+    }
 }

@@ -8,6 +8,7 @@ use glomer_runtime::sim::{Delivery, Latency};
 use super::ignored_options::strikes_nodes;
 use crate::drivers::SearchSettings;
 use crate::faults::plan::Plan;
+use crate::faults::{Duplicate, Fault, Loss};
 use crate::internal::{AnyWorkload, counted};
 use crate::workloads::Setting;
 
@@ -42,6 +43,11 @@ pub fn draw(case: &Plan, is_given: impl Fn(&str) -> bool, seed: u64) -> (Plan, D
         faults: settings.faults(&case.faults),
         ..case.clone()
     };
+    // Without its fault, a probability would apply during the whole run.
+    let is_left_out =
+        |name: &str| case.faults.named(name).is_some() && plan.faults.named(name).is_none();
+    plan.p_loss = case.p_loss.filter(|_| !is_left_out(Loss.name()));
+    plan.p_duplicate = case.p_duplicate.filter(|_| !is_left_out(Duplicate.name()));
     let mut drawn = Vec::new();
     // In turn, long latencies would make messages wait without end.
     let is_in_turn = is_given("delivery") && case.delivery == Delivery::InTurn;

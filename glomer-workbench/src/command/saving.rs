@@ -277,6 +277,15 @@ impl CheckedRun {
         } else if self.options.is_search {
             drawn = self.options.drawn_by_search(self.plan.setting.concurrency);
         }
+        // A seed that leaves out a fault also leaves out its probability.
+        for (name, p) in [
+            ("--p-loss", self.plan.p_loss),
+            ("--p-duplicate", self.plan.p_duplicate),
+        ] {
+            if p.is_none() {
+                arguments.remove(&[name]);
+            }
+        }
         for (name, value) in drawn {
             arguments.remove(&[&name]);
             arguments.add(&name, value);

@@ -13,6 +13,7 @@ impl TestOptions {
         let is_given = |name: &str| self.is_given(&format!("--{name}"));
         let (plan, drawn) = draw(case, is_given, case.seed);
         self.nemesis = plan.faults.iter().cloned().collect();
+        (self.p_loss, self.p_duplicate) = (plan.p_loss, plan.p_duplicate);
         self.drawn = drawn;
         plan
     }

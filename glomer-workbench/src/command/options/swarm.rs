@@ -4,6 +4,7 @@ use clap::ValueEnum;
 use glomer_runtime::Rng;
 
 use super::{LatencyDist, TestOptions};
+use crate::faults::{Duplicate, Fault, Loss};
 
 /// Separates the random numbers that choose the options of a swarm from those of its runs.
 const SWARM: u64 = 0x5357_4152_4d00_0000;
@@ -26,6 +27,14 @@ impl TestOptions {
         (options.node_count, options.nodes_file) = (None, None);
         options.node.clear();
         options.nemesis.retain(|_| rng.chance(0.5));
+        // Without its fault, a probability would apply during the whole run.
+        let is_left_out = |name: &str| {
+            let [given, drawn] = [&self.nemesis, &options.nemesis]
+                .map(|faults| faults.iter().any(|it| it.name() == name));
+            given && !drawn
+        };
+        options.p_loss = self.p_loss.filter(|_| !is_left_out(Loss.name()));
+        options.p_duplicate = self.p_duplicate.filter(|_| !is_left_out(Duplicate.name()));
         // From a tenth of the limit to the limit, evenly on a logarithmic scale.
         options.rate = self.rate * 0.1_f64.powf(rng.unit());
         options.nemesis_interval = self.nemesis_interval * 0.1_f64.powf(rng.unit());
