@@ -24,14 +24,9 @@ pub(crate) fn all() -> Faults {
     and(network(), (Pause, Kill))
 }
 
-/// Returns every fault of the network.
-pub(crate) fn sparing_nodes() -> Faults {
-    and(network(), (Hold, LateCopy))
-}
-
 /// Returns every fault that spares the memory of nodes.
 pub(crate) fn sparing_memory() -> Faults {
-    and(sparing_nodes(), (Pause, Skew))
+    and(network(), (Hold, LateCopy, Pause, Skew))
 }
 
 /// Returns every fault that spares the durable data of nodes.

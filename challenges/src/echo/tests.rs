@@ -3,7 +3,7 @@ use glomer_runtime::sim::{Cluster, ms};
 use glomer_test::workloads;
 use serde_json::json;
 
-use crate::faults::{searches, sparing_nodes, storm};
+use crate::faults::{searches, sparing_a_majority, storm};
 
 #[test]
 fn a_node_replies_with_the_received_value() {
@@ -29,5 +29,4 @@ fn a_disconnected_node_replies_at_once() {
     assert_eq!((answer, cluster.now()), (Ok(json!(1)), ms(10)));
 }
 
-// The checker takes a request to a node that is down or paused for a wrong echo.
-searches!(storm(workloads::Echo, sparing_nodes()));
+searches!(storm(workloads::Echo, sparing_a_majority()));
