@@ -39,7 +39,7 @@ checks! {
     3: IdleFailsCommand IdleFailsChallenge IdleFailsTest IdleFailsExhaustive;
     4: CommandRepeats CommandPassesAfterFix LineRepeats LinePassesAfterFix SeedOfTestRepeats
        SeedOfTestPassesAfterFix;
-    5: ReplayAgrees ExplainAgrees CheckAgrees InterruptedRunHasNoVerdict CutRunIsRefused;
+    5: ReplayAgrees ExplainAgrees FolderCheckAgrees InterruptedRunHasNoVerdict CutRunIsRefused;
     6: SmallestRunHasDiagram DiagramHasOperations DiagramHasMessages DiagramHasNodes PageOpensAtSubject;
     7: OperationIsAsCited MessageWasSent MessageWasNotSent ChangeMakesRunValid;
     8: WordsKeepVerdict WordsKeepSmallestRun;

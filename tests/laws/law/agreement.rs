@@ -38,7 +38,7 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
         None => 2,
     };
     let agrees = checked.code == code && explained.code == code;
-    tally.check(Check::CheckAgrees, agrees, shown);
+    tally.check(Check::FolderCheckAgrees, agrees, shown);
     check_replay(trial, run, tally);
 }
 
