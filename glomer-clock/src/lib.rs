@@ -55,6 +55,9 @@
 //! - The numbers of child processes and threads.
 //! - The processors that `/proc/cpuinfo` and `/proc/stat` list.
 //!
+//! A blocking write to a full pipe or socket may write only a part, as after a signal. Writes to standard output
+//! are whole, up to 128 MiB in a turn.
+//!
 //! # Requirements
 //!
 //! - Linux on x86-64 or 64-bit Arm, and permission to use `ptrace` and `pidfd_getfd`. On other

@@ -60,6 +60,15 @@ fn a_write_to_a_full_pipe_ends_also_right_after_a_waiting_loop() {
 }
 
 #[test]
+fn a_blocking_write_to_the_output_is_whole_and_in_order() {
+    let program = build_c("large_writes");
+    let run = repeated(|| command(&program, &[]));
+    assert_eq!(run.exit.and_then(|status| status.code()), Some(0));
+    let text = "x".repeat(1 << 20);
+    assert_eq!(run.output.replace(&text, "-"), "0: a-b-c-");
+}
+
+#[test]
 fn a_short_computation_is_never_preempted() {
     assert_eq!(output("computes"), "done\n");
 }

@@ -8,6 +8,7 @@ use nix::sys::ptrace;
 use nix::unistd::Pid;
 
 use super::arch::Registers;
+use super::calls::WRITES;
 use super::stops::{self, Stop};
 use super::tasks::{Resume, State};
 use super::{Tracer, ignore_killed};
@@ -28,6 +29,12 @@ impl Tracer {
         match stop_or_sleep(tid) {
             // The watch interrupted it once more.
             Some(Stop::Signal(libc::SIGSTOP)) => return self.block(tid, false),
+            // The filter stops a large write again when it restarts.
+            Some(Stop::Event(libc::PTRACE_EVENT_SECCOMP))
+                if Registers::of(tid).is_ok_and(|it| WRITES.contains(&it.call())) =>
+            {
+                return self.block(tid, true);
+            }
             Some(stop) => self.late.push((tid, stop)),
             None => {}
         }

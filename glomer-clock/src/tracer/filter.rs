@@ -1,5 +1,5 @@
-//! Selects the system calls that stop a program: those that read clocks, wait, or return random
-//! bytes. All others run at full speed.
+//! Selects the system calls that stop a program: those that read clocks, wait, return random
+//! bytes, or write much. All others run at full speed.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -146,6 +146,16 @@ fn rules(number: u64) -> Result<Rules, seccompiler::BackendError> {
             SeccompCondition::new(*argument, SeccompCmpArgLen::Dword, SeccompCmpOp::Eq, number)?;
         rules.insert(*call, vec![SeccompRule::new(vec![is_first])?]);
     }
+    // A pipe takes smaller writes whole or not at all.
+    let is_large = SeccompCondition::new(
+        2,
+        SeccompCmpArgLen::Qword,
+        SeccompCmpOp::Gt,
+        PIPE_BUF as u64,
+    )?;
+    rules.insert(SYS_write, vec![SeccompRule::new(vec![is_large])?]);
+    let is_output = SeccompCondition::new(0, SeccompCmpArgLen::Dword, SeccompCmpOp::Eq, 1)?;
+    rules.insert(SYS_writev, vec![SeccompRule::new(vec![is_output])?]);
     Ok(rules)
 }
 

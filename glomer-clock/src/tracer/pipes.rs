@@ -1,8 +1,10 @@
 //! A program's standard input and output.
 
 use std::io::{self, ErrorKind, Read, Write};
+use std::os::fd::OwnedFd;
 use std::process::{ChildStdin, ChildStdout};
 
+use rustix::fs::fstat;
 use rustix::io::ioctl_fionbio;
 use rustix::pipe::fcntl_setpipe_size;
 
@@ -79,6 +81,12 @@ impl Output {
             bytes: Vec::new(),
             buffer: vec![0; SIZE],
         })
+    }
+
+    /// Returns whether a file of the program is the other end of this pipe.
+    pub(super) fn is_written_by(&self, file: &OwnedFd) -> io::Result<bool> {
+        let (ours, theirs) = (fstat(&self.pipe)?, fstat(file)?);
+        Ok((ours.st_dev, ours.st_ino) == (theirs.st_dev, theirs.st_ino))
     }
 
     /// Reads all available bytes. Returns whether there were any.

@@ -12,6 +12,7 @@ mod polls;
 mod random;
 mod timerfd;
 mod timers;
+mod writes;
 
 use std::io;
 
@@ -27,6 +28,7 @@ pub(super) use file_times::WrittenFiles;
 pub(super) use numbers::{NUMBERED, number};
 pub(super) use polls::Finish;
 pub(super) use timers::Timers;
+pub(super) use writes::WRITES;
 
 /// The number of system calls that only pass the time after which a thread pauses until the time
 /// advances. It probably waits for that.
@@ -81,6 +83,9 @@ impl Tracer {
         task.ended = None;
         if file_times::STATS.contains(&registers.call()) {
             return self.stat(tid, pid, &registers);
+        }
+        if WRITES.contains(&registers.call()) {
+            return self.write(tid, pid, registers);
         }
         let restarts = task.restarts.take().filter(|restarts| {
             restarts.call == registers.call() || registers.call() == libc::SYS_restart_syscall

@@ -1,0 +1,63 @@
+//! Large writes to the program's output.
+//!
+//! The tracer must interrupt a thread that waits for a full pipe. The kernel would then return a part of a
+//! blocking write, which many programs do not expect. So the tracer copies these bytes itself.
+
+use std::io;
+
+use nix::libc;
+use nix::sys::ptrace;
+use nix::unistd::Pid;
+
+use crate::tracer::arch::Registers;
+use crate::tracer::{Tracer, ignore_killed, memory};
+
+pub(in crate::tracer) const WRITES: [i64; 2] = [libc::SYS_write, libc::SYS_writev];
+
+/// Maximum output of a turn that the tracer copies, in bytes. The pipe slows down a program that writes for ever.
+const LIMIT: usize = 128 << 20;
+
+impl Tracer {
+    /// Handles the start of a write. The thread runs on, so the size of a write does not change the order of
+    /// threads.
+    pub(super) fn write(&mut self, tid: Pid, pid: Pid, mut registers: Registers) -> io::Result<()> {
+        let file = self.file(pid, registers.arguments()[0]);
+        if let Some(file) = file
+            && self.output.is_written_by(&file)?
+            && let Some(bytes) = bytes_of(pid, &registers, self.output.bytes.len())
+        {
+            // Earlier writes come first.
+            self.output.take()?;
+            self.output.bytes.extend_from_slice(&bytes);
+            registers.answer(bytes.len() as i64);
+            ignore_killed(registers.set(tid))?;
+        }
+        ignore_killed(ptrace::cont(tid, None))
+    }
+}
+
+/// Returns the bytes of a write, or `None` if they exceed the limit or the arguments are invalid.
+fn bytes_of(pid: Pid, registers: &Registers, written: usize) -> Option<Vec<u8>> {
+    let [_, at, count, ..] = registers.arguments();
+    let mut bytes = Vec::new();
+    let mut add = |at: u64, count: u64| {
+        let start = bytes.len();
+        if count > LIMIT.checked_sub(written + start)? as u64 {
+            return None;
+        }
+        bytes.resize(start + count as usize, 0);
+        memory::read(pid, at, &mut bytes[start..]).ok()
+    };
+    if registers.call() == libc::SYS_write {
+        add(at, count)?;
+    } else if count <= libc::UIO_MAXIOV as u64 {
+        // An `iovec` is an address and a length.
+        let word = |index: u64| memory::read_u64(pid, at.checked_add(8 * index)?).ok();
+        for part in 0..count {
+            add(word(2 * part)?, word(2 * part + 1)?)?;
+        }
+    } else {
+        return None;
+    }
+    Some(bytes)
+}
