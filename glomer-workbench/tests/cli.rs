@@ -831,6 +831,18 @@ fn a_message_with_a_false_source_is_delivered_with_a_warning() {
 }
 
 #[test]
+fn a_single_run_prints_the_warning_of_a_caught_panic_once() {
+    let place = Place::new();
+    let warning = "caught a panic at src/main.rs:3:5: a task failed";
+    let node = NODE.replace("started with $*", &format!("glomer warn: {warning}"));
+    fs::write(place.path("node.sh"), node).unwrap();
+    let output = place.echo(&["--json", "--rate", "5"]);
+    let stderr = stderr(&output);
+    assert_eq!(output.status.code(), Some(0), "{stderr}");
+    assert_eq!(stderr.matches(warning).count(), 1, "{stderr}");
+}
+
+#[test]
 fn edn_and_json_results_have_the_same_order_of_keys() {
     let place = Place::new();
     let output = place.echo(&["--json"]);

@@ -423,8 +423,10 @@ fn show(
     progress: &Progress,
 ) -> io::Result<()> {
     let (run, ending, results) = (&attempt.run, attempt.ending(), &attempt.results.map);
-    // The first warnings appeared during the run.
-    for warning in attempt.results.warnings.iter().skip(run.warnings.len()) {
+    // The first warnings appeared during the run. Caught panics are known only from the logs, after the run.
+    let caught = run.node_errors.caught_panics.len();
+    let printed = run.warnings.len().saturating_sub(caught);
+    for warning in attempt.results.warnings.iter().skip(printed) {
         progress.print_always(&fitted(warning));
     }
     let summary = Summary::of(attempt);
