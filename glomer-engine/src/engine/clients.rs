@@ -170,6 +170,18 @@ impl Clients {
         self.deadlines.insert((deadline, address, id));
     }
 
+    /// Sets the deadline of all requests for which a client waits.
+    pub(super) fn set_deadline(&mut self, address: Address, deadline: Duration) {
+        let Some(client) = self.open.get_mut(&address) else {
+            return;
+        };
+        for (id, wait) in &mut client.waiting {
+            self.deadlines.remove(&(wait.deadline, address, *id));
+            self.deadlines.insert((deadline, address, *id));
+            wait.deadline = deadline;
+        }
+    }
+
     /// Returns whether any client waits for a reply from this node.
     pub fn wait_for(&self, node: usize) -> bool {
         let mut waits = self

@@ -183,6 +183,9 @@ impl Engine {
 
     fn deliver(&mut self, now: Duration, message: Message) {
         self.record_end(now, EventKind::Recv, &message);
+        if let Some(count) = &mut self.message_count {
+            count.add_delivery(now, message.sent);
+        }
         self.actions.push(Action::Deliver {
             node: message.dest.index(),
             id: message.id,

@@ -119,9 +119,24 @@ impl Engine {
         if let Some(count) = &mut self.message_count {
             count.add_request(now);
         }
+        let deadline = match self.restart_timeout(client) {
+            Some(_) => Duration::MAX,
+            None => now + timeout,
+        };
         self.clients
-            .request(client, number, node, &mut body, now + timeout);
+            .request(client, number, node, &mut body, deadline);
         self.send(now, client, self.address(node), body.to_string().into());
+    }
+
+    /// Returns the timeout of a client that starts or sets up a node after a restart. It runs from the arrival
+    /// of a request, which may wait in turn behind a slow message of a peer.
+    fn restart_timeout(&self, client: Address) -> Option<Duration> {
+        self.origin?;
+        match self.clients.owner(client)? {
+            Owner::Init(_) => Some(INIT_TIMEOUT),
+            Owner::Setup(_) => Some(self.workload.timeout()),
+            Owner::Thread(_) => None,
+        }
     }
 
     pub(super) fn send(&mut self, now: Duration, src: Address, dest: Address, body: Arc<str>) {
@@ -172,6 +187,9 @@ impl Engine {
     }
 
     pub(super) fn arrived(&mut self, now: Duration, passage: Passage<Arc<str>>) {
+        if let Some(timeout) = self.restart_timeout(passage.src) {
+            self.clients.set_deadline(passage.src, now + timeout);
+        }
         if let Fate::Dropped(why) = passage.fate {
             return self.record_end(now, EventKind::Drop(why), &passage);
         }

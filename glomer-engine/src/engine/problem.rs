@@ -418,8 +418,8 @@ impl Problem {
                 nodes.join(", ")
             ),
             ProblemKind::Storm { limit, kind, line } => format!(
-                "`{kind}` goes round: nodes sent more than {limit} messages within a second of \
-                 virtual time, such as {line}"
+                "`{kind}` floods the network: nodes sent more than {limit} messages within a \
+                 second of virtual time, such as {line}"
             ),
             ProblemKind::NoVirtualTime { instead } => {
                 let instead = match instead {
@@ -487,8 +487,8 @@ impl Problem {
                 "Set a latency for messages, or let the nodes pause before they repeat a message.",
             ),
             ProblemKind::Storm { .. } => Some(
-                "Check whether a node passes on a message that it has seen before, or answers each \
-                 message with several.",
+                "Check whether a node passes on a message that it has seen before, answers each \
+                 message with several, or resends too often.",
             ),
             _ => None,
         };

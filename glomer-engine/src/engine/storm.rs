@@ -32,6 +32,8 @@ pub(super) struct MessageCount {
     began: Duration,
     sent: u64,
     requests: u64,
+    /// Messages of earlier seconds that nodes have received in this one.
+    backlog: u64,
     /// For each type in the sample: the number of its messages, and the first one.
     types: BTreeMap<String, (u64, String)>,
 }
@@ -43,13 +45,14 @@ impl MessageCount {
             began: Duration::ZERO,
             sent: 0,
             requests: 0,
+            backlog: 0,
             types: BTreeMap::new(),
         }
     }
 
     fn advance(&mut self, now: Duration) {
         if now >= self.began + WINDOW {
-            (self.began, self.sent, self.requests) = (now, 0, 0);
+            (self.began, self.sent, self.requests, self.backlog) = (now, 0, 0, 0);
             self.types.clear();
         }
     }
@@ -60,12 +63,19 @@ impl MessageCount {
         self.requests += 1;
     }
 
+    /// Notes that a node receives a message. One from an earlier second allows an answer, because a node
+    /// answers all messages that waited for the end of a fault at once.
+    pub(super) fn add_delivery(&mut self, now: Duration, sent: Duration) {
+        self.advance(now);
+        self.backlog += u64::from(sent < self.began);
+    }
+
     /// Counts a message of a node. Returns the problem if the message exceeds the limit.
     pub(super) fn add(&mut self, now: Duration, line: &[u8], body: &str) -> Option<ProblemKind> {
         self.advance(now);
         self.sent += 1;
         let for_requests = PER_REQUEST_AND_PAIR * self.nodes * self.nodes * self.requests;
-        let limit = PER_NODE * self.nodes.max(FEWEST_NODES) + for_requests;
+        let limit = PER_NODE * self.nodes.max(FEWEST_NODES) + for_requests + self.backlog;
         if self.sent + SAMPLE <= limit {
             return None;
         }

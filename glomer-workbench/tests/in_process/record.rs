@@ -267,8 +267,64 @@ fn a_storm_ends_its_run_and_names_the_message() {
     let problem = run.problem.as_ref().unwrap();
     assert_eq!(problem.name(), "message-storm");
     assert!(
-        problem.headline().starts_with("`rumour` goes round"),
+        problem
+            .headline()
+            .starts_with("`rumour` floods the network"),
         "{problem}"
     );
     assert!((99_000..101_000).contains(&run.journal.servers().sent));
+}
+
+/// Sends 300 notes to each peer for each request, and answers each note.
+#[derive(Default)]
+struct Chatter;
+
+#[handlers]
+impl Chatter {
+    #[handler("echo", reply = "echo", message = Chat)]
+    fn echo(&self, cx: &Context, echo: Value) -> Value {
+        for peer in cx.peers() {
+            (0..300).for_each(|_| cx.send(peer, Remark {}));
+        }
+        echo
+    }
+
+    #[handler("remark")]
+    fn remark(&self, cx: &Context) {
+        cx.send(cx.sender(), Nod {});
+    }
+
+    #[handler("nod")]
+    fn nod(&self) {}
+}
+
+#[test]
+fn the_answers_to_the_backlog_of_a_pause_are_not_a_storm() {
+    let echo = |it: u32| {
+        let at = f64::from(it) / 100.0;
+        serde_json::json!({"thread": 0, "at": at, "f": "echo", "value": "\"hello\""})
+    };
+    let pause = serde_json::json!({
+        "fault": "pause", "value": "nil", "begin": 0.0, "end": 4.5, "effects": [{"pause": "n1"}],
+    });
+    let schedule = serde_json::json!({
+        "version": 1, "workload": "echo", "seed": 0, "nodes": ["n0", "n1"], "concurrency": 2,
+        "time-limit": 5.0, "arguments": [],
+        "operations": (0..350).map(echo).collect::<Vec<Value>>(), "faults": [pause],
+    });
+    let schedule = Schedule::from_json(&schedule.to_string()).unwrap();
+    let test = echoes(2).schedule(schedule).judge(|tested| {
+        assert_eq!(tested.run.journal.servers().sent, 2 * 300 * 350);
+    });
+    test.run::<Chatter>().assert_valid();
+}
+
+#[test]
+fn a_restarted_node_is_not_blamed_when_its_init_waits_behind_a_slow_message() {
+    let test = echoes(2).rate(50.0).seeds(0..4).delivery(Delivery::InTurn);
+    let test = test.latency(Latency::constant(secs(20)));
+    let test = test.nemesis(Kill).nemesis_interval(ms(300));
+    let tests = test.run::<Witness>();
+    let problem = tests.refused().and_then(|it| it.run.problem.as_ref());
+    assert!(problem.is_none(), "{problem:?}");
 }
