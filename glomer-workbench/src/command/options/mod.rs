@@ -378,7 +378,7 @@ pub struct TestOptions {
 
     /// Arguments for the program
     ///
-    /// As under Maelstrom, nodes run in the temporary directory, so paths must be absolute.
+    /// Nodes run in the temporary directory, or in virtual time in an empty one, so paths must be absolute.
     #[arg(last = true, value_name = "ARGS")]
     pub args: Vec<String>,
 }
