@@ -206,7 +206,10 @@ fn programs_are_found_by_name() {
         text.contains("Testing maelstrom-unique-ids, the only"),
         "{text}"
     );
-    assert!(text.contains("1 is broken.\n"), "{text}");
+    assert!(
+        text.contains("The run of 1 could not be completed.\n"),
+        "{text}"
+    );
 
     fs::write(place.path().join("src/bin/other.rs"), "fn main() {}").unwrap();
     let ran = glomer(place.path(), &["1"]);
@@ -219,7 +222,7 @@ fn programs_are_found_by_name() {
     let ran = glomer(place.path(), &["2"]);
     assert_eq!(ran.status.code(), Some(255), "{}", stderr(&ran));
     assert!(
-        stdout(&ran).contains("2 is broken.\n"),
+        stdout(&ran).contains("The run of 2 could not be completed.\n"),
         "{}{}",
         stdout(&ran),
         stderr(&ran)

@@ -57,13 +57,7 @@ impl Check {
 }
 
 /// The checks that fail today, each with the fault. The fixed seeds fail if such a check holds for all of them.
-pub(crate) const EXPECTED_FAILURES: &[(Check, &str)] = &[
-    (Check::IdleFailsCommand, REFUSALS_DURING_FAULTS),
-    (Check::IdleFailsTest, REFUSALS_DURING_FAULTS),
-];
-
-const REFUSALS_DURING_FAULTS: &str =
-    "a replay in which a node refuses more than 10 requests during faults is valid, with a caveat";
+pub(crate) const EXPECTED_FAILURES: &[(Check, &str)] = &[];
 
 /// The results of the checks of one case.
 #[derive(Default)]

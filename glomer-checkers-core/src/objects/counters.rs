@@ -27,7 +27,7 @@ pub fn counter(history: &TypedHistory<AddOrRead, Edn>) -> Verdict {
         let impossible = checker::counter::impossible_sum(history, any_read);
         return match impossible.filter(|_| verdict.validity() != Validity::False) {
             Some(reason) => verdict.refuted(reason),
-            None if verdict.validity() == Validity::True && history.iter().all(is_read) => {
+            None if verdict.validity() == Validity::True && adds_nothing(history) => {
                 let reason = Reason::new("nothing was added, so the history shows nothing");
                 verdict.lacking(Lack::Results).because(reason)
             }
@@ -37,8 +37,14 @@ pub fn counter(history: &TypedHistory<AddOrRead, Edn>) -> Verdict {
     checker::counter_at_any_time(history, |operation| what(operation).ok()?)
 }
 
-fn is_read(operation: &Operation<AddOrRead, Edn>) -> bool {
-    operation.op == AddOrRead::Read
+/// Returns whether the history has no addition, or only additions of 0 apart from those that failed.
+fn adds_nothing(history: &TypedHistory<AddOrRead, Edn>) -> bool {
+    let adds = || history.iter().filter(|it| it.op != AddOrRead::Read);
+    let mut possible = adds()
+        .filter(|it| !matches!(it.outcome, Outcome::Fail))
+        .peekable();
+    adds().next().is_none()
+        || possible.peek().is_some() && possible.all(|it| it.op == AddOrRead::Add(Edn::Int(0)))
 }
 
 /// Returns the meaning of an operation for the counter. If some reads are final, ignores the

@@ -143,6 +143,12 @@ fn the_verdict_matches_maelstroms() {
     let most = format!("0 invoke add {0}\n0 ok add {0}\n", i64::MAX);
     let rows = [
         ("no operations", STRICTER, ":unknown", ""),
+        (
+            "only an addition of 0",
+            STRICTER,
+            ":unknown",
+            &with("0 invoke add 0\n0 ok add 0", "ok read 0"),
+        ),
         ("no addition", STRICTER, ":unknown", &with("", "ok read 0")),
         (
             "ok: the sum",

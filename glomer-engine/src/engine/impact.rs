@@ -96,7 +96,7 @@ impl FaultUse {
             _ if self.is_aimed && self.awaits_messages() => {
                 "it met no message between its node and the others"
             }
-            None => "it found no target; most faults need at least two nodes",
+            None => "it changed nothing when it began; it may need more nodes",
             Some(Awaited::Node) => "its nodes were down already",
             Some(Awaited::Drop) => "it dropped no message between nodes",
             Some(Awaited::Copy) => "no message between nodes arrived twice",

@@ -197,14 +197,15 @@ impl Workload for LinKv {
         Ok(KeyedOutput { key, value })
     }
 
-    /// Each node writes a key of its own, and reads it. Then it writes each key that may hang.
+    /// Each node writes and reads a key of its own, and then each key that may hang.
     fn probe(&mut self, node: usize, done: usize) -> Option<Op> {
-        let own: Edn = (PROBE_KEYS + node as u64).into();
-        let write = Function::Write(0_u64.into());
-        let (key, f) = match done {
-            0 => (own, write),
-            1 => (own, Function::Read),
-            _ => (self.doubtful.iter().nth(done - 2)?.clone(), write),
+        let key: Edn = match done / 2 {
+            0 => (PROBE_KEYS + node as u64).into(),
+            later => self.doubtful.iter().nth(later - 1)?.clone(),
+        };
+        let f = match done % 2 {
+            0 => Function::Write(0_u64.into()),
+            _ => Function::Read,
         };
         Some(Op { key, f })
     }

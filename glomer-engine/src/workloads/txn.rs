@@ -163,15 +163,18 @@ impl Transactions {
         }
     }
 
-    /// Returns a transaction that writes a new key, and then one for each key that may hang.
+    /// Returns a transaction that writes a new key, and then one that reads and writes each key that may hang.
     fn probe<Mop: FromMicroOp>(&mut self, done: usize) -> Option<Txn<Mop>> {
         let new: u64 = PROBE_KEYS + self.probes;
-        let (key, value) = match done {
-            0 => (new, 1),
-            _ => (*self.doubtful.iter().nth(done - 1)?, new),
+        let mops: Vec<MicroOp> = match done.checked_sub(1) {
+            None => vec![MicroOp::Write { key: new, value: 1 }],
+            Some(place) => {
+                let key: u64 = *self.doubtful.iter().nth(place)?;
+                vec![MicroOp::Read { key }, MicroOp::Write { key, value: new }]
+            }
         };
         self.probes += 1;
-        Some(Txn(vec![Mop::from_micro_op(MicroOp::Write { key, value })]))
+        Some(Txn(mops.into_iter().map(Mop::from_micro_op).collect()))
     }
 }
 

@@ -15,6 +15,8 @@ pub struct Answers {
     pub operations: u64,
     /// Number of those that have a result.
     pub results: u64,
+    /// Whether an operation succeeded at a node. Some need only their client.
+    pub has_success: bool,
     /// The functions that succeeded at least once.
     pub succeeded: BTreeSet<String>,
     /// The functions that never succeeded.
@@ -41,6 +43,9 @@ pub struct Missing {
     pub refused: u64,
     /// Nothing explains the failure.
     pub unexplained: u64,
+    /// Whether, in a run without faults, a node refused or ignored one of these operations after the first
+    /// success. So it did not only wait for a first leader.
+    pub has_late: bool,
     /// Whether any of these operations belongs to the final phase.
     pub has_final: bool,
 }
@@ -65,12 +70,17 @@ impl Answers {
             ..Answers::default()
         };
         let mut failed: Vec<(&Op, Option<&Op>, Answer)> = Vec::new();
+        let mut first_success: i64 = i64::MAX;
         let (mut succeeded, mut in_the_end) = (BTreeSet::<&str>::new(), BTreeSet::<&str>::new());
         for (invoked, completed) in history.pairs() {
             if invoked.process == Process::Nemesis {
                 continue;
             }
             let answer = Answer::of(invoked, completed);
+            if let (Answer::Success, Some(completed)) = (answer, completed) {
+                answers.has_success = true;
+                first_success = first_success.min(completed.time);
+            }
             answers.operations += u64::from(completed.is_some());
             answers.results += u64::from(answer.is_result() || answer == Answer::NotAsked);
             if completed.is_some_and(|op| op.kind == OpType::Ok) {
@@ -88,6 +98,9 @@ impl Answers {
             let outages = Outages::of(history, expected);
             for (invoked, completed, answer) in failed {
                 answers.missing.add(invoked, completed, answer, &outages);
+                answers.missing.has_late |= invoked.time > first_success
+                    && !matches!(answer, Answer::NoData | Answer::Conflict)
+                    && !outages.exist();
                 if !succeeded.contains(&*invoked.f) && !answers.failed.contains(&invoked.f) {
                     answers.failed.insert(invoked.f.clone());
                 }

@@ -44,6 +44,8 @@ pub enum Inconclusive {
     NoDependencies,
     /// Operations timed out or failed while no fault was active.
     NoReply,
+    /// Nodes refused operations while no fault was active.
+    Refused,
     /// The checker could not decide.
     Undecided,
 }
@@ -173,9 +175,9 @@ pub(super) fn could_not_succeed(missing: Missing) -> bool {
 /// Returns whether faults or chance explain all missing results.
 pub(super) fn is_by_chance(answers: &Answers) -> bool {
     let missing: Missing = answers.missing;
-    let allowed: u64 = match answers.succeeded.is_empty() {
-        true => 0,
-        false => FAILED_BY_CHANCE,
+    let allowed: u64 = match answers.has_success {
+        true => FAILED_BY_CHANCE,
+        false => 0,
     };
     missing.rejected == 0
         && !missing.has_final
@@ -186,8 +188,12 @@ pub(super) fn is_by_chance(answers: &Answers) -> bool {
 /// Returns whether a replay is a smallest run, which shows nothing once its failure is gone. Schedules
 /// that people copied or wrote do not say so, so their size counts, too.
 fn is_too_small(answers: &Answers, rules: Rules) -> bool {
-    let is_smallest: bool = rules.is_shrunk && !answers.succeeded.is_empty();
-    (is_smallest || answers.operations <= SMALL) && is_by_chance(answers)
+    let most: u64 = match (rules.is_shrunk, answers.has_success) {
+        (true, true) => u64::MAX,
+        (true, false) | (false, true) => SMALL,
+        (false, false) => REFUSED_BY_CHANCE,
+    };
+    answers.operations <= most && is_by_chance(answers)
 }
 
 fn why_inconclusive(answers: &Answers) -> Inconclusive {
@@ -195,7 +201,10 @@ fn why_inconclusive(answers: &Answers) -> Inconclusive {
     let with_faults: u64 = missing.cut_off + missing.under_faults;
     let without: u64 = missing.refused + missing.unexplained;
     if without > 0 && without >= with_faults {
-        Inconclusive::NoReply
+        match missing.unexplained {
+            0 => Inconclusive::Refused,
+            _ => Inconclusive::NoReply,
+        }
     } else if with_faults > 0 {
         Inconclusive::Outage
     } else if missing.no_data > 0 || answers.succeeded.is_empty() {

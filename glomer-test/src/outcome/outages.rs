@@ -1,6 +1,7 @@
 //! Operations that could not succeed, since faults had taken too many nodes away.
 
 use super::expectations::Expectations;
+use crate::engine::impact::FaultUse;
 use crate::history::{History, Op, Process};
 use crate::internal::period::{self, FaultPeriod};
 use crate::internal::{Cast, SettingExt};
@@ -19,6 +20,13 @@ impl<'a> Outages<'a> {
             nodes: &expected.setting.nodes,
             cast: expected.setting.cast(),
         }
+    }
+
+    /// Leaves out the faults that are known to have struck nothing.
+    pub(super) fn that_struck(mut self, faults: &[FaultUse]) -> Outages<'a> {
+        let is_idle = |name: &str| faults.iter().any(|it| it.name == name && !it.struck);
+        self.periods.retain(|period| !is_idle(period.kind));
+        self
     }
 
     /// Returns whether the run had faults.

@@ -67,6 +67,8 @@ struct InconclusiveRuns {
     runs: u64,
     /// The smallest of their seeds.
     seed: u64,
+    /// The first reason of the run with that seed.
+    reason: String,
     /// The range of the setting that causes such runs.
     setting: (f64, f64),
 }
@@ -162,21 +164,24 @@ impl Summary {
             Inconclusive::NoData | Inconclusive::NoDependencies | Inconclusive::Undecided => {
                 answers.operations as f64
             }
-            Inconclusive::NoReply => plan.latency.mean().as_millis() as f64,
+            Inconclusive::NoReply | Inconclusive::Refused => plan.latency.mean().as_millis() as f64,
         };
         let all = self.inconclusive.entry(why).or_insert(InconclusiveRuns {
             runs: 0,
             seed,
+            reason: String::new(),
             setting: (setting, setting),
         });
         self.has_recovery = has_recovery(plan);
         all.runs += 1;
-        all.seed = all.seed.min(seed);
+        if let Some(reason) = tested.reasons().next().filter(|_| seed <= all.seed) {
+            (all.seed, all.reason) = (seed, reason.headline().to_owned());
+        }
         all.setting = (all.setting.0.min(setting), all.setting.1.max(setting));
         for f in &answers.failed {
             let (first, blamed) = self.failed.entry(f.clone()).or_insert((seed, 0));
             *first = seed.min(*first);
-            *blamed += u64::from(why == Inconclusive::NoReply);
+            *blamed += u64::from(matches!(why, Inconclusive::NoReply | Inconclusive::Refused));
         }
     }
 
@@ -349,13 +354,13 @@ impl Summary {
                     ""
                 }
             ),
-            Inconclusive::Undecided => {
-                "the checker could not decide; run that seed alone to see why".to_owned()
-            }
-            Inconclusive::NoData | Inconclusive::NoDependencies => {
-                format!(
-                    "too few operations ran to find suitable data ({range}); raise the rate or the time limit"
-                )
+            Inconclusive::Undecided => format!("the checker could not decide: {}", most.reason),
+            Inconclusive::NoData | Inconclusive::NoDependencies => format!(
+                "too few operations ran ({range}): {}; raise the rate or the time limit",
+                most.reason
+            ),
+            Inconclusive::Refused => {
+                format!("nodes refused operations without a fault: {}", most.reason)
             }
             Inconclusive::NoReply if most.setting.1 == 0.0 => {
                 "operations failed without a fault and without latency; run that seed alone, and read the files in node-logs of its folder"

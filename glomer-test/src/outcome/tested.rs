@@ -182,12 +182,15 @@ impl Tested {
         self.judged.judgement.inconclusive.is_some()
     }
 
-    /// Returns whether the checks examined any result, or any state of a run without clients.
+    /// Returns whether a small run without faults shows as much as its size allows: a result that the
+    /// checker could examine, or without clients a state.
     pub(crate) fn examined_something(&self) -> bool {
         let answers = &self.judged.answers;
+        let is_decided: bool = self.results.checked.workload.validity() == Validity::True
+            || answers.lack == Some(Lack::Dependencies);
         match answers.operations {
             0 => self.evidence.states > 0,
-            _ => !answers.succeeded.is_empty() && answers.lack != Some(Lack::Results),
+            _ => !answers.succeeded.is_empty() && is_decided && !answers.missing.has_late,
         }
     }
 

@@ -283,3 +283,99 @@ fn advice_names_the_recovery_time_only_if_it_has_an_effect() {
         "{text}"
     );
 }
+
+/// A store that refuses some requests.
+struct Picky {
+    store: Store,
+    /// Returns whether the node refuses a request of this type at this time.
+    refuses: fn(&str, Duration) -> bool,
+}
+
+impl Picky {
+    fn admit(&self, kind: &str, cx: &Context) -> Result<(), Error> {
+        match (self.refuses)(kind, cx.now()) {
+            true => Err(Error::temporarily_unavailable("not now")),
+            false => Ok(()),
+        }
+    }
+}
+
+#[handler("read", reply = "value", message = PickyRead)]
+fn picky_read(node: &Picky, cx: &Context, key: u64) -> Result<u64, Error> {
+    node.admit("read", cx)?;
+    node.store.get(key)
+}
+
+#[handler("write", message = PickyWrite)]
+fn picky_write(node: &mut Picky, cx: &Context, key: u64, value: u64) -> Result<(), Error> {
+    node.admit("write", cx)?;
+    node.store.values.insert(key, value);
+    Ok(())
+}
+
+#[handler("cas", message = PickyCas)]
+fn picky_cas(node: &mut Picky, cx: &Context, key: u64, from: u64, to: u64) -> Result<(), Error> {
+    node.admit("cas", cx)?;
+    if node.store.get(key)? != from {
+        return Err(Error::precondition_failed("it changed"));
+    }
+    node.store.values.insert(key, to);
+    Ok(())
+}
+
+#[handler("txn", reply = "txn", message = PickyTxn)]
+fn picky_txn(node: &Picky, cx: &Context, txn: Vec<(String, u64, Value)>) -> Result<Value, Error> {
+    txn.iter().try_for_each(|(f, ..)| node.admit(f, cx))?;
+    Ok(json!(txn))
+}
+
+fn picky(test: Test, refuses: fn(&str, Duration) -> bool) -> Tests {
+    let new = move |_: &_| Picky {
+        store: Store::default(),
+        refuses,
+    };
+    test.nodes(1)
+        .seeds([0])
+        .run_programs(|_| Program::with(new))
+}
+
+#[test]
+fn a_node_that_refuses_one_kind_of_requests_is_not_green() {
+    let long = |test: Test| test.rate(20.0).time_limit(secs(10));
+    let lin_kv = || Test::new(LinKv::default());
+    let tests = picky(long(lin_kv()), |kind, now| kind == "write" && now > secs(2));
+    let warnings: String = tests.warnings().concat();
+    assert!(
+        warnings.contains("no `write` had a result after "),
+        "{warnings}"
+    );
+
+    let text = failure(picky(lin_kv().exhaustive(0).rate(4.0), |kind, _| {
+        kind == "read"
+    }));
+    assert!(text.contains("\nWhy: no `"), "{text}");
+
+    let lists = Test::new(TxnListAppend::default());
+    for test in [lists, Test::new(workloads::TxnRwRegister::default())] {
+        let text = failure(picky(long(test), |kind, _| kind == "r"));
+        assert!(text.contains(" transactions that read succeeded"), "{text}");
+    }
+}
+
+#[test]
+fn a_fault_that_struck_nothing_excuses_no_timeout() {
+    let test = Test::new(LinKv::default()).nodes(2).nemesis(Partition);
+    let test = test
+        .nemesis_interval(ms(300))
+        .latency(Latency::constant(ms(1)));
+    let test = test.rate(10.0).time_limit(secs(20)).seeds([0]);
+    let tests = test.run_programs(|node| match node {
+        0 => Program::of::<Leaking>(),
+        _ => Program::with(|_| Leaking {
+            locked: (0..1_000).collect(),
+            ..Leaking::default()
+        }),
+    });
+    let warnings: String = tests.warnings().concat();
+    assert!(warnings.contains("n1 replied to no request"), "{warnings}");
+}

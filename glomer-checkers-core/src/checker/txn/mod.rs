@@ -118,9 +118,34 @@ where
     Key: Clone + Into<Edn>,
     Element: Clone + Into<Edn>,
 {
-    match are_clean(history, models) {
+    let verdict = match are_clean(history, models) {
         true => Verdict::new(true),
         false => describe_lists(history, models),
+    };
+    let is_read = |op: &ListOp<Key, Element>| matches!(op, ListOp::Read(..));
+    with_reads(verdict, history, |txn| txn.as_ref().iter().any(is_read))
+}
+
+/// Makes a valid verdict inconclusive if clients tried to read, and never could.
+fn with_reads<Txn>(
+    verdict: Verdict,
+    history: &TypedHistory<Txn, Txn>,
+    reads: impl Fn(&Txn) -> bool,
+) -> Verdict {
+    if verdict.validity() != Validity::True
+        || history.iter().any(|it| {
+            it.output()
+                .is_some_and(|result| reads(result) || reads(&it.op))
+        })
+    {
+        return verdict;
+    }
+    match history.iter().filter(|it| reads(&it.op)).count() {
+        0 => verdict,
+        count => Verdict::inconclusive(format!(
+            "none of {} that read succeeded, so the history shows nothing",
+            counted(count, "transaction")
+        )),
     }
 }
 
@@ -204,10 +229,12 @@ where
     Key: Clone + Into<Edn>,
     Value: Clone + Into<Edn>,
 {
-    match are_clean_registers(history, models) {
+    let verdict = match are_clean_registers(history, models) {
         true => Findings::default().verdict(Validity::True),
         false => describe_registers(history, models),
-    }
+    };
+    let is_read = |op: &RegisterOp<Key, Value>| matches!(op, RegisterOp::Read(..));
+    with_reads(verdict, history, |txn| txn.as_ref().iter().any(is_read))
 }
 
 /// Looks for the anomalies of a history of registers.

@@ -21,6 +21,9 @@ const FEW: usize = FAILED_BY_CHANCE as usize;
 /// recover from a fault.
 const STALL: i64 = 5_000_000_000;
 
+/// Number of operations of a function that may fail in a row on all nodes together.
+const IN_A_ROW: usize = 10;
+
 /// A correct node may need this many mean latencies for an operation.
 const LATENCIES: u128 = 20;
 
@@ -37,7 +40,8 @@ struct Request<'a> {
 }
 
 pub(super) fn findings(run: &Run, plan: &Plan, expected: &Expectations) -> Vec<Finding> {
-    let (outages, cast) = (Outages::of(&run.history, expected), plan.setting.cast());
+    let outages = Outages::of(&run.history, expected).that_struck(&run.impact.faults);
+    let cast = plan.setting.cast();
     let mut nodes: BTreeMap<&str, Vec<Request<'_>>> = BTreeMap::new();
     for (invoked, completed) in run.history.pairs() {
         let answer = Answer::of(invoked, completed);
@@ -65,7 +69,7 @@ pub(super) fn findings(run: &Run, plan: &Plan, expected: &Expectations) -> Vec<F
     let silent = silent.map(|reason| Finding::new(Kind::SilentNode, reason));
     let mut findings: Vec<Finding> = silent.collect();
     if findings.is_empty() && !results.is_empty() {
-        findings.extend(timeouts(run, plan, &outages, &nodes));
+        findings.extend(timeouts(run, plan, &outages, &nodes).or_else(|| stalled_function(&nodes)));
     }
     findings
 }
@@ -182,5 +186,32 @@ fn timeouts(
         let (f, time) = (&first.f, first.time as f64 / 1e9);
         let text = format!("first, {node} did not reply to a `{f}` of {time:.3} s");
         Finding::new(Kind::Doubt, reason.because(text, [first.index]))
+    })
+}
+
+/// Returns the finding for a function that has stopped to work on all nodes.
+fn stalled_function(nodes: &BTreeMap<&str, Vec<Request<'_>>>) -> Option<Finding> {
+    let mut functions: BTreeMap<&str, Vec<&Request<'_>>> = BTreeMap::new();
+    for request in nodes.values().flatten() {
+        functions
+            .entry(&request.invoked.f)
+            .or_default()
+            .push(request);
+    }
+    functions.into_iter().find_map(|(f, mut calls)| {
+        let results = calls.iter().filter(|it| it.answer.is_result());
+        let last: i64 = results.map(|it| it.end).max()?;
+        calls.retain(|it| it.is_calm && it.invoked.time > last);
+        let first = calls
+            .iter()
+            .map(|it| it.invoked)
+            .min_by_key(|op| op.index)?;
+        let end: i64 = calls.iter().map(|it| it.end).max()?;
+        (calls.len() > IN_A_ROW && end - first.time >= STALL).then(|| {
+            let (time, count) = (last as f64 / 1e9, calls.len());
+            let reason = Reason::new(format!("no `{f}` had a result after {time:.1} s"));
+            let reason = reason.because(format!("{count} failed while no fault was active"), []);
+            Finding::new(Kind::Doubt, reason.citing([first.index]))
+        })
     })
 }

@@ -10,6 +10,7 @@ const ROLES: [Role; 3] = [Role::Alone, Role::Search, Role::Replay];
 fn some(operations: u64, missing: Missing) -> Answers {
     Answers {
         operations,
+        has_success: true,
         succeeded: ["read".to_owned()].into(),
         failed: (missing != Missing::default())
             .then(|| "write".to_owned())
@@ -23,6 +24,7 @@ fn some(operations: u64, missing: Missing) -> Answers {
 /// Returns the answers of a run in which nothing succeeded.
 fn none(operations: u64, missing: Missing) -> Answers {
     Answers {
+        has_success: false,
         succeeded: [].into(),
         ..some(operations, missing)
     }
@@ -99,8 +101,9 @@ fn each_role_gives_its_verdict() {
         (never, none(1, missing!(unexplained: 1)), "invalid nothing nothing"),
         (never, some(9, missing!(unexplained: 3)), "invalid nothing but"),
         (never, some(9, missing!(unexplained: 4)), "invalid nothing nothing"),
-        (never, none(40, missing!(cut_off: 40)), "nothing nothing but"),
-        (never, none(40, missing!(under_faults: 40)), "invalid nothing but"),
+        (never, some(40, missing!(cut_off: 20)), "nothing nothing but"),
+        (never, none(10, missing!(under_faults: 10)), "invalid nothing but"),
+        (never, none(11, missing!(cut_off: 11)), "nothing nothing nothing"),
         (never, none(11, missing!(refused: 11)), "invalid nothing nothing"),
         (never, none(11, missing!(no_data: 11)), "invalid nothing nothing"),
         (never, none(507, missing!(refused: 507)), "invalid nothing nothing"),
@@ -150,6 +153,7 @@ fn a_smallest_run_of_any_size_may_show_too_little_unless_nothing_succeeds() {
     };
     let verdict = |answers: Answers| verdict(&[NeverSucceeded], &answers, rules);
     assert_eq!(verdict(some(84, missing!(no_data: 4))), "but");
+    assert_eq!(verdict(none(40, missing!(cut_off: 40))), "but");
     assert_eq!(verdict(none(84, missing!(cut_off: 84))), "nothing");
 }
 
@@ -190,7 +194,7 @@ fn an_inconclusive_run_has_its_main_cause() {
     let table = [
         (some(99, missing!(cut_off: 2, unexplained: 1)), Inconclusive::Outage),
         (some(99, missing!(under_faults: 2, unexplained: 2)), Inconclusive::NoReply),
-        (none(99, missing!(refused: 99)), Inconclusive::NoReply),
+        (none(99, missing!(refused: 99)), Inconclusive::Refused),
         (some(99, missing!(no_data: 2)), Inconclusive::NoData),
         (lacking(Lack::Results), Inconclusive::NoData),
         (lacking(Lack::Dependencies), Inconclusive::NoDependencies),

@@ -92,6 +92,9 @@ const AFTER_HELP: &str = "\
 /// The value of the argument for all challenges.
 const ALL: &str = "all";
 
+/// The verdict of a run that was cut short.
+const BROKEN: &str = "broken";
+
 /// Maximum number of runs in virtual time, unless the user gives a number.
 const RUNS: u64 = 20;
 /// Maximum number of turns of nodes in all runs of a challenge with faults. The number of runs depends
@@ -441,7 +444,7 @@ impl Challenge {
             challenge: self.name.to_owned(),
             done: self.is_done(attempt),
             verdict: match attempt.ending() {
-                Ending::Broken => "broken".to_owned(),
+                Ending::Broken => BROKEN.to_owned(),
                 _ => attempt.results.validity.to_string(),
             },
             targets: self.met(attempt),
@@ -478,7 +481,10 @@ impl ChallengeResult {
     fn in_full(&self, smallest: Option<&str>, advice: Option<String>) -> String {
         let mut lines = self.errors.clone();
         lines.extend(self.warnings.iter().map(|it| format!("Warning: {it}")));
-        lines.push(format!("{} is {}.", self.challenge, self.verdict));
+        lines.push(match &*self.verdict {
+            BROKEN => format!("The run of {} could not be completed.", self.challenge),
+            verdict => format!("{} is {verdict}.", self.challenge),
+        });
         lines.extend(self.passed().map(|passed| format!("  {passed}")));
         lines.extend(self.done.then(|| format!("  {}", self.evidence)));
         lines.extend(
@@ -511,6 +517,7 @@ impl ChallengeResult {
         let runs = self.runs;
         (runs > 1).then(|| match self.done {
             true => format!("all {runs} runs passed, each with another seed"),
+            false if self.verdict == BROKEN => format!("{} runs passed before it", runs - 1),
             false => format!("{} of {runs} runs passed; the last one failed", runs - 1),
         })
     }

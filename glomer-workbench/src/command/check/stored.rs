@@ -12,6 +12,7 @@ use crate::drivers::terminal;
 use crate::edn::Edn;
 use crate::history::History;
 use crate::internal::Workloads;
+use crate::outcome::ending::{Ending, Reader};
 use crate::outcome::summary::Summary;
 use crate::outcome::verdicts::Verdicts;
 use crate::report::exports::HISTORIES;
@@ -65,8 +66,11 @@ pub(super) fn check(dir: &Path, args: &Args, workloads: &Workloads) -> io::Resul
             print_error(text);
         }
     }
+    let summary = Summary::of(&attempt);
     if is_for_person {
-        print(&Paint::of_stdout().closing(&Summary::of(&attempt)))?;
+        print(&Paint::of_stdout().closing(&summary))?;
+    } else if let (Ending::Valid, Some(caveat)) = (summary.ending(), summary.caveat()) {
+        print_error(&Ending::Valid.closing(Some(&caveat), Reader::Script));
     }
     Ok(attempt.ending().exit_code())
 }
