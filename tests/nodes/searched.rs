@@ -11,18 +11,15 @@ fn has(argument: &str) -> bool {
 }
 
 #[handler("echo", reply = "echo")]
-fn echo(cx: &Context, echo: Value) -> Result<Value, Error> {
-    if has("starting") && cx.node_id() == "n0" && cx.msg_id() == Some(1) {
-        return Err(Error::temporarily_unavailable("not ready yet"));
-    }
+fn echo(cx: &Context, echo: Value) -> Value {
     cx.sometimes("a client asked", !has("unreached"));
     if has("random") {
         cx.log(RandomState::new().hash_one(0));
     }
     if has("options") && cx.choose("lies", [false, true]) {
-        return Ok("a lie".into());
+        return "a lie".into();
     }
-    Ok(echo)
+    echo
 }
 
 #[handler("init")]

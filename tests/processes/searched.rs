@@ -172,14 +172,6 @@ fn the_last_line_names_an_option_that_no_node_offered() {
 }
 
 #[test]
-fn a_refused_request_is_not_a_wrong_echo() {
-    let place = Place::new();
-    let (code, text) = test(&place, "--seed 0 --rate 20 -- starting");
-    assert_eq!(code, Some(0), "{text}");
-    assert_ne!(place.results()["stats"]["fail-count"], 0);
-}
-
-#[test]
 fn a_seed_that_leaves_out_a_fault_leaves_out_its_probability() {
     let common = "test -w broadcast --clock virtual --node-count 4 --time-limit 2 --rate 20 --seed 0 --runs 12 \
         --no-shrink --nemesis partition,loss,duplicate --nemesis-interval 1 --p-loss 1 --p-duplicate 1";

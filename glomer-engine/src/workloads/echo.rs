@@ -43,12 +43,10 @@ fn reason(
 ) -> Reason {
     let (node, index) = (history.who(operation.process), operation.invoked.index);
     let (sent, at) = (Excerpt(&operation.op.0), operation.invoked);
-    let ended = operation.completed.map(|at| format!(" at {at}"));
-    let reply = format!(
-        "replied with {}{}",
-        Excerpt(received),
-        ended.unwrap_or_default()
-    );
+    let reply = match (&operation.outcome, operation.completed) {
+        (Outcome::Ok(_), Some(at)) => format!("replied with {} at {at}", Excerpt(received)),
+        _ => "did not send it back".to_owned(),
+    };
     Reason::new("a node did not send back the value that it received").because(
         format!("{node} received {sent} at {at} and {reply} (operation {index})."),
         [index],
@@ -85,15 +83,17 @@ impl Workload for Echo {
         Ok(Edn::map(named.map(|(key, value)| (key, value.clone()))))
     }
 
-    /// Compares each reply with its request. A node that refuses a request breaks no promise, although
-    /// Maelstrom takes the error for a wrong echo.
+    /// Maelstrom compares the pairs that knossos' `pairs` returns. An operation with an unknown
+    /// outcome counts as correct. A failed one has no reply body, so it counts as wrong.
     fn check(&self, history: &TypedHistory<EchoOp, Edn>) -> Verdict {
         let wrong: Vec<(&Operation<EchoOp, Edn>, &Edn)> = history
             .iter()
             .filter_map(|operation| {
                 let EchoOp(sent) = &operation.op;
-                let Outcome::Ok(received) = &operation.outcome else {
-                    return None;
+                let received = match &operation.outcome {
+                    Outcome::Ok(received) => received,
+                    Outcome::Fail => sent,
+                    Outcome::Info => return None,
                 };
                 let echoed = received.get("echo");
                 (echoed.unwrap_or(&Edn::Nil) != sent).then_some((operation, received))
