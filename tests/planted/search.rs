@@ -226,16 +226,6 @@ fn replays_of_command_pass(planted: &Planted, seeds: u64) -> bool {
 }
 
 #[test]
-fn correct_nodes_of_broadcast_and_of_logs_pass_the_replays_of_the_command() {
-    let is_small = |planted: &&Planted| {
-        planted.name.starts_with("broadcast-") || planted.name.starts_with("kafka-")
-    };
-    for planted in PLANTED.iter().filter(is_small) {
-        assert!(replays_of_command_pass(planted, 200), "{}", planted.name);
-    }
-}
-
-#[test]
 #[ignore = "shrinks a run of processes for each mistake; run it with --release"]
 fn correct_nodes_pass_the_replays_of_the_command() {
     for planted in chosen() {

@@ -459,7 +459,7 @@ for line in sys.stdin:
     if kind == "poll": more["msgs"] = {k: logs.get(k, [])[at:] for k, at in body["offsets"].items()}
     if kind == "commit_offsets": offsets.update(body["offsets"])
     if kind == "list_committed_offsets": more["offsets"] = {k: offsets[k] for k in body["keys"] if k in offsets}
-    more.update(type=kind + "_ok", in_reply_to=body["msg_id"])
+    more.update(type=kind if kind == "error" else kind + "_ok", in_reply_to=body["msg_id"])
     print(json.dumps({"src": asked["dest"], "dest": asked["src"], "body": more}), flush=True)
 "#;
 
@@ -474,6 +474,37 @@ fn a_challenge_is_not_done_with_dead_nodes() {
     let (code, text) = run("challenge 4");
     assert_eq!(code, Some(1), "{text}");
     assert_has(&text, &["Why: n1 replied to no request.", "not done yet"]);
+
+    // The only node stops after its first echo, or refuses all later values.
+    for (challenge, change, reason) in [
+        (
+            "1",
+            "if kind == 'echo' and (total := total + 1) > 1: continue",
+            "Why: n0 stopped to reply",
+        ),
+        (
+            "3a",
+            "if kind == 'broadcast' and logs: more, kind = {'code': 11}, 'error'",
+            "Why: no `broadcast` had a result",
+        ),
+    ] {
+        let more = format!(
+            "    {change}
+    if kind == 'echo': more['echo'] = body['echo']
+    if kind == 'broadcast': logs[body['message']] = 1
+    if kind == 'read': more = {{'messages': list(logs)}}
+    more.update("
+        );
+        script(
+            &place,
+            "one.py",
+            &ONLY_N0.replace("    more.update(", &more),
+        );
+        let options = format!("challenge {challenge} --clock virtual --seed 1 --bin one.py");
+        let (code, text) = place.glomer(&options.split(' ').collect::<Vec<_>>());
+        assert_eq!(code, Some(1), "{text}");
+        assert_has(&text, &[reason]);
+    }
 
     // A client assigns keys without a node, which is not a result of that node.
     let (code, text) = run("test -w kafka --node-count 2 --concurrency 2n --time-limit 10");
@@ -515,10 +546,7 @@ exec \"$2\" 'loses a value'";
     let (code, text) = place.glomer(&options.split(' ').chain([folder, NODE]).collect::<Vec<_>>());
     assert_eq!(code, Some(1), "{text}");
     assert!(place.0.path().join("was-stored").exists(), "{text}");
-    assert_has(
-        &text,
-        &["The run is invalid: value 3 is lost. Shrinking it."],
-    );
+    assert_has(&text, &["The run with seed 1 is invalid: value 3 is lost."]);
 }
 
 #[test]

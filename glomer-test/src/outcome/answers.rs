@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use super::expectations::Expectations;
 use super::outages::Outages;
-use crate::history::{History, Op, OpType, Process};
+use crate::drivers::run::Run;
+use crate::history::{Op, OpType, Process};
 use crate::internal::{Answer, VerdictExt};
 use crate::verdict::Verdict;
 
@@ -60,8 +61,8 @@ pub enum Lack {
 }
 
 impl Answers {
-    /// Counts the operations of a history. `verdict` is that of the workload's checker.
-    pub(super) fn of(history: &History, verdict: &Verdict, expected: &Expectations) -> Answers {
+    /// Counts the operations of a run. `verdict` is that of the workload's checker.
+    pub(super) fn of(run: &Run, verdict: &Verdict, expected: &Expectations) -> Answers {
         let mut answers = Answers {
             lack: match verdict.lacks_dependencies() {
                 true => Some(Lack::Dependencies),
@@ -72,7 +73,7 @@ impl Answers {
         let mut failed: Vec<(&Op, Option<&Op>, Answer)> = Vec::new();
         let mut first_success: i64 = i64::MAX;
         let (mut succeeded, mut in_the_end) = (BTreeSet::<&str>::new(), BTreeSet::<&str>::new());
-        for (invoked, completed) in history.pairs() {
+        for (invoked, completed) in run.history.pairs() {
             if invoked.process == Process::Nemesis {
                 continue;
             }
@@ -95,7 +96,7 @@ impl Answers {
             false => !succeeded.contains(&*op.f),
         });
         if !failed.is_empty() {
-            let outages = Outages::of(history, expected);
+            let outages = Outages::of(run, expected);
             for (invoked, completed, answer) in failed {
                 answers.missing.add(invoked, completed, answer, &outages);
                 answers.missing.has_late |= invoked.time > first_success

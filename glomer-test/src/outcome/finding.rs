@@ -39,8 +39,10 @@ pub enum Kind {
     TooFewSucceeded,
     /// A check of a `Test` failed.
     FailedCheck,
-    /// A node gave no results where other nodes did.
+    /// A node or a function gave no results, or stopped to give them, while no fault was active.
     SilentNode,
+    /// The last requests to a node timed out, but they were too few for a warning.
+    LastRequestsTimedOut,
     /// An invariant checked no state.
     IdleInvariant,
     /// The workload's checker cannot read the history.
@@ -90,7 +92,13 @@ impl Finding {
 
     /// Returns the finding as a warning, in one line.
     pub(super) fn warning(&self) -> String {
-        let headline = [self.reason.headline().to_owned()];
-        [&headline[..], &self.reason.lines()].concat().join("; ")
+        let mut warning: String = self.reason.headline().to_owned();
+        for line in self.reason.lines() {
+            let mut letters = line.trim_end_matches('.').chars();
+            warning.push_str("; ");
+            warning.extend(letters.next().map(|first| first.to_ascii_lowercase()));
+            warning.extend(letters);
+        }
+        warning
     }
 }

@@ -212,7 +212,7 @@ fn condition<'s>(schedule: &'s Schedule, option: &str) -> Option<&'s str> {
 }
 
 /// Returns whether the nodes get time to recover, because something examines them afterwards.
-pub(super) fn has_recovery(plan: &Plan) -> bool {
+fn has_recovery(plan: &Plan) -> bool {
     let setting = &plan.setting;
     plan.workload.has_final_phase(setting) || setting.calms_down || setting.requires_progress
 }

@@ -151,7 +151,8 @@ fn weigh(kind: Kind, answers: &Answers, rules: Rules) -> Weight {
         // Checkers may reject a history only because nothing succeeded in it.
         Kind::BrokenPromise if !is_alone && answers.succeeded.is_empty() => shows_nothing,
         Kind::BrokenPromise => Weight::Invalid,
-        Kind::SilentNode if rules.needs_all_nodes => Weight::Invalid,
+        Kind::SilentNode | Kind::LastRequestsTimedOut if rules.needs_all_nodes => Weight::Invalid,
+        Kind::LastRequestsTimedOut => Weight::Nothing,
         Kind::NeverSucceeded if answers.missing.rejected > 0 => Weight::Invalid,
         Kind::NeverSucceeded | Kind::NothingChecked
             if is_alone && !answers.failed.is_empty() && could_not_succeed(answers.missing) =>

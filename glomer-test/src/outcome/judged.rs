@@ -42,7 +42,7 @@ impl Judged {
         checked: &Verdicts,
         rules: Rules,
     ) -> Judged {
-        let answers = Answers::of(&run.history, &checked.workload, expected);
+        let answers = Answers::of(run, &checked.workload, expected);
         let findings = checks::findings(run, plan, expected, checked, &answers);
         Judged::new(findings, answers, rules)
     }

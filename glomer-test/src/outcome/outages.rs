@@ -1,8 +1,8 @@
 //! Operations that could not succeed, since faults had taken too many nodes away.
 
 use super::expectations::Expectations;
-use crate::engine::impact::FaultUse;
-use crate::history::{History, Op, Process};
+use crate::drivers::run::Run;
+use crate::history::{Op, Process};
 use crate::internal::period::{self, FaultPeriod};
 use crate::internal::{Cast, SettingExt};
 
@@ -14,19 +14,17 @@ pub(super) struct Outages<'a> {
 }
 
 impl<'a> Outages<'a> {
-    pub(super) fn of(history: &'a History, expected: &'a Expectations) -> Outages<'a> {
+    /// Returns the faults of a run, without those that are known to have struck nothing.
+    pub(super) fn of(run: &'a Run, expected: &'a Expectations) -> Outages<'a> {
+        let faults = &run.impact.faults;
+        let is_idle = |name: &str| faults.iter().any(|it| it.name == name && !it.struck);
+        let mut periods = period::periods(&run.history, &expected.faults);
+        periods.retain(|period| !is_idle(period.kind));
         Outages {
-            periods: period::periods(history, &expected.faults),
+            periods,
             nodes: &expected.setting.nodes,
             cast: expected.setting.cast(),
         }
-    }
-
-    /// Leaves out the faults that are known to have struck nothing.
-    pub(super) fn that_struck(mut self, faults: &[FaultUse]) -> Outages<'a> {
-        let is_idle = |name: &str| faults.iter().any(|it| it.name == name && !it.struck);
-        self.periods.retain(|period| !is_idle(period.kind));
-        self
     }
 
     /// Returns whether the run had faults.

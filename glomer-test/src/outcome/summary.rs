@@ -7,7 +7,6 @@ use std::fmt::{self, Write};
 use super::coverage::Coverage;
 use super::ending::Ending;
 use super::evidence::FaultUse;
-use super::ignored_options::has_recovery;
 use super::incident::without_backtraces;
 use super::judge::Inconclusive;
 use super::rules::{ErrorRule, Role};
@@ -47,8 +46,8 @@ pub struct Summary {
     is_replay: bool,
     /// Whether the search runs only a few of its seeds.
     is_partial: bool,
-    /// Whether the recovery time has an effect.
-    has_recovery: bool,
+    /// Whether a run showed nothing in its final phase, which a longer recovery time may change.
+    lacks_recovery: bool,
     succeeded: BTreeSet<String>,
     /// For each function that never succeeded in some inconclusive run: the smallest of their seeds, and
     /// the number of those in which it failed without a fault.
@@ -172,7 +171,7 @@ impl Summary {
             reason: String::new(),
             setting: (setting, setting),
         });
-        self.has_recovery = has_recovery(plan);
+        self.lacks_recovery |= answers.missing.has_final;
         all.runs += 1;
         if let Some(reason) = tested.reasons().next().filter(|_| seed <= all.seed) {
             (all.seed, all.reason) = (seed, reason.headline().to_owned());
@@ -346,12 +345,10 @@ impl Summary {
         };
         let cause = match why {
             Inconclusive::Outage => format!(
-                "faults kept operations from succeeding, at a nemesis interval of {range} s; raise the \
-                 time limit{}, or choose fewer faults",
-                if self.has_recovery {
-                    " or the recovery time"
-                } else {
-                    ""
+                "faults kept operations from succeeding, at a nemesis interval of {range} s; {}",
+                match self.lacks_recovery {
+                    true => "raise the recovery time",
+                    false => "raise the time limit, and set a higher rate",
                 }
             ),
             Inconclusive::Undecided => format!("the checker could not decide: {}", most.reason),

@@ -224,15 +224,13 @@ impl SeedSearch<'_> {
     /// Stores a failed run, and shrinks the first run of each kind of failure. Returns the texts to print.
     fn store_failure(&self, attempt: &mut CheckedRun, logs: &Path) -> io::Result<Vec<String>> {
         let (options, seed, kind) = (self.job.options, attempt.seed, attempt.main_failure());
+        let is_new: bool = !locked(&self.stored).contains_key(&kind);
+        if is_new && self.job.can_shrink(attempt) {
+            test::announce(attempt, self.progress);
+        }
         let (count, dir) = self.store(attempt, &kind, logs)?;
         let smallest = match &dir {
-            Some(dir) if count == 1 && self.job.can_shrink(attempt) => {
-                let (verdict, stored) = (attempt.validity(), dir.display());
-                let line =
-                    format!("Seed {seed} is {verdict}, and stored in {stored}. Shrinking it.");
-                self.progress.print(&fitted(line));
-                self.smallest(attempt, logs, dir)?
-            }
+            Some(dir) if count == 1 => self.smallest(attempt, logs, dir)?,
             _ => None,
         };
         let (kind, drawn, place) = (failure_in_words(attempt), drawn(attempt), place(dir));

@@ -123,7 +123,7 @@ fn warn_of_ignored_options(
     for warning in ignored_options(&plan, schedule, is_given, option) {
         print_error(&warning);
     }
-    if is_given("allow-unreached") && !options.is_search {
+    if !options.allow_unreached.is_empty() && !options.is_search {
         print_error(&"--allow-unreached has no effect outside of a search in virtual time");
     }
     if is_given("latency-dist") && !is_given("latency") && !options.is_search {
@@ -365,15 +365,8 @@ pub(super) fn save(
     is_explained: bool,
 ) -> io::Result<SavedRun> {
     let store = || -> io::Result<(Option<String>, Option<String>)> {
-        if let Some(reason) = attempt
-            .reasons()
-            .next()
-            .filter(|_| job.can_shrink(&attempt))
-        {
-            let (verdict, what) = (attempt.validity(), reason.headline());
-            progress.print(&fitted(format!(
-                "The run is {verdict}: {what}. Shrinking it."
-            )));
+        if job.can_shrink(&attempt) {
+            announce(&attempt, progress);
         }
         progress.set_activity("drawing the report");
         // The seed alone does not repeat the operations of a schedule.
@@ -399,6 +392,16 @@ pub(super) fn save(
         smallest,
         difference,
     })
+}
+
+/// Prints the verdict of a run in a line, because storing and shrinking it take time and may fail.
+pub(super) fn announce(attempt: &CheckedRun, progress: &Progress) {
+    if let Some(reason) = attempt.reasons().next() {
+        let (seed, verdict, what) = (attempt.seed, attempt.validity(), reason.headline());
+        progress.print(&fitted(format!(
+            "The run with seed {seed} is {verdict}: {what}."
+        )));
+    }
 }
 
 /// Prints the verdict of a run and its reasons, before an error ends the command.

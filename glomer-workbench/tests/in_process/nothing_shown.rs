@@ -265,7 +265,7 @@ fn keys_that_hang_get_a_warning_and_fail_the_probes() {
 }
 
 #[test]
-fn advice_names_the_recovery_time_only_if_it_has_an_effect() {
+fn advice_does_not_name_the_recovery_time_for_failures_before_it() {
     let test = Test::new(LinKv::default())
         .nodes(1)
         .rate(5.0)
@@ -274,14 +274,9 @@ fn advice_names_the_recovery_time_only_if_it_has_an_effect() {
         .nemesis_interval(secs(20))
         .time_limit(secs(3))
         .seeds(0..10);
-    let advice = |test: Test| test.tolerate_unknown().run::<Store>().warnings().concat();
-    let text: String = advice(test.clone());
-    assert!(text.contains("raise the time limit, or choose"), "{text}");
-    let text: String = advice(test.eventually(|_: &BTreeMap<&str, &Store>| {}));
-    assert!(
-        text.contains("raise the time limit or the recovery time"),
-        "{text}"
-    );
+    let text: String = test.tolerate_unknown().run::<Store>().warnings().concat();
+    assert!(text.contains("; raise the time limit, and set a"), "{text}");
+    assert!(!text.contains("recovery"), "{text}");
 }
 
 /// A store that refuses some requests.

@@ -146,19 +146,11 @@ fn a_schedule_replays_holds_and_late_copies() {
 }
 
 #[test]
-fn a_hold_without_messages_gets_a_warning() {
-    let warnings = counting()
-        .nodes(1)
-        .nemesis((Hold, LateCopy))
-        .run::<Counting>()
-        .warnings()
-        .join("\n");
-    for fault in ["hold", "late-copy"] {
-        assert!(
-            warnings.contains(&format!("`{fault}` had no effect")),
-            "{warnings}"
-        );
-    }
+fn a_hold_without_messages_is_named_in_the_evidence() {
+    let test = counting().nodes(1).nemesis((Hold, LateCopy));
+    let evidence = test.run::<Counting>().evidence();
+    let expected = "so `hold` and `late-copy` had no effect";
+    assert!(evidence.contains(expected), "{evidence}");
 }
 
 fn stormy() -> Test {

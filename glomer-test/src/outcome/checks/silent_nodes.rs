@@ -40,7 +40,7 @@ struct Request<'a> {
 }
 
 pub(super) fn findings(run: &Run, plan: &Plan, expected: &Expectations) -> Vec<Finding> {
-    let outages = Outages::of(&run.history, expected).that_struck(&run.impact.faults);
+    let outages = Outages::of(run, expected);
     let cast = plan.setting.cast();
     let mut nodes: BTreeMap<&str, Vec<Request<'_>>> = BTreeMap::new();
     for (invoked, completed) in run.history.pairs() {
@@ -69,26 +69,34 @@ pub(super) fn findings(run: &Run, plan: &Plan, expected: &Expectations) -> Vec<F
     let silent = silent.map(|reason| Finding::new(Kind::SilentNode, reason));
     let mut findings: Vec<Finding> = silent.collect();
     if findings.is_empty() && !results.is_empty() {
-        findings.extend(timeouts(run, plan, &outages, &nodes).or_else(|| stalled_function(&nodes)));
+        findings.extend(stalled_function(&nodes).or_else(|| timeouts(run, plan, &outages, &nodes)));
+        findings.extend(
+            nodes
+                .iter()
+                .find_map(|(node, requests)| last_timeouts(node, requests)),
+        );
     }
     findings
 }
 
 /// Returns the reason for a node without any result. `results` has the operations of all nodes with one.
 fn never_answered(node: &str, requests: &[Request<'_>], results: &[&Op]) -> Option<Reason> {
-    let first = requests.iter().find(|it| it.is_calm)?;
-    let has_result: bool = requests.iter().any(|it| it.answer.is_result());
-    if has_result || results.is_empty() || requests.len() <= FEW && !first.invoked.is_final {
+    let calm: Vec<&Request<'_>> = requests.iter().filter(|it| it.is_calm).collect();
+    let (first, last) = (calm.first()?, calm.last()?);
+    // Between two faults, a correct node may not have the time to recover.
+    let had_time: bool = calm.len() == requests.len() || last.end - first.invoked.time >= STALL;
+    let is_enough: bool = last.invoked.is_final || calm.len() > FEW && had_time;
+    if !is_enough || results.is_empty() || requests.iter().any(|it| it.answer.is_result()) {
         return None;
     }
     let count: String = counted(requests.len(), "operation");
     let reason = match requests.iter().all(|it| it.answer == Answer::Timeout) {
         true => Reason::new(format!("{node} replied to no request")).because(
-            format!("its {count} timed out, while other nodes gave results"),
+            format!("Its {count} timed out, while other nodes gave results."),
             [],
         ),
         false => Reason::new(format!("{node} gave no result for any of its {count}"))
-            .because("other nodes gave results", []),
+            .because("Other nodes gave results.", []),
     };
     Some(reason.citing([first.invoked.index]))
 }
@@ -108,7 +116,7 @@ fn stalled(node: &str, requests: &[Request<'_>]) -> Option<Reason> {
     (failed.len() > FEW && end - first.time >= STALL).then(|| {
         let count: String = counted(failed.len(), "operation");
         Reason::new(format!("{node} completed nothing after {time:.1} s"))
-            .because(format!("it failed {count} while no fault was active"), [])
+            .because(format!("It failed {count} while no fault was active."), [])
             .citing([first.index])
     })
 }
@@ -136,7 +144,7 @@ fn lacks_a_function(node: &str, requests: &[Request<'_>], results: &[&Op]) -> Op
     let reason = Reason::new(format!(
         "{node} completed no {names}, while other nodes did"
     ));
-    let reason = reason.because(format!("it failed {count} while no fault was active"), []);
+    let reason = reason.because(format!("It failed {count} while no fault was active."), []);
     Some(reason.citing([first]))
 }
 
@@ -184,7 +192,7 @@ fn timeouts(
             timeouts.len()
         ));
         let (f, time) = (&first.f, first.time as f64 / 1e9);
-        let text = format!("first, {node} did not reply to a `{f}` of {time:.3} s");
+        let text = format!("First, {node} did not reply to the `{f}` of {time:.3} s.");
         Finding::new(Kind::Doubt, reason.because(text, [first.index]))
     })
 }
@@ -210,8 +218,21 @@ fn stalled_function(nodes: &BTreeMap<&str, Vec<Request<'_>>>) -> Option<Finding>
         (calls.len() > IN_A_ROW && end - first.time >= STALL).then(|| {
             let (time, count) = (last as f64 / 1e9, calls.len());
             let reason = Reason::new(format!("no `{f}` had a result after {time:.1} s"));
-            let reason = reason.because(format!("{count} failed while no fault was active"), []);
-            Finding::new(Kind::Doubt, reason.citing([first.index]))
+            let reason = reason.because(format!("{count} failed while no fault was active."), []);
+            Finding::new(Kind::SilentNode, reason.citing([first.index]))
         })
+    })
+}
+
+/// Returns the finding for a node whose last two requests timed out. A client that waits 5 s for each reply
+/// has no time for more.
+fn last_timeouts(node: &str, requests: &[Request<'_>]) -> Option<Finding> {
+    let [first, second] = requests.last_chunk()?;
+    let timed_out = |it: &Request<'_>| it.is_calm && it.answer == Answer::Timeout;
+    (timed_out(first) && timed_out(second)).then(|| {
+        let reason = Reason::new(format!("{node} stopped to reply"));
+        let text = "Its last two operations timed out while no fault was active.";
+        let reason = reason.because(text, [first.invoked.index, second.invoked.index]);
+        Finding::new(Kind::LastRequestsTimedOut, reason)
     })
 }

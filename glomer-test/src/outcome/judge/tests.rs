@@ -85,6 +85,7 @@ fn each_role_gives_its_verdict() {
         (&[Unreadable], all(), "unknown unknown unknown"),
         (&[NodeError], all(), "but but but"),
         (&[SilentNode], all(), "but but but"),
+        (&[LastRequestsTimedOut], all(), "valid valid valid"),
         (&[Doubt], all(), "but but but"),
         (&[UnusedOption], all(), "but but but"),
         // An early end explains what is missing, but no broken promise.
@@ -142,6 +143,7 @@ fn rules_decide_what_errors_and_silent_nodes_mean() {
         ..Rules::default()
     };
     assert_eq!(verdict(&[SilentNode], &all(), rules), "invalid");
+    assert_eq!(verdict(&[LastRequestsTimedOut], &all(), rules), "invalid");
     assert_eq!(verdict(&[Doubt], &all(), rules), "but");
 }
 

@@ -230,12 +230,13 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
                 outcome.in_a_line(challenge)
             })?;
         }
-        done.0.insert(challenge.name.to_owned(), outcome.clone());
-        done.write(&args.store)?;
-        outcomes.push(outcome);
+        outcomes.push(outcome.clone());
+        // An interrupted run says nothing of the program.
         if interrupt.load(Ordering::Relaxed) {
             break;
         }
+        done.0.insert(challenge.name.to_owned(), outcome);
+        done.write(&args.store)?;
     }
     if args.json {
         terminal::print(&serde_json::to_string_pretty(&outcomes).map_err(io::Error::other)?)?;
