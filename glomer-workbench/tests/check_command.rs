@@ -230,6 +230,20 @@ const REGISTER: &str = "{:process 0, :type :invoke, :f :write, :value 1}
     {:process 1, :type :ok, :f :read, :value 3}";
 
 #[test]
+fn a_value_that_was_only_written_to_another_key_is_not_called_unwritten() {
+    let history = "
+        {:process 0, :type :invoke, :f :write, :value [3 4]}
+        {:process 0, :type :ok, :f :write, :value [3 4]}
+        {:process 1, :type :invoke, :f :read, :value [0 nil]}
+        {:process 1, :type :ok, :f :read, :value [0 4]}";
+    let output = check(&["-w", "lin-kv", "-"], history);
+    assert!(
+        text(&output.stderr).contains("No operation wrote 4 to key 0."),
+        "{output:?}"
+    );
+}
+
+#[test]
 fn a_single_register_can_be_checked_from_any_file() {
     let dir = tempfile::tempdir().unwrap();
     let place = dir.path().join("independent/5");

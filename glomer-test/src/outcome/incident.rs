@@ -114,7 +114,7 @@ fn with_circumstances(mut reason: Reason, run: &Run, incident: &Incident) -> Rea
     reason.mark(last.iter().map(|event| event.id));
     let senders = last.iter().map(|event| &*event.src);
     reason.name_nodes(senders.filter(|it| !is_client(it)).chain([&*incident.node]));
-    with_states(reason, &incident.states)
+    with_states(reason, &incident.states, run.schedule.nodes.len())
 }
 
 fn seconds(nanos: i64) -> String {

@@ -16,9 +16,24 @@ const VALUE: usize = 80;
 const PLACES: usize = 10;
 /// Maximum depth of a place.
 const DEPTH: usize = 8;
+/// Drivers record at most this many states, and cut each behind this number of bytes, or later.
+const RECORDED: (usize, usize) = (5, 16 << 10);
 
-/// Adds the states of nodes to a reason: short ones whole, and of long ones the first, and where they differ.
-pub(crate) fn with_states(mut reason: Reason, states: &[(String, String)]) -> Reason {
+/// Adds states to a reason, and says what they lack of a cluster with this number of nodes.
+pub(crate) fn with_states(reason: Reason, states: &[(String, String)], nodes: usize) -> Reason {
+    let reason = with_differences(reason, states);
+    let count = states.len();
+    match count >= RECORDED.0 && count < nodes {
+        true => reason.because(
+            format!("That covers only {count} of the {nodes} nodes."),
+            [],
+        ),
+        false => reason,
+    }
+}
+
+/// Adds short states whole, and of long ones the first, and where they differ.
+fn with_differences(mut reason: Reason, states: &[(String, String)]) -> Reason {
     reason.name_nodes(states.iter().map(|(node, _)| &**node));
     let texts: Vec<&str> = states.iter().map(|(_, state)| &**state).collect();
     let longest = texts.iter().map(|text| text.chars().count()).max();
@@ -34,13 +49,15 @@ pub(crate) fn with_states(mut reason: Reason, states: &[(String, String)]) -> Re
         return reason;
     }
     let places = differences("", &texts, DEPTH);
+    let part = match texts.iter().any(|text| text.len() >= RECORDED.1) {
+        true => format!(" in their first {} KiB", RECORDED.1 >> 10),
+        false => String::new(),
+    };
     if places.is_empty() {
-        return reason.because(
-            format!("The states of {} are equal.", counted(states.len(), "node")),
-            [],
-        );
+        let nodes = counted(states.len(), "node");
+        return reason.because(format!("The states of {nodes} are equal{part}."), []);
     }
-    reason = reason.because("The states differ:", []);
+    reason = reason.because(format!("The states differ{part}:"), []);
     for (path, values) in places.iter().take(PLACES) {
         let mut groups: Vec<(Vec<&str>, &str)> = Vec::new();
         for ((node, _), value) in states.iter().zip(values) {
@@ -204,7 +221,19 @@ mod tests {
         let named: Vec<_> = named
             .map(|(n, it)| (format!("n{n}"), (*it).to_owned()))
             .collect();
-        with_states(Reason::new("the states differ"), &named).lines()
+        with_states(Reason::new("the states differ"), &named, 8).lines()
+    }
+
+    #[test]
+    fn the_limits_of_a_comparison_are_named() {
+        let cut = "x".repeat(16 << 10) + "…";
+        assert_eq!(
+            lines(&[&*cut; 5])[1..],
+            [
+                "The states of 5 nodes are equal in their first 16 KiB.",
+                "That covers only 5 of the 8 nodes."
+            ]
+        );
     }
 
     #[test]

@@ -93,6 +93,49 @@ pub(super) struct Traffic<'a> {
 impl<'a> Traffic<'a> {
     /// Reads the messages of a run whose sending `keep` selects.
     pub(super) fn of(run: &'a Run, plan: &Plan, keep: impl Fn(&NetEvent) -> bool) -> Self {
+        let mut traffic = Traffic::read(run, &plan.setting, keep);
+        traffic.find_late_messages(run, plan);
+        traffic
+    }
+
+    /// Returns the numbers of the requests and replies of these operations, by the index of each.
+    pub(super) fn numbers_by_operation(
+        run: &Run,
+        setting: &Setting,
+        indices: &BTreeSet<usize>,
+    ) -> HashMap<usize, Vec<u64>> {
+        let mut numbers: HashMap<usize, Vec<u64>> = HashMap::new();
+        if indices.is_empty() {
+            return numbers;
+        }
+        let pairs = run.history.pairs().into_iter();
+        let spans: HashMap<usize, _> = pairs
+            .filter(|(begun, _)| indices.contains(&begun.index))
+            .map(|(begun, ended)| {
+                (
+                    begun.index,
+                    begun.time..=ended.map_or(i64::MAX, |it| it.time),
+                )
+            })
+            .collect();
+        let keep = |event: &NetEvent| {
+            involves_client(&event.src, &event.dest)
+                && spans.values().any(|span| span.contains(&event.time))
+        };
+        for message in Traffic::read(run, setting, keep).messages {
+            if let Some(index) = message.operation
+                && spans
+                    .get(&index)
+                    .is_some_and(|it| it.contains(&message.sent.time))
+            {
+                numbers.entry(index).or_default().push(message.sent.id);
+            }
+        }
+        numbers
+    }
+
+    /// Like [`of`](Traffic::of), but no message counts as late.
+    fn read(run: &'a Run, setting: &Setting, keep: impl Fn(&NetEvent) -> bool) -> Self {
         let mut traffic = Traffic {
             messages: Vec::new(),
             places: HashMap::new(),
@@ -149,8 +192,7 @@ impl<'a> Traffic<'a> {
                 });
             }
         }
-        traffic.find_late_messages(run, plan);
-        traffic.find_operations(run, &plan.setting);
+        traffic.find_operations(run, setting);
         traffic
     }
 

@@ -186,7 +186,7 @@ impl Tests {
         let _ = write!(end, "To repeat this run: {}", command_for(tested.seed));
         let way_to_all = match (&self.shrunk, screen.is_endless) {
             (Some(_), false) => "The command in the last line prints all.",
-            (Some(_), true) => "The whole run is above.",
+            (Some(_), true) => "All messages are above.",
             (None, _) => "The report has all.",
         };
         let diagram = Diagram::of(shown, WIDTH);
@@ -200,7 +200,8 @@ impl Tests {
             let _ = writeln!(text, "{drawn}");
         }
         if screen.is_endless && self.shrunk.is_some() {
-            text = format!("The whole run:\n{}\n\n{text}", Diagram::whole(shown, WIDTH));
+            let run = self.smallest().map_or("the run", |_| "the smallest run");
+            text = format!("All of {run}:\n{}\n\n{text}", Diagram::whole(shown, WIDTH));
         }
         text + &why + &end
     }
@@ -236,9 +237,10 @@ impl fmt::Display for Tests {
         let [valid, unknown, invalid] =
             [Validity::True, Validity::Unknown, Validity::False].map(|verdict| self.count(verdict));
         let total = valid + unknown + invalid;
+        let runs = if total == 1 { "run" } else { "runs" };
         write!(
             f,
-            "{total} runs: {valid} valid, {invalid} invalid, {unknown} unknown"
+            "{total} {runs}: {valid} valid, {invalid} invalid, {unknown} unknown"
         )?;
         match &self.coverage {
             Some(coverage) if self.refused.is_none() => write!(f, "; {coverage}"),

@@ -2,7 +2,9 @@
 //! its reason names, and the differences between states.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
 use std::panic::{self, AssertUnwindSafe};
+use std::process::Command;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
@@ -10,6 +12,7 @@ use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Latency, Turn, ms, secs};
 use glomer_workbench::edn::Edn;
 use glomer_workbench::faults::{Kill, LateCopy, Partition};
+use glomer_workbench::internal::engine::journal::EventKind;
 use glomer_workbench::workloads::{GSet, TxnListAppend};
 use glomer_workbench::{Test, Tests};
 use serde_json::Value;
@@ -111,6 +114,119 @@ fn a_lost_value_shows_its_message_and_counts_the_heartbeats() {
 }
 
 #[test]
+fn the_first_exchange_after_the_fault_follows_a_dropped_message() {
+    let text = with_subjects(sets().nemesis(Partition).run::<Offering>());
+    let (_, later) = text.split_once("== partition ends ==").expect(&text);
+    for link in ["n0 → n1 #", "n1 → n0 #"] {
+        let is_pulse = |row: &str| row.contains(link) && row.contains(" pulse (and ");
+        assert!(later.lines().any(is_pulse), "{text}");
+    }
+}
+
+#[test]
+fn a_reason_about_states_shows_the_last_message_to_each_node() {
+    let never = |nodes: &BTreeMap<&str, &Offering>| assert!(nodes.is_empty());
+    let tests = sets().eventually(never).run::<Offering>();
+    let run = &tests.smallest().map(|it| &it.outcome);
+    let events = run.or(tests.refused()).unwrap().run.journal.events();
+    let last = ["n0", "n1"].map(|node| {
+        let mut pulses = events.iter().rev();
+        let pulse = pulses.find(|it| {
+            it.kind == EventKind::Recv && *it.dest == *node && it.body.contains("pulse")
+        });
+        format!(" → {node} #{} pulse", pulse.unwrap().id)
+    });
+    assert_has(&failure(tests), &[&last[0], &last[1], " like it until "]);
+}
+
+#[test]
+fn a_dropped_message_has_the_time_that_the_reason_gives() {
+    let steady = |last: &mut BTreeMap<String, Duration>, turn: &Turn<'_, Listening>| {
+        let before = last.insert(turn.node.to_string(), turn.state.heard);
+        assert!(turn.state.heard <= before.unwrap_or_default() + ms(300));
+    };
+    let test = sets().rate(0.0).nemesis(Partition).always(steady);
+    let text = with_subjects(test.run::<Listening>());
+    let (diagram, why) = text.split_once("\nWhy: ").unwrap();
+    let cited = why
+        .lines()
+        .rfind(|it| it.contains(", dropped by a partition: "));
+    let (time, _) = cited.expect(&text).trim().split_once(" #").unwrap();
+    assert_has(diagram, &[&format!("by a partition at {time}")]);
+}
+
+#[test]
+fn the_page_of_a_run_without_operations_does_not_open_zoomed() {
+    let early = |_: &mut (), turn: &Turn<'_, Listening>| assert!(turn.state.heard < secs(2));
+    let text = failure(sets().rate(0.0).always(early).run::<Listening>());
+    let run = text
+        .split_whitespace()
+        .find(|it| it.contains("glomer-reports"));
+    let output = Command::new(env!("CARGO_BIN_EXE_glomer"))
+        .args(["explain", run.expect(&text).trim_end_matches("index.html")])
+        .output()
+        .unwrap();
+    let errors = String::from_utf8(output.stderr).unwrap();
+    let (_, page) = errors.split_once("Full report: ").expect(&errors);
+    let page = fs::read_to_string(page.trim()).unwrap();
+    assert!(page.contains(r#""zoom":null"#));
+}
+
+/// Notes when it last heard of a peer, and, if it has none, forgets its elements with the first final read.
+#[derive(Debug, Default)]
+struct Listening {
+    heard: Duration,
+    elements: BTreeSet<u64>,
+}
+
+#[every("200ms")]
+fn send_hums(_: &Listening, cx: &Context) {
+    cx.peers().for_each(|peer| cx.send(peer, Hum {}));
+}
+
+#[handler("hum", message = Hum)]
+fn hear(node: &mut Listening, cx: &Context) {
+    node.heard = cx.now();
+}
+
+#[handler("add", message = AddListening)]
+fn add_listening(node: &mut Listening, element: u64) {
+    node.elements.insert(element);
+}
+
+#[handler("read", reply = "value", message = ReadListening)]
+fn read_listening(node: &mut Listening, cx: &Context) -> BTreeSet<u64> {
+    match cx.peers().count() == 0 && cx.now() > ms(4_500) {
+        true => std::mem::take(&mut node.elements),
+        false => node.elements.clone(),
+    }
+}
+
+#[test]
+fn of_two_clients_that_ask_at_once_the_cited_one_is_marked() {
+    let test = sets().nodes(1).concurrency(2).turn_latency(Duration::ZERO);
+    let tests = test.shrink(Duration::ZERO).run::<Listening>();
+    let tested = tests.refused().unwrap();
+    let marked = tested.reasons().next().unwrap().messages();
+    let mut events = tested.run.journal.events().iter();
+    let empty = events
+        .rfind(|it| it.body.contains(r#""value":[]"#))
+        .unwrap();
+    assert!(
+        marked.contains(&empty.id),
+        "{marked:?}, {empty:?}: {tested}"
+    );
+}
+
+#[test]
+fn operations_are_counted_also_if_none_is_listed() {
+    let few = |_: &mut (), turn: &Turn<'_, Offering>| assert!(turn.state.elements.len() < 12);
+    let test = sets().rate(50.0).always(few);
+    let parts = [" operations, which the reason does not name\n"];
+    assert_has(&failure(test.run::<Offering>()), &parts);
+}
+
+#[test]
 fn a_failure_of_eventually_shows_its_run_and_where_the_states_differ() {
     let once = |nodes: &BTreeMap<&str, &Offering>| {
         assert!(nodes.values().all(|it| it.offers <= it.elements.len()));
@@ -136,6 +252,39 @@ fn an_invariant_shows_the_chain_from_the_request_to_its_turn() {
     let chain = [": add element=", " offer element=", " breaks an invariant"];
     let places = chain.map(|part| text.find(part).expect(&text));
     assert!(places.is_sorted(), "{text}");
+}
+
+/// Keeps its elements on its disk, and notes whether it found any there.
+#[derive(Debug, Default)]
+struct Reloading {
+    has_reloaded: bool,
+    elements: BTreeSet<u64>,
+}
+
+#[handler("init")]
+fn start_reloading(node: &mut Reloading, cx: &Context) -> Result<(), Error> {
+    node.elements = cx.disk().load("elements")?.unwrap_or_default();
+    node.has_reloaded = !node.elements.is_empty();
+    Ok(())
+}
+
+#[handler("add", message = AddReloading)]
+fn add_reloading(node: &mut Reloading, cx: &Context, element: u64) {
+    node.elements.insert(element);
+    cx.disk().put("elements", &node.elements);
+}
+
+#[handler("read", reply = "value", message = ReadReloading)]
+fn read_reloading(node: &Reloading) -> BTreeSet<u64> {
+    node.elements.clone()
+}
+
+#[test]
+fn a_fault_after_the_last_message_is_drawn() {
+    let fresh = |nodes: &BTreeMap<&str, &Reloading>| assert!(!nodes["n0"].has_reloaded);
+    let test = sets().nodes(1).nemesis(Kill).eventually(fresh);
+    let text = with_subjects(test.run::<Reloading>());
+    assert_has(&text, &["== kill begins: n0 killed ==", "== kill ends"]);
 }
 
 /// Refuses all requests after a restart.

@@ -236,7 +236,7 @@ fn a_failure_ends_with_its_explanation_and_a_command_that_repeats_it() {
         printed(&output.unwrap())
     };
     let text = again("1");
-    assert!(text.contains("1 runs: 0 valid, 1 invalid"), "{text}");
+    assert!(text.contains("1 run: 0 valid, 1 invalid"), "{text}");
     assert!(
         text.contains("found by an earlier run of this test"),
         "{text}"
@@ -246,7 +246,7 @@ fn a_failure_ends_with_its_explanation_and_a_command_that_repeats_it() {
     let (whole, rest) = text.split_once(" is invalid with seed ").expect(&text);
     let beats = |text: &str| text.matches(" beat\n").count();
     assert!(
-        whole.contains("The whole run:\n") && beats(whole) > 10,
+        whole.contains("All of the smallest run:\n") && beats(whole) > 10,
         "{text}"
     );
     assert!(beats(rest) < 4, "{text}");

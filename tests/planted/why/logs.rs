@@ -140,7 +140,9 @@ Why: message 6 of key \"7\" is lost (lost-write).
 Also: polls of key \"9\" skipped messages (int-poll-skip).
   n0 polled message 12 at offset 11 and then message 14 at offset 13 at 15.004 s (operation 200).
   Skipped: 13. The same holds for 6 other cases.
-The report and --json have 2 more reasons."
+Also: acknowledged messages were never polled (unseen).
+Also: polls of key \"7\" skipped messages (poll-skip).
+  The report and --json have the rest."
     );
 }
 
@@ -154,7 +156,10 @@ Why: message 1 of key \"10\" is lost (lost-write).
   n0 acknowledged it with offset 0 at 4.195 s (operation 150).
   n0 polled message 4 at offset 3 at 15.003 s (operation 180).
   No poll ever returned it. The same holds for 3 other cases.
-The report and --json have 3 more reasons."
+Also: acknowledged messages were never polled (unseen).
+Also: n0 never delivered message 1 of key \"5\" (undelivered).
+Also: polls of key \"9\" skipped messages (poll-skip).
+  The report and --json have the rest."
     );
 }
 
@@ -204,7 +209,8 @@ Why: n0 never delivered message 1 of key \"8\" (undelivered).
   n0 acknowledged it with offset 0 at 0.117 s (operation 4).
   A client of n0 polled the key from offset 0, up to 24.822 s (operation 284), and never got it. The same holds for 39 other cases.
   Maelstrom would accept this.
-The report and --json have one more reason."
+Also: polls of key \"8\" skipped messages (poll-skip).
+  The report and --json have the rest."
     );
 }
 

@@ -62,7 +62,10 @@ Why: incompatible-order: reads of one key disagree about the order of its elemen
   n0 read key 8 as [1 2 3 4 5 6 7 8] at 1.829 s (operation 72).
   n1 read key 8 as [1 2 4 3 5 6 7 8 9] at 1.896 s (operation 74).
   Neither list is a prefix of the other. The same holds for 3 other cases.
-The report and --json have 3 more reasons."
+Also: G0-realtime: transactions overwrote each other's writes in a cycle (dirty write), given that one ended before another began.
+Also: G-single-item: transactions form a cycle through one read of an overwritten value (read skew).
+Also: G-single-item-realtime: transactions form a cycle through one read of an overwritten value (read skew), given that one ended before another began.
+  The report and --json have the rest."
     );
 }
 

@@ -145,7 +145,11 @@ fn never_written(
     // explanation.
     let failed = history.iter().filter(|it| writes(it));
     let is_named = { failed }.any(|it| matches!(it.op.f, Function::Write(_)));
-    (!is_named).then(|| format!("No operation wrote {}.", Excerpt(value)))
+    let place = match &stuck.op.key {
+        Edn::Nil => String::new(),
+        key => format!(" to key {}", Excerpt(key)),
+    };
+    (!is_named).then(|| format!("No operation wrote {}{place}.", Excerpt(value)))
 }
 
 type Register<'h> = Searched<'h, Registers>;

@@ -12,7 +12,8 @@ use crate::verdict::Reason;
 
 /// Returns the findings if a node failed its probes, or a check of the states did not hold in the end.
 pub(super) fn findings(run: &Run, plan: &Plan) -> impl Iterator<Item = Finding> {
-    let unsettled = run.unsettled.as_ref().map(unsettled);
+    let nodes = plan.setting.nodes.len();
+    let unsettled = run.unsettled.as_ref().map(|it| unsettled(it, nodes));
     unsettled.into_iter().chain(stuck_nodes(run, plan))
 }
 
@@ -55,19 +56,19 @@ fn stuck_nodes(run: &Run, plan: &Plan) -> Option<Finding> {
     );
     let mut reason = reason.of_kind(NO_PROGRESS).because(detail, [invoked.index]);
     reason.name_nodes(names);
-    let reason = with_states(reason, &run.last_states);
+    let reason = with_states(reason, &run.last_states, plan.setting.nodes.len());
     Some(Finding::new(Kind::NoProgress, reason))
 }
 
 const NO_PROGRESS: &str = "a node made no progress";
 
-fn unsettled(check: &Unsettled) -> Finding {
+fn unsettled(check: &Unsettled, nodes: usize) -> Finding {
     let lines: Vec<&str> = check.message.lines().map(str::trim).collect();
     let (message, place) = (lines.join("; "), &check.place);
     let reason = Reason::new(format!(
         "{message} (`eventually` at {place}, after the faults ended)"
     ));
-    let reason = with_states(reason, &check.states);
+    let reason = with_states(reason, &check.states, nodes);
     Finding {
         place: Some(place.clone()),
         ..Finding::new(Kind::NoProgress, reason)

@@ -6,11 +6,13 @@ use std::fmt::Write;
 use glomer_runtime::driver::is_client;
 use glomer_runtime::internal::{Lanes, Mark};
 
+use super::listing::seconds;
 use super::{Diagram, selection, words};
 use crate::edn::Edn;
 use crate::engine::journal::EventKind;
 use crate::history::{Op, Process};
 use crate::internal::period::FaultPeriod;
+use crate::internal::{ReasonExt, Subject};
 use crate::outcome::incident::first_error;
 use crate::outcome::traffic::{End, Message, SOON};
 use crate::outcome::wrap::{columns, wrap};
@@ -72,10 +74,11 @@ impl Diagram<'_> {
         let Some(last) = rows.iter().map(|row| row.time).max() else {
             return String::new();
         };
+        // In a small run, a fault after the last message may be the cause, too.
         rows.extend(
             self.fault_rows(faults, shown)
                 .into_iter()
-                .filter(|row| row.time <= last),
+                .filter(|row| row.time <= last || self.is_small()),
         );
         rows.sort_by_key(|row| (row.time, row.order));
         self.join_ends(&mut rows);
@@ -172,8 +175,9 @@ impl Diagram<'_> {
         *rows = joined;
     }
 
-    /// Returns for shown messages how many later ones have the same link, content and fate, and are left out.
-    fn repetitions(&self, shown: &BTreeSet<usize>) -> HashMap<usize, usize> {
+    /// Returns for shown messages how many later ones have the same link, content and fate, and are left out,
+    /// and when the last of them was sent.
+    fn repetitions(&self, shown: &BTreeSet<usize>) -> HashMap<usize, (usize, i64)> {
         let messages = &self.traffic.messages;
         let kinds: HashSet<&str> = shown.iter().map(|it| &*messages[*it].kind).collect();
         let (mut last, mut counts) = (HashMap::new(), HashMap::new());
@@ -191,10 +195,24 @@ impl Diagram<'_> {
             if shown.contains(&place) {
                 last.insert(key, place);
             } else if let Some(earlier) = last.get(&key) {
-                *counts.entry(*earlier).or_default() += 1;
+                let (count, until) = counts.entry(*earlier).or_insert((0, 0));
+                *count += 1;
+                *until = sent.time;
             }
         }
         counts
+    }
+
+    /// Returns whether the first reason gives the time of this end of a message, and that time is not
+    /// the one of its sending.
+    fn cites_time(&self, message: &Message<'_>, end: &End) -> bool {
+        let subject = Subject::Ended(message.sent.id, end.time);
+        let cites = |why: &Reason| {
+            why.lines_with_subjects()
+                .iter()
+                .any(|it| it.1.contains(&subject))
+        };
+        seconds(end.time) != seconds(message.sent.time) && self.why().is_some_and(cites)
     }
 
     /// Returns the cells and the text of a row.
@@ -203,7 +221,7 @@ impl Diagram<'_> {
         what: &What,
         lanes: &Lanes<'_>,
         room: usize,
-        repetitions: &HashMap<usize, usize>,
+        repetitions: &HashMap<usize, (usize, i64)>,
     ) -> (String, String) {
         let messages = &self.traffic.messages;
         match what {
@@ -226,11 +244,16 @@ impl Diagram<'_> {
                     cells = cells.replace(['►', '◄'], &DROPPED.to_string());
                     let _ = write!(fate, ": {}", words::dropped(why));
                 }
+                if let Some(end) =
+                    end.filter(|it| message.is_dropped() && self.cites_time(message, it))
+                {
+                    let _ = write!(fate, " at {}", seconds(end.time));
+                }
                 if message.ends.is_empty() {
                     fate.push_str(": still in flight at the end");
                 }
-                if let Some(count) = repetitions.get(place) {
-                    let _ = write!(fate, " (and {count} like it)");
+                if let Some((count, until)) = repetitions.get(place) {
+                    let _ = write!(fate, " (and {count} like it until {})", seconds(*until));
                 }
                 let with_ids = format!("{text}{}{fate}", words::ids(message));
                 let shows_ids =

@@ -63,7 +63,11 @@ impl Diagram<'_> {
         let more = more.into_iter().filter(|(count, _)| *count > 0);
         let more: Vec<String> = more.map(|(count, what)| counted(count, what)).collect();
         if text.is_empty() {
-            return text;
+            let count = counted(others, "operation");
+            return match others {
+                0 => text,
+                _ => format!("Operations and faults: {count}, which the reason does not name"),
+            };
         }
         if !more.is_empty() {
             let _ = write!(text, "\n{:>10}  and {}", "", more.join(", "));
@@ -106,6 +110,6 @@ impl Diagram<'_> {
     }
 }
 
-fn seconds(ns: i64) -> String {
+pub(super) fn seconds(ns: i64) -> String {
     format!("{:.3} s", ns as f64 / 1e9)
 }

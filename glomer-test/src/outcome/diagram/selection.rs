@@ -1,5 +1,6 @@
 //! Chooses the messages of a diagram.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeSet, HashMap, HashSet};
 
 use super::{Diagram, words};
@@ -12,6 +13,8 @@ const MOST_LINKS: usize = 30;
 const MOST_STRUCK: usize = 2;
 /// Number of further messages that a small run always shows. Timers send them, so no chain leads to them.
 const LEAST_OTHERS: usize = 8;
+/// Number of different last messages to each node whose state the reason shows.
+const LAST_HEARD: usize = 2;
 /// A type is periodic if it occurs in this many eighths of the run.
 const PERIODIC: u32 = 6;
 
@@ -47,6 +50,12 @@ impl Selection {
         let (struck, stray): (Vec<usize>, Vec<usize>) = struck
             .into_iter()
             .partition(|it| related.contains(it) || is_small && news.is_notable[*it]);
+        // What follows the last cited operation cannot explain it.
+        let cited = traffic.of_operations(why.map(Reason::operations).unwrap_or_default());
+        let end = cited.iter().map(|it| messages[*it].last_time()).max();
+        let recovery = recovery(diagram, &subjects, end);
+        // The recovery says more about a named loss than other losses do.
+        let most_stray = MOST_STRUCK.saturating_sub(recovery.len());
         let with_effects = traffic.with_consequences(&[&subjects[..], &struck].concat());
         let first = |places: Vec<usize>| places.into_iter().filter(|it| news.is_first[*it]);
         let links = (traffic.causes(&subjects).into_iter())
@@ -54,7 +63,7 @@ impl Selection {
             .chain(
                 stray
                     .into_iter()
-                    .take(if is_small { MOST_STRUCK } else { 0 }),
+                    .take(if is_small { most_stray } else { 0 }),
             )
             .chain(first(consequences))
             .chain(traffic.causes(&struck))
@@ -67,9 +76,6 @@ impl Selection {
         );
 
         let mut further = traffic.select(|it| !sets_up(it));
-        // What follows the last cited operation cannot explain it.
-        let cited = traffic.of_operations(why.map(Reason::operations).unwrap_or_default());
-        let end = cited.iter().map(|it| messages[*it].last_time()).max();
         further.retain(|it| {
             !shown.contains(it) && end.is_none_or(|end| messages[*it].sent.time <= end)
         });
@@ -82,11 +88,16 @@ impl Selection {
             let is_notable = news.is_notable[*place] && news.is_first[*place];
             !message.involves_client() && (types.insert(&message.kind) || is_notable)
         });
+        let telling = [last_heard(diagram), recovery].concat();
         if is_small {
-            add(&mut shown, further.iter().copied(), LEAST_OTHERS);
+            let before = shown.len();
+            add(&mut shown, telling.iter().copied(), LEAST_OTHERS);
+            let room = LEAST_OTHERS - (shown.len() - before) / 2;
+            add(&mut shown, further.iter().copied(), room);
         } else {
             further.retain(|place| related.contains(place));
         }
+        further.splice(0..0, telling);
         further.retain(|it| !shown.contains(it));
         let also = diagram.tested.reasons().skip(1).take(1);
         let also = also.flat_map(|it| {
@@ -98,6 +109,60 @@ impl Selection {
         further.splice(0..0, also.flatten());
         Selection { shown, further }
     }
+}
+
+/// Returns the last different messages that each node of the reason got, each with its request. If the reason
+/// cites no operation, it is about the states that these messages left.
+fn last_heard(diagram: &Diagram<'_>) -> Vec<usize> {
+    let traffic = &diagram.traffic;
+    let why = diagram.why().filter(|it| it.operations().is_empty());
+    let mut ranked: Vec<(usize, usize)> = Vec::new();
+    for node in why.map(Reason::nodes).unwrap_or_default() {
+        let mut heard = traffic
+            .select(|it| *it.sent.dest == **node && has_arrived(it) && !it.involves_client());
+        heard.sort_by_key(|it| Reverse(traffic.messages[*it].last_time()));
+        let mut seen = HashSet::new();
+        let different = heard.into_iter().filter(|place| {
+            let message = &traffic.messages[*place];
+            seen.insert((&message.sent.src, words::likeness(traffic, message)))
+        });
+        ranked.extend(different.take(LAST_HEARD).enumerate());
+    }
+    ranked.sort_by_key(|(rank, _)| *rank);
+    let places = ranked.into_iter().map(|(_, place)| place);
+    let requests = places.clone().filter_map(|it| traffic.messages[it].request);
+    places.chain(requests).collect()
+}
+
+/// Returns the first message that arrived in each direction of a link, after the fault that dropped the last
+/// subject on it had ended. These messages could have repaired the loss until the time `end`.
+fn recovery(diagram: &Diagram<'_>, subjects: &[usize], end: Option<i64>) -> Vec<usize> {
+    let messages = &diagram.traffic.messages;
+    let lost = subjects.iter().map(|it| &messages[*it]);
+    let lost = lost.filter(|it| it.is_dropped() && !it.involves_client());
+    let Some(lost) = lost.max_by_key(|it| it.last_time()) else {
+        return Vec::new();
+    };
+    let faults = diagram.faults.iter();
+    let faults = faults.filter(|it| it.covers(lost.last_time()));
+    let healed = faults.filter_map(|it| it.stop).min();
+    let times = healed.unwrap_or(lost.last_time())..=end.unwrap_or(i64::MAX);
+    let (src, dest) = (&lost.sent.src, &lost.sent.dest);
+    let first = |link| {
+        messages.iter().position(|it| {
+            (&it.sent.src, &it.sent.dest) == link
+                && times.contains(&it.sent.time)
+                && has_arrived(it)
+        })
+    };
+    [(dest, src), (src, dest)]
+        .into_iter()
+        .filter_map(first)
+        .collect()
+}
+
+fn has_arrived(message: &Message<'_>) -> bool {
+    !message.ends.is_empty() && !message.is_dropped()
 }
 
 /// Returns whether a message sets up a node, as `init` does.

@@ -1,6 +1,7 @@
 //! Finds the fields of messages that hold the values of clients.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::sync::Arc;
 
 use glomer_runtime::driver::is_client;
 use serde::Serialize;
@@ -52,10 +53,19 @@ impl ValueFields {
             let is_reply = is_client(&event.dest) && !is_client(&event.src);
             event.kind == EventKind::Send && !is_reply
         });
+        let mut nodes: HashSet<Arc<str>> = HashSet::new();
         let sent: Vec<(bool, JournalBody)> = sent
+            .inspect(|event| nodes.extend([event.src.clone(), event.dest.clone()]))
             .map(|event| (is_client(&event.src), JournalBody::parse(&event.body)))
             .collect();
         fields.infer(&sent);
+        for (is_request, body) in &sent {
+            if !is_request && !fields.named.contains_key(body.kind.as_str()) {
+                for (name, value) in &body.fields {
+                    fields.add_counts_of_nodes(&[&body.kind, name], value, &nodes);
+                }
+            }
+        }
         fields
     }
 
@@ -103,6 +113,22 @@ impl ValueFields {
         let asking = replying.map(|(kind, _)| kind).chain(asking);
         self.asking = asking.map(str::to_owned).collect();
         self.counting = counting;
+    }
+
+    /// Takes a number under the name of a node for a count, as in a version vector. Clients choose their
+    /// values in ascending order, so such a count may always equal one of them.
+    fn add_counts_of_nodes(&mut self, path: &[&str], value: &Edn, nodes: &HashSet<Arc<str>>) {
+        let Edn::Map(entries) = value else { return };
+        for (key, value) in entries {
+            let key = key.name().unwrap_or_default();
+            match value {
+                Edn::Int(_) if nodes.contains(key) => {
+                    self.counting.insert(format!("{}.{key}", path.join(".")));
+                }
+                Edn::Map(_) => self.add_counts_of_nodes(&[path, &[key]].concat(), value, nodes),
+                _ => {}
+            }
+        }
     }
 
     /// Returns whether a field for values has this value.

@@ -12,9 +12,8 @@ use super::fields::ValueFields;
 use super::neighbours::NeighbourGraph;
 use crate::edn::Edn;
 use crate::engine::journal::{EventKind, Journal, NetEvent, involves_client};
-use crate::history::{Op, Process};
 use crate::internal::period::FaultPeriod;
-use crate::internal::{Cast, Sentence, Subject, capital, counted, listed};
+use crate::internal::{Sentence, Subject, capital, counted, listed};
 use crate::outcome::journal_body::JournalBody;
 use crate::verdict::Carried;
 
@@ -620,32 +619,6 @@ impl<'a> Messages<'a> {
         let times = kills.map(|fault| fault.start);
         times.filter(move |time| (from..=until).contains(time))
     }
-
-    /// Returns the messages of the client that performed an operation.
-    pub(super) fn of_operation(&self, cast: &Cast, (begun, ended): (&Op, Option<&Op>)) -> Vec<u64> {
-        let Process::Client(process) = begun.process else {
-            return Vec::new();
-        };
-        let Some(node) = cast.node(process) else {
-            return Vec::new();
-        };
-        let ended = ended.map_or(i64::MAX, |op| op.time);
-        let during = || {
-            let later = self.journal.since(begun.time);
-            let during = later.take_while(|event| event.time <= ended);
-            during.filter(|event| event.kind == EventKind::Send)
-        };
-        let mut requests = during()
-            .take_while(|event| event.time == begun.time)
-            .filter(|event| is_request(event) && &*event.dest == node);
-        let Some(client) = requests.next().map(|event| event.src.clone()) else {
-            return Vec::new();
-        };
-        during()
-            .filter(|event| event.src == client || event.dest == client)
-            .map(|event| event.id)
-            .collect()
-    }
 }
 
 impl Path<'_> {
@@ -866,6 +839,19 @@ mod tests {
         assert_eq!(
             net.explained("").as_deref(),
             Some("No message between nodes shows it in plain form. n0 then sent 2 messages to n1.")
+        );
+    }
+
+    #[test]
+    fn a_version_vector_is_not_taken_for_a_value() {
+        let mut net = Net::adding();
+        let spread = r#"{"type":"spread","logs":{"n0":[7]}}"#;
+        net.message(20, TO_N1, spread, (30, EventKind::Drop(Dropped::Loss)));
+        let digest = r#"{"type":"digest","lengths":{"n0":7},"log":{"ends":{"n1":7}}}"#;
+        net.message(40, TO_N1, digest, (50, EventKind::Recv));
+        assert_eq!(
+            net.explained("").unwrap(),
+            "n0 sent it to n1 at 0.020 s, but the network lost the message. Nobody sent it to n1 again."
         );
     }
 

@@ -21,6 +21,8 @@ use self::messages::Messages;
 use self::stale_reads::StaleRead;
 use super::expectations::Expectations;
 use super::finding::{Finding, Kind};
+use super::traffic::Traffic;
+use super::wrap::shortened;
 use crate::drivers::run::Run;
 use crate::edn::Edn;
 use crate::faults::{Faults, MessageChange};
@@ -31,6 +33,8 @@ use crate::workloads::Setting;
 
 /// Maximum number of lines in a terminal.
 const LINES: usize = 8;
+/// Maximum number of reasons that have only their headline in a terminal, and of its characters.
+const HEADLINES: (usize, usize) = (3, 200);
 /// Maximum number of reasons.
 const MOST: usize = 50;
 /// In a run with at most this many operations, as after shrinking, each of them may cause the failure.
@@ -139,7 +143,8 @@ impl Explanation {
         }
         // One search for all values reads a long journal once.
         let messages = Messages::new(&run.journal, &fields, &periods, wanted.into_inner());
-        let pairs = run.history.pairs();
+        let cited = why.reasons.iter().flat_map(Reason::operations);
+        let numbers = Traffic::numbers_by_operation(run, setting, &cited.copied().collect());
         for reason in &mut why.reasons {
             let named = RefCell::new(Vec::new());
             let describe = |what: &_| messages.describe(what, &mut named.borrow_mut());
@@ -155,8 +160,9 @@ impl Explanation {
             reason.name_nodes(nodes.collect::<Vec<&str>>());
             let of_operations = reason.operations().iter();
             let of_operations: Vec<u64> = of_operations
-                .filter_map(|index| pairs.binary_search_by_key(index, |(op, _)| op.index).ok())
-                .flat_map(|place| messages.of_operation(&cast, pairs[place]))
+                .filter_map(|index| numbers.get(index))
+                .flatten()
+                .copied()
                 .collect();
             reason.mark(of_operations);
         }
@@ -267,7 +273,7 @@ impl Explanation {
         (!self.is_empty()).then(|| Edn::vector(shown))
     }
 
-    /// Returns the text: the leading reasons, and eight lines of the others.
+    /// Returns the text: the leading reasons, eight lines of the others, and the headlines of further kinds.
     pub fn brief(&self) -> String {
         let mut paragraphs =
             (self.reasons.iter().enumerate()).map(|(number, it)| paragraph(number, it));
@@ -292,10 +298,18 @@ impl Explanation {
                 break;
             }
         }
-        let left = others.len() - shown_reasons + self.left_out;
-        let cut = others
-            .first()
-            .is_some_and(|first| first.lines().len() + 1 > LINES);
+        let (shown, hidden) = self.reasons.split_at(self.leading + shown_reasons);
+        let mut kinds: BTreeSet<String> = shown.iter().map(Reason::kind).collect();
+        let of_new_kind = hidden.iter().filter(|it| kinds.insert(it.kind()));
+        let named: Vec<&Reason> = of_new_kind.take(HEADLINES.0).collect();
+        for reason in &named {
+            let headline = shortened(reason.headline(), HEADLINES.1);
+            lines.push(format!("Also: {headline}."));
+        }
+        let left = hidden.len() - named.len() + self.left_out;
+        let is_cut = |first: &Reason| first.lines().len() + 1 > LINES;
+        let cut =
+            others.first().is_some_and(is_cut) || named.iter().any(|it| !it.lines().is_empty());
         match (left, cut) {
             (0, false) => {}
             (0, true) => lines.push("  The report and --json have the rest.".to_owned()),
@@ -368,6 +382,18 @@ mod tests {
         );
         why.forget_maelstrom();
         assert_eq!(why.brief(), text);
+    }
+
+    #[test]
+    fn a_reason_of_another_kind_keeps_its_headline() {
+        let mut why = why(&[6, 3]);
+        let differ = Reason::new("the sets differ").because("State of n0: {}", []);
+        why.reasons.push(differ);
+        let end = "  Line 5.\nAlso: the sets differ.\nThe report and --json have one more reason.";
+        assert!(why.brief().ends_with(end), "{}", why.brief());
+        why.reasons.remove(1);
+        let end = "  Line 5.\nAlso: the sets differ.\n  The report and --json have the rest.";
+        assert!(why.brief().ends_with(end), "{}", why.brief());
     }
 
     #[test]

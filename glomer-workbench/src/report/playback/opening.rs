@@ -66,6 +66,8 @@ impl<'a> Opening<'a> {
             return None;
         }
         let main = || operations.iter().filter(|it| !it.invocation.is_final);
+        // Without operations, the cause may lie anywhere before the event.
+        main().next()?;
         let needed = main().map(|it| it.invocation.time);
         let needed = needed.chain(self.event.map(|(_, time)| time));
         let (from, to) = (needed.clone().min()?, needed.max()?);
