@@ -70,7 +70,10 @@ fn copies_to_a_service_do_not_count_as_late_copies() {
     let test: Test = test().nemesis(LateCopy).nemesis_interval(secs(1));
     let tests = test.seeds([0]).shrink(Duration::ZERO).run::<Loner>();
     let evidence: String = tests.evidence();
-    assert!(evidence.ends_with("`late-copy` had no effect"), "{evidence}");
+    assert!(
+        evidence.ends_with("`late-copy` had no effect"),
+        "{evidence}"
+    );
     assert!(tests.refused().is_some());
 }
 
