@@ -250,13 +250,13 @@ fn a_single_register_can_be_checked_from_any_file() {
     std::fs::create_dir_all(&place).unwrap();
     std::fs::write(place.join("history.edn"), REGISTER).unwrap();
     let place = place.to_str().unwrap();
-    for (history, failures) in [("-", "[nil]"), (place, "[5]")] {
+    for (history, failures, key) in [("-", "[nil]", ""), (place, "[5]", " to key 5")] {
         let output = check(&["-w", "lin-kv", history], REGISTER);
         assert_eq!(output.status.code(), Some(1), "{output:?}");
         let failures = format!(":failures {failures}");
         assert!(text(&output.stdout).contains(&failures), "{output:?}");
         assert!(
-            text(&output.stderr).contains("No operation wrote 3."),
+            text(&output.stderr).contains(&format!("No operation wrote 3{key}.")),
             "{output:?}"
         );
     }
