@@ -82,7 +82,7 @@ fn a_failure_shows_the_description_instead_of_the_bytes() {
     let is_arrow = |line: &&str| line.contains("n0 → n1");
     let mut arrows = text.lines().filter(is_arrow);
     assert!(
-        arrows.any(|line| line.ends_with(r#"Append of "round" 1: lost"#)),
+        arrows.any(|line| line.contains(r#"Append of "round" 1: lost at "#)),
         "{text}"
     );
     assert!(
