@@ -129,6 +129,27 @@ fn a_missed_target_is_reported_with_its_figure() {
 }
 
 #[test]
+fn a_challenge_without_targets_prints_its_messages_per_operation() {
+    let place = tempfile::tempdir().unwrap();
+    let node = node(place.path(), "False");
+    let run = |challenge: &str| {
+        let args = [challenge, "--clock", "virtual", "--seed", "1", "--bin"];
+        let args = [&args[..], &[node.to_str().unwrap()]].concat();
+        stdout(&glomer(place.path(), &args))
+    };
+    let printed = run("3b");
+    let results = fs::read(place.path().join("store/latest/results.json")).unwrap();
+    let results: Value = serde_json::from_slice(&results).unwrap();
+    let each: f64 = results["net"]["servers"]["msgs-per-op"].as_f64().unwrap();
+    let line = format!("\n  messages between nodes for an operation {each:.2} (no target)\n");
+    assert!(printed.contains(&line), "{line}{printed}");
+    // A single node sends nothing.
+    let printed = run("3a");
+    assert!(printed.ends_with("Challenge 3a is done.\n"), "{printed}");
+    assert!(!printed.contains("messages between nodes"), "{printed}");
+}
+
+#[test]
 fn an_invalid_challenge_is_explained() {
     let place = tempfile::tempdir().unwrap();
     let node = node(place.path(), "value == 105");

@@ -160,6 +160,9 @@ struct ChallengeResult {
     /// One of valid, invalid, unknown and broken.
     verdict: String,
     targets: Vec<TargetResult>,
+    /// Messages between nodes, and between nodes and services, per operation.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    messages_per_operation: Option<f64>,
     /// Number of runs. The last one has these results.
     #[serde(default = "one")]
     runs: u64,
@@ -449,6 +452,7 @@ impl Challenge {
                 _ => attempt.results.validity.to_string(),
             },
             targets: self.met(attempt),
+            messages_per_operation: attempt.results.messages_per_operation,
             runs: summary.total(),
             evidence: summary.evidence(),
             why: attempt.why().lines().map(str::to_owned).collect(),
@@ -493,6 +497,7 @@ impl ChallengeResult {
                 .iter()
                 .map(|target| format!("  {}", target.in_words())),
         );
+        lines.extend(self.cost().map(|cost| format!("  {cost}")));
         let whole = match smallest {
             Some(smallest) => {
                 let title = "The smallest run that fails in the same way:";
@@ -511,6 +516,14 @@ impl ChallengeResult {
         let state = if self.done { "done" } else { "not done yet" };
         lines.push(format!("Challenge {} is {state}.", self.challenge));
         lines.join("\n")
+    }
+
+    /// States the messages that a solution needs. A challenge without targets, such as 5c, has no other
+    /// figure by which to compare solutions.
+    fn cost(&self) -> Option<String> {
+        let each: f64 = self.messages_per_operation?;
+        (self.done && self.targets.is_empty() && each > 0.0)
+            .then(|| format!("messages between nodes for an operation {each:.2} (no target)"))
     }
 
     /// Says how many runs passed, if there were several.
