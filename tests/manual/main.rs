@@ -1,6 +1,7 @@
 //! Tests that the README and the pages of `docs/` are true.
 
 mod dependencies;
+mod model;
 mod public_names;
 mod readme;
 mod reference;

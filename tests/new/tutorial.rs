@@ -8,6 +8,7 @@ use glomer_workbench::internal::without_numbers;
 use super::{CLONE, Workspace, advised_page, read};
 
 const LAST_CHAPTER: &str = "9-own-protocol.md";
+const WORKLOAD: &str = "tests/tickets/workload.rs";
 
 fn page(name: &str) -> String {
     read(Path::new(CLONE).join("docs/tutorial").join(name))
@@ -84,10 +85,11 @@ fn the_last_chapter_shows_the_code_of_its_crate_and_the_failure_of_its_mistake()
     let (workspace, chapter) = (Workspace::new(), page(LAST_CHAPTER));
     let name = create(&workspace, &chapter);
     let folder = workspace.path().join(&name);
-    let files = ["src/lib.rs", "tests/tickets/workload.rs"];
+    let (chapter, with_model) = chapter.split_once("## Check against a model").unwrap();
+    let files = ["src/lib.rs", WORKLOAD];
     let code = files.map(|file| read(folder.join(file))).concat();
-    assert_ne!(blocks(&chapter).count(), 0);
-    for block in blocks(&chapter) {
+    assert_ne!(blocks(chapter).count(), 0);
+    for block in blocks(chapter) {
         assert!(code.contains(block), "the crate lacks:\n{block}");
     }
 
@@ -96,14 +98,46 @@ fn the_last_chapter_shows_the_code_of_its_crate_and_the_failure_of_its_mistake()
         panic!("the chapter names no file: {change}");
     };
     let file = folder.join(file);
-    fs::write(&file, read(file.clone()).replace(right, wrong)).unwrap();
+    let correct = read(file.clone());
+    fs::write(&file, correct.replace(right, wrong)).unwrap();
+    let printed = fails_as_shown(&workspace, &name, chapter);
+    // The command lacks this workload.
+    assert!(advised_page(&printed).contains("was drawn twice"));
+
+    let workload = folder.join(WORKLOAD);
+    let changed = use_model(&read(workload.clone()), with_model);
+    fs::write(&workload, changed).unwrap();
+    fails_as_shown(&workspace, &name, with_model);
+    fs::write(&file, correct).unwrap();
     let (passed, printed) = workspace.test(&name);
+    assert!(passed, "{printed}");
+    assert!(
+        !printed.contains(&format!("warning: `{name}`")),
+        "{printed}"
+    );
+}
+
+/// Checks that the test of a crate fails with the first output that a text shows, and returns its output.
+fn fails_as_shown(workspace: &Workspace, name: &str, text: &str) -> String {
+    let (passed, printed) = workspace.test(name);
     assert!(!passed, "{printed}");
-    let why = chapter.split("```text\n").nth(1).unwrap();
+    let why = text.split("```text\n").nth(1).unwrap();
     for line in why.lines().take_while(|line| *line != "```") {
         let (line, printed) = (without_numbers(line), without_numbers(&printed));
         assert!(printed.contains(&line), "{line} in {printed}");
     }
-    // The command lacks this workload.
-    assert!(advised_page(&printed).contains("was drawn twice"));
+    printed
+}
+
+/// Changes the file of the workload as the section on the model asks. `check` is its last function.
+fn use_model(workload: &str, section: &str) -> String {
+    let code_after = |words: &str| {
+        let (_, rest) = section.split_once(words).unwrap();
+        rest.split_once('`').unwrap().0
+    };
+    let (body, import) = (code_after("make `"), code_after("delete `"));
+    let (start, _) = workload.split_once("-> Verdict {\n").unwrap();
+    let start = start.replace(import, "");
+    let model: String = blocks(section).collect();
+    format!("{start}-> Verdict {{ {body} }} }}\n{model}")
 }

@@ -11,7 +11,7 @@ use CRATE::Draw;
 pub struct Tickets;
 
 /// The operations of clients.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Op {
     Draw,
 }
