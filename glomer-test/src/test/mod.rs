@@ -356,9 +356,11 @@ impl Test {
         }
     }
 
-    /// Limits the search for the smallest run that fails in the same way. Default: 30 s; zero turns
-    /// the search off. The limit counts turns of nodes, not time: a million turns for 30 s. A seed
-    /// therefore gives the same smallest run on every machine.
+    /// Limits the search for the smallest run that fails in the same way. Default: 30 s. A limit of
+    /// zero disables the search.
+    ///
+    /// The test measures work instead of time, so that a seed has the same smallest run on every
+    /// machine: 30 s allow a million turns of nodes, which take about that long.
     pub fn shrink(mut self, limit: Duration) -> Test {
         self.shrink_turns = turns_within(limit);
         self

@@ -42,7 +42,7 @@ pub struct Args {
     #[arg(short, long)]
     pub yes: bool,
 
-    /// Limit of the search, in seconds, as --shrink-limit of `glomer test`
+    /// Limit of the search, in seconds. It works like --shrink-limit of `glomer test`
     #[arg(long, value_name = "SECONDS", default_value_t = 30, value_parser = super::options::positive::<u64>)]
     pub limit: u64,
 

@@ -60,8 +60,10 @@ pub struct Args {
     #[arg(long, value_name = "NUM")]
     seed: Option<u64>,
 
-    /// Number of runs, each with a higher seed. Stops at the first run that fails. Default: 1 in
-    /// real time and with --seed, otherwise up to 20, and fewer for long runs
+    /// Number of runs, each with a higher seed. Stops at the first run that fails
+    ///
+    /// Default: 1 in real time or with --seed. In virtual time, the default is 20, or fewer if the runs
+    /// have many messages.
     #[arg(long, value_name = "NUM", value_parser = positive::<u64>)]
     runs: Option<u64>,
 

@@ -84,9 +84,9 @@ pub struct TestOptions {
     #[arg(help_heading = "Load")]
     pub concurrency: Concurrency,
 
-    /// Duration of the main phase in seconds
+    /// Time for which clients send requests, in seconds
     ///
-    /// Start, recovery and final operations come on top.
+    /// The whole run is longer: nodes start before it, and recover from faults after it.
     #[arg(long, value_name = "SECONDS", default_value_t = 60, value_parser = positive::<u64>)]
     #[arg(help_heading = "Load")]
     pub time_limit: u64,
@@ -113,8 +113,9 @@ pub struct TestOptions {
 
     /// What links between nodes guarantee, in virtual time: unordered, ordered or tcp
     ///
-    /// An ordered link delivers messages in order and once, and a fault loses all messages until the nodes
-    /// connect again. With tcp, both nodes then get the message {"type":"reconnected"}.
+    /// On an unordered link, messages may overtake each other. An ordered link delivers them in order and
+    /// once. If a fault drops one, the link loses all messages until the nodes connect again. tcp is like
+    /// ordered, and both nodes also get {"type":"reconnected"} for each new connection.
     #[arg(long, value_name = "KIND", default_value = "unordered")]
     #[arg(help_heading = "Network", hide_short_help = true)]
     pub links: LinkKind,
@@ -165,8 +166,8 @@ pub struct TestOptions {
 
     /// Program that checks the state of each node after its turns, in virtual time
     ///
-    /// It gets a line of JSON for each new state, such as {"time":1.2,"node":"n1","state":{"term":3}}, and
-    /// replies with a line: what is wrong, or nothing.
+    /// The program reads a line for each new state, such as {"time":1.2,"node":"n1","state":{"term":3}}. It
+    /// replies with an empty line, or with a line that describes the violation.
     #[arg(long, value_name = "PROGRAM")]
     #[arg(help_heading = "Checks")]
     pub always: Option<PathBuf>,
@@ -192,10 +193,11 @@ pub struct TestOptions {
     #[arg(help_heading = "What to run")]
     pub clock: ClockKind,
 
-    /// Run Glomer nodes under glomer-clock, too, in virtual time
+    /// Take the time and the random numbers of a Glomer node from the seed, in virtual time
     ///
-    /// Then a seed repeats its run although a library takes random numbers or the time from the system. Runs
-    /// are slower, and need Linux and the permission to use ptrace.
+    /// Use this if a library in the node calls Instant::now or thread_rng, or iterates over a HashMap, so
+    /// that a seed does not repeat its run. The node then runs under glomer-clock, which is slower, and
+    /// needs Linux and the permission to use ptrace.
     #[arg(long, value_name = "BOOL", action = ArgAction::Set, num_args = 0..=1)]
     #[arg(default_value_t = false, default_missing_value = "true")]
     #[arg(help_heading = "What to run", hide_short_help = true)]
@@ -203,7 +205,8 @@ pub struct TestOptions {
 
     /// Maximum random delay before a node handles a message, in ms, in virtual time
     ///
-    /// Default: 2, 5 or 10, which follows from the seed.
+    /// It lets messages of different senders race, as they do in real time. Default: the seed draws 2, 5 or
+    /// 10.
     #[arg(long, value_name = "MILLIS", value_parser = not_negative)]
     #[arg(help_heading = "Network", hide_short_help = true)]
     pub turn_latency: Option<f64>,
@@ -251,7 +254,7 @@ pub struct TestOptions {
 
     /// Let a search pass although no run reaches this case of `sometimes`
     ///
-    /// Can be given several times.
+    /// May be repeated.
     #[arg(long, value_name = "CASE")]
     #[arg(help_heading = "Seeds and searches", hide_short_help = true)]
     pub allow_unreached: Vec<String>,
@@ -286,8 +289,9 @@ pub struct TestOptions {
 
     /// Change the fate of one message in virtual time, such as drop:n0:n1:3
     ///
-    /// The rest of the run stays as it is. deliver:n0:n1:3 delivers the third message from n0 to n1;
-    /// drop:n0:n1:3 loses it, and delay:n0:n1:3:0.5 delays it by 0.5 s. May be repeated.
+    /// That example loses the third message from n0 to n1. deliver:n0:n1:3 delivers it despite a fault, and
+    /// delay:n0:n1:3:0.5 delays it by 0.5 s. The operations and faults of the run stay the same. May be
+    /// repeated.
     #[arg(long, value_name = "CHANGE")]
     #[arg(help_heading = "Repeat a run", hide_short_help = true)]
     pub what_if: Vec<MessageChange>,
@@ -299,9 +303,10 @@ pub struct TestOptions {
 
     /// Limit of the search for the smallest run, in seconds
     ///
-    /// It includes the search for a message that would have saved the run. For nodes that speak the clock
-    /// protocol, it counts turns, a million for 30 s, so a seed has the same smallest run on every machine. For
-    /// other programs, it is also real time, so a slow machine may leave a larger run.
+    /// Raise it if the output says that the search reached its limit. Glomer measures work instead of time,
+    /// so that a seed has the same smallest run on every machine. The default allows a million turns of
+    /// nodes, which take about 30 s. Programs under glomer-clock are slower, so their search also stops
+    /// after this many seconds of real time.
     #[arg(long, value_name = "SECONDS", default_value_t = 30, value_parser = positive::<u64>)]
     #[arg(help_heading = "Seeds and searches", hide_short_help = true)]
     pub shrink_limit: u64,
