@@ -168,6 +168,8 @@ pub struct Engine {
     nemesis: Nemesis,
     /// The completion of the nemesis's operation, while it waits for nodes to start.
     nemesis_completion: Option<Op>,
+    /// Time of the nemesis's last operation in the main phase.
+    last_strike: Duration,
     /// Names of the active faults, in the order in which they began.
     faults: Vec<String>,
     /// Active partitions, with the names of their faults.
@@ -277,6 +279,7 @@ impl Engine {
             waits_after_recovery: false,
             nemesis: Nemesis::new(&plan, nemesis_rng),
             nemesis_completion: None,
+            last_strike: Duration::ZERO,
             faults: Vec::new(),
             grudges: Vec::new(),
             history: History::default(),
@@ -582,11 +585,7 @@ impl Engine {
                     }
                 };
                 let op = op.map(|at| origin + at);
-                let strike = self
-                    .nemesis
-                    .next()
-                    .filter(|_| self.nemesis_completion.is_none());
-                let strike = strike.map(|at| origin + at);
+                let strike = self.next_strike().map(|at| origin + at);
                 [Some(end), op, strike].into_iter().flatten().min()
             }
             Phase::Recovering(until) => Some(*until),

@@ -51,10 +51,7 @@ impl Engine {
                         self.strike(now, strike);
                         return true;
                     }
-                    None => {
-                        self.calm_down();
-                        Phase::Recovering(now + self.plan.recovery_time)
-                    }
+                    None => Phase::Recovering(self.calm_down(now) + self.plan.recovery_time),
                 }
             }
             Phase::Recovering(_) if self.waits_after_recovery => return false,
@@ -75,12 +72,11 @@ impl Engine {
         let origin = self.origin?;
         let passed = now - origin;
         let mut progressed = false;
-        while self.nemesis_completion.is_none()
+        while self.next_strike().is_some_and(|due| due <= passed)
             && let Some(at) = self.nemesis.next()
-            && at <= passed
-            && at < self.plan.time_limit
         {
             let strike = self.nemesis.strike(&self.plan, at);
+            self.last_strike = passed;
             self.strike(now, strike);
             progressed = true;
         }
@@ -122,6 +118,19 @@ impl Engine {
             progressed = true;
         }
         (passed < self.plan.time_limit).then_some(progressed)
+    }
+
+    /// Returns when the nemesis acts next in the main phase, measured from the start of the phase.
+    ///
+    /// Operations that had to wait for the start of a node get a moment each, because a schedule has
+    /// only times to keep their order.
+    pub(super) fn next_strike(&self) -> Option<Duration> {
+        let at = self.nemesis.next();
+        let at = at.filter(|at| self.nemesis_completion.is_none() && *at < self.plan.time_limit)?;
+        match at < self.last_strike {
+            true => Some(self.last_strike + Duration::from_nanos(1)),
+            false => Some(at),
+        }
     }
 
     /// Starts the operations of the schedule that are due. Returns whether there were any.

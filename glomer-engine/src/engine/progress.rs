@@ -26,13 +26,17 @@ impl Engine {
     }
 
     /// Ends the loss, the copies and the long latencies that last the whole run, if the plan asks for it.
-    pub(super) fn calm_down(&mut self) {
-        if self.calms_down() {
-            let latency = self.plan.latency.mean().min(CALM_LATENCY);
-            self.network.set_latency(Latency::constant(latency));
-            self.network.set_loss(0.0);
-            self.network.set_duplicate(0.0);
+    /// Returns when the recovery time begins: the network is calm only after its last slow message.
+    pub(super) fn calm_down(&mut self, now: Duration) -> Duration {
+        if !self.calms_down() {
+            return now;
         }
+        let latency = self.plan.latency.mean().min(CALM_LATENCY);
+        self.network.set_latency(Latency::constant(latency));
+        self.network.set_loss(0.0);
+        self.network.set_duplicate(0.0);
+        let last = self.network.last_due();
+        last.filter(|due| *due > now + CALM_LATENCY).unwrap_or(now)
     }
 
     /// Makes a run that calms down wait at the end of the recovery time, until the driver has looked at the nodes.

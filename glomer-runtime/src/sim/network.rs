@@ -338,6 +338,16 @@ impl<T> Network<T> {
         arrival.into_iter().chain(self.changes.next_due()).min()
     }
 
+    /// Returns when the last message in flight is due. Held messages do not count.
+    #[doc(hidden)]
+    pub fn last_due(&self) -> Option<Duration> {
+        let waiting = self.endpoints.iter().flat_map(|it| &it.waiting);
+        let heaps = self.overtaking.iter().chain(waiting);
+        let arrivals = heaps.map(|Reverse(arrival)| arrival).chain(&self.in_order);
+        let dues = arrivals.map(|arrival| Duration::from_nanos(arrival.due));
+        dues.chain(self.changes.last_due(|_| true)).max()
+    }
+
     /// Returns the next arrival, and whether it is in `in_order`.
     fn next_arrival(&self) -> Option<(&Arrival, bool)> {
         let in_order = self.in_order.front().map(|arrival| (arrival, true));

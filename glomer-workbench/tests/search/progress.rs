@@ -171,6 +171,14 @@ fn states_are_checked_after_the_recovery_on_a_calm_network() {
 }
 
 #[test]
+fn the_recovery_begins_after_the_last_slow_message() {
+    // On an ordered link, the beats of the calm network wait behind the slow ones.
+    let test: Test = echoes().links(LinkKind::Ordered).recovery_time(secs(1));
+    let test: Test = test.latency(Latency::constant(secs(20)));
+    test.eventually(all_follow).run::<Proxy>().assert_valid();
+}
+
+#[test]
 fn the_smallest_run_of_a_check_that_counts_nodes_passes_with_correct_nodes() {
     let test: Test = partitioned(echoes()).eventually(|states: &BTreeMap<&str, &Proxy>| {
         let working = states.values().filter(|proxy| !proxy.has_given_up);

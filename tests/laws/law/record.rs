@@ -26,11 +26,13 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
         let mut arrows = Page::of(run).arrows;
         arrows.retain(|arrow| arrow.is_received);
         arrows.sort_by_key(|arrow| arrow.steps.1);
-        let on_page: Vec<u64> = arrows.iter().map(|arrow| arrow.id).collect();
+        let cut: Vec<u64> = cut_turn(trial, run);
+        let on_page = arrows.iter().map(|arrow| arrow.id);
+        let on_page: Vec<u64> = on_page.filter(|id| !cut.contains(id)).collect();
         for node in &run.nodes {
             let log = log(run, node);
             check_init(node, &log, tally);
-            let problem = compare_events(run, node, &log).err();
+            let problem = compare_events(run, node, &log, &cut).err();
             tally.check(Check::EventsHaveOrderOfNode, problem.is_none(), || {
                 format!("{}: {node} {}", run.folder.display(), problem.unwrap())
             });
@@ -44,6 +46,16 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
             check_arrivals(Check::DiagramHasOrderOfNode, run, node, &ids, tally);
         }
     }
+}
+
+/// Returns the messages of the last moment of an interrupted run. Its nodes may end before they read them.
+fn cut_turn(trial: &Trial<'_>, run: &Stored) -> Vec<u64> {
+    let is_interrupted: bool = trial.outcome.code == 255;
+    let received = run.events.iter().filter(|it| it["event"] == "receive");
+    let received = received.filter(|_| is_interrupted);
+    let last: Option<i64> = received.clone().map(time).max();
+    let cut = received.filter(|it| Some(time(it)) == last);
+    cut.map(|it| number(&it["id"])).collect()
 }
 
 fn log(run: &Stored, node: &str) -> Vec<Entry> {
@@ -77,7 +89,7 @@ fn is_same(logged: &Value, message: &Message) -> bool {
 
 /// Compares the events of a node with its log. A turn may have several messages, so the events of one moment
 /// may have all reads before the writes.
-fn compare_events(run: &Stored, node: &str, log: &[Entry]) -> Result<(), String> {
+fn compare_events(run: &Stored, node: &str, log: &[Entry], cut: &[u64]) -> Result<(), String> {
     let events = run.events.iter().enumerate();
     let of_node = |kind: &'static str, end: fn(&Message) -> &str| {
         let events = events.clone().filter(move |(_, it)| it["event"] == kind);
@@ -113,7 +125,8 @@ fn compare_events(run: &Stored, node: &str, log: &[Entry]) -> Result<(), String>
             last_read = place;
         }
     }
-    match received.next() {
+    let is_cut = |place: usize| cut.contains(&number(&run.events[place]["id"]));
+    match received.find(|(place, ..)| !is_cut(*place)) {
         Some((_, time, message)) if run.summary["lacks_final_phase"] != true => {
             Err(format!("never read {message:?}, received at {time} ns"))
         }
