@@ -12,7 +12,7 @@ const ROWS: usize = 38;
 const ROWS_OF_A_LINE: usize = 3;
 
 /// The last line of a text that was cut.
-const CUT: &str = "… The command in the last line prints the rest.\n";
+const CUT: &str = "… The command below prints the rest.\n";
 
 /// The room for a failure.
 #[derive(Clone, Copy)]

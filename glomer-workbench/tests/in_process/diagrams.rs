@@ -107,7 +107,7 @@ fn a_lost_value_shows_its_message_and_counts_the_heartbeats() {
         " s  partition until ",
         "\nLeft out: ",
         " pulse",
-        "The command in the last line prints all.",
+        "The command below prints all.",
     ];
     assert_has(&text, &parts);
     assert!(text.lines().count() <= 38, "{text}");
