@@ -23,7 +23,7 @@ use crate::cli::{self, Log};
 use crate::connection::{Connection, at};
 use crate::control::Life;
 use crate::node_args::NodeArgs;
-use crate::{Result, signals};
+use crate::{Result, disk, signals};
 
 /// The amount of output that the node collects before the carrier takes it, in bytes.
 const OUTPUT: usize = 64 * 1024;
@@ -179,10 +179,11 @@ impl InProcessNode<'_> {
         node.warn_of_other_states();
         node.set_waker(self.waker.clone().into());
         if let Some(path) = std::env::var_os("GLOMER_DISK") {
-            let (store, contents) = Directory::open(PathBuf::from(path)).and_then(Store::open)?;
+            let folder = PathBuf::from(path);
+            self.carrier.set_disk(disk::is_empty(&folder));
+            let (store, contents) = Directory::open(folder).and_then(Store::open)?;
             node.set_disk(contents);
             self.store = Some(store);
-            self.carrier.node_has_disk = true;
         }
         self.node = Some(node);
         self.started = Instant::now();

@@ -1,10 +1,13 @@
 //! A subscription that can end without losing messages.
 //!
-//! `unsubscribe` and `drain` of `async_nats` discard a subscription without waiting for the server,
-//! and so drop the messages in flight. `unsubscribe_after` keeps the subscription until a number of
-//! messages has arrived. A server takes a number that it cannot parse for none, and ends the
-//! subscription at once. So with such a number, the server stops sending while the client still
-//! reads. The tests of rolling restarts check that the server does so.
+//! The protocol documents a way: `UNSUB` without a count, and then reading until the reply to a `PING`.
+//! `async_nats` 0.53 cannot do that. Its `unsubscribe` and `drain` discard the subscription before that
+//! reply, and so drop the messages in flight. A documented count does not help either: the server sends
+//! until the count is reached, and the client drops the messages beyond it.
+//!
+//! So this module relies on behaviour that the protocol does not document. A server takes a count that
+//! it cannot parse for none, and ends the subscription at once, while the client still reads.
+//! `tests/nats/restarts.rs` fails if a server or a client changes in this.
 
 use std::pin::pin;
 

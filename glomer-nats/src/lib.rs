@@ -91,6 +91,7 @@ mod connect;
 mod connection;
 pub mod control;
 pub mod deployment;
+mod disk;
 mod guard;
 mod in_process;
 mod inbound;

@@ -56,6 +56,7 @@ impl Carrier {
             let error = Error::temporarily_unavailable(reason);
             return self.reply_with_error(reply, request.msg_id(), &error);
         }
+        self.node_is_new = false;
         self.last_msg_id += 1;
         let start = self.unread.len();
         request.wrap(
@@ -92,6 +93,7 @@ impl Carrier {
         }
         let is_client = !message::is_service(src)
             && !self.identity.nodes.iter().any(|node| node.as_str() == src);
+        self.node_is_new &= !is_client;
         match self.links.outcome(src, is_client) {
             LinkOutcome::Lost(why) => self.drop_message(now, &line, sent, why),
             LinkOutcome::Arrives(after, again) => {

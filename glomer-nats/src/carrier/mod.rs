@@ -69,8 +69,9 @@ pub(crate) struct Carrier {
     /// The maximum length of a message to the server, in bytes.
     max_payload: usize,
     life: Life,
-    /// Whether the node has a disk. The driver sets it.
-    pub(crate) node_has_disk: bool,
+    node_has_disk: bool,
+    /// Whether the node began without data, and has heard of no client.
+    node_is_new: bool,
     links: LinkFaults,
     paused_until: Option<Duration>,
     killed_until: Option<Duration>,
@@ -120,6 +121,7 @@ impl Carrier {
             max_payload,
             life: Life::Down,
             node_has_disk: false,
+            node_is_new: true,
             links: LinkFaults::new(random),
             paused_until: None,
             killed_until: None,
@@ -136,6 +138,12 @@ impl Carrier {
             last_msg_id: 0,
             throttle: Throttle::default(),
         }
+    }
+
+    /// Notes that the node has a disk, before its first start. Later calls change nothing.
+    pub(crate) fn set_disk(&mut self, is_empty: bool) {
+        self.node_is_new &= is_empty || self.node_has_disk;
+        self.node_has_disk = true;
     }
 
     pub(crate) fn identity(&self) -> &Identity {

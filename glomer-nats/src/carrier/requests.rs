@@ -6,7 +6,7 @@ use async_nats::Message;
 
 use super::journal::Journal;
 use super::{Carrier, Order, faults, outbound};
-use crate::control::{Reply, Request, Status};
+use crate::control::{NEW, Reply, Request, Status};
 
 impl Carrier {
     /// Replies to a control request. Returns an order for the node, which the driver must execute
@@ -21,7 +21,11 @@ impl Carrier {
             }
         };
         let payload = serde_json::to_vec(&result).expect("replies are JSON");
-        self.push(outbound(reply, payload));
+        let mut message = outbound(reply, payload);
+        if self.node_is_new && matches!(result, Reply::Status(_)) {
+            message.headers.get_or_insert_default().insert(NEW, "true");
+        }
+        self.push(message);
         order
     }
 

@@ -6,6 +6,7 @@ mod program;
 
 use std::env;
 use std::future::pending;
+use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
@@ -18,7 +19,7 @@ use crate::carrier::{Carrier, Order};
 use crate::connection::{Connection, at};
 use crate::control::Life;
 use crate::node_args::NodeArgs;
-use crate::{Result, signals};
+use crate::{Result, disk, signals};
 
 /// The first and the maximum delay before the restart of a node that ended.
 const FIRST_DELAY: Duration = Duration::from_millis(100);
@@ -64,7 +65,10 @@ pub(crate) async fn run_program(
     program: Program,
     stop: impl Future<Output = Result<()>>,
 ) -> Result<()> {
-    carrier.node_has_disk = program.disk.is_some() || env::var_os("GLOMER_DISK").is_some();
+    let disk = program.disk.clone();
+    if let Some(folder) = disk.or_else(|| env::var_os("GLOMER_DISK").map(PathBuf::from)) {
+        carrier.set_disk(disk::is_empty(&folder));
+    }
     let mut node = Node {
         connection,
         carrier,

@@ -7,7 +7,7 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep};
 
 use crate::carrier::Presence;
-use crate::control::{Entry, Faults, Life, Reply, Request};
+use crate::control::{Entry, Faults, Life, NEW, Reply, Request};
 use crate::nats::Nats;
 use crate::{Cluster, Name, Result};
 
@@ -56,24 +56,30 @@ impl Carriers {
         Ok(presence.nodes)
     }
 
-    async fn ask(&self, node: &Name, request: &Request) -> Result<Reply> {
+    async fn send(&self, node: &Name, request: &Request) -> Result<Message> {
         let ask = Ask::new().payload(serde_json::to_vec(request)?.into());
         let answer = self.request(self.cluster.control(node), ask).await?;
-        let answer =
-            answer.map_err(|error| format!("the carrier of {node} does not reply: {error}"))?;
+        Ok(answer.map_err(|error| format!("the carrier of {node} does not reply: {error}"))?)
+    }
+
+    async fn ask(&self, node: &Name, request: &Request) -> Result<Reply> {
+        let answer = self.send(node, request).await?;
         match serde_json::from_slice(&answer.payload)? {
             Reply::Refused { text } => Err(text.into()),
             reply => Ok(reply),
         }
     }
 
-    /// Kills a node, so that it starts with an empty memory, and starts its journal. Returns
-    /// whether it has a disk, which does not change.
-    pub(super) async fn stop(&self, node: &Name, for_ms: u64) -> Result<bool> {
+    /// Kills a node, so that it starts with an empty memory, and starts its journal.
+    pub(super) async fn stop(&self, node: &Name, for_ms: u64) -> Result<Past> {
         self.ask(node, &Request::Kill { for_ms }).await?;
         self.ask(node, &Request::StartJournal).await?;
-        let status = self.ask(node, &Request::Status).await?;
-        Ok(matches!(status, Reply::Status(status) if status.disk))
+        let answer = self.send(node, &Request::Status).await?;
+        let status: Reply = serde_json::from_slice(&answer.payload)?;
+        Ok(Past {
+            has_disk: matches!(status, Reply::Status(status) if status.disk),
+            is_new: answer.headers.is_some_and(|it| it.get(NEW).is_some()),
+        })
     }
 
     /// Waits until a node runs and has replied to `init`.
@@ -175,4 +181,11 @@ pub(super) async fn execute(
         // The run may have ended.
         let _ = reports.send(news);
     }
+}
+
+/// What a node may have kept from the time before a run.
+pub(super) struct Past {
+    pub(super) has_disk: bool,
+    /// Whether the node began without data, and has heard of no client.
+    pub(super) is_new: bool,
 }

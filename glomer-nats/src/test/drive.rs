@@ -113,18 +113,20 @@ impl LiveCluster {
             reports,
         };
         let stop = |name| carriers.stop(name, LEASE);
-        let have_disks = try_join_all(names.iter().map(stop)).await?;
+        let pasts = try_join_all(names.iter().map(stop)).await?;
+        // One node may have passed its data on to all others.
+        let is_used = pasts.iter().any(|past| !past.is_new);
         let keep: Vec<&str> = names
             .iter()
-            .zip(have_disks)
-            .filter_map(|(name, has_disk)| has_disk.then_some(name.as_str()))
+            .zip(&pasts)
+            .filter_map(|(name, past)| (is_used && past.has_disk).then_some(name.as_str()))
             .collect();
         let mut warnings = Vec::new();
         if !keep.is_empty() {
             warnings.push(format!(
-                "{}: the disk contains data of earlier runs. The data may hide values that this run \
-                 loses, or make the run invalid. To start without it, end the nodes and empty the \
-                 folders in GLOMER_DISK",
+                "{}: the disk may contain data of earlier runs or requests. The data may hide values \
+                 that this run loses, or make the run invalid. To start without it, run `glomer-nats up` \
+                 again, or end the nodes and empty the folders in GLOMER_DISK",
                 keep.join(", ")
             ));
         }

@@ -62,7 +62,7 @@ fn a_node_that_repeats_its_messages_survives_a_partition() {
     let (output, store, results) = tested(&server, "broadcast", &PARTITION);
     assert_eq!(output.code, 0, "{output:?}");
     assert_eq!(results["valid?"], true);
-    assert!(!output.stderr.contains("on the disk"), "{output:?}");
+    assert!(!output.stderr.contains("the disk may contain"), "{output:?}");
     // The results and the page contain the messages in the carriers' journals.
     let servers = &results["net"]["servers"];
     assert!(servers["recv-count"].as_u64().unwrap() > 0, "{results}");
@@ -89,10 +89,9 @@ fn a_node_that_sends_once_loses_values_to_a_partition() {
     let (output, _store, results) = tested(&server, "broadcast", &PARTITION);
     assert_eq!(output.code, 1, "{output:?}");
     assert_eq!(results["valid?"], false);
-    assert!(
-        results["workload"]["lost-count"].as_u64().unwrap() > 0,
-        "{results}"
-    );
+    // Whether Maelstrom counts the value as lost depends on the order of the final reads.
+    let what: &str = results["why"][0]["what"].as_str().unwrap();
+    assert!(what.ends_with("is lost"), "{results}");
     assert!(output.stdout.contains("is lost."), "{output:?}");
     assert!(output.stdout.contains("the partition from"), "{output:?}");
 }

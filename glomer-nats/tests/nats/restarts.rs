@@ -7,6 +7,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use async_nats::RequestErrorKind;
+use futures_util::StreamExt;
 use nix::sys::signal::Signal;
 use serde_json::json;
 use tokio::task::{JoinSet, spawn_blocking};
@@ -61,6 +63,25 @@ fn rolling_restart(urls: Vec<String>, restarts: usize) -> impl FnOnce() -> VecDe
             instances.push_back(start(url));
         }
         instances
+    }
+}
+
+/// `src/inbound.rs` relies on this, although the protocol does not promise it.
+#[tokio::test]
+async fn the_greatest_count_ends_a_subscription_at_once_and_keeps_the_messages_in_flight() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let client = async_nats::connect(server.url()).await.unwrap();
+    let mut subscriber = client.subscribe("work").await.unwrap();
+    for _ in 0..100 {
+        client.publish("work", "before".into()).await.unwrap();
+    }
+    subscriber.unsubscribe_after(u64::MAX).await.unwrap();
+    let error = client.request("work", "after".into()).await.unwrap_err();
+    assert_eq!(error.kind(), RequestErrorKind::NoResponders);
+    for _ in 0..100 {
+        assert_eq!(subscriber.next().await.unwrap().payload, "before");
     }
 }
 

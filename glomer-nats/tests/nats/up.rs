@@ -157,7 +157,7 @@ fn the_commands_of_the_manual_work() {
         .iter()
         .map(|words| words.iter().map(String::as_str).collect())
         .collect();
-    let [up, tell, read, test] = &words[..] else {
+    let [up, test, tell, read] = &words[..] else {
         panic!("{commands:?}");
     };
     // Use another node, which also repeats its messages.
@@ -174,26 +174,32 @@ fn the_commands_of_the_manual_work() {
     let url = server_url(&up);
     let server = ["--server", &url];
 
-    let output = Output::of(&[tell, &server[..]].concat());
-    assert!(output.stdout.contains("broadcast_ok"), "{output:?}");
-    let has_it = || {
-        let output = Output::of(&[read, &server[..]].concat());
-        assert!(output.stdout.contains("read_ok"), "{output:?}");
-        output.stdout.contains("[7]")
-    };
-    until("delivered", has_it);
-
-    // Use a shorter time limit than the README.
+    // Use a shorter time limit than the page.
     let limit = test.iter().position(|word| *word == "--time-limit");
     let mut test = test.clone();
     test[limit.unwrap() + 1] = "2";
     let store = TempDir::new().unwrap();
     let shorter = ["--recovery-time", "1", "--nemesis-interval", "1"];
     let kept = ["--store", store.path().to_str().unwrap()];
-    let output = Output::of(&[&test, &server[..], &shorter, &kept].concat());
+    let test: Vec<&str> = [&test, &server[..], &shorter, &kept].concat();
+    let output = Output::of(&test);
     assert_eq!(output.code, 0, "{output:?}");
+    assert!(!output.stderr.contains("earlier runs"), "{output:?}");
+
+    let has_taken_it = || {
+        let output = Output::of(&[tell, &server[..]].concat());
+        output.stdout.contains("broadcast_ok")
+    };
+    until("broadcast", has_taken_it);
+    let has_it = || {
+        let output = Output::of(&[read, &server[..]].concat());
+        output.stdout.contains("read_ok") && output.stdout.contains("7000")
+    };
+    until("delivered", has_it);
+
     // The nodes of `up` have disks.
-    let printed = "n1, n2, n3: the disk contains data of earlier runs";
+    let output = Output::of(&test);
+    let printed = "n1, n2, n3: the disk may contain data of earlier runs";
     assert!(output.stderr.contains(printed), "{output:?}");
     // The server ends with the command, unless the command is killed.
     up.signal(Signal::SIGINT);
