@@ -11,8 +11,9 @@
 //! - Round trip time: one request at a time over pipes, with both ends on one processor.
 //!
 //! The programs take turns over several rounds, each of which starts with another program. So
-//! changes of the machine's speed affect all of them. The table shows the median of each. Criterion
-//! and divan cannot do this with processes, and cannot count lost messages.
+//! changes of the machine's speed affect all of them. The table shows the median of each, and the
+//! spread: the lowest and the highest ratio of a round. Criterion and divan cannot do this with
+//! processes, and cannot count lost messages.
 //!
 //! The environment variable `ECHO_BASELINE` adds a program by its absolute path, such as `echo-glomer`
 //! of an earlier commit.
@@ -90,6 +91,14 @@ struct Measured {
 impl Measured {
     fn rate(&self) -> f64 {
         median(self.runs.iter().map(|run| run.rate))
+    }
+
+    /// Returns the lowest and the highest ratio to the rate of another program in the same round.
+    fn spread(&self, other: &Measured) -> String {
+        let rounds = self.runs.iter().zip(&other.runs);
+        let ratios = rounds.map(|(own, other)| own.rate / other.rate);
+        let lowest = ratios.clone().fold(f64::INFINITY, f64::min);
+        format!("{lowest:.2} to {:.2}", ratios.fold(0.0, f64::max))
     }
 
     fn lost_nothing(&self) -> bool {
@@ -181,15 +190,10 @@ fn main() -> ExitCode {
 }
 
 fn print_table(contestants: &[(&Contestant, Measured)]) {
-    let floor = contestants[0].1.rate();
-    let fastest_peer = contestants
-        .iter()
-        .filter(|(contestant, _)| contestant.is_peer)
-        .map(|(_, measured)| measured.rate())
-        .fold(0.0, f64::max);
+    let floor = &contestants[0].1;
     println!(
         "| {:27} | {:>10} | {:>5} | {:>12} | {:>9} | {:>10} | {:>7} | at the end of input |",
-        "node", "messages/s", "floor", "fastest peer", "CPU", "round trip", "p99"
+        "node", "messages/s", "floor", "its spread", "CPU", "round trip", "p99"
     );
     println!(
         "| {:-<27} | {:->9}: | {:->4}: | {:->11}: | {:->8}: | {:->9}: | {:->6}: | {:-<19} |",
@@ -198,16 +202,34 @@ fn print_table(contestants: &[(&Contestant, Measured)]) {
     for (contestant, measured) in contestants {
         let rate = measured.rate();
         println!(
-            "| {:27} | {:>10} | {:>5.2} | {:>12.2} | {:>6.2} µs | {:>7.1} µs | {:>4.0} µs | {} |",
+            "| {:27} | {:>10} | {:>5.2} | {:>12} | {:>6.2} µs | {:>7.1} µs | {:>4.0} µs | {} |",
             contestant.name,
             thousands(rate),
-            rate / floor,
-            rate / fastest_peer,
+            rate / floor.rate(),
+            measured.spread(floor),
             median(measured.runs.iter().map(|run| run.cost)),
             median(measured.medians.iter().copied()) / 1000.0,
             median(measured.p99s.iter().copied()) / 1000.0,
             measured.ending(),
         );
+    }
+    print_leads(contestants);
+}
+
+/// Prints how many times as fast as each peer the node of Glomer is.
+fn print_leads(contestants: &[(&Contestant, Measured)]) {
+    let is_glomer = |it: &&(&Contestant, Measured)| it.0.name == CONTESTANTS[1].name;
+    let Some((_, glomer)) = contestants.iter().find(is_glomer) else {
+        return;
+    };
+    println!();
+    for (peer, measured) in contestants.iter().filter(|it| it.0.is_peer) {
+        let (lead, spread) = (glomer.rate() / measured.rate(), glomer.spread(measured));
+        let loses = match measured.lost_nothing() {
+            true => "",
+            false => ", which loses replies",
+        };
+        println!("{lead:.2} times (rounds: {spread}) {}{loses}", peer.name);
     }
 }
 
