@@ -13,6 +13,8 @@ use crate::place::{GLOMER, quoted};
 pub(crate) const SEEDS_FILE: &str = "seeds.txt";
 /// The file that `--nodes-file` names.
 pub(crate) const NODES_FILE: &str = "nodes.txt";
+/// The program that `--always` and `--eventually` name.
+const ACCEPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/laws/nodes/accept.sh");
 
 /// A way to run a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -248,6 +250,8 @@ impl Case {
             name => self.way.is_test() || faults::named(name).is_ok(),
         });
         let bears_copies = offered.contains(&"duplicate");
+        let mut sets = vec![("network", faults::network()), ("all", faults::all())];
+        sets.retain(|(_, set)| set.iter().all(|fault| offered.contains(&fault.name())));
         rng.shuffle(&mut offered);
         offered.truncate(pick(rng, "0 1 1 2 2 3 5").parse().expect("a number"));
         let weakness = self.node.weakness;
@@ -258,11 +262,16 @@ impl Case {
         if self.node.faults().contains(&"wipe") && !offered.contains(&"kill") && rng.chance(0.5) {
             offered.push("kill");
         }
+        // Later options have random numbers of their own, so that a seed keeps the rest of its case.
+        let later = &Rng::named(self.seed, &["faults"]);
         if !offered.is_empty() {
+            let set = later.choose(&sets).filter(|_| later.chance(0.2));
+            offered.extend(set.map(|(name, _)| *name));
             self.set("nemesis", offered.join(","));
             self.set("nemesis-interval", pick(rng, "0.05 0.2 0.5 0.5 1 1 2"));
             if !self.way.is_test() {
                 self.maybe(rng, 0.3, "nemesis-targets", "any minority");
+                self.maybe(later, 0.3, "nemesis-timing", "separate shared");
             }
         }
         match offered.contains(&"loss") {
@@ -296,6 +305,9 @@ impl Case {
         if self.way == Way::Test || self.way == Way::Search {
             self.set("runs", pick(rng, "2 4 8"));
         }
+        if self.way == Way::Test {
+            self.maybe(&Rng::named(self.seed, &["swarm"]), 0.1, "swarm", "");
+        }
         if self.way == Way::Search {
             let p = if self.is_wrong() { 0.9 } else { 0.5 };
             self.maybe(rng, p, "until-failure", "");
@@ -318,8 +330,10 @@ impl Case {
         } else if !self.is_plain {
             self.maybe(rng, 0.1, "choose", "period=300 period=700");
             if rng.chance(0.1) {
-                let accept = concat!(env!("CARGO_MANIFEST_DIR"), "/laws/nodes/accept.sh");
-                self.set("always", accept);
+                self.set("always", ACCEPT);
+            }
+            if Rng::named(self.seed, &["eventually"]).chance(0.15) {
+                self.set("eventually", ACCEPT);
             }
         }
         if let (Way::Run, [from, to, ..]) = (self.way, &self.nodes[..])

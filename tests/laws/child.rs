@@ -130,6 +130,7 @@ fn with_option(test: Test, case: &Case, option: &str, value: &str) -> Test {
         "links" => test.links(value.parse().unwrap()),
         "turn-latency" => test.turn_latency(millis()),
         "nemesis" => test.nemesis(nemesis(value)),
+        "swarm" => test.swarm(),
         "nemesis-interval" => test.nemesis_interval(seconds()),
         "p-loss" => test.p_loss(number()),
         "p-duplicate" => test.p_duplicate(number()),
@@ -176,7 +177,7 @@ fn nemesis(names: &str) -> Faults {
             "lying-disk" => LyingDisk.into(),
             "one-message" => OneMessage::dropped("learn").into(),
             "aimed" => Aimed::isolate("holder", Witness::has_values).into(),
-            name => [faults::named(name).unwrap()].into_iter().collect(),
+            name => faults::set_or_fault(name).unwrap(),
         }
     };
     let faults: Vec<Faults> = names.split(',').map(fault).collect();

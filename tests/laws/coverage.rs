@@ -16,6 +16,7 @@ const NOT_DRAWN: &[(&str, &str)] = &[
     ("--package", "starts Cargo, and then acts as --bin"),
     ("--example", "starts Cargo, and then acts as --bin"),
     ("--schedule", "the law of agreement replays stored runs"),
+    ("fault member", "stands for a fault of a set"),
     ("--clock real", "the law of the clocks sets it"),
 ];
 
@@ -50,7 +51,7 @@ fn options() -> Vec<String> {
     options
 }
 
-/// Returns the faults of the command, and all types that implement `Fault`: `SlowDisk` as `slow-disk`.
+/// Returns the faults and sets of the command, and all types that implement `Fault`: `SlowDisk` as `slow-disk`.
 fn faults() -> BTreeSet<String> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../glomer-engine/src/faults");
     let files = fs::read_dir(folder).unwrap().map(|it| it.unwrap().path());
@@ -65,7 +66,8 @@ fn faults() -> BTreeSet<String> {
     let types = types.map(|name| name.chars().map(letter).collect::<String>()[1..].to_owned());
     let built_in = Faults::built_in();
     let built_in = built_in.iter().map(|fault| fault.name().to_owned());
-    let names = types.chain(built_in);
+    let sets = ["network", "all"].map(str::to_owned);
+    let names = types.chain(built_in).chain(sets);
     names.map(|name| format!("fault {name}")).collect()
 }
 

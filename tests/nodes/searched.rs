@@ -6,12 +6,21 @@ use std::time::Duration;
 use glomer_runtime::prelude::*;
 use serde_json::Value;
 
+#[derive(Debug, Default)]
+struct State {
+    /// The value of the last request.
+    last: String,
+}
+
 fn has(argument: &str) -> bool {
     std::env::args().any(|it| it == argument)
 }
 
 #[handler("echo", reply = "echo")]
-fn echo(cx: &Context, echo: Value) -> Value {
+fn echo(state: &mut State, cx: &Context, echo: Value) -> Value {
+    if has("remembers") {
+        state.last = echo.to_string();
+    }
     cx.sometimes("a client asked", !has("unreached"));
     if has("random") {
         cx.log(RandomState::new().hash_one(0));
@@ -23,22 +32,22 @@ fn echo(cx: &Context, echo: Value) -> Value {
 }
 
 #[handler("init")]
-fn init(cx: &Context) {
+fn init(_: &State, cx: &Context) {
     if has("busy") {
         cx.after(Duration::ZERO, Tick {});
     }
 }
 
 #[handler("tick")]
-fn tick(cx: &Context) {
+fn tick(_: &State, cx: &Context) {
     cx.after(Duration::from_micros(400), Tick {});
 }
 
 #[handler("write")]
-fn write() -> Result<(), Error> {
+fn write(_: &State) -> Result<(), Error> {
     Err(Error::temporarily_unavailable("no leader"))
 }
 
 fn main() -> std::process::ExitCode {
-    glomer_runtime::run::<()>()
+    glomer_runtime::run::<State>()
 }

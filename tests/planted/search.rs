@@ -9,7 +9,7 @@ use glomer_runtime::Rng;
 use glomer_runtime::sim::secs;
 use glomer_workbench::edn::Edn;
 use glomer_workbench::faults::plan::Plan;
-use glomer_workbench::faults::{Effect, Fault, Kill, LateCopy, Needs, Partition, Strike};
+use glomer_workbench::faults::{self, Effect, Fault, Kill, LateCopy, Needs, Partition, Strike};
 use glomer_workbench::verdict::{Reason, Validity};
 use glomer_workbench::workloads::{Broadcast, GCounter, GSet, Kafka, LinKv, TxnListAppend};
 use glomer_workbench::{Test, Tested, Tests};
@@ -301,8 +301,8 @@ const SEARCHES: usize = 15;
 
 /// Returns the median number of runs until the first failure, or `None` if more than half of the
 /// searches reach the limit.
-fn median_runs(name: &'static str, test: &Test, limit: u64) -> Option<u64> {
-    let mut found: Vec<Option<u64>> = vec![None; SEARCHES];
+fn median_runs(name: &'static str, test: &Test, searches: usize, limit: u64) -> Option<u64> {
+    let mut found: Vec<Option<u64>> = vec![None; searches];
     let mut tried = 0;
     // All searches advance together, and end as soon as the median is known.
     while tried < limit {
@@ -315,7 +315,7 @@ fn median_runs(name: &'static str, test: &Test, limit: u64) -> Option<u64> {
         }
         let mut runs: Vec<u64> = found.iter().flatten().copied().collect();
         runs.sort_unstable();
-        if let Some(median) = runs.get(SEARCHES / 2) {
+        if let Some(median) = runs.get(searches / 2) {
             return Some(*median);
         }
         tried = next;
@@ -345,13 +345,27 @@ fn table() {
         print!("| `{}` |", planted.name);
         let clients = (planted.test)().tolerate_unknown().shrink(Duration::ZERO);
         for test in [(planted.add_invariants)(clients.clone()), clients] {
-            match median_runs(planted.name, &test, limit()) {
+            match median_runs(planted.name, &test, SEARCHES, limit()) {
                 Some(runs) => print!(" {runs} |"),
                 None => print!(" >{} |", limit()),
             }
             io::stdout().flush().unwrap();
         }
         println!(" {} |", exhaustive(planted));
+    }
+}
+
+#[test]
+#[ignore = "searches thousands of seeds; run it with --release"]
+fn all_faults_find_the_stale_read_of_raft() {
+    let clients = Test::new(GSet::default()).nemesis(faults::all());
+    let clients = clients.shrink(Duration::ZERO);
+    let invariants = nodes::raft::invariants::add(clients.clone());
+    for (name, test) in [("with invariants", invariants), ("clients alone", clients)] {
+        match median_runs("raft-confirms-old-rounds", &test, 5, limit()) {
+            Some(runs) => println!("{name}: {runs} runs"),
+            None => println!("{name}: >{} runs", limit()),
+        }
     }
 }
 

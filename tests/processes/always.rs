@@ -1,4 +1,4 @@
-//! `glomer test --always`: a program of the user checks the states of nodes.
+//! `glomer test --always` and `--eventually`: a program of the user checks the states of nodes.
 
 use std::fs;
 use std::io::Write;
@@ -223,4 +223,90 @@ fn slow_a_program_that_does_not_reply_is_named() {
         printed.contains("did not reply within 10s") && printed.contains("flush"),
         "{printed}"
     );
+}
+
+/// Writes the program of the documentation that demands equal states.
+fn demand_agreement(place: &Place) {
+    let page = include_str!("../../docs/how-to/invariants.md");
+    let program = page.split("```python\n").nth(2).unwrap();
+    script(place, program.split_once("```").unwrap().0);
+}
+
+/// Tests a node with that program. Returns the exit code, and the output.
+fn agree(place: &Place, node: &str, options: &str) -> (Option<i32>, String) {
+    demand_agreement(place);
+    let common =
+        "test --clock virtual --node-count 2 --time-limit 2 --rate 3 --eventually ./check.py";
+    let words = common.split(' ').chain(["--bin", node]);
+    place.glomer(&words.chain(options.split(' ')).collect::<Vec<_>>())
+}
+
+#[test]
+fn states_must_agree_only_after_the_recovery() {
+    let options = "-w broadcast --latency 300 --seed 1";
+    let (code, text) = agree(&Place::new(), env!("CARGO_BIN_EXE_flood"), options);
+    assert_eq!(code, Some(0), "{text}");
+    assert!(text.contains(" 2 checked by an invariant"), "{text}");
+}
+
+#[test]
+fn shrinking_and_the_printed_command_keep_the_check_after_the_faults() {
+    // The checker of this workload accepts the run, and the workload has no final phase.
+    let (place, node) = (Place::new(), env!("CARGO_BIN_EXE_searched"));
+    let (code, text) = agree(&place, node, "-w echo --seed 1 -- remembers");
+    let why = "n0 and n1 disagree (`eventually` at ./check.py";
+    let has_why = |text: &str| {
+        Vec::from_iter(text.split_whitespace())
+            .join(" ")
+            .contains(why)
+    };
+    assert!(code == Some(1) && has_why(&text), "{text}");
+    assert!(text.contains(" → 1 operation, 0 faults"), "{text}");
+    assert!(!text.contains("Test::new"), "{text}");
+
+    let (code, again) = place.glomer(&["shrink"]);
+    assert!(code == Some(1) && has_why(&again), "{again}");
+
+    let (_, command) = text.split_once("To repeat this run:").expect(&text);
+    let command = command.trim_start().lines().next().unwrap();
+    let words: Vec<&str> = command.split(' ').skip(1).collect();
+    let (code, again) = place.glomer(&words);
+    assert!(code == Some(1) && has_why(&again), "{command}\n{again}");
+
+    let is_check = |word: &&str| ["--eventually", "./check.py"].contains(word);
+    let without: Vec<&str> = words.into_iter().filter(|it| !is_check(it)).collect();
+    let (code, again) = place.glomer(&without);
+    assert_eq!(code, Some(0), "{again}");
+    assert!(again.contains("recorded with --eventually"), "{again}");
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn the_check_after_the_faults_works_with_traced_nodes() {
+    let options = "-w echo --seed 1 --no-shrink --traced -- remembers random";
+    let (code, text) = agree(&Place::new(), env!("CARGO_BIN_EXE_searched"), options);
+    assert_eq!(code, Some(1), "{text}");
+    assert!(text.contains("n0 and n1 disagree"), "{text}");
+    assert!(!text.contains("may not repeat"), "{text}");
+}
+
+#[test]
+fn a_check_after_the_faults_needs_states_a_working_program_and_virtual_time() {
+    let place = Place::new();
+    let options = "--time-limit 1 --seed 1 --eventually ./check.py";
+    demand_agreement(&place);
+    let output = place.test(&place.node(&[]), options);
+    let text = stderr(&output) + &stdout(&output);
+    assert_eq!(output.status.code(), Some(2), "{text}");
+    assert!(text.contains("showed a state to --eventually"), "{text}");
+
+    script(&place, "#!/bin/sh\nexit 3\n");
+    let output = place.test(&place.node(&[SHOWS_STATE]), options);
+    let text = stderr(&output);
+    assert_eq!(output.status.code(), Some(255), "{text}");
+    let error = "--eventually ./check.py: the program ended: exit code 3";
+    assert!(text.contains(error), "{text}");
+
+    let (_, text) = place.glomer(&["test", "--bin", COMMAND, "--eventually", "check.py"]);
+    assert!(text.contains("--eventually needs virtual time"), "{text}");
 }

@@ -85,7 +85,7 @@ fn a_swarm_varies_runs_within_the_options() {
     };
     let seeds: Vec<String> = (1..6).map(drawn).collect();
     assert!(
-        seeds.iter().any(|line| !line.contains("nodes n0 n1 n2,")),
+        seeds.iter().any(|line| !line.contains("3 nodes")),
         "{seeds:?}"
     );
     assert!(seeds.iter().any(|line| !line.contains("skew")), "{seeds:?}");

@@ -7,9 +7,9 @@ use std::time::Duration;
 use glomer_runtime::Rng;
 use glomer_runtime::sim::Latency;
 
+use crate::faults::Faults;
 use crate::faults::schedule::Schedule;
 use crate::faults::schedule::edits::ScheduleExt;
-use crate::faults::{Fault, Faults, Partition};
 use crate::workloads::{AnyWorkload, UniqueIds, Workload};
 
 /// Returns the maximum delay before a node handles a message: 2 ms for half of the seeds, otherwise
@@ -54,7 +54,7 @@ const FEW: f64 = 40.0;
 /// The settings that each seed of a search draws.
 ///
 /// With frequent faults, and latencies near the timeouts of a protocol, most mistakes show within fewer
-/// runs. Some show only with partitions alone and few operations, so a quarter of the seeds has those.
+/// runs. Some show only with one kind of fault and few operations, so a quarter of the seeds has those.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct SearchSettings {
     /// Mean of the latency in ms, which is exponentially distributed. An eighth of the seeds has none.
@@ -67,8 +67,11 @@ pub struct SearchSettings {
     clients: usize,
     /// Whether faults of nodes strike a minority at most.
     pub keeps_majority: bool,
-    /// Whether partitions are the only faults, if the run has any.
-    partitions_alone: bool,
+    /// Whether the run begins calm, and its faults share their time.
+    pub faults_share_time: bool,
+    /// Maximum number of kinds of faults.
+    kinds: usize,
+    seed: u64,
 }
 
 impl SearchSettings {
@@ -94,7 +97,12 @@ impl SearchSettings {
             },
             clients: clients[rng("clients").below(4) as usize],
             keeps_majority: rng("targets").chance(0.7),
-            partitions_alone: few,
+            faults_share_time: rng("timing").chance(0.875),
+            kinds: match few {
+                true => 1,
+                false => rng("kinds").range(2..5) as usize,
+            },
+            seed,
         }
     }
 
@@ -134,14 +142,26 @@ impl SearchSettings {
         words.map(str::to_owned).into()
     }
 
-    /// Returns those of the faults that strike.
+    /// Returns those of the faults that strike. With many at once, hardly an operation would succeed, and
+    /// one fault would undo the work of another (Groce et al., Swarm Testing, 2012).
     pub fn faults(&self, faults: &Faults) -> Faults {
-        let partition = faults.named(Partition.name());
-        match partition.filter(|_| self.partitions_alone) {
-            Some(partition) => [partition.clone()].into_iter().collect(),
-            None => faults.clone(),
+        let mut places: Vec<usize> = (0..faults.iter().count()).collect();
+        if let Some(first) = self.seed.checked_rem(places.len() as u64) {
+            // The first fault goes round, so that `n` seeds in a row cover `n` faults.
+            places.swap(0, first as usize);
+            Rng::named(self.seed, &["search", "faults"]).shuffle(&mut places[1..]);
         }
+        places.truncate(self.kinds);
+        let all = faults.iter().enumerate();
+        all.filter(|(place, _)| places.contains(place))
+            .map(|(_, fault)| fault.clone())
+            .collect()
     }
+}
+
+/// Draws a number from a tenth of the limit to the limit.
+pub fn up_to(rng: &Rng, limit: f64) -> f64 {
+    between(rng, (limit / 10.0, limit)).min(limit)
 }
 
 /// Draws a number with two digits, evenly on a logarithmic scale.

@@ -13,5 +13,5 @@ pub mod timers;
 pub mod virtual_time;
 
 pub use drawn::SearchSettings;
-pub use drawn::{clients_per_node, turn_latency};
+pub use drawn::{clients_per_node, turn_latency, up_to};
 pub use run::{Incident, Run, Timing};

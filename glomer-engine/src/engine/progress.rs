@@ -40,12 +40,12 @@ impl Engine {
     }
 
     /// Makes a run that calms down wait at the end of the recovery time, until the driver has looked at the nodes.
-    pub(crate) fn wait_after_recovery(&mut self) {
+    pub fn wait_after_recovery(&mut self) {
         self.waits_after_recovery = self.plan.setting.calms_down;
     }
 
     /// Returns whether the run waits at the end of the recovery time, and lets it continue.
-    pub(crate) fn continue_after_recovery(&mut self, now: Duration) -> bool {
+    pub fn continue_after_recovery(&mut self, now: Duration) -> bool {
         matches!(self.phase, Phase::Recovering(until) if until <= now)
             && std::mem::take(&mut self.waits_after_recovery)
     }

@@ -1,5 +1,7 @@
 //! The faults of a run: what breaks, when, and on which nodes.
 //!
+//! [`network`] and [`all`] return the usual sets of faults.
+//!
 //! Each [`Fault`] of `--nemesis` has a file here and a line in `groups` or `later`. A fault of your own needs
 //! only the trait. A fault draws its targets and returns [`Effect`]s, which the engine applies.
 
@@ -27,6 +29,7 @@ pub mod plan;
 pub(crate) mod replay;
 pub mod schedule;
 pub(crate) mod schedule_check;
+mod sets;
 mod skew;
 mod slow;
 mod slow_disk;
@@ -54,6 +57,7 @@ pub use one_way_partition::OneWayPartition;
 pub use partition::Partition;
 pub use pause::Pause;
 pub use plan::{Fault, Faults, Strike};
+pub use sets::{all, network};
 pub use skew::Skew;
 pub use slow::Slow;
 pub use slow_disk::SlowDisk;
@@ -92,6 +96,25 @@ pub fn named(name: &str) -> Result<Arc<dyn Fault>, String> {
         let names: Vec<&str> = known.iter().map(|fault| fault.name()).collect();
         format!("must be one of {}", names.join(", "))
     })
+}
+
+/// Returns the faults that a word of `--nemesis` stands for: a set, or one fault.
+///
+/// # Errors
+/// If neither has this name. The error lists the names.
+#[doc(hidden)]
+pub fn set_or_fault(word: &str) -> Result<Faults, String> {
+    let sets = sets::by_name();
+    if let Some((_, set)) = sets.iter().find(|(name, _)| *name == word.trim()) {
+        return Ok(set.clone());
+    }
+    match named(word) {
+        Ok(fault) => Ok([fault].into_iter().collect()),
+        Err(error) => {
+            let names = sets.map(|(name, _)| name).join(", ");
+            Err(format!("{error}, or a set: {names}"))
+        }
+    }
 }
 
 impl Faults {

@@ -50,9 +50,14 @@ struct FaultGroup {
 /// around `--nemesis-interval`. Faults have timers of their own and may overlap, except that `kill`
 /// and `pause` share a timer. All times follow from the seed alone.
 ///
+/// If the faults [share their time](crate::workloads::Setting::faults_share_time), the run begins calm.
+/// Each fault has a timer of its own and begins as often as otherwise, but ends sooner.
+///
 /// If the plan has a [`Schedule`](super::schedule::Schedule), the nemesis follows that instead.
 pub struct Nemesis {
     groups: Vec<FaultGroup>,
+    /// The mean time for which a fault lasts, in intervals. With the time until its next begin, it makes two.
+    duration: f64,
     /// The rest of the plan's schedule.
     scheduled: Option<VecDeque<TimedStrike>>,
 }
@@ -68,8 +73,12 @@ impl fmt::Debug for Nemesis {
 /// Minimum of the mean time between two operations of a fault.
 const SHORTEST_INTERVAL: Duration = Duration::from_millis(1);
 
+/// Maximum time without faults at the start of a run whose faults share their time. It lets nodes elect a
+/// leader, and clients write something that the faults can endanger.
+const CALM: Duration = Duration::from_secs(3);
+
 impl Nemesis {
-    /// Creates the timers of the plan's faults. The first operations are due at time 0.
+    /// Creates the timers of the plan's faults.
     ///
     /// # Panics
     /// If the plan has no nodes, or a schedule that does not fit it.
@@ -103,11 +112,27 @@ impl Nemesis {
             groups.push(with_timer(vec![fault.clone()]));
         }
         groups.retain(|group| !group.faults.is_empty());
+        let mut duration = 1.0;
+        if plan.setting.faults_share_time {
+            let faults = groups.into_iter().flat_map(|group| group.faults);
+            groups = faults.map(|(fault, _)| with_timer(vec![fault])).collect();
+            // Each fault begins in the first half of the run.
+            let quarter = plan.time_limit / 4;
+            for group in &mut groups {
+                let first = CALM.min(quarter) + interval.min(quarter).mul_f64(group.rng.unit());
+                group.pace = Pace::new(interval, first, group.rng.fork());
+            }
+            duration /= groups.len().max(1) as f64;
+        }
         let scheduled = plan.schedule.as_ref().map(|schedule| {
             let strikes = schedule.strikes(plan);
             strikes.expect("the schedule made the plan").into()
         });
-        Nemesis { groups, scheduled }
+        Nemesis {
+            groups,
+            duration,
+            scheduled,
+        }
     }
 
     /// Notes the targets of aimed faults, after the states of nodes may have changed.
@@ -148,11 +173,15 @@ impl Nemesis {
             .iter_mut()
             .min_by_key(|group| group.pace.next())
             .expect("no operation is due without faults");
-        group.pace.took_place(at);
         let rng = &group.rng;
         let which = rng.below(group.faults.len() as u64) as usize;
         let (fault, is_active) = &mut group.faults[which];
         *is_active = !*is_active;
+        let intervals = match *is_active {
+            true => self.duration,
+            false => 2.0 - self.duration,
+        };
+        group.pace.wait(at, intervals);
         NemesisOp {
             begins: *is_active,
             strike: if *is_active {
@@ -201,7 +230,7 @@ mod tests {
     use crate::edn::Edn;
     use crate::faults::{Faults, Kill, Loss, OneWayPartition, Partition, Pause, Skew, Slow};
     use crate::workloads::Echo;
-    use std::collections::BTreeSet;
+    use std::collections::{BTreeMap, BTreeSet};
 
     type Struck = (Duration, String, Strike);
 
@@ -260,6 +289,36 @@ mod tests {
             .collect();
         assert!(losses.len() >= 5);
         assert!(losses.iter().zip(&alone).all(|(a, b)| a == b));
+    }
+
+    #[test]
+    fn faults_that_share_their_time_begin_late_and_are_together_active_half_of_it() {
+        let mut plan = plan((Partition, Kill, Pause, Loss), 5);
+        plan.setting.faults_share_time = true;
+        plan.nemesis_interval = Duration::from_secs(1);
+        let mut nemesis = Nemesis::new(&plan, Rng::seeded(1));
+        let mut first: BTreeMap<String, f64> = BTreeMap::new();
+        let (mut count, mut active) = (0, 0.0);
+        let mut add = |at: Duration, operation: NemesisOp| {
+            let at = at.as_secs_f64();
+            first.entry(operation.fault.name().to_owned()).or_insert(at);
+            active += if operation.begins { -at } else { at };
+            count += 1;
+        };
+        let end = Duration::from_secs(1_000);
+        while let Some(at) = nemesis.next().filter(|at| *at < end) {
+            add(at, nemesis.strike(&plan, at));
+        }
+        let faults = nemesis.groups.iter().flat_map(|group| &group.faults);
+        active += 1_000.0 * faults.filter(|(_, is_active)| *is_active).count() as f64;
+        assert_eq!(first.len(), 4);
+        assert!(
+            first.values().all(|at| (3.0..4.0).contains(at)),
+            "{first:?}"
+        );
+        assert!((470.0..530.0).contains(&active), "{active} s");
+        // The interval keeps its meaning.
+        assert!((3_800..4_200).contains(&count), "{count}");
     }
 
     /// A noted seed must produce the same faults in later versions.

@@ -34,7 +34,12 @@ impl Pace {
 
     /// Notes the time at which the operation took place, and draws the time of the next.
     pub fn took_place(&mut self, at: Duration) {
-        self.next = at + self.interval.mul_f64(2.0 * self.rng.unit());
+        self.wait(at, 1.0);
+    }
+
+    /// Draws the time of the next operation, which is on average this multiple of the interval after `at`.
+    pub(super) fn wait(&mut self, at: Duration, intervals: f64) {
+        self.next = at + self.interval.mul_f64(2.0 * intervals * self.rng.unit());
     }
 }
 

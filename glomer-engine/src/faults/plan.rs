@@ -235,6 +235,12 @@ pub trait Fault: fmt::Debug + Send + Sync {
     fn begin_at(&self, _node: usize, plan: &Plan, rng: &Rng) -> Strike {
         self.begin(plan, rng)
     }
+
+    /// Returns whether the user asked for the fault only through a set, such as [`all`](super::all).
+    #[doc(hidden)]
+    fn is_of_set(&self) -> bool {
+        false
+    }
 }
 
 /// The begin or the end of a fault: its effects, and its values in the history.
@@ -290,7 +296,7 @@ impl Strike {
 
 /// The faults of a run. No two have the same name.
 ///
-/// A fault, or a tuple of faults, converts into `Faults`: `(Partition, Kill).into()`.
+/// A fault converts into `Faults`, and so does a tuple of faults and sets: `(Partition, Kill).into()`.
 #[derive(Clone, Debug, Default)]
 pub struct Faults(Vec<Arc<dyn Fault>>);
 
@@ -320,7 +326,7 @@ impl Faults {
                 true => Arc::ptr_eq(it, fault),
                 false => format!("{it:?}") == shown,
             };
-            if !chosen.0.iter().any(is_same) {
+            if !fault.is_of_set() && !chosen.0.iter().any(is_same) {
                 glomer_runtime::internal::warn(&format!(
                     "{shown} has no effect, because a run has only one fault with the name `{}`; test it \
                      on its own",
@@ -336,8 +342,10 @@ impl FromIterator<Arc<dyn Fault>> for Faults {
     fn from_iter<I: IntoIterator<Item = Arc<dyn Fault>>>(faults: I) -> Faults {
         let mut chosen = Faults::none();
         for fault in faults {
-            if chosen.named(fault.name()).is_none() {
-                chosen.0.push(fault);
+            match chosen.0.iter_mut().find(|it| it.name() == fault.name()) {
+                None => chosen.0.push(fault),
+                Some(earlier) if earlier.is_of_set() => *earlier = fault,
+                Some(_) => {}
             }
         }
         chosen
@@ -352,10 +360,10 @@ impl<F: Fault + 'static> From<F> for Faults {
 
 macro_rules! from_tuples {
     ($($fault:ident)*) => {
-        impl<$($fault: Fault + 'static),*> From<($($fault,)*)> for Faults {
+        impl<$($fault: Into<Faults>),*> From<($($fault,)*)> for Faults {
             #[allow(non_snake_case)]
             fn from(($($fault,)*): ($($fault,)*)) -> Faults {
-                Faults::of_tuple(&[$(Arc::new($fault) as Arc<dyn Fault>),*])
+                Faults::of_tuple(&[$(Into::<Faults>::into($fault).0),*].concat())
             }
         }
     };

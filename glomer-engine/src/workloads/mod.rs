@@ -351,6 +351,9 @@ pub struct Setting {
     pub choices: BTreeMap<String, String>,
     /// Whether the seed draws the other options of the nodes. Otherwise they have their first values.
     pub draws_choices: bool,
+    /// Whether the run begins without faults, and each of `n` faults is then active for `1 / (2 n)` of the
+    /// time. Otherwise each fault begins at once, and is active half of the time.
+    pub faults_share_time: bool,
 }
 
 impl Setting {
@@ -371,6 +374,7 @@ impl Setting {
             requires_progress: false,
             choices: BTreeMap::new(),
             draws_choices: false,
+            faults_share_time: false,
         }
     }
 }

@@ -62,7 +62,10 @@ fn a_node_that_repeats_its_messages_survives_a_partition() {
     let (output, store, results) = tested(&server, "broadcast", &PARTITION);
     assert_eq!(output.code, 0, "{output:?}");
     assert_eq!(results["valid?"], true);
-    assert!(!output.stderr.contains("the disk may contain"), "{output:?}");
+    assert!(
+        !output.stderr.contains("the disk may contain"),
+        "{output:?}"
+    );
     // The results and the page contain the messages in the carriers' journals.
     let servers = &results["net"]["servers"];
     assert!(servers["recv-count"].as_u64().unwrap() > 0, "{results}");

@@ -27,6 +27,9 @@ pub struct Case {
     pub args: Vec<String>,
     /// The program of `--always`.
     pub always: Option<String>,
+    /// The program of `--eventually`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub eventually: Option<String>,
     /// The changes of `--what-if`.
     #[serde(with = "changes")]
     pub what_if: Vec<MessageChange>,
@@ -130,6 +133,7 @@ impl Case {
         program
             .chain(BTreeMap::from(self.settings.clone()))
             .chain(self.always.iter().map(|it| named("always", it)))
+            .chain(self.eventually.iter().map(|it| named("eventually", it)))
             .chain(self.what_if.iter().map(|it| named("what-if", it)))
             .collect()
     }

@@ -3,12 +3,15 @@
 
 use std::time::Duration;
 
+use glomer_runtime::Rng;
 use glomer_runtime::sim::{Delivery, Latency};
 
+use super::case::seconds;
 use super::ignored_options::strikes_nodes;
-use crate::drivers::SearchSettings;
+use crate::drivers::{SearchSettings, up_to};
 use crate::faults::plan::Plan;
 use crate::faults::{Duplicate, Fault, Loss};
+use crate::internal::limits::LONGEST;
 use crate::internal::{AnyWorkload, counted};
 use crate::workloads::Setting;
 
@@ -25,6 +28,7 @@ impl Drawn {
         let value = |option: &str| Some(&self.0.iter().find(|(name, _)| *name == option)?.1);
         let interval = value("nemesis-interval").map(|interval| format!(" every {interval} s"));
         let parts = [
+            value("nodes").map(|names| counted(names.split(',').count(), "node")),
             value("latency").map(|latency| format!("latency {latency} ms")),
             value("rate").map(|rate| format!("rate {rate}")),
             value("concurrency").and_then(|count| Some(counted(count.parse().ok()?, "client"))),
@@ -49,6 +53,9 @@ pub fn draw(case: &Plan, is_given: impl Fn(&str) -> bool, seed: u64) -> (Plan, D
     plan.p_loss = case.p_loss.filter(|_| !is_left_out(Loss.name()));
     plan.p_duplicate = case.p_duplicate.filter(|_| !is_left_out(Duplicate.name()));
     let mut drawn = Vec::new();
+    if is_given("swarm") {
+        drawn = lower_limits(&mut plan, &is_given);
+    }
     // In turn, long latencies would make messages wait without end.
     let is_in_turn = is_given("delivery") && case.delivery == Delivery::InTurn;
     if !is_in_turn && !is_given("latency") {
@@ -61,9 +68,9 @@ pub fn draw(case: &Plan, is_given: impl Fn(&str) -> bool, seed: u64) -> (Plan, D
         };
         plan.delivery = Delivery::OnTime;
         drawn.push(("latency", settings.latency.to_string()));
-        drawn.push(("latency-dist", "exponential".to_owned()));
-        drawn.push(("delivery", "on-time".to_owned()));
-        drawn.retain(|(name, _)| !is_given(name));
+        let others = [("latency-dist", "exponential"), ("delivery", "on-time")];
+        let others = others.into_iter().filter(|(name, _)| !is_given(name));
+        drawn.extend(others.map(|(name, value)| (name, value.to_owned())));
     }
     if !is_given("rate") {
         plan.interval = Some(Duration::from_secs_f64(1.0 / settings.rate));
@@ -87,10 +94,63 @@ pub fn draw(case: &Plan, is_given: impl Fn(&str) -> bool, seed: u64) -> (Plan, D
             drawn.push(("nemesis-targets", "minority".to_owned()));
         }
     }
+    // Who sets the interval of the only fault has planned its times.
+    let is_planned = is_given("nemesis-interval") && case.faults.iter().count() == 1;
+    if !is_given("nemesis-timing") && !is_planned {
+        plan.setting.faults_share_time = settings.faults_share_time;
+        if settings.faults_share_time && !faults.is_empty() {
+            drawn.push(("nemesis-timing", "shared".to_owned()));
+        }
+    }
     if !faults.is_empty() {
         drawn.push(("nemesis", faults.join(",")));
     }
     (plan, Drawn(drawn))
+}
+
+/// Draws the nodes of a swarm, and its given rate, latency and interval, with the plan as the limit.
+/// Returns what it drew.
+fn lower_limits(plan: &mut Plan, is_given: impl Fn(&str) -> bool) -> Vec<(&'static str, String)> {
+    let seed = plan.seed;
+    let rng = |name: &str| Rng::named(seed, &["swarm", name]);
+    let mut setting = plan.setting.clone();
+    let most = setting.nodes.len();
+    let count = 1 + rng("nodes").below(most as u64) as usize;
+    setting.nodes.truncate(count);
+    setting.concurrency = (setting.concurrency * count).div_ceil(most);
+    // A workload may need a certain number of nodes.
+    if plan.workload.can_run(&setting).is_ok() {
+        plan.setting = setting;
+    }
+    let mut drawn = vec![("nodes", plan.setting.nodes.join(","))];
+    if is_given("concurrency") {
+        drawn.push(("concurrency", plan.setting.concurrency.to_string()));
+    }
+    if let Some(interval) = plan.interval.filter(|it| is_given("rate") && !it.is_zero()) {
+        let rate = up_to(&rng("rate"), 1.0 / seconds(interval));
+        plan.interval = Some(duration(1.0 / rate));
+        drawn.push(("rate", rate.to_string()));
+    }
+    if is_given("latency") {
+        let rng = rng("latency");
+        let millis = rng.below(plan.latency.mean().as_millis() as u64 + 1);
+        let mean = Duration::from_millis(millis);
+        let shapes = [Latency::constant, Latency::uniform, Latency::exponential];
+        (plan.latency, plan.setting.latency) = (shapes[rng.below(3) as usize](mean), mean);
+        drawn.push(("latency", millis.to_string()));
+        drawn.push(("latency-dist", plan.latency.shape().to_owned()));
+    }
+    if is_given("nemesis-interval") && !plan.nemesis_interval.is_zero() {
+        let interval = up_to(&rng("interval"), seconds(plan.nemesis_interval));
+        plan.nemesis_interval = duration(interval);
+        drawn.push(("nemesis-interval", interval.to_string()));
+    }
+    drawn
+}
+
+/// Converts seconds to a duration of at most [`LONGEST`].
+pub fn duration(seconds: f64) -> Duration {
+    Duration::from_secs_f64(seconds.min(LONGEST.as_secs_f64()))
 }
 
 /// Sets the smallest number of clients with which the workload can run, at least `least` for each node.

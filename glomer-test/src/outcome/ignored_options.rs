@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
-use crate::faults::{Duplicate, Fault, Loss, OneWayPartition, Partition, Slow, Wipe};
+use crate::faults::{Duplicate, Fault, Loss, OneWayPartition, Partition, Slow, Wipe, set_or_fault};
 use crate::internal::{ScheduleExt, counted};
 
 /// Options that a failure may depend on, and that a replay does not take from its schedule.
-const CONDITIONS: [&str; 10] = [
+const CONDITIONS: [&str; 11] = [
     "latency",
     "links",
     "p-loss",
@@ -19,6 +19,7 @@ const CONDITIONS: [&str; 10] = [
     "consistency-models",
     "availability",
     "always",
+    "eventually",
 ];
 
 /// Returns a warning for each given option that the plan ignores. With a `schedule`, the plan is still
@@ -38,7 +39,7 @@ pub fn ignored_options(
     };
     let has_faults = plan.faults.iter().next().is_some();
     ignore(
-        &["nemesis-interval", "nemesis-targets"],
+        &["nemesis-interval", "nemesis-targets", "nemesis-timing"],
         !has_faults && schedule.is_none(),
         format!("without {}", shown("nemesis")),
     );
@@ -121,6 +122,7 @@ fn overridden(plan: &Plan, schedule: &Schedule) -> Vec<(&'static [&'static str],
         !has(fault.name()) && !had_fault(schedule, fault.name()) && !confines
     });
     let targets = schedule.recorded("--nemesis-targets");
+    let timing = schedule.recorded("--nemesis-timing");
     vec![
         (
             &["node-count", "nodes", "node", "nodes-file"],
@@ -160,6 +162,12 @@ fn overridden(plan: &Plan, schedule: &Schedule) -> Vec<(&'static [&'static str],
             ),
             operations.to_owned(),
         ),
+        (&["swarm"], true, "its own nodes and operations".to_owned()),
+        (
+            &["nemesis-timing"],
+            plan.setting.faults_share_time != (timing == Some("shared")),
+            faults.to_owned(),
+        ),
         (&["nemesis"], adds_a_fault, faults.to_owned()),
         (
             &["nemesis-interval"],
@@ -187,7 +195,8 @@ fn overridden(plan: &Plan, schedule: &Schedule) -> Vec<(&'static [&'static str],
 /// Returns whether the run that a schedule records had a fault among its options.
 fn had_fault(schedule: &Schedule, fault: &str) -> bool {
     let faults = schedule.recorded("--nemesis").unwrap_or_default();
-    faults.split(',').any(|name| name == fault)
+    let mut faults = faults.split(',').flat_map(set_or_fault);
+    faults.any(|faults| faults.named(fault).is_some())
 }
 
 /// Returns the recorded value of one of the [`CONDITIONS`], unless a replay does not need it.

@@ -12,6 +12,7 @@ use super::judge::Inconclusive;
 use super::rules::{ErrorRule, Role};
 use super::tested::Tested;
 use crate::engine::impact::Awaited;
+use crate::faults::Faults;
 use crate::internal::{counted, listed, without_numbers};
 use crate::verdict::Validity;
 
@@ -40,6 +41,10 @@ pub struct Summary {
     states: u64,
     coverage: Coverage,
     faults: BTreeMap<String, FaultUse>,
+    /// The faults from which the seeds draw.
+    offered: Vec<String>,
+    /// The faults that the user asked for only through a set.
+    of_set: BTreeSet<String>,
     /// Whether a node sent a message to another one.
     nodes_talked: bool,
     /// Whether the runs repeat a schedule, which has its own faults.
@@ -133,6 +138,8 @@ impl Summary {
         self.is_replay = rules.role == Role::Replay;
         self.succeeded.extend(answers.succeeded.iter().cloned());
         self.nodes_talked |= tested.run.impact.nodes_talked;
+        let of_set = tested.plan.faults.iter().filter(|it| it.is_of_set());
+        self.of_set.extend(of_set.map(|it| it.name().to_owned()));
         for fault in &evidence.faults {
             let all = self.faults.entry(fault.name.clone());
             all.and_modify(|all| all.add(fault))
@@ -182,6 +189,13 @@ impl Summary {
             *first = seed.min(*first);
             *blamed += u64::from(matches!(why, Inconclusive::NoReply | Inconclusive::Refused));
         }
+    }
+
+    /// Returns the summary of a search whose seeds draw from these faults.
+    #[must_use]
+    pub fn drawing(mut self, faults: &Faults) -> Summary {
+        self.offered = faults.iter().map(|it| it.name().to_owned()).collect();
+        self
     }
 
     /// Returns the number of runs.
@@ -294,6 +308,14 @@ impl Summary {
         if let Some(needless) = self.needless_faults() {
             let _ = write!(line, "; {needless}");
         }
+        let left_out = self
+            .offered
+            .iter()
+            .filter(|it| !self.faults.contains_key(*it));
+        let left_out: Vec<String> = left_out.map(|name| format!("`{name}`")).collect();
+        if !left_out.is_empty() && !self.is_replay {
+            let _ = write!(line, "; no seed drew {}", left_out.join(", "));
+        }
         line + &self.coverage.evidence()
     }
 
@@ -327,9 +349,14 @@ impl Summary {
         all.chain(self.coverage.unknown_optional()).collect()
     }
 
-    /// Returns the faults that the user asked for and that struck in no run. A schedule has its own.
+    /// Returns the faults that the user asked for and that struck in no run. A schedule has its own, and a
+    /// set has done its job if one of its faults struck.
     fn idle_faults(&self) -> impl Iterator<Item = &FaultUse> {
-        let is_asked_for = |fault: &&FaultUse| !self.is_replay || fault.began.is_none();
+        let is_of_set = |fault: &FaultUse| self.of_set.contains(&fault.name);
+        let set_struck: bool = self.faults.values().any(|it| it.struck && is_of_set(it));
+        let is_asked_for = move |fault: &&FaultUse| {
+            (!self.is_replay || fault.began.is_none()) && !(set_struck && is_of_set(fault))
+        };
         self.faults
             .values()
             .filter(is_asked_for)

@@ -126,6 +126,10 @@ impl Test {
                         these without `exhaustive`";
             warnings.push(text.to_owned());
         }
+        if self.gives("swarm") {
+            warnings
+                .push("`swarm` has no effect with `exhaustive`, which draws nothing".to_owned());
+        }
         if let Some([first, _, ..]) = self.seeds.as_deref() {
             warnings.push(format!(
                 "`exhaustive` uses only the first of the `seeds`, {first}; run the test once for each seed"

@@ -35,7 +35,7 @@ pub use results::Tests;
 ///
 /// Engine, network, faults, services and checkers are those of the `glomer` command. By default, runs
 /// have 5 nodes and no faults, and last 60 s. Each seed draws what the test does not set: latency,
-/// rate, clients and the time between faults. Two rules differ from a search of the command:
+/// rate, clients, and the kinds and times of faults. Two rules differ from a search of the command:
 ///
 /// - Requests of clients do not wait behind messages in flight to the same node, as they do under
 ///   Maelstrom. See [`delivery`](Test::delivery).
@@ -230,8 +230,11 @@ impl Test {
         self
     }
 
-    /// Sets the faults to inject: one, or a tuple of them. Default: none. If
-    /// [`Partition`](crate::faults::Partition) is among them, a quarter of the seeds has only that.
+    /// Sets the faults to inject: a set such as [`faults::all()`](crate::faults::all), one fault, or a tuple
+    /// of these. Default: none.
+    ///
+    /// Each seed takes one to four of the faults. Most seeds begin calm, and their faults share the time in
+    /// which they are active.
     pub fn nemesis(mut self, faults: impl Into<Faults>) -> Test {
         let faults: Faults = faults.into();
         let earlier = self.plan.faults.iter().map(|fault| fault.name());
@@ -327,6 +330,14 @@ impl Test {
     /// one. Default: 0 to 99.
     pub fn seeds(mut self, seeds: impl IntoIterator<Item = u64>) -> Test {
         self.seeds = Some(seeds.into_iter().collect());
+        self
+    }
+
+    /// Lets each seed also draw the number of nodes, as `glomer test --swarm` does. The values of
+    /// [`nodes`](Test::nodes), [`rate`](Test::rate), [`latency`](Test::latency) and
+    /// [`nemesis_interval`](Test::nemesis_interval) become upper limits.
+    pub fn swarm(mut self) -> Test {
+        self.given.push("swarm");
         self
     }
 

@@ -54,6 +54,7 @@ impl Test {
         check: impl Fn(&BTreeMap<&str, &S>) + Send + Sync + 'static,
     ) -> Test {
         let check = Arc::new(check);
+        self.given.push("eventually");
         self.plan.setting.calms_down = true;
         self.invariants.push(Arc::new(move || {
             let check = Arc::clone(&check);

@@ -132,7 +132,7 @@ impl Test {
         let chosen: Option<u64> = chosen_seed();
         let summary = Mutex::new(match chosen {
             Some(_) => Summary::of_some_seeds(),
-            None => Summary::allowing_unreached(&self.optional_cases),
+            None => Summary::allowing_unreached(&self.optional_cases).drawing(&self.plan.faults),
         });
         let locked = || summary.lock().unwrap_or_else(PoisonError::into_inner);
         let threads = chosen.map_or(Threads::New(cores()), |_| Threads::This);

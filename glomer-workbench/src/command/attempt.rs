@@ -91,7 +91,7 @@ impl RunSetup<'_> {
         logs: &Path,
         mut progress: Option<&mut Progress>,
     ) -> io::Result<CheckedRun> {
-        let mut options = self.options.of_seed(seed).map_err(io::Error::other)?;
+        let mut options = self.options.clone();
         if let Some(schedule) = self.schedule {
             options.use_recorded_delay(schedule);
         }
@@ -106,7 +106,7 @@ impl RunSetup<'_> {
             }
         };
         let mut plan = plan.map_err(io::Error::other)?;
-        if options.is_search && !options.swarm {
+        if (options.is_search || options.swarm) && self.schedule.is_none() {
             plan = options.draw(&plan);
         }
         let (plan, original) = self.with_messages(&options, plan, logs)?;
@@ -213,6 +213,7 @@ impl RunSetup<'_> {
                 let states = StateUse {
                     recorded: options.states,
                     always: options.always.as_deref(),
+                    eventually: options.eventually.as_deref(),
                 };
                 let run = match options.traced {
                     true => virtual_processes::run_traced,
@@ -274,6 +275,7 @@ impl CheckedRun {
         let options = &self.options;
         let mut shown = self.case().described(&self.plan);
         if options.is_given("--concurrency")
+            && !options.swarm
             && self.plan.schedule.is_none()
             && let Some((_, clients)) = shown.iter_mut().find(|(name, _)| name == "concurrency")
         {
@@ -292,9 +294,6 @@ impl CheckedRun {
 
     /// Describes the options that the seed drew.
     pub(super) fn drawn(&self) -> String {
-        match self.options.swarm {
-            true => self.options.drawn(),
-            false => self.options.drawn.described().join(", "),
-        }
+        self.options.drawn.described().join(", ")
     }
 }

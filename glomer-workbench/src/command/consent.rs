@@ -38,8 +38,8 @@ fn words(options: &TestOptions, path: impl Fn(&Path) -> String) -> Vec<String> {
     {
         *program = path(Path::new(program));
     }
-    if let Some(program) = &options.always {
-        words.extend(["--always".to_owned(), path(program)]);
+    for (option, program) in options.state_checks() {
+        words.extend([option.to_owned(), path(program)]);
     }
     if !options.args.is_empty() {
         words.push("--".to_owned());

@@ -118,10 +118,10 @@ impl RunSetup<'_> {
             "\n\nReport: {}\nTo repeat this run:\n  {replay}",
             page.display()
         );
-        // A test cannot run the program of `--always`, and would pass.
+        // A test cannot run the program of `--always` or `--eventually`, and would pass.
         if let NodeKind::Processes(launch) = self.nodes
             && is_built_by_cargo(&launch.program)
-            && attempt.options.always.is_none()
+            && attempt.options.state_checks().next().is_none()
             && let Some(test) = attempt
                 .case()
                 .as_test(&attempt.plan.workload, &file.canonicalize()?)
@@ -143,29 +143,19 @@ const RUN_SELECTION: [&str; 7] = [
     "--until-failure",
 ];
 
-/// Options whose values a swarm draws, or that limit them.
-const DRAWN: [&str; 10] = [
-    "--swarm",
-    "--latency",
-    "--latency-dist",
-    "--nemesis",
-    "--nemesis-interval",
-    "--node",
-    "--node-count",
-    "--nodes",
-    "--nodes-file",
-    "--rate",
-];
+/// Options that limit the nodes of a swarm.
+const NODES: [&str; 4] = ["--node", "--node-count", "--nodes", "--nodes-file"];
 
 const WHAT_IF: &str = "--what-if";
 
 /// Options that the replay of a schedule does not need: the schedule has the seed, the nodes, the
 /// operations, the faults and the changes to messages.
-const IN_SCHEDULE: [&str; 11] = [
+const IN_SCHEDULE: [&str; 12] = [
     "--seed",
     "--concurrency",
     "--nemesis-interval",
     "--nemesis-targets",
+    "--nemesis-timing",
     "--node",
     "--node-count",
     "--nodes",
@@ -270,12 +260,10 @@ impl CheckedRun {
         let mut arguments = self.options.arguments.clone();
         // Remove the options that select other runs.
         arguments.remove(&RUN_SELECTION);
-        let mut drawn = Vec::new();
-        if self.options.swarm {
-            arguments.remove(&DRAWN);
-            drawn = self.options.drawn_words();
-        } else if self.options.is_search {
-            drawn = self.options.drawn_by_search(self.plan.setting.concurrency);
+        arguments.remove(&["--swarm"]);
+        let drawn = self.options.drawn_by_search(self.plan.setting.concurrency);
+        if self.options.swarm && !drawn.is_empty() {
+            arguments.remove(&NODES);
         }
         // A seed that leaves out a fault also leaves out its probability.
         for (name, p) in [
@@ -323,7 +311,7 @@ impl CheckedRun {
             // The run also ends the faults that never began, and they limit --p-loss and the like.
             let begun = self.run.schedule.faults.iter();
             let has_begun = |name: &str| begun.clone().any(|it| it.fault == name);
-            if self.options.nemesis.iter().all(|it| has_begun(it.name())) {
+            if self.options.faults().iter().all(|it| has_begun(it.name())) {
                 arguments.remove(&["--nemesis"]);
             }
             arguments.add("--schedule", file.display());

@@ -45,7 +45,8 @@ pub(super) fn run(job: &RunSetup<'_>, seeds: &Seeds) -> io::Result<ExitCode> {
         progress: &progress,
         summary: Mutex::new(SearchSummary::new(
             seeds.total(),
-            Summary::allowing_unreached(&job.options.allow_unreached),
+            Summary::allowing_unreached(&job.options.allow_unreached)
+                .drawing(&job.options.faults()),
         )),
         shown: Mutex::new(Instant::now()),
         stored: Mutex::default(),

@@ -94,7 +94,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     // An argument may name a program, too, as for `python3`.
     let names_program = match args.program.is_empty() {
         true => !is_of_test,
-        false => options.always.is_some() || !options.args.is_empty(),
+        false => options.state_checks().next().is_some() || !options.args.is_empty(),
     };
     if !args.program.is_empty() {
         options.program = args.program.clone();

@@ -123,6 +123,9 @@ fn warn_of_ignored_options(
     for warning in ignored_options(&plan, schedule, is_given, option) {
         print_error(&warning);
     }
+    if let Some(note) = options.note_on_set().filter(|_| schedule.is_none()) {
+        print_error(&note);
+    }
     if !options.allow_unreached.is_empty() && !options.is_search {
         print_error(&"--allow-unreached has no effect outside of a search in virtual time");
     }
@@ -174,7 +177,7 @@ fn runs(
     // A search stores only a few of its runs.
     let states = !has_many_seeds;
     let is_series = selects_seeds(options);
-    let role = match (&schedule, is_series) {
+    let role = match (&schedule, is_series || options.swarm) {
         // In real time, each of several runs keeps the verdict that it has alone, as under Maelstrom.
         (_, true) if !options.is_virtual() => Role::Alone,
         (Some(_), _) => Role::Replay,
@@ -445,7 +448,7 @@ fn show(
     if let Some(problem) = attempt.detailed_problem() {
         progress.print_always(&fitted(format!("\n{problem}")));
     }
-    if options.swarm || options.is_search {
+    if !attempt.drawn().is_empty() {
         progress.print(&fitted(format!("drawn for this seed: {}", attempt.drawn())));
     }
     warn_of_unrepeatable(&run.timing, progress);

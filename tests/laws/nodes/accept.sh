@@ -1,3 +1,3 @@
 #!/bin/sh
-# A program for `--always` that accepts each state.
+# A program for `--always` and `--eventually` that accepts each state.
 while read -r _; do echo; done

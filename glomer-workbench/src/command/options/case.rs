@@ -19,6 +19,7 @@ impl TestOptions {
             program: (&self.program).into(),
             args: self.args.clone(),
             always: self.always.as_ref().map(|it| it.display().to_string()),
+            eventually: self.eventually.as_ref().map(|it| it.display().to_string()),
             what_if: self.what_if.clone(),
         }
     }
@@ -51,6 +52,7 @@ impl TestOptions {
             program: ProgramOptions::from(case.program),
             args: case.args,
             always: case.always.map(Into::into),
+            eventually: case.eventually.map(Into::into),
             what_if: case.what_if,
             latency: millis(latency.mean()),
             latency_dist: match latency {
@@ -66,7 +68,7 @@ impl TestOptions {
             clock: turn_latency.map_or(ClockKind::Real, |_| ClockKind::Virtual),
             turn_latency: turn_latency.map(millis),
             traced,
-            nemesis: nemesis.iter().cloned().collect(),
+            nemesis: vec![nemesis],
             nemesis_interval: seconds(nemesis_interval),
             recovery_time: seconds(recovery_time),
             require_progress,
@@ -108,7 +110,7 @@ mod tests {
             --nemesis-interval 1.14 --recovery-time 0.7 --require-progress --p-loss 0.1 --p-duplicate 0.25 \
             --rate 33.3 --topology line --key-count 3 --max-txn-length 7 --max-writes-per-key 9 \
             --consistency-models serializable --availability total --always check.sh \
-            --what-if drop:n1:n2:3 -- --rate 1";
+            --eventually agree.sh --what-if drop:n1:n2:3 -- --rate 1";
         let workloads = Workloads::default();
         let parse = |words: Vec<String>| test::options(&words, &workloads).unwrap();
         for command in [&all.replace("--bin ", "--bin="), "test -w echo --package p"] {

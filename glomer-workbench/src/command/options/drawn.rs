@@ -10,9 +10,12 @@ use crate::outcome::draw::draw;
 impl TestOptions {
     /// Returns the plan with the settings that its seed draws in a search, and notes these settings.
     pub(in crate::command) fn draw(&mut self, case: &Plan) -> Plan {
-        let is_given = |name: &str| self.is_given(&format!("--{name}"));
+        // In real time, each run has a verdict of its own, and a long latency could fail correct nodes.
+        let is_given = |name: &str| {
+            self.is_given(&format!("--{name}")) || name == "latency" && !self.is_virtual()
+        };
         let (plan, drawn) = draw(case, is_given, case.seed);
-        self.nemesis = plan.faults.iter().cloned().collect();
+        self.nemesis = vec![plan.faults.clone()];
         (self.p_loss, self.p_duplicate) = (plan.p_loss, plan.p_duplicate);
         self.drawn = drawn;
         plan

@@ -4,11 +4,9 @@ mod arguments;
 mod case;
 mod drawn;
 mod plan;
-mod swarm;
 mod values;
 
 use std::path::PathBuf;
-use std::sync::Arc;
 
 use clap::ArgAction;
 use clap::builder::{PossibleValue, PossibleValuesParser};
@@ -18,7 +16,7 @@ use self::values::{
 };
 use super::program::ProgramOptions;
 use crate::checker::{Availability, ConsistencyModel};
-use crate::faults::{self, Fault, Faults, LinkKind, MessageChange};
+use crate::faults::{self, Faults, LinkKind, MessageChange};
 use crate::internal::Workloads;
 use crate::internal::limits::{MOST_JOBS, MOST_KEYS, MOST_NODES, MOST_TXN_LENGTH};
 use crate::outcome::draw::Drawn;
@@ -29,7 +27,9 @@ use crate::workloads::Topology;
 pub use self::arguments::GivenArguments;
 pub(super) use self::plan::TURN_LATENCY;
 pub(super) use self::values::positive;
-pub use self::values::{ClockKind, Concurrency, DeliveryOrder, LatencyDist, NemesisTargets};
+pub use self::values::{
+    ClockKind, Concurrency, DeliveryOrder, LatencyDist, NemesisTargets, NemesisTiming,
+};
 
 const USAGE: &str = "\
     glomer test [OPTIONS] --bin <PATH> [-- <ARGS>...]\n       \
@@ -79,7 +79,7 @@ pub struct TestOptions {
 
     /// Number of concurrent clients; 2n means two for each node
     ///
-    /// Without this option, half of the seeds and some workloads use 2n, and searches up to 4n.
+    /// If you omit the option, the seed chooses between 1n and 2n. In a search, it may also choose 4n.
     #[arg(long, value_name = "NUM", default_value = "1n")]
     #[arg(help_heading = "Load")]
     pub concurrency: Concurrency,
@@ -121,12 +121,12 @@ pub struct TestOptions {
     pub links: LinkKind,
 
     /// Faults to inject.
-    #[arg(long, value_name = "FAULTS", value_delimiter = ',', value_parser = faults::named)]
+    #[arg(long, value_name = "FAULTS", value_delimiter = ',', value_parser = faults::set_or_fault)]
     #[arg(help = faults_to_choose_from())]
     #[arg(help_heading = "Faults")]
-    pub nemesis: Vec<Arc<dyn Fault>>,
+    pub nemesis: Vec<Faults>,
 
-    /// Average time between two operations of the nemesis, in seconds
+    /// Average time until a fault begins or ends again, in seconds
     #[arg(long, value_name = "SECONDS", default_value_t = 10.0, value_parser = above_zero)]
     #[arg(help_heading = "Faults")]
     pub nemesis_interval: f64,
@@ -135,6 +135,13 @@ pub struct TestOptions {
     #[arg(long, value_name = "NODES", default_value = "any")]
     #[arg(help_heading = "Faults", hide_short_help = true)]
     pub nemesis_targets: NemesisTargets,
+
+    /// When faults are active
+    ///
+    /// Default: shared for a set of faults and for most seeds of a search, otherwise separate.
+    #[arg(long, value_name = "HOW")]
+    #[arg(help_heading = "Faults", hide_short_help = true)]
+    pub nemesis_timing: Option<NemesisTiming>,
 
     /// Arrangement of the nodes that the broadcast workload suggests to them
     #[arg(long, value_name = "SPEC", default_value = "grid")]
@@ -171,6 +178,14 @@ pub struct TestOptions {
     #[arg(long, value_name = "PROGRAM")]
     #[arg(help_heading = "Checks")]
     pub always: Option<PathBuf>,
+
+    /// Program that checks the states of all nodes after the faults, in virtual time
+    ///
+    /// Nodes first get the --recovery-time on a calm network. The program gets one line of JSON, such as
+    /// {"time":30.0,"states":{"n1":{"term":3}}}, and replies with a line: what is wrong, or nothing.
+    #[arg(long, value_name = "PROGRAM")]
+    #[arg(help_heading = "Checks", hide_short_help = true)]
+    pub eventually: Option<PathBuf>,
 
     /// Number of keys that transactions choose from at a time. Default: 10
     #[arg(long, value_name = "INT", value_parser = positive_up_to(MOST_KEYS))]
@@ -241,8 +256,8 @@ pub struct TestOptions {
 
     /// Number of runs, each with the next seed
     ///
-    /// In virtual time, each seed draws the options for load, latency and the time between faults that are not
-    /// given.
+    /// In virtual time, each seed takes a few of the faults. It also draws load, latency and the times of
+    /// faults, unless you set them.
     #[arg(long, visible_alias = "test-count", value_name = "NUM", value_parser = positive::<u64>)]
     #[arg(help_heading = "Seeds and searches")]
     pub runs: Option<u64>,
@@ -311,9 +326,9 @@ pub struct TestOptions {
     #[arg(help_heading = "Seeds and searches", hide_short_help = true)]
     pub shrink_limit: u64,
 
-    /// Let each seed choose faults, rate, latencies and number of nodes
+    /// Let each seed draw its settings as in a search, and also the number of nodes
     ///
-    /// The other options are the limits.
+    /// Your values for nodes, --rate, --latency and --nemesis-interval become upper limits.
     #[arg(long)]
     #[arg(help_heading = "Seeds and searches", hide_short_help = true)]
     pub swarm: bool,
@@ -405,7 +420,8 @@ fn faults_to_choose_from() -> String {
     let faults = Faults::built_in();
     let faults: Vec<&str> = faults.iter().map(|fault| fault.name()).collect();
     format!(
-        "Faults to inject, separated by commas: {}",
+        "Faults to inject, separated by commas: {}. The set network has all faults of the network, and the \
+         set all adds pause and kill",
         faults.join(", ")
     )
 }

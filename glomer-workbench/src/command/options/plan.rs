@@ -1,6 +1,6 @@
 //! The plan that the options describe.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -8,14 +8,16 @@ use glomer_checkers::input::read_within;
 use glomer_runtime::driver::NodeName;
 use glomer_runtime::sim::{self, Latency};
 
-use super::{ClockKind, Concurrency, DeliveryOrder, LatencyDist, NemesisTargets, TestOptions};
+use super::{
+    ClockKind, Concurrency, DeliveryOrder, LatencyDist, NemesisTargets, NemesisTiming, TestOptions,
+};
 use crate::drivers;
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
-use crate::faults::{LinkKind, Needs};
-use crate::internal::limits::{LONGEST, MOST_CLIENTS, MOST_FILE_BYTES, MOST_NODES};
+use crate::faults::{Fault, Faults, LinkKind, Needs};
+use crate::internal::limits::{MOST_CLIENTS, MOST_FILE_BYTES, MOST_NODES};
 use crate::internal::{AnyWorkload, ScheduleExt, Workloads};
-use crate::outcome::draw::fit_clients;
+use crate::outcome::draw::{duration as seconds, fit_clients};
 use crate::report::store::SCHEDULE;
 use crate::workloads::Setting;
 
@@ -80,6 +82,37 @@ impl TestOptions {
         self.clock == ClockKind::Virtual
     }
 
+    /// Returns the programs that check the states of nodes, with their options.
+    pub(in crate::command) fn state_checks(&self) -> impl Iterator<Item = (&str, &PathBuf)> {
+        let all = [
+            ("--always", &self.always),
+            ("--eventually", &self.eventually),
+        ];
+        all.into_iter()
+            .filter_map(|(option, program)| Some((option, program.as_ref()?)))
+    }
+
+    /// Returns the faults of `--nemesis`. In real time, a set lacks those that need virtual time.
+    pub(in crate::command) fn faults(&self) -> Faults {
+        let all = self.nemesis.iter().flat_map(Faults::iter);
+        all.filter(|it| !self.leaves_out(it)).cloned().collect()
+    }
+
+    /// Returns a note on the faults that a set lacks in this run.
+    pub(in crate::command) fn note_on_set(&self) -> Option<String> {
+        let all = self.nemesis.iter().flat_map(Faults::iter);
+        let left_out: Faults = all.filter(|it| self.leaves_out(it)).cloned().collect();
+        let names: Vec<&str> = left_out.iter().map(|fault| fault.name()).collect();
+        (!names.is_empty()).then(|| {
+            let names: String = names.join(" and ");
+            format!("In real time, the set of faults lacks {names}, which need --clock virtual.")
+        })
+    }
+
+    fn leaves_out(&self, fault: &Arc<dyn Fault>) -> bool {
+        fault.is_of_set() && fault.needs() > Needs::Nothing && !self.is_virtual()
+    }
+
     /// Checks that the options fit together for every seed.
     ///
     /// # Errors
@@ -104,6 +137,7 @@ impl TestOptions {
             ("--links", self.links != LinkKind::Unordered),
             ("--choose", !self.choose.is_empty()),
             ("--always", self.always.is_some()),
+            ("--eventually", self.eventually.is_some()),
             ("--what-if", !self.what_if.is_empty()),
         ];
         if let Some((name, _)) = virtual_only.iter().find(|(_, given)| *given) {
@@ -182,9 +216,14 @@ impl TestOptions {
         setting.max_writes_per_key = self.max_writes_per_key;
         setting.consistency_models = self.consistency_models.clone();
         setting.links = self.links;
+        setting.calms_down = self.eventually.is_some();
         setting.requires_progress = self.require_progress;
         setting.choices = self.choose.iter().cloned().collect();
         setting.draws_choices = self.is_search || self.swarm;
+        setting.faults_share_time = match self.nemesis_timing {
+            Some(timing) => timing == NemesisTiming::Shared,
+            None => self.faults().iter().any(|fault| fault.is_of_set()),
+        };
         setting
     }
 
@@ -265,7 +304,7 @@ impl TestOptions {
                 DeliveryOrder::InTurn => sim::Delivery::InTurn,
                 DeliveryOrder::OnTime => sim::Delivery::OnTime,
             },
-            faults: self.nemesis.iter().cloned().collect(),
+            faults: self.faults(),
             nemesis_interval: seconds(self.nemesis_interval),
             keeps_majority: self.nemesis_targets == NemesisTargets::Minority,
             p_loss: self.p_loss,
@@ -297,9 +336,4 @@ fn names_in(file: &Path) -> Result<Vec<String>, String> {
         ));
     }
     Ok(names)
-}
-
-/// Converts seconds to a duration of at most [`LONGEST`].
-fn seconds(seconds: f64) -> Duration {
-    Duration::from_secs_f64(seconds.min(LONGEST.as_secs_f64()))
 }

@@ -47,6 +47,15 @@ pub enum NemesisTargets {
     Minority,
 }
 
+/// The values of `--nemesis-timing`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum NemesisTiming {
+    /// As under Maelstrom, each fault begins at once, and is active half of the time.
+    Separate,
+    /// The run begins calm, and the faults divide that half among them.
+    Shared,
+}
+
 /// The value of `--concurrency`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Concurrency {

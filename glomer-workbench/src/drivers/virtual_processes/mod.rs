@@ -5,6 +5,7 @@
 //! `glomer-clock`.
 
 mod detect;
+mod eventually;
 mod node;
 mod nodes;
 mod search_notes;
@@ -24,6 +25,7 @@ use glomer_engine::internal::drivers::timers::Timers;
 use memchr::memmem::Finder;
 
 use self::detect::ClockSupport;
+use self::eventually::Eventually;
 use self::node::{CLOCK, NodeSlot};
 use self::nodes::ProcessNodes;
 use self::search_notes::SearchNotes;
@@ -122,6 +124,8 @@ fn run_as(
     let logs = NodeLogs::new(folder, &names)?;
     // The engine uses the seed itself.
     let seed = !plan.seed;
+    let always = states.always.map(|it| StateChecker::start("--always", it));
+    let eventually = (states.eventually).map(|it| Eventually::start(it, &plan.setting.nodes));
     let mut nodes = ProcessNodes {
         seed,
         support,
@@ -146,9 +150,10 @@ fn run_as(
         spool,
         lines: states.is_any().then(|| {
             let logs = names.iter().map(|name| name.file(folder, LOG));
-            StateLines::new(logs, states.always.is_some())
+            StateLines::new(logs, states.are_checked())
         }),
-        checker: states.always.map(StateChecker::start).transpose()?,
+        checker: always.transpose()?,
+        eventually: eventually.transpose()?,
         states: states.recorded.then(|| StateRecorder::new(names)),
         new_state: None,
         timers: Timers::default(),
@@ -158,6 +163,7 @@ fn run_as(
     let mut engine = Engine::new(plan);
     // Nodes that speak the clock protocol know that all nodes are running.
     engine.warn_of_unread_output(Warn::Late);
+    engine.wait_after_recovery();
     let turns = drive(&mut engine, turn_latency, &mut nodes);
     let unfinished = nodes.unfinished();
     nodes.end(&mut engine);
@@ -186,9 +192,12 @@ fn run_as(
         time: now.as_nanos() as i64 - origin.as_nanos() as i64,
         ..incident
     });
+    let closest = nodes.lines.as_ref().and_then(StateLines::closest);
     if let Some(checker) = &nodes.checker {
-        let closest = nodes.lines.as_ref().and_then(StateLines::closest);
-        run.checked_states = vec![checker.evidence(closest)];
+        run.checked_states.push(checker.evidence(closest));
+    }
+    if let Some(eventually) = nodes.eventually {
+        eventually.finish(&mut run, closest);
     }
     if let Some(problem) = &mut run.problem {
         problem.add_unfinished(unfinished);

@@ -15,9 +15,10 @@ use nix::sys::signal::Signal;
 
 use super::RunControl;
 use super::detect::{ClockSupport, is_clock_reply};
+use super::eventually::Eventually;
 use super::node::{NodeSlot, TurnLine, VirtualProcess, read};
 use super::search_notes::SearchNotes;
-use super::state_checks::StateChecker;
+use super::state_checks::{StateChecker, start_of};
 use super::state_lines::StateLines;
 use super::traced::Traced;
 use crate::drivers::disks::Disks;
@@ -79,6 +80,7 @@ pub(super) struct ProcessNodes<'a> {
     /// States that nodes write to their standard error, if anybody needs them.
     pub(super) lines: Option<StateLines>,
     pub(super) checker: Option<StateChecker>,
+    pub(super) eventually: Option<Eventually>,
     /// The state that a node showed in its last turn.
     pub(super) new_state: Option<String>,
     pub(super) timers: Timers,
@@ -86,15 +88,6 @@ pub(super) struct ProcessNodes<'a> {
     pub(super) violation: Option<(Duration, Incident)>,
     /// The error that has ended the run, and is not the fault of a node.
     pub(super) failure: Option<io::Error>,
-}
-
-/// Returns the start of a state, for an explanation.
-fn start_of(state: &str) -> String {
-    const LENGTH: usize = 16 << 10;
-    match state.char_indices().nth(LENGTH) {
-        Some((end, _)) => format!("{}…", &state[..end]),
-        None => state.to_owned(),
-    }
 }
 
 impl VirtualNodes for ProcessNodes<'_> {
@@ -231,6 +224,12 @@ impl VirtualNodes for ProcessNodes<'_> {
     }
 
     fn between_rounds(&mut self, now: Duration, engine: &mut Engine) {
+        if engine.continue_after_recovery(now)
+            && let Some(eventually) = &mut self.eventually
+            && let Err(error) = eventually.check(now, self.control.interrupt)
+        {
+            self.failure.get_or_insert(error);
+        }
         if self.failure.is_some() || self.control.interrupt.load(Ordering::Relaxed) {
             return engine.stop(Problem::interrupted());
         }
@@ -324,6 +323,9 @@ impl ProcessNodes<'_> {
                 states: vec![(name.clone(), start_of(&state))],
             };
             self.violation.get_or_insert((now, incident));
+        }
+        if let Some(eventually) = &mut self.eventually {
+            eventually.note(node, &state);
         }
         if let Some(states) = &mut self.states {
             states.record(node, now, state);

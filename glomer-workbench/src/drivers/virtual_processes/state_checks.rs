@@ -1,5 +1,6 @@
-//! Checks the states of nodes after their turns, with a program of the user.
+//! Checks the states of nodes with a program of the user.
 
+use std::collections::BTreeMap;
 use std::io::{self, Read, Write};
 use std::os::fd::{AsFd, BorrowedFd};
 use std::path::{Path, PathBuf, absolute};
@@ -27,20 +28,28 @@ const LONGEST_REPLY: usize = 64 << 10;
 pub struct StateUse<'a> {
     /// Whether the page of the run shows them.
     pub recorded: bool,
-    /// The program that checks them.
+    /// The program that checks each of them.
     pub always: Option<&'a Path>,
+    /// The program that checks those of all nodes after the recovery time.
+    pub eventually: Option<&'a Path>,
 }
 
 impl StateUse<'_> {
     /// Returns whether nodes are asked for their states.
     pub(super) fn is_any(self) -> bool {
-        self.recorded || self.always.is_some()
+        self.recorded || self.are_checked()
+    }
+
+    /// Returns whether a program checks the states.
+    pub(super) fn are_checked(self) -> bool {
+        self.always.is_some() || self.eventually.is_some()
     }
 }
 
-/// The program that checks what must always hold. It reads a line for each new state, and replies with a
-/// line, which is empty if nothing is wrong.
+/// A program that checks states. It replies to each line with a line, which is empty if nothing is wrong.
 pub(super) struct StateChecker {
+    /// The option that names the program.
+    option: &'static str,
     program: PathBuf,
     child: Child,
     input: ChildStdin,
@@ -51,12 +60,19 @@ pub(super) struct StateChecker {
     checked: u64,
 }
 
-/// A line for the program.
+/// A line for the program of `--always`.
 #[derive(Serialize)]
 struct NewState<'a> {
     time: f64,
     node: &'a str,
-    state: &'a RawValue,
+    state: Box<RawValue>,
+}
+
+/// The line for the program of `--eventually`.
+#[derive(Serialize)]
+struct AllStates<'a> {
+    time: f64,
+    states: BTreeMap<&'a str, Box<RawValue>>,
 }
 
 impl StateChecker {
@@ -64,14 +80,14 @@ impl StateChecker {
     ///
     /// # Errors
     /// If it cannot be started.
-    pub(super) fn start(program: &Path) -> io::Result<StateChecker> {
+    pub(super) fn start(option: &'static str, program: &Path) -> io::Result<StateChecker> {
         let named = |error: io::Error| {
             let path = program.display();
             io::Error::other(match error.kind() {
                 io::ErrorKind::PermissionDenied => {
-                    format!("--always {path}: this is not executable; try chmod +x {path}")
+                    format!("{option} {path}: this is not executable; try chmod +x {path}")
                 }
-                _ => format!("--always {path}: {error}"),
+                _ => format!("{option} {path}: {error}"),
             })
         };
         let mut command = Command::new(absolute(program)?);
@@ -80,6 +96,7 @@ impl StateChecker {
         let pipes = child.stdin.take().zip(child.stdout.take());
         let (input, output) = pipes.ok_or_else(|| named(io::ErrorKind::BrokenPipe.into()))?;
         Ok(StateChecker {
+            option,
             program: program.to_owned(),
             child,
             input,
@@ -102,9 +119,10 @@ impl StateChecker {
         }
         let closest = closest.map(|line| format!(". The first line that came close: {line}"));
         Err(format!(
-            "no node showed a state to --always {}. Write each state to standard error as a line of \
+            "no node showed a state to {} {}. Write each state to standard error as a line of \
              JSON, such as {{\"state\": {{\"term\": 3}}}}; a node written with Glomer needs a state that \
              is `Debug` or `Serialize`{}",
+            self.option,
             self.place(),
             closest.unwrap_or_default()
         ))
@@ -122,18 +140,54 @@ impl StateChecker {
         state: &str,
         interrupt: &AtomicBool,
     ) -> io::Result<Option<String>> {
+        let line = NewState {
+            time: now.as_secs_f64(),
+            node,
+            state: self.take(state)?,
+        };
+        self.judge(&line, interrupt)
+    }
+
+    /// Checks the states of all nodes, by their names, as [`check`](Self::check) does for one.
+    ///
+    /// # Errors
+    /// If the program ended, or does not reply.
+    pub(super) fn check_all(
+        &mut self,
+        now: Duration,
+        nodes: &[(String, String)],
+        interrupt: &AtomicBool,
+    ) -> io::Result<Option<String>> {
+        let mut states = BTreeMap::new();
+        for (node, state) in nodes {
+            states.insert(node.as_str(), self.take(state)?);
+        }
+        // Without any state, the program could only blame the nodes for what they do not show.
+        if self.checked == 0 {
+            return Ok(None);
+        }
+        let time = now.as_secs_f64();
+        self.judge(&AllStates { time, states }, interrupt)
+    }
+
+    /// Counts a state, and returns it as JSON.
+    fn take(&mut self, state: &str) -> io::Result<Box<RawValue>> {
         self.checked += u64::from(!matches!(state, "" | "null"));
         let json = match state {
             "" => "null".to_owned(),
             _ if serde_json::from_str::<&RawValue>(state).is_ok() => state.to_owned(),
             _ => serde_json::to_string(state)?,
         };
-        let state = NewState {
-            time: now.as_secs_f64(),
-            node,
-            state: &RawValue::from_string(json)?,
-        };
-        let mut line = serde_json::to_vec(&state)?;
+        Ok(RawValue::from_string(json)?)
+    }
+
+    /// Returns what the program finds wrong with a line.
+    fn judge(
+        &mut self,
+        line: &impl Serialize,
+        interrupt: &AtomicBool,
+    ) -> io::Result<Option<String>> {
+        let mut line = serde_json::to_vec(line)?;
         line.push(b'\n');
         let error = match self.ask(&line, interrupt) {
             Ok(reply) => return Ok(Some(reply).filter(|reply| !reply.is_empty())),
@@ -146,7 +200,8 @@ impl StateChecker {
             Err(_) => format!("the program ended: {}. It must", self.status()?),
         };
         Err(io::Error::other(format!(
-            "--always {}: {error} reply to each line with a line, which is empty if nothing is wrong",
+            "{} {}: {error} reply to each line with a line, which is empty if nothing is wrong",
+            self.option,
             self.place()
         )))
     }
@@ -185,6 +240,15 @@ impl StateChecker {
             std::thread::sleep(Duration::from_millis(LOOK_INTERVAL.into()));
         }
         Ok("it closed its input or output".to_owned())
+    }
+}
+
+/// Returns the start of a state, for an explanation.
+pub(super) fn start_of(state: &str) -> String {
+    const LENGTH: usize = 16 << 10;
+    match state.char_indices().nth(LENGTH) {
+        Some((end, _)) => format!("{}…", &state[..end]),
+        None => state.to_owned(),
     }
 }
 

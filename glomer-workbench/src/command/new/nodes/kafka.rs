@@ -69,7 +69,6 @@ mod tests {
             .rate(20.0)
             .time_limit(Duration::from_secs(20))
             .nemesis(Pause)
-            .nemesis_interval(Duration::from_secs(3))
             .seeds(0..20)
             .run::<super::State>()
             .assert_valid();

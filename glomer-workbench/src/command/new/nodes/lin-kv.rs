@@ -48,8 +48,9 @@ mod tests {
             .concurrency(6)
             .rate(20.0)
             .time_limit(Duration::from_secs(20))
+            // The service would apply the copy of a request again. A consensus protocol should survive
+            // `glomer_test::faults::all()`.
             .nemesis(Partition)
-            .nemesis_interval(Duration::from_secs(3))
             .require_progress()
             .seeds(0..20)
             .run::<super::State>()

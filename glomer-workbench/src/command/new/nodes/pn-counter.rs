@@ -52,9 +52,8 @@ fn main() -> std::process::ExitCode {
 mod tests {
     use std::time::Duration;
 
-    use glomer_test::Test;
-    use glomer_test::faults::Partition;
     use glomer_test::workloads::PnCounter;
+    use glomer_test::{Test, faults};
 
     #[test]
     fn holds_under_faults() {
@@ -62,8 +61,7 @@ mod tests {
             .nodes(3)
             .rate(20.0)
             .time_limit(Duration::from_secs(20))
-            .nemesis(Partition)
-            .nemesis_interval(Duration::from_secs(3))
+            .nemesis(faults::network())
             .seeds(0..20)
             .run::<super::State>()
             .assert_valid();

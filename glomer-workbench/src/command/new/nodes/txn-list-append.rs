@@ -55,7 +55,6 @@ mod tests {
             .rate(20.0)
             .time_limit(Duration::from_secs(20))
             .nemesis(Pause)
-            .nemesis_interval(Duration::from_secs(3))
             .require_progress()
             .seeds(0..20)
             .run::<super::State>()

@@ -5,7 +5,7 @@ mod workload;
 use std::time::Duration;
 
 use glomer_test::Test;
-use glomer_test::faults::{Partition, Pause};
+use glomer_test::faults::{self, Pause};
 use workload::Tickets;
 
 use CRATE::Machine;
@@ -16,8 +16,7 @@ fn no_ticket_is_drawn_twice() {
         .nodes(3)
         .rate(50.0)
         .time_limit(Duration::from_secs(20))
-        .nemesis((Partition, Pause))
-        .nemesis_interval(Duration::from_secs(3))
+        .nemesis((faults::network(), Pause))
         .seeds(0..20)
         .run::<Machine>()
         .assert_valid();

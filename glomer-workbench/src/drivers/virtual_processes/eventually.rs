@@ -1,0 +1,69 @@
+//! The check of `--eventually`: what must hold after the faults have ended.
+
+use std::io;
+use std::path::Path;
+use std::sync::atomic::AtomicBool;
+use std::time::Duration;
+
+use super::state_checks::{StateChecker, start_of};
+use crate::drivers::run::{Run, Unsettled};
+
+/// Maximum number of nodes whose states a failure keeps, as in a `Test`.
+const KEPT_STATES: usize = 5;
+
+/// Follows the states of nodes, and checks them once.
+pub(super) struct Eventually {
+    checker: StateChecker,
+    /// The name and the latest state of each node; empty if it has shown none since its start.
+    states: Vec<(String, String)>,
+    has_checked: bool,
+    unsettled: Option<Unsettled>,
+}
+
+impl Eventually {
+    /// Starts the program for nodes with these names.
+    ///
+    /// # Errors
+    /// If it cannot be started.
+    pub(super) fn start(program: &Path, nodes: &[String]) -> io::Result<Eventually> {
+        Ok(Eventually {
+            checker: StateChecker::start("--eventually", program)?,
+            states: nodes.iter().map(|it| (it.clone(), String::new())).collect(),
+            has_checked: false,
+            unsettled: None,
+        })
+    }
+
+    /// Notes the new state of a node.
+    pub(super) fn note(&mut self, node: usize, state: &str) {
+        state.clone_into(&mut self.states[node].1);
+    }
+
+    /// Asks the program about the latest states.
+    ///
+    /// # Errors
+    /// If the program ended, or does not reply.
+    pub(super) fn check(&mut self, now: Duration, interrupt: &AtomicBool) -> io::Result<()> {
+        self.has_checked = true;
+        let wrong = self.checker.check_all(now, &self.states, interrupt)?;
+        let shown = self.states.iter().filter(|(_, state)| !state.is_empty());
+        let kept = shown.take(KEPT_STATES);
+        self.unsettled = wrong.map(|message| Unsettled {
+            message,
+            place: self.checker.place(),
+            states: kept
+                .map(|(node, it)| (node.clone(), start_of(it)))
+                .collect(),
+        });
+        Ok(())
+    }
+
+    /// Adds the result to a run. `closest` is a line of a log that came close to a state.
+    pub(super) fn finish(self, run: &mut Run, closest: Option<&str>) {
+        // A run that ended earlier has a problem that says why.
+        if self.has_checked {
+            run.checked_states.push(self.checker.evidence(closest));
+            run.unsettled = self.unsettled;
+        }
+    }
+}

@@ -1,0 +1,194 @@
+//! Sets of faults, and what the seeds of a search draw, in a `Test` and in the command.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use glomer_runtime::sim::{Latency, ms, secs};
+use glomer_workbench::faults::schedule::Schedule;
+use glomer_workbench::faults::{self, Faults, Kill, Pause, Skew};
+use glomer_workbench::workloads::{Broadcast, Echo};
+use glomer_workbench::{Test, Tested, Tests};
+
+use glomer_tests::flood::Flood;
+use glomer_tests::place::Place;
+use glomer_tests::scenarios::Scenario;
+
+/// Runs `glomer test` with a node that floods. Returns the exit code, and the output in one line.
+fn flood(place: &Place, options: &str) -> (Option<i32>, String) {
+    let words = "test -w broadcast --no-shrink --bin".split(' ');
+    let words = words.chain([env!("CARGO_BIN_EXE_flood")]);
+    let (code, text) = place.glomer(&words.chain(options.split_whitespace()).collect::<Vec<_>>());
+    (code, text.split_whitespace().collect::<Vec<_>>().join(" "))
+}
+
+/// Runs a test, and returns a value for each seed.
+fn of_seeds<T: Send + 'static>(test: Test, value: fn(&Tested) -> T) -> (BTreeMap<u64, T>, Tests) {
+    let values = Arc::new(Mutex::new(BTreeMap::new()));
+    let seen = Arc::clone(&values);
+    let note = move |tested: &Tested| drop(seen.lock().unwrap().insert(tested.seed, value(tested)));
+    let test = test.judge(note).shrink(Duration::ZERO);
+    let tests = test.run::<Flood>();
+    let values = std::mem::take(&mut *values.lock().unwrap());
+    (values, tests)
+}
+
+fn names(faults: &Faults) -> BTreeSet<String> {
+    faults.iter().map(|it| it.name().to_owned()).collect()
+}
+
+/// Returns a test that no fault can fail, because it has only the final reads.
+fn without_values() -> Test {
+    let test = Test::new(Broadcast::default()).nodes(3).rate(0.0);
+    test.time_limit(secs(20))
+}
+
+#[test]
+fn the_sets_have_their_faults_and_take_further_ones() {
+    let mut expected = "partition one-way-partition loss duplicate slow hold late-copy".to_owned();
+    let words = |text: &str| -> BTreeSet<String> { text.split(' ').map(str::to_owned).collect() };
+    assert_eq!(names(&faults::network()), words(&expected));
+    expected += " pause kill";
+    assert_eq!(names(&faults::all()), words(&expected));
+    let more: Faults = (faults::all(), Skew, Kill).into();
+    assert_eq!(names(&more), words(&(expected + " skew")));
+}
+
+#[test]
+fn each_seed_takes_a_few_faults_and_most_seeds_begin_calm() {
+    let test = without_values().nemesis(faults::all()).seeds(0..90);
+    let (runs, _) = of_seeds(test, |tested| {
+        let faults = tested.run.schedule.faults.iter();
+        let first: Duration = faults.map(|it| it.begin).min().unwrap();
+        (names(&tested.plan.faults), first)
+    });
+    let runs: Vec<(BTreeSet<String>, Duration)> = runs.into_values().collect();
+    assert_eq!(runs.len(), 90);
+    let sizes: BTreeSet<usize> = runs.iter().map(|(faults, _)| faults.len()).collect();
+    assert_eq!(sizes, (1..=4).collect());
+    for in_a_row in runs.windows(9) {
+        let drawn = in_a_row.iter().flat_map(|(faults, _)| faults.clone());
+        assert_eq!(drawn.collect::<BTreeSet<_>>(), names(&faults::all()));
+    }
+    let calm = runs.iter().filter(|(_, first)| *first >= secs(3)).count();
+    assert!((70..90).contains(&calm), "{calm} of 90");
+}
+
+#[test]
+fn one_fault_with_a_given_interval_begins_at_once() {
+    let test = without_values().nemesis(Pause).nemesis_interval(secs(2));
+    let (runs, _) = of_seeds(test.seeds(0..10), |it| it.run.schedule.faults[0].begin);
+    assert_eq!(Vec::from_iter(runs.into_values()), [Duration::ZERO; 10]);
+}
+
+#[test]
+fn the_evidence_names_the_faults_that_no_seed_drew() {
+    let test = without_values().nemesis(faults::all());
+    let (runs, tests) = of_seeds(test.clone().seeds(0..1), |it| names(&it.plan.faults));
+    let evidence = tests.evidence();
+    let (_, left_out) = evidence.split_once("no seed drew").expect(&evidence);
+    for name in names(&faults::all()) {
+        let is_named = left_out.contains(&format!("`{name}`"));
+        assert_eq!(is_named, !runs[&0].contains(&name), "{evidence}");
+    }
+    let evidence = test.seeds(0..9).run::<Flood>().evidence();
+    assert!(!evidence.contains("no seed drew"), "{evidence}");
+}
+
+#[test]
+fn a_set_fits_each_cluster_without_a_warning() {
+    for nodes in [1, 2, 3, 5] {
+        for set in [faults::network(), faults::all()] {
+            let test = Test::new(Echo).nodes(nodes).time_limit(secs(10));
+            let tests = test.nemesis(set).seeds(0..18).run::<Scenario>();
+            assert!(tests.warnings().is_empty(), "{:?}", tests.warnings());
+            tests.assert_valid();
+        }
+    }
+}
+
+#[test]
+fn only_a_named_fault_warns_that_it_struck_nothing() {
+    // Ordered links copy no message.
+    let warnings = |faults: &str| {
+        let place = Place::new();
+        let options = "--links ordered --time-limit 10 --rate 5 --latency 10 --seed 0 --runs 9";
+        let output = place.test(&place.node(&[]), &format!("{options} --nemesis {faults}"));
+        assert_eq!(output.status.code(), Some(0), "{output:?}");
+        String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
+    };
+    let idle = "the fault `duplicate`";
+    assert!(warnings("network,duplicate").contains(idle));
+    let text = warnings("network");
+    assert!(!text.contains("the fault `"), "{text}");
+}
+
+#[test]
+fn in_real_time_a_set_lacks_the_faults_of_virtual_time_and_says_so() {
+    let place = Place::new();
+    let options = "--node-count 1 --time-limit 1 --recovery-time 0 --seed 0 --nemesis";
+    let note = "In real time, the set of faults lacks hold and late-copy";
+    let (code, text) = flood(&place, &format!("{options} network"));
+    assert!(code == Some(0) && text.contains(note), "{text}");
+    let began = |place: &Place| {
+        let schedule = Schedule::from_json(&place.kept("schedule.json")).unwrap();
+        BTreeSet::from_iter(schedule.faults.into_iter().map(|it| it.fault))
+    };
+    assert_eq!(began(&place).len(), 5);
+
+    let (code, text) = flood(&place, &format!("{options} network --clock virtual"));
+    assert!(code == Some(0) && !text.contains(note), "{text}");
+    assert_eq!(began(&place), names(&faults::network()));
+
+    let (code, text) = flood(&place, &format!("{options} network,hold"));
+    assert_eq!(code, Some(255), "{text}");
+    assert!(text.contains("--nemesis hold: "), "{text}");
+    let (_, text) = flood(&place, &format!("{options} networks"));
+    assert!(text.contains("or a set: network, all"), "{text}");
+}
+
+/// Checks that seeds have the same run in a test, in the command, and in the command that it prints.
+fn assert_same_runs(test: Test, options: &str) {
+    let test = test.disk_latency(Latency::constant(ms(0)));
+    let place = Place::new();
+    let mut sizes = BTreeSet::new();
+    for seed in 0..6 {
+        let (runs, _) = of_seeds(test.clone().seeds([seed]), |it| it.run.schedule.clone());
+        let common = "--clock virtual --node-count 3 --time-limit 4 --nemesis all";
+        let (_, text) = flood(&place, &format!("{common} {options} --seed {seed}"));
+        let stored = Schedule::from_json(&place.kept("schedule.json")).expect(&text);
+        let parts = |it: &Schedule| {
+            let (operations, faults) = (it.operations.clone(), it.faults.clone());
+            (it.nodes.clone(), it.concurrency, operations, faults)
+        };
+        assert_eq!(parts(&stored), parts(&runs[&seed]), "seed {seed}");
+        sizes.insert(stored.nodes.len());
+
+        let history = place.kept("history.edn");
+        fs::remove_dir_all(place.0.path().join("store")).unwrap();
+        let words: Vec<&str> = stored.arguments.iter().map(String::as_str).collect();
+        let (_, text) = place.glomer(&words);
+        assert_eq!(place.kept("history.edn"), history, "{words:?}\n{text}");
+    }
+    assert_eq!(sizes.len() > 1, options.contains("--swarm"));
+}
+
+fn broadcast() -> Test {
+    let test = Test::new(Broadcast::default()).nodes(3);
+    test.time_limit(secs(4)).nemesis(faults::all())
+}
+
+#[test]
+fn a_test_draws_the_same_runs_as_a_search() {
+    assert_same_runs(broadcast(), "--runs 1");
+}
+
+#[test]
+fn a_test_draws_the_same_runs_as_a_swarm() {
+    assert_same_runs(broadcast().swarm(), "--swarm");
+    let test = broadcast().swarm().rate(30.0).concurrency(6);
+    let test = test.latency(Latency::constant(ms(40)));
+    let limits = "--rate 30 --concurrency 2n --latency 40 --delivery on-time --nemesis-interval 2";
+    assert_same_runs(test.nemesis_interval(secs(2)), &format!("--swarm {limits}"));
+}
