@@ -27,10 +27,10 @@ impl<Name> LockOp<Name> {
     }
 
     /// Returns the state of a lock after this operation, if it is possible.
-    fn step(&self, state: Held) -> Option<Held> {
+    fn step(&self, state: LockState) -> Option<LockState> {
         match (state, self.acquires) {
-            (Held::Free, true) => Some(Held::By(self.process)),
-            (Held::By(holder), false) if holder == self.process => Some(Held::Free),
+            (LockState::Free, true) => Some(LockState::By(self.process)),
+            (LockState::By(holder), false) if holder == self.process => Some(LockState::Free),
             _ => None,
         }
     }
@@ -69,18 +69,18 @@ impl<Name> Default for Mutex<Name> {
 
 /// The state of a lock.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-pub enum Held {
+pub enum LockState {
     /// The lock is free.
     Free,
     /// This process holds the lock.
     By(u64),
 }
 
-impl fmt::Debug for Held {
+impl fmt::Debug for LockState {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Held::Free => f.write_str("free"),
-            Held::By(process) => write!(f, "held by process {process}"),
+            LockState::Free => f.write_str("free"),
+            LockState::By(process) => write!(f, "held by process {process}"),
         }
     }
 }
@@ -88,18 +88,18 @@ impl fmt::Debug for Held {
 impl<Name: Clone + fmt::Debug + std::hash::Hash + Ord> Model for Mutex<Name> {
     type Op = LockOp<Name>;
     type Output = ();
-    type State = Held;
+    type State = LockState;
     type Key = Name;
 
     fn key(&self, op: &Self::Op) -> Name {
         op.lock.clone()
     }
 
-    fn initial(&self, _: &Name) -> Held {
-        Held::Free
+    fn initial(&self, _: &Name) -> LockState {
+        LockState::Free
     }
 
-    fn step(&self, state: &Held, op: &Self::Op, _: Option<&()>) -> Option<Held> {
+    fn step(&self, state: &LockState, op: &Self::Op, _: Option<&()>) -> Option<LockState> {
         op.step(*state)
     }
 
@@ -145,12 +145,12 @@ impl<Name> Default for FencedLock<Name> {
 
 /// The state of a fenced lock: its holder, and the greatest token so far.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-pub struct Fenced {
-    state: Held,
+pub struct FencedLockState {
+    state: LockState,
     fence: Option<i64>,
 }
 
-impl fmt::Debug for Fenced {
+impl fmt::Debug for FencedLockState {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.fence {
             Some(fence) => write!(f, "{:?}, with {fence} as the last fence", self.state),
@@ -162,28 +162,33 @@ impl fmt::Debug for Fenced {
 impl<Name: Clone + fmt::Debug + std::hash::Hash + Ord> Model for FencedLock<Name> {
     type Op = LockOp<Name>;
     type Output = Option<i64>;
-    type State = Fenced;
+    type State = FencedLockState;
     type Key = Name;
 
     fn key(&self, op: &Self::Op) -> Name {
         op.lock.clone()
     }
 
-    fn initial(&self, _: &Name) -> Fenced {
-        Fenced {
-            state: Held::Free,
+    fn initial(&self, _: &Name) -> FencedLockState {
+        FencedLockState {
+            state: LockState::Free,
             fence: None,
         }
     }
 
-    fn step(&self, lock: &Fenced, op: &Self::Op, token: Option<&Option<i64>>) -> Option<Fenced> {
+    fn step(
+        &self,
+        lock: &FencedLockState,
+        op: &Self::Op,
+        token: Option<&Option<i64>>,
+    ) -> Option<FencedLockState> {
         let state = op.step(lock.state)?;
         let fence = match token.copied().flatten().filter(|_| op.acquires) {
             Some(token) if lock.fence.is_some_and(|fence| fence >= token) => return None,
             Some(token) => Some(token),
             None => lock.fence,
         };
-        Some(Fenced { state, fence })
+        Some(FencedLockState { state, fence })
     }
 
     fn words(&self, op: &Self::Op, token: Option<&Option<i64>>) -> String {

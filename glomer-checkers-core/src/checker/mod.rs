@@ -24,7 +24,7 @@ pub use availability::{Availability, availability};
 pub use bank::{Bank, BankOp};
 pub use consistency::ConsistencyModel;
 pub use counter::{CounterOp, counter, counter_at_any_time};
-pub use lock::{FencedLock, LockOp, Mutex};
+pub use lock::{FencedLock, FencedLockState, LockOp, LockState, Mutex};
 pub use onlooker::Onlooker;
 pub use order::{Effect, Model, linearizable, sequentially_consistent};
 pub use queue::{Delivery, QueueOp, queue};

@@ -99,7 +99,7 @@ impl Workload for Kafka {
     const MARKS_FINAL: bool = false;
     type Op = Op;
     type Output = Output;
-    type Session = Consumer;
+    type Session = KafkaConsumer;
 
     fn begin(&mut self, setting: &Setting) {
         *self = Kafka {
@@ -150,7 +150,11 @@ impl Workload for Kafka {
         Some(send_or_poll(op))
     }
 
-    async fn perform(consumer: &mut Consumer, client: &Client, op: &Op) -> Result<Output, Error> {
+    async fn perform(
+        consumer: &mut KafkaConsumer,
+        client: &Client,
+        op: &Op,
+    ) -> Result<Output, Error> {
         let value = match op {
             Op::Crash => client.crash().await,
             Op::Assign {
@@ -530,12 +534,12 @@ async fn send(client: &Client, value: &Edn) -> Result<Edn, Error> {
 /// The session of a client: the offsets from which it polls. It commits the offsets that it has
 /// polled.
 #[derive(Debug, Default)]
-pub struct Consumer {
+pub struct KafkaConsumer {
     /// The next offset to poll, by the name of the key.
     next: BTreeMap<String, i64>,
 }
 
-impl Consumer {
+impl KafkaConsumer {
     async fn assign(&mut self, client: &Client, keys: &Edn) -> Result<Output, Error> {
         let body = json!({"type": "list_committed_offsets", "keys": keys.to_json()});
         let mut reply = client.ask(body, &LIST_COMMITTED_OFFSETS_OK).await?;

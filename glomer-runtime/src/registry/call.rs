@@ -101,6 +101,10 @@ pub fn log_failure(context: &Context, function: &str, result: Result<(), impl Er
 ///
 /// It stores the functions that need trait bounds, and has no bounds itself. So the compiler
 /// reports a missing trait once.
+#[expect(
+    unnameable_types,
+    reason = "only the code of attributes uses it, without its name"
+)]
 pub struct Typed<'a, S: 'static, M, T> {
     call: Call<'a, S>,
     decode: fn(&RawBody<'_>) -> Result<M, Error>,
