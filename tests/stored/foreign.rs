@@ -156,7 +156,7 @@ fn no_script_of_a_folder_runs_in_a_browser() {
             );
         }
         // The stored page shows that the script works.
-        assert!(store == WHOLE[1] || open(&browser, &file("index.html")).contains(MARK));
+        assert!(store != WHOLE[0] || open(&browser, &file("index.html")).contains(MARK));
         assert_unharmed(&place);
     }
 }

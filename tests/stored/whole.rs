@@ -148,7 +148,7 @@ fn explain_puts_the_page_of_a_read_only_run_elsewhere() {
 
 #[test]
 fn events_replace_the_page_and_the_logs() {
-    let [old, new] = WHOLE.map(Place::with);
+    let [old, new] = [WHOLE[0], WHOLE[1]].map(Place::with);
     let states = new.read("store/test/node-logs/n0.states.js");
     for run in ["store/broadcast/lost", "store/test"] {
         fs::remove_file(new.path(run).join("index.html")).unwrap();
@@ -209,7 +209,7 @@ fn serve_lists_and_shows_the_runs_of_commands_and_of_tests() {
                 .contains("states(\"n0\"")
         );
         let names_program = list.contains("<code>planted broadcast-does-not-retry</code>");
-        assert_eq!(names_program, store == WHOLE[1]);
+        assert_eq!(names_program, store != WHOLE[0]);
     }
 }
 
