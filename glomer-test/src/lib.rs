@@ -25,9 +25,12 @@ mod test;
 
 #[doc(inline)]
 pub use glomer_checkers_core::{checker, edn, history, objects, verdict};
+#[doc(inline)]
+pub use glomer_engine::internal::drivers::Run;
 use glomer_engine::internal::{drivers, engine};
 #[doc(inline)]
 pub use glomer_engine::{faults, workloads};
+pub use outcome::results::Results;
 pub use outcome::shrink::Shrunk;
 pub use outcome::tested::Tested;
 pub use test::{Test, Tests};

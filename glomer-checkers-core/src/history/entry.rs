@@ -24,7 +24,6 @@ pub const EXPECTED_VERSION: &str = "expected-register-version";
 pub const RETURNED_VERSION: &str = "returned-register-version";
 
 /// The type of a history entry.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum OpType {
     /// The operation began.
@@ -48,6 +47,7 @@ impl OpType {
         }
     }
 
+    /// Returns the type with this name in a history, such as `ok`.
     pub fn from_name(name: &str) -> Option<Self> {
         [Self::Invoke, Self::Ok, Self::Fail, Self::Info]
             .into_iter()
@@ -56,7 +56,6 @@ impl OpType {
 }
 
 /// The process that did an operation.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Process {
     /// A client. A process has at most one operation in flight.
@@ -84,7 +83,6 @@ impl fmt::Display for Process {
 }
 
 /// An entry of a history: the invocation or the completion of an operation.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Op {
     /// The position in the history, from 0.

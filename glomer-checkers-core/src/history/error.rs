@@ -5,7 +5,6 @@ use std::fmt;
 use crate::edn::EdnError;
 
 /// The reason why a history cannot be read.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum HistoryError {
     /// The text is not EDN.

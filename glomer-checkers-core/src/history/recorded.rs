@@ -10,7 +10,6 @@ use super::entry::{Op, OpType, Process};
 ///
 /// Checkers read a [`TypedHistory`](super::typed::TypedHistory), which has whole operations in the types
 /// of their workload.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct History(pub Vec<Op>);
 

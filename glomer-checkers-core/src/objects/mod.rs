@@ -49,25 +49,28 @@ use crate::history::notation::{NotedOp, NotedOutput};
 use crate::history::typed::TypedHistory;
 use crate::verdict::Verdict;
 
+pub use add_or_read::AddOrRead;
 pub(crate) use bank::transfers;
+pub use broadcast::BroadcastOp;
 pub(crate) use broadcast::broadcast;
 pub(crate) use counters::counter;
 pub use expected::Expected;
 pub(crate) use guess::advice;
 pub use guess::{guess, is_known_function};
+pub use ids::Generate;
 pub(crate) use ids::unique_ids;
 pub(crate) use locks::{fenced_lock, mutex};
 pub(crate) use logs::logs;
+pub use logs::{LogsOp, LogsOutput};
 pub use multi_register::multi_register;
 pub(crate) use nothing::nothing;
 pub(crate) use queues::queues;
-#[doc(hidden)]
 #[doc(hidden)]
 #[allow(deprecated)]
 pub use registers::Answer;
 pub use registers::{Function, KeyedOp, KeyedOutput, registers, with_key};
 pub(crate) use sets::set;
-pub(crate) use transactions::Txn;
+pub use transactions::{NotedMop, Txn};
 
 /// A kind of object that histories can be checked as.
 #[derive(Clone, Copy)]
