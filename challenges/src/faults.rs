@@ -117,6 +117,16 @@ pub(crate) fn storm(workload: impl Workload, faults: Faults) -> Test {
         .seeds(0..20)
 }
 
+/// Asserts that at most a tenth of 200 runs of 10 s show nothing, with every fault that spares a majority.
+#[track_caller]
+pub(crate) fn few_runs_show_nothing<S: Default + 'static>(workload: impl Workload) {
+    let test = Test::new(workload).nodes(3).nemesis(sparing_a_majority());
+    let tests = test.time_limit(secs(10)).seeds(0..200).run::<S>();
+    println!("{}", tests.evidence());
+    assert!(tests.count(Validity::True) >= 180, "{tests}");
+    tests.assert_valid();
+}
+
 /// Asserts that a node without a disk loses acknowledged data.
 #[track_caller]
 pub(crate) fn forgets(tests: Tests) {

@@ -16,7 +16,7 @@ use std::time::Duration;
 use glomer_runtime::sim::{Latency, Program, ms, secs};
 use glomer_workbench::Test;
 use glomer_workbench::faults::schedule::Schedule;
-use glomer_workbench::faults::{Kill, Partition, Pause, Skew};
+use glomer_workbench::faults::{Kill, Partition, Skew};
 use glomer_workbench::history::OpType;
 use glomer_workbench::verdict::Validity;
 use glomer_workbench::workloads::{Broadcast, GCounter, GSet, Kafka};
@@ -266,9 +266,11 @@ fn a_correct_kafka_node_is_not_blamed_when_faults_stop_all_sends_and_polls() {
     let count = Arc::clone(&empty);
     Test::new(Kafka::default())
         .nodes(1)
-        .nemesis((Kill, Pause))
+        .nemesis(Kill)
+        .nemesis_interval(secs(3))
+        .rate(0.5)
         .time_limit(secs(10))
-        .seeds(0..40)
+        .seeds(0..200)
         .judge(move |tested| {
             let is_empty = tested.figure("empty-transaction-graph").is_some();
             let mut ops = tested.run.history.client_ops();

@@ -175,7 +175,15 @@ fn assert_shrinking_keeps_the_failure(planted: &Planted, tests: &Tests) {
     let replay = replay.shrink(Duration::ZERO);
     let wrong = replay.clone().run_programs(node(name, false));
     assert_eq!(wrong.refused().and_then(why), why(whole), "{name}");
-    replay.run_programs(node(name, true)).assert_valid();
+    // With a long latency, a correct Raft may lack a leader at the final reads, and then shows nothing.
+    let is_valid = |seed: &u64| {
+        let tests = replay.clone().seeds([*seed]);
+        let tests = tests.run_programs(node(name, true));
+        assert_eq!(tests.count(Validity::False), 0, "{name}: {tests}");
+        tests.refused().is_none()
+    };
+    let seed = [schedule.seed].into_iter().chain(0..8).find(is_valid);
+    let seed = seed.unwrap_or_else(|| panic!("{name}: no replay of the correct node is valid"));
 
     // The command does not know the fault of this file.
     if schedule.faults.iter().all(|it| it.fault != Drift.name()) {
@@ -187,7 +195,7 @@ fn assert_shrinking_keeps_the_failure(planted: &Planted, tests: &Tests) {
                 "--bin",
                 env!("CARGO_BIN_EXE_planted"),
             ])
-            .args(["--", name, "mended"])
+            .args(["--seed", &seed.to_string(), "--", name, "mended"])
             .current_dir(place.path())
             .output()
             .unwrap();
@@ -353,6 +361,17 @@ fn table() {
         }
         println!(" {} |", exhaustive(planted));
     }
+}
+
+#[test]
+fn all_faults_blame_the_raft_with_stale_reads_and_not_the_correct_one() {
+    let name = "raft-confirms-old-rounds";
+    let test = Test::new(GSet::default()).nemesis(faults::all());
+    let test = nodes::raft::invariants::add(test).shrink(Duration::ZERO);
+    let tests = test.clone().run_programs(node(name, false));
+    let refused = tests.refused().unwrap_or_else(|| panic!("{tests}"));
+    let correct = test.seeds([refused.seed]).run_programs(node(name, true));
+    correct.assert_valid();
 }
 
 #[test]

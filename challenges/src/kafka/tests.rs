@@ -2,7 +2,13 @@ use super::*;
 use glomer_runtime::sim::{Cluster, Latency, ms};
 use glomer_test::workloads::Kafka;
 
-use crate::faults::{all, searches, sparing_a_majority, storm};
+use crate::faults::{all, few_runs_show_nothing, searches, sparing_a_majority, storm};
+
+#[test]
+#[ignore = "slow: .ci/full searches"]
+fn slow_few_runs_show_nothing() {
+    few_runs_show_nothing::<State>(Kafka::default());
+}
 
 #[test]
 fn logs_keep_messages_and_offsets_under_all_faults() {

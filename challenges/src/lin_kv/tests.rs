@@ -6,7 +6,9 @@ use glomer_test::faults::{Faults, Kill, LateCopy, Partition, Pause, Wipe};
 use glomer_test::workloads::LinKv;
 use serde_json::json;
 
-use crate::faults::{all, network, pairs, searches, sparing_a_majority, storm};
+use crate::faults::{
+    all, few_runs_show_nothing, network, pairs, searches, sparing_a_majority, storm,
+};
 use crate::raft::invariants::Seen;
 
 fn cluster(nodes: usize, seed: u64) -> Cluster<State> {
@@ -30,6 +32,12 @@ fn one_leader(leaders: &mut BTreeMap<u64, String>, turn: &Turn<'_, State>) {
 fn succeeded(cluster: &Cluster<State>) -> usize {
     let done = |operation: &&sim::Operation| matches!(operation.result, Some(Ok(_)));
     cluster.history().iter().filter(done).count()
+}
+
+#[test]
+#[ignore = "slow: .ci/full searches"]
+fn slow_few_runs_show_nothing() {
+    few_runs_show_nothing::<State>(LinKv::default());
 }
 
 #[test]

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use glomer_runtime::sim::{Latency, Turn, ms, secs};
 use glomer_workbench::Test;
 use glomer_workbench::faults::{
-    Duplicate, Kill, Loss, OneWayPartition, Partition, Pause, Skew, Slow,
+    self, Duplicate, Kill, Loss, OneWayPartition, Partition, Pause, Skew, Slow,
 };
 use glomer_workbench::verdict::Validity;
 use locks::{Locks, Server};
@@ -47,6 +47,16 @@ fn no_write_is_accepted_after_a_write_of_a_later_holder() {
         .tolerate_unknown()
         .run::<Server>();
     assert!(tests.count(Validity::True) > 350, "{tests}");
+    tests.assert_valid();
+}
+
+#[test]
+#[ignore = "slow: .ci/full searches"]
+fn slow_few_runs_show_nothing() {
+    let test = Test::new(Locks).nodes(3).nemesis((faults::all(), Skew));
+    let tests = test.time_limit(secs(10)).seeds(0..200).run::<Server>();
+    println!("{}", tests.evidence());
+    assert!(tests.count(Validity::True) >= 180, "{tests}");
     tests.assert_valid();
 }
 

@@ -70,7 +70,7 @@ fn hits(test: Test) -> Hits {
 #[test]
 fn a_fault_of_disks_has_an_effect_only_if_it_meets_a_write() {
     let is_idle = |test: Test| {
-        let test = test.seeds([0]).shrink(secs(0));
+        let test = test.seeds(0..20).shrink(secs(0));
         let tests = test.run::<DiskSet>();
         let evidence = tests.evidence();
         assert_ne!(
@@ -92,15 +92,17 @@ fn acknowledged_elements_survive_all_faults_of_disks_but_lying() {
     let logged = Arc::new(AtomicU64::new(0));
     let seen = logged.clone();
     let hits = hits(
-        g_set((FailingDisk, SlowDisk, Kill, Pause)).judge(move |tested| {
-            for lines in &tested.run.node_errors.others {
-                assert!(
-                    lines.tail[0].contains("the disk, which has failed; the node stops"),
-                    "{lines:?}"
-                );
-                seen.fetch_add(lines.count, Ordering::Relaxed);
-            }
-        }),
+        g_set((FailingDisk, SlowDisk, Kill, Pause))
+            .seeds(0..40)
+            .judge(move |tested| {
+                for lines in &tested.run.node_errors.others {
+                    assert!(
+                        lines.tail[0].contains("the disk, which has failed; the node stops"),
+                        "{lines:?}"
+                    );
+                    seen.fetch_add(lines.count, Ordering::Relaxed);
+                }
+            }),
     );
     assert!(hits.stopped > 20 && hits.disks > 100, "{hits}");
     assert_eq!(

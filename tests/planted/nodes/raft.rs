@@ -273,6 +273,10 @@ fn check_election_timeout(raft: &mut Raft, cx: &Context) {
 fn heartbeat(raft: &mut Raft, cx: &Context) {
     raft.ask_for_votes(cx);
     raft.replicate(cx);
+    // Shrinking may leave a single node, which gets no reply that would make it commit.
+    if raft.nodes == 1 {
+        raft.commit();
+    }
 }
 
 #[handler("request_vote")]

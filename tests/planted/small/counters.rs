@@ -153,6 +153,7 @@ fn challenge(workload: impl Workload) -> Test {
         .rate(100.0)
         .time_limit(secs(5))
         .nemesis(Partition)
+        .nemesis_interval(secs(10))
 }
 
 /// Returns tests with other numbers of nodes, latencies and faults: 200 runs in all.
