@@ -2,6 +2,7 @@
 //!
 //! A [`Test`] runs a [workload](workloads) on nodes in this process, in virtual time, once for each
 //! seed. It injects [faults](mod@faults), checks what clients saw, and shrinks the first run that fails.
+//! For a CRDT or other replicated data, the module [`replica`] brings the nodes, too.
 //!
 //! ```toml
 //! [dev-dependencies]
@@ -20,6 +21,7 @@ mod former;
 #[doc(hidden)]
 pub mod internal;
 mod outcome;
+pub mod replica;
 mod stored;
 mod test;
 

@@ -1,12 +1,18 @@
-//! Nodes that serve `lin-kv` on consensus libraries from crates.io.
+//! Adapters for libraries from crates.io. The folder `tests` has the searches, and `docs/findings.md` their
+//! results.
 //!
-//! [`on_omnipaxos`] and [`on_raft`] are Glomer nodes that share the part [`front::Front`]. The program
-//! `openraft-node` is an ordinary tokio process. The folder `tests` has the searches, and
-//! `docs/findings.md` their results.
+//! - Consensus: [`on_omnipaxos`] and [`on_raft`] are Glomer nodes that share the part [`front::Front`]. The
+//!   program `openraft-node` is an ordinary tokio process.
+//! - Replicated data: [`on_yrs`] and [`on_automerge`] implement the trait `Replica`.
+//! - On tokio: [`on_chitchat`] is a Glomer node with a [`paused`] runtime.
 
 pub mod front;
+pub mod on_automerge;
+pub mod on_chitchat;
 pub mod on_omnipaxos;
 pub mod on_raft;
+pub mod on_yrs;
+pub mod paused;
 pub mod registers;
 
 /// Returns the number of a node. The libraries reserve 0, so `n0` has the number 1.

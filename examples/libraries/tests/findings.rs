@@ -1,4 +1,4 @@
-//! The findings in omnipaxos and raft. Each has a search that must find it, and a control that must pass.
+//! The findings in libraries that run in this process. Each has a search that must find it, and a control that must pass.
 
 use std::ops::Range;
 use std::time::Duration;
@@ -6,8 +6,9 @@ use std::time::Duration;
 use glomer_runtime::sim::{ms, secs};
 use glomer_test::faults::LinkKind;
 use glomer_test::{Test, Tests};
-use libraries::{on_omnipaxos, on_raft};
+use libraries::{on_automerge, on_chitchat, on_omnipaxos, on_raft, on_yrs};
 
+use crate::causal::Causal;
 use crate::searches;
 
 /// Maximum number of runs of a search.
@@ -21,8 +22,8 @@ pub(crate) struct Finding {
     run: fn(Test) -> Tests,
     /// Words of the explanation that tell this failure from all others.
     symptom: &'static str,
-    /// The one change with which the search passes.
-    control: fn(Test) -> Test,
+    /// Runs the search with the one change with which it passes.
+    control: fn(Test) -> Tests,
 }
 
 impl Finding {
@@ -31,7 +32,11 @@ impl Finding {
             search: searches::omnipaxos_with_partitions(),
             run: Test::run::<on_omnipaxos::Node>,
             symptom: "decided entries",
-            control: |search| search.choose("snapshots", false),
+            control: |search| {
+                search
+                    .choose("snapshots", false)
+                    .run::<on_omnipaxos::Node>()
+            },
         }
     }
 
@@ -41,7 +46,7 @@ impl Finding {
             search: searches::omnipaxos_with_old_messages().choose("snapshots", false),
             run: Test::run::<on_omnipaxos::Node>,
             symptom: "two commands are decided at index",
-            control: |search| search.links(LinkKind::Tcp),
+            control: |search| search.links(LinkKind::Tcp).run::<on_omnipaxos::Node>(),
         }
     }
 
@@ -53,7 +58,11 @@ impl Finding {
             search: search.time_limit(secs(5)).nemesis_interval(ms(500)),
             run: Test::run::<on_omnipaxos::Node>,
             symptom: "is alone with the highest ballot",
-            control: |search| search.choose("campaigns_after_restart", true),
+            control: |search| {
+                search
+                    .choose("campaigns_after_restart", true)
+                    .run::<on_omnipaxos::Node>()
+            },
         }
     }
 
@@ -62,7 +71,7 @@ impl Finding {
             search: searches::raft_with_restarts().links(LinkKind::Ordered),
             run: Test::run::<on_raft::Node>,
             symptom: "term should be set when sending MsgRequestPreVoteResponse",
-            control: |search| search.choose("priorities", false),
+            control: |search| search.choose("priorities", false).run::<on_raft::Node>(),
         }
     }
 
@@ -72,7 +81,29 @@ impl Finding {
             search: searches::raft_with_old_messages().choose("priorities", false),
             run: Test::run::<on_raft::Node>,
             symptom: "no order of operations explains read",
-            control: |search| search.links(LinkKind::Ordered),
+            control: |search| search.links(LinkKind::Ordered).run::<on_raft::Node>(),
+        }
+    }
+
+    pub(crate) fn pending_updates() -> Finding {
+        Finding {
+            search: searches::replicas(),
+            run: Test::run_replicas::<on_yrs::Document>,
+            symptom: "have the same edits, but different values",
+            control: Test::run_replicas::<Causal<on_yrs::Document>>,
+        }
+    }
+
+    pub(crate) fn deleted_key() -> Finding {
+        Finding {
+            search: searches::chitchat().choose("grace_period", 1),
+            run: Test::run::<on_chitchat::Node>,
+            symptom: "the nodes see different keys",
+            control: |search| {
+                search
+                    .choose("grace_period", 3600)
+                    .run::<on_chitchat::Node>()
+            },
         }
     }
 
@@ -99,8 +130,7 @@ impl Finding {
     fn confirm(self) {
         let seed = self.first_seed(0..MOST_RUNS).expect("no run failed");
         println!("seed {seed} fails");
-        let control = (self.control)(self.search).seeds(0..CONTROL_RUNS.max(seed + 1));
-        (self.run)(control).assert_valid();
+        (self.control)(self.search.seeds(0..CONTROL_RUNS.max(seed + 1))).assert_valid();
     }
 
     /// Fails as the test of a user would, with the smallest run.
@@ -141,7 +171,25 @@ fn stale_read() {
     likely_stale_read().confirm();
 }
 
-/// These tests fail on purpose. `how_to` has the smallest run of the lost entries.
+#[test]
+fn pending_updates() {
+    Finding::pending_updates().confirm();
+}
+
+#[test]
+fn deleted_key() {
+    Finding::deleted_key().confirm();
+}
+
+#[test]
+fn automerge_converges() {
+    let search = searches::replicas().seeds(0..CONTROL_RUNS);
+    search
+        .run_replicas::<on_automerge::Document>()
+        .assert_valid();
+}
+
+/// These tests fail on purpose. `how_to` has the smallest runs of the lost entries and the pending updates.
 mod smallest {
     use super::{Finding, likely_stale_read};
 
@@ -167,5 +215,11 @@ mod smallest {
     #[ignore = "fails with the smallest run"]
     fn stale_read() {
         likely_stale_read().fail();
+    }
+
+    #[test]
+    #[ignore = "fails with the smallest run"]
+    fn deleted_key() {
+        Finding::deleted_key().fail();
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use glomer_runtime::sim::Turn;
 use libraries::front::Front;
-use libraries::{on_omnipaxos, on_raft};
+use libraries::{on_chitchat, on_omnipaxos, on_raft};
 
 /// All nodes apply the same commands in the same order, also after restarts.
 pub(crate) fn one_log(longest: &mut Vec<u64>, front: &Front) {
@@ -47,4 +47,11 @@ pub(crate) fn one_leader(leaders: &mut BTreeMap<u64, String>, turn: &Turn<'_, on
             leaders.values().any(|it| it != turn.node),
         );
     }
+}
+
+/// All nodes see the same keys, and so those of their owners.
+pub(crate) fn same_keys(nodes: &BTreeMap<&str, &on_chitchat::Node>) {
+    let views: Vec<_> = nodes.values().map(|node| node.view()).collect();
+    let agree = views.windows(2).all(|pair| pair[0] == pair[1]);
+    assert!(agree, "the nodes see different keys");
 }

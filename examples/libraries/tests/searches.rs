@@ -1,12 +1,13 @@
-//! The searches of the two libraries that run in this process.
+//! The searches of the libraries that run in this process.
 
 use glomer_runtime::sim::{Latency, Turn, ms, secs};
 use glomer_test::Test;
-use glomer_test::faults::{Aimed, LateCopy, LinkKind, Partition};
+use glomer_test::faults::{self, Aimed, LateCopy, LinkKind, Partition};
 use libraries::{on_omnipaxos, on_raft};
 
 use crate::chores::lin_kv_with_chores;
-use crate::invariants::{no_lost_entries, one_leader, one_log, shared_ballot};
+use crate::invariants::{no_lost_entries, one_leader, one_log, same_keys, shared_ballot};
+use crate::keys::Keys;
 
 /// The usual share of chores among the operations.
 pub(crate) const CHORES: f64 = 0.04;
@@ -59,4 +60,20 @@ pub(crate) fn raft_with_restarts() -> Test {
 
 pub(crate) fn raft_with_old_messages() -> Test {
     raft().nemesis((Aimed::hold("leader", raft_leads), LateCopy))
+}
+
+pub(crate) fn replicas() -> Test {
+    Test::replicas().nemesis(faults::all())
+}
+
+/// A set of the owner during a partition often hides the failure, so runs have few operations.
+pub(crate) fn chitchat() -> Test {
+    Test::new(Keys::default())
+        .nodes(3)
+        .time_limit(secs(10))
+        .recovery_time(secs(5))
+        .rate(3.0)
+        .nemesis(Partition)
+        .nemesis_interval(secs(2))
+        .eventually(same_keys)
 }

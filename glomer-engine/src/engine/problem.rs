@@ -355,13 +355,15 @@ impl Problem {
         map
     }
 
-    /// Describes the problem in one line.
+    /// Describes the problem in one line. The further paragraphs of an invariant's message follow it.
     pub fn headline(&self) -> String {
         let node = self.node.as_deref().unwrap_or("?");
         match &self.kind {
             ProblemKind::Stored { headline, .. } => headline.clone(),
             ProblemKind::Invariant { message, place } => {
-                format!("{message} (an invariant at {place}, after a turn of {node})")
+                let (first, details) =
+                    message.split_at(message.find("\n\n").unwrap_or(message.len()));
+                format!("{first} (an invariant at {place}, after a turn of {node}){details}")
             }
             ProblemKind::Line { error, .. } => match error {
                 LineError::NotJson(_) => {

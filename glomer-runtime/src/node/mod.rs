@@ -26,7 +26,7 @@ use crate::core::{Contents, Core, Output, Storage};
 use crate::log::{Level, Record, excerpt};
 use crate::message::read::Room;
 use crate::message::{Error, Init};
-use crate::registry::{AnyShared, Registry, StartError, StateType};
+use crate::registry::{AnyShared, Part, Registry, StartError, StateType, Table};
 
 /// The maximum number of polls of tasks between two lines, in addition to one for each due timer.
 /// So tasks that wake each other forever cannot keep the node from its input.
@@ -131,7 +131,12 @@ impl AnyNode {
         seed: u64,
         make: impl FnMut(&Init) -> S + 'static,
     ) -> Result<Self, StartError> {
-        Self::of_type(seed, StateType::of::<S>(), erase(make))
+        Self::of_type(seed, StateType::of::<S>(), None, erase(make))
+    }
+
+    /// Like [`erased`](Self::erased), for a state type that may be generic.
+    pub(crate) fn of_part<S: Part>(seed: u64, make: fn(&Init) -> S) -> Result<Self, StartError> {
+        Self::of_type(seed, StateType::of::<S>(), Some(S::TABLE), erase(make))
     }
 
     /// Passes the state to `look`, if the node has received `init`.
@@ -181,11 +186,16 @@ impl<S: 'static> Node<S> {
     /// If no handler uses the state type `S`, or two handlers of `S` handle the same type of
     /// message.
     pub fn with(seed: u64, make: impl FnMut(&Init) -> S + 'static) -> Result<Self, StartError> {
-        Self::of_type(seed, StateType::of::<S>(), erase(make))
+        Self::of_type(seed, StateType::of::<S>(), None, erase(make))
     }
 
-    fn of_type(seed: u64, state: StateType, make: MakeState) -> Result<Self, StartError> {
-        let registry = Registry::collect(state)?;
+    fn of_type(
+        seed: u64,
+        state: StateType,
+        table: Option<Table>,
+        make: MakeState,
+    ) -> Result<Self, StartError> {
+        let registry = Registry::collect(state, table)?;
         let core = Core::new(seed, registry.places.clone());
         if let Some(warning) = registry.explain_generic() {
             core.log(Level::Warn, || warning);

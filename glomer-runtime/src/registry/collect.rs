@@ -75,10 +75,11 @@ pub(crate) struct Registry {
 }
 
 impl Registry {
-    pub(crate) fn collect(state: StateType) -> Result<Self, StartError> {
+    /// `given` is the table of a generic state type, which `inventory` cannot register.
+    pub(crate) fn collect(state: StateType, given: Option<Table>) -> Result<Self, StartError> {
         // `#[handlers]` and `#[derive(Parts)]` both register the parts of a type.
         let tables = inventory::iter::<Table>().filter(|table| (table.state)().id == state.id);
-        let table = tables.max_by_key(|table| table.methods.len()).copied();
+        let table = given.or_else(|| tables.max_by_key(|table| table.methods.len()).copied());
         let mut registry = Self {
             state,
             table,

@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use crate::message::Init;
 use crate::node::AnyNode;
-use crate::registry::StartError;
+use crate::registry::{Part, StartError};
 
 /// The program of a node. Each start creates a new node from it.
 #[derive(Clone)]
@@ -52,12 +52,22 @@ impl fmt::Debug for Program {
 
 /// The methods of [`Program`] that are not part of the API.
 pub trait ProgramExt {
+    /// Like [`Program::with`], for a state type with `#[handlers]` that may be generic.
+    fn of_part<S: Part>(make: fn(&Init) -> S) -> Program;
+
     /// Returns a warning for each function that no node of these programs runs, because it has no state
     /// parameter. Functions in other folders may belong to the nodes of other tests.
     fn stateless_functions(programs: impl IntoIterator<Item = Program>) -> Vec<String>;
 }
 
 impl ProgramExt for Program {
+    fn of_part<S: Part>(make: fn(&Init) -> S) -> Program {
+        Program {
+            make: Rc::new(move |seed| AnyNode::of_part(seed, make)),
+            forgets: false,
+        }
+    }
+
     fn stateless_functions(programs: impl IntoIterator<Item = Program>) -> Vec<String> {
         let nodes = programs.into_iter().filter_map(|it| (it.make)(0).ok());
         // A node without a state runs these functions, and has no warnings.

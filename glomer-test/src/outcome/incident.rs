@@ -19,9 +19,10 @@ const BODY: usize = 90;
 
 /// Returns the reason for the problem that ended a run.
 pub(crate) fn of_problem(run: &Run, problem: &Problem) -> Reason {
-    let headline = problem.headline();
-    let lines: Vec<&str> = headline.lines().map(str::trim).collect();
-    let reason = Reason::new(lines.join("; "));
+    let reason = of_message(&problem.headline(), "");
+    if !reason.lines().is_empty() {
+        return reason.about([Subject::FailedTurn]);
+    }
     let Some(incident) = &run.violation else {
         return reason;
     };
@@ -35,6 +36,17 @@ pub(crate) fn of_problem(run: &Run, problem: &Problem) -> Reason {
         run,
         incident,
     )
+}
+
+/// Returns the reason for the message of an assertion. The first paragraph becomes the headline, followed by
+/// `origin`. Further paragraphs keep their lines, and take the place of messages and states.
+pub(super) fn of_message(message: &str, origin: &str) -> Reason {
+    let (first, details) = message.split_once("\n\n").unwrap_or((message, ""));
+    let lines: Vec<&str> = first.lines().map(str::trim).collect();
+    let details = details.lines().filter(|line| !line.is_empty());
+    details.fold(Reason::new(lines.join("; ") + origin), |reason, line| {
+        reason.because(line, [])
+    })
 }
 
 /// Returns the reason for the errors that nodes reported.

@@ -32,9 +32,15 @@ pub(crate) fn with_states(reason: Reason, states: &[(String, String)], nodes: us
     }
 }
 
-/// Adds short states whole, and of long ones the first, and where they differ.
 fn with_differences(mut reason: Reason, states: &[(String, String)]) -> Reason {
     reason.name_nodes(states.iter().map(|(node, _)| &**node));
+    let lines = compared("State", states).into_iter();
+    lines.fold(reason, |reason, line| reason.because(line, []))
+}
+
+/// Returns lines with short states whole, and of long ones the first, and where they differ. `noun` is the
+/// word for a state, with a capital.
+pub(crate) fn compared(noun: &str, states: &[(String, String)]) -> Vec<String> {
     let texts: Vec<&str> = states.iter().map(|(_, state)| &**state).collect();
     let longest = texts.iter().map(|text| text.chars().count()).max();
     let shown = if longest > Some(WHOLE) {
@@ -42,22 +48,24 @@ fn with_differences(mut reason: Reason, states: &[(String, String)]) -> Reason {
     } else {
         states.len()
     };
+    let mut lines: Vec<String> = Vec::new();
     for (node, state) in &states[..shown] {
-        reason = reason.because(format!("State of {node}: {}", shortened(state, WHOLE)), []);
+        lines.push(format!("{noun} of {node}: {}", shortened(state, WHOLE)));
     }
     if longest <= Some(OBVIOUS) || states.len() < 2 {
-        return reason;
+        return lines;
     }
-    let places = differences("", &texts, DEPTH);
+    let (places, noun) = (differences("", &texts, DEPTH), noun.to_lowercase());
     let part = match texts.iter().any(|text| text.len() >= RECORDED.1) {
         true => format!(" in their first {} KiB", RECORDED.1 >> 10),
         false => String::new(),
     };
     if places.is_empty() {
         let nodes = counted(states.len(), "node");
-        return reason.because(format!("The states of {nodes} are equal{part}."), []);
+        lines.push(format!("The {noun}s of {nodes} are equal{part}."));
+        return lines;
     }
-    reason = reason.because(format!("The states differ{part}:"), []);
+    lines.push(format!("The {noun}s differ{part}:"));
     for (path, values) in places.iter().take(PLACES) {
         let mut groups: Vec<(Vec<&str>, &str)> = Vec::new();
         for ((node, _), value) in states.iter().zip(values) {
@@ -71,12 +79,13 @@ fn with_differences(mut reason: Reason, states: &[(String, String)]) -> Reason {
             .map(|(nodes, value)| format!("{} at {}", shortened(value, VALUE), nodes.join(", ")));
         let colon = if path.is_empty() { "" } else { ": " };
         let values = groups.collect::<Vec<_>>().join("; ");
-        reason = reason.because(format!("  {path}{colon}{values}"), []);
+        lines.push(format!("  {path}{colon}{values}"));
     }
-    match places.len().saturating_sub(PLACES) {
-        0 => reason,
-        more => reason.because(format!("  and in {}", counted(more, "other place")), []),
+    if places.len() > PLACES {
+        let more = counted(places.len() - PLACES, "other place");
+        lines.push(format!("  and in {more}"));
     }
+    lines
 }
 
 /// Returns the places at which texts differ: the path of each, and the value of each text there.
@@ -118,7 +127,7 @@ fn differences(path: &str, texts: &[&str], depth: usize) -> Vec<(String, Vec<Str
 }
 
 /// Returns long texts from shortly before their first difference.
-fn from_first_difference(texts: &[&str]) -> Vec<String> {
+pub(crate) fn from_first_difference(texts: &[&str]) -> Vec<String> {
     let same = |text: &&str| {
         text.chars()
             .zip(texts[0].chars())

@@ -84,7 +84,7 @@ pub use results::Tests;
 #[derive(Clone)]
 #[must_use = "a test does nothing before `run`"]
 pub struct Test {
-    plan: Plan,
+    pub(crate) plan: Plan,
     /// The settings that the test sets itself, by the names of their options. Seeds do not draw them.
     given: Vec<&'static str>,
     availability: Option<Availability>,
@@ -414,6 +414,9 @@ impl Test {
     ///
     /// `check` gets a memory for the whole run, which starts with its default value, and the node
     /// after its turn. [`Turn::each_state`] returns the states of the other nodes.
+    ///
+    /// A failure shows the last messages and the states. If the message of the panic has an empty line, it
+    /// shows the lines after that one instead.
     ///
     /// ```
     /// use std::collections::BTreeMap;

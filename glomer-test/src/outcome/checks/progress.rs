@@ -7,6 +7,7 @@ use crate::faults::plan::Plan;
 use crate::history::{Op, OpType, Process};
 use crate::internal::{ReasonExt, SettingExt, counted, listed};
 use crate::outcome::finding::{Finding, Kind};
+use crate::outcome::incident::of_message;
 use crate::outcome::states::with_states;
 use crate::verdict::Reason;
 
@@ -63,12 +64,13 @@ fn stuck_nodes(run: &Run, plan: &Plan) -> Option<Finding> {
 const NO_PROGRESS: &str = "a node made no progress";
 
 fn unsettled(check: &Unsettled, nodes: usize) -> Finding {
-    let lines: Vec<&str> = check.message.lines().map(str::trim).collect();
-    let (message, place) = (lines.join("; "), &check.place);
-    let reason = Reason::new(format!(
-        "{message} (`eventually` at {place}, after the faults ended)"
-    ));
-    let reason = with_states(reason, &check.states, nodes);
+    let place: &String = &check.place;
+    let origin = format!(" (`eventually` at {place}, after the faults ended)");
+    let reason = of_message(&check.message, &origin);
+    let reason = match reason.lines().is_empty() {
+        true => with_states(reason, &check.states, nodes),
+        false => reason,
+    };
     Finding {
         place: Some(place.clone()),
         ..Finding::new(Kind::NoProgress, reason)

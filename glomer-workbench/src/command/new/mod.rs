@@ -20,7 +20,8 @@ pub struct Args {
     #[arg(value_name = "NAME")]
     folder: PathBuf,
 
-    /// Workload of the node: one of Maelstrom's, or own for a protocol of your own
+    /// Workload of the node: one of Maelstrom's, own for a protocol of your own, or replica for
+    /// replicated data such as a CRDT
     #[arg(short, long, value_name = "NAME", default_value = "echo")]
     #[arg(value_parser = clap::builder::PossibleValuesParser::new(NODES.map(|node| node.workload)))]
     workload: String,
@@ -53,8 +54,8 @@ struct Node {
     files: &'static [(&'static str, &'static str)],
     /// Dependencies besides the runtime.
     needs: &'static [&'static str],
-    /// Arguments of the `glomer` command that runs the node.
-    run: &'static str,
+    /// Arguments of the `glomer` command that runs the node. `None` for a library, whose test brings the node.
+    run: Option<&'static str>,
 }
 
 impl Node {
@@ -79,14 +80,14 @@ macro_rules! node {
             skeleton: include_str!(concat!("skeletons/", $workload, ".rs")),
             files: &[(EXAMPLE, include_str!("glomer.rs"))],
             needs: $needs,
-            run: $run,
+            run: Some($run),
         }
     };
 }
 
 const OWN: &str = "own";
 
-const NODES: [Node; 11] = [
+const NODES: [Node; 12] = [
     node!("echo", &[SERDE_JSON], "challenge 1"),
     node!("unique-ids", &[], "challenge 2"),
     node!("broadcast", &[], "challenge 3c"),
@@ -125,7 +126,16 @@ const NODES: [Node; 11] = [
             (EXAMPLE, include_str!("own/glomer.rs")),
         ],
         needs: &[SERDE],
-        run: "test -w tickets --node-count 3 --time-limit 10 --rate 50",
+        run: Some("test -w tickets --node-count 3 --time-limit 10 --rate 50"),
+    },
+    Node {
+        workload: "replica",
+        path: "src/lib.rs",
+        solution: include_str!("nodes/replica.rs"),
+        skeleton: include_str!("skeletons/replica.rs"),
+        files: &[(EXAMPLE, include_str!("glomer.rs"))],
+        needs: &[SERDE],
+        run: None,
     },
 ];
 
@@ -146,7 +156,7 @@ pub fn run(args: &Args) -> io::Result<ExitCode> {
     }
     // Cargo checks the name of the crate, and adds it to a workspace.
     let made = cargo()
-        .args(["new", "--quiet", "--bin"])
+        .args(["new", "--quiet", node.run.map_or("--lib", |_| "--bin")])
         .arg(folder)
         .stdin(Stdio::null())
         .output()
@@ -194,26 +204,22 @@ pub fn run(args: &Args) -> io::Result<ExitCode> {
     };
     // Another member of a workspace may have the name of the challenge, and would run instead.
     let package = workspace.map_or(String::new(), |_| format!(" --package {name}"));
-    let commands = [
-        "cargo test".to_owned(),
-        format!("{glomer} {}{package}", node.run),
-        format!("{glomer} serve"),
-    ];
-    write(folder, "README.md", &readme(&name, &commands))?;
+    let run: Option<String> = node.run.map(|run| format!("{glomer} {run}{package}"));
+    write(folder, "README.md", &readme(&name, glomer, run.as_deref()))?;
     let ignored = fs::read_to_string(folder.join(".gitignore")).unwrap_or_default();
     write(folder, ".gitignore", &format!("{ignored}/store\n"))?;
     let next = match args.skeleton {
         true => format!(
-            "Its test fails until you write the handlers in {}",
+            "Its test fails until you write the {} in {}",
+            node.run.map_or("methods", |_| "handlers"),
             node.path
         ),
         false => "Next".to_owned(),
     };
     print(&format!(
-        "Created {}. {next}:\n\n  cd {0}\n  {}\n  {}",
+        "Created {}. {next}:\n\n  cd {0}\n  cargo test{}",
         folder.display(),
-        commands[0],
-        commands[1]
+        run.map_or(String::new(), |run| format!("\n  {run}"))
     ))?;
     Ok(ExitCode::SUCCESS)
 }
@@ -254,7 +260,8 @@ fn write(folder: &Path, path: &str, text: &str) -> io::Result<()> {
 /// Returns Cargo's manifest with the dependencies of the node.
 fn filled(manifest: &str, node: &Node, source: &Source, has_alias: bool) -> String {
     const DEPENDENCIES: &str = "[dependencies]\n";
-    let mut dependencies = vec![source.dependency("glomer-runtime", r#", features = ["disk"]"#)];
+    let runtime = source.dependency("glomer-runtime", r#", features = ["disk"]"#);
+    let mut dependencies: Vec<String> = node.run.map(|_| runtime).into_iter().collect();
     dependencies.extend(node.needs.iter().map(|&need| need.to_owned()));
     if has_alias {
         dependencies.push(source.dependency("glomer-workbench", ", optional = true"));
@@ -264,7 +271,7 @@ fn filled(manifest: &str, node: &Node, source: &Source, has_alias: bool) -> Stri
     let manifest = manifest.replacen(DEPENDENCIES, &dependencies, 1);
     let features = if has_alias { FEATURES } else { "" };
     // A crate in a workspace may use its lints.
-    let lints = if manifest.contains("[lints]") {
+    let lints = if manifest.contains("[lints]") || node.run.is_none() {
         ""
     } else {
         LINTS
@@ -328,13 +335,15 @@ fn optimises_tests(manifest: &str) -> bool {
     profiles.any(|it| (it.starts_with("dev") || it.starts_with("test")) && it.contains("opt-level"))
 }
 
-fn readme(name: &str, [test, run, serve]: &[String; 3]) -> String {
-    format!(
-        "# {name}\n\n\
-         ```sh\n\
-         # Test the node under faults, in virtual time, with many seeds.\n{test}\n\n\
-         # Run the node as real processes, and check the results of clients.\n{run}\n\n\
-         # Show the results in a browser.\n{serve}\n\
-         ```\n"
-    )
+fn readme(name: &str, glomer: &str, run: Option<&str>) -> String {
+    let commands = match run {
+        Some(run) => format!(
+            "# Test the node under faults, in virtual time, with many seeds.\ncargo test\n\n\
+             # Run the node as real processes, and check the results of clients.\n{run}\n\n\
+             # Show the results in a browser.\n{glomer} serve"
+        ),
+        None => "# Check that the replicas converge under faults, with many seeds.\ncargo test"
+            .to_owned(),
+    };
+    format!("# {name}\n\n```sh\n{commands}\n```\n")
 }
