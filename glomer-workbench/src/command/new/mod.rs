@@ -261,12 +261,16 @@ fn write(folder: &Path, path: &str, text: &str) -> io::Result<()> {
 fn filled(manifest: &str, node: &Node, source: &Source, has_alias: bool) -> String {
     const DEPENDENCIES: &str = "[dependencies]\n";
     let runtime = source.dependency("glomer-runtime", r#", features = ["disk"]"#);
-    let mut dependencies: Vec<String> = node.run.map(|_| runtime).into_iter().collect();
+    let test = source.dependency("glomer-test", "");
+    // A library needs the runtime only in its tests, which then share their build with the command.
+    let (mut dependencies, test) = match node.run {
+        Some(_) => (vec![runtime], test),
+        None => (Vec::new(), format!("{runtime}\n{test}")),
+    };
     dependencies.extend(node.needs.iter().map(|&need| need.to_owned()));
     if has_alias {
         dependencies.push(source.dependency("glomer-workbench", ", optional = true"));
     }
-    let test = source.dependency("glomer-test", "");
     let dependencies = format!("{DEPENDENCIES}{}\n", dependencies.join("\n"));
     let manifest = manifest.replacen(DEPENDENCIES, &dependencies, 1);
     let features = if has_alias { FEATURES } else { "" };
