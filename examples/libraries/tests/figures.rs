@@ -61,22 +61,6 @@ mod runs_until {
 
     #[test]
     #[ignore = "takes minutes"]
-    fn pending_updates() {
-        print_row("yrs: pending updates", |seeds| {
-            Finding::pending_updates().first_seed(seeds)
-        });
-    }
-
-    #[test]
-    #[ignore = "takes minutes"]
-    fn deleted_key() {
-        print_row("chitchat: deleted key", |seeds| {
-            Finding::deleted_key().first_seed(seeds)
-        });
-    }
-
-    #[test]
-    #[ignore = "takes minutes"]
     fn stale_read_after_restart() {
         print_row("openraft: stale read", openraft::first_seed);
     }
