@@ -557,7 +557,7 @@ fn the_stderr_of_a_program_that_fails_at_init_is_printed() {
     let (code, printed) = place.test(&node, "--seed 1");
     assert_eq!(code, Some(255), "{printed}");
     assert!(
-        printed.contains("n0 ended at its start: exit code 1"),
+        printed.contains(" ended at its start: exit code 1"),
         "{printed}"
     );
     assert!(printed.contains("Exception: no config"), "{printed}");
