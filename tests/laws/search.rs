@@ -149,6 +149,8 @@ pub(crate) fn run() {
         Err(_) => thread::available_parallelism().map_or(1, NonZero::get),
     };
     let all = scope.seeds();
+    assert!(!all.is_empty(), "LAWS_SEEDS is an empty range: {all:?}");
+    assert!(jobs > 0, "LAWS_JOBS must be at least 1");
     let is_single = all.end - all.start == 1;
     let (seeds, totals) = (Mutex::new(all.clone()), Mutex::new(Totals::default()));
     let next = || match scope {
