@@ -385,7 +385,9 @@ fn the_memory_per_operation_of_runs_and_checks_is_bounded() {
          --clock virtual --seed 1 --quiet"
     );
     within(RUN_MIB, &run, place.path());
-    within(CHECK_MIB, "check -w echo store/latest", place.path());
+    within(CHECK_MIB, "check store/latest/history.edn", place.path());
+    // The judge of a whole run also needs its schedule.
+    within(RUN_MIB, "check -w echo store/latest", place.path());
 }
 
 #[test]

@@ -140,7 +140,7 @@ impl Folder<'_> {
     /// Reads a run of the command or of a `Test`.
     fn read_scheduled(&self, summary: RunSummary) -> io::Result<StoredRun> {
         let (dir, file) = (self.dir, self.dir.join(SCHEDULE));
-        let schedule = stored_options::schedule(dir)?.schedule;
+        let mut schedule = stored_options::schedule(dir)?.schedule;
         let recorded = read_results(self.dir)?;
         let history = self.whole_history(&summary, &recorded)?;
         let is_known = summary.has_workload(&schedule.workload, self.workloads);
@@ -153,8 +153,11 @@ impl Folder<'_> {
         options.use_recorded_delay(&schedule);
         options.schedule = Some(file.clone());
         let is_of_test = options.program.is_empty();
-        // A test may have faults that the command lacks. The history shows them, too.
+        // Nothing follows this plan, so it needs no second copy of the operations.
+        let operations = std::mem::take(&mut schedule.operations);
         let mut known = schedule.clone();
+        schedule.operations = operations;
+        // A test may have faults that the command lacks. The history shows them, too.
         known
             .faults
             .retain(|it| crate::internal::replayed(&it.fault).is_ok());
