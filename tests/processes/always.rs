@@ -3,7 +3,7 @@
 use std::fs;
 use std::io::Write;
 use std::os::unix::fs::PermissionsExt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use serde_json::Value;
@@ -202,7 +202,7 @@ fn a_run_without_states_is_not_valid() {
         let (code, text) = refuse_states(logged);
         assert!(matches!(code, Some(1 | 2)), "{logged}: {text}");
         assert!(
-            text.contains("no node showed a state to --always"),
+            text.contains("No node showed a state to --always"),
             "{text}"
         );
         let quoted = format!("came close: {}", closest.unwrap_or_default());
@@ -309,4 +309,52 @@ fn a_check_after_the_faults_needs_states_a_working_program_and_virtual_time() {
 
     let (_, text) = place.glomer(&["test", "--bin", COMMAND, "--eventually", "check.py"]);
     assert!(text.contains("--eventually needs virtual time"), "{text}");
+}
+
+#[test]
+fn a_check_after_the_faults_does_not_pass_by_mistake() {
+    let place = Place::new();
+    let options = "--time-limit 2 --rate 10 --seed 1 --no-shrink --eventually ./check.py";
+    let ends = |node: &Path, options: &str, code: i32, part: &str| {
+        let output = place.test(node, options);
+        let text: String = stderr(&output) + &stdout(&output);
+        let words: String = Vec::from_iter(text.split_whitespace()).join(" ");
+        assert_eq!(output.status.code(), Some(code), "{text}");
+        assert!(words.contains(part), "{text}");
+    };
+    let node = place.node(&[SHOWS_STATE]);
+    script(&place, "#!/bin/sh\nread -r _; echo; echo too late\n");
+    ends(&node, options, 1, "too late");
+    script(&place, "#!/bin/sh\nread -r _; echo; exit 4\n");
+    ends(&node, options, 255, "exit code 4");
+
+    script(&place, "#!/bin/sh\nwhile read -r _; do echo; done\n");
+    let twice = format!("{options} --eventually ./check.py");
+    ends(&node, &twice, 255, "--eventually takes one program");
+    let twice = format!("{options} --always ./other.py --always ./check.py");
+    ends(&node, &twice, 0, "--always ./other.py has no effect");
+
+    let later = "float('nan') if held else 0";
+    let broken = SHOWS_STATE.1.replace("sorted(held)", later);
+    let node = place.node(&[(SHOWS_STATE.0, &broken)]);
+    ends(
+        &node,
+        options,
+        2,
+        "is not JSON, so --eventually did not run",
+    );
+    let always = options.replace("--eventually", "--always");
+    ends(&node, &always, 0, "--always skipped a state");
+}
+
+#[test]
+fn shrinking_skips_the_runs_in_which_the_check_crashes() {
+    let place = Place::new();
+    script(
+        &place,
+        "#!/bin/sh\nread -r line; case $line in *'[]'*) exit 3 ;; *) echo wrong ;; esac\n",
+    );
+    let options = "--time-limit 2 --rate 20 --seed 1 --shrink-limit 2 --eventually ./check.py";
+    let output = place.test(&place.node(&[SHOWS_STATE]), options);
+    assert_eq!(output.status.code(), Some(1), "{}", stderr(&output));
 }

@@ -57,6 +57,19 @@ pub struct Run {
     pub last_states: Vec<(String, String)>,
 }
 
+/// The error of a run whose program for checking states crashed. Shrinking skips such a run, because
+/// the program may only expect more data.
+#[derive(Debug)]
+pub struct CrashedCheck(pub String);
+
+impl fmt::Display for CrashedCheck {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl std::error::Error for CrashedCheck {}
+
 /// A turn of a node in which something went wrong.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Incident {

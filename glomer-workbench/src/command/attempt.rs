@@ -212,8 +212,8 @@ impl RunSetup<'_> {
                 };
                 let states = StateUse {
                     recorded: options.states,
-                    always: options.always.as_deref(),
-                    eventually: options.eventually.as_deref(),
+                    always: options.always.last().map(PathBuf::as_path),
+                    eventually: options.eventually.last().map(PathBuf::as_path),
                 };
                 let run = match options.traced {
                     true => virtual_processes::run_traced,

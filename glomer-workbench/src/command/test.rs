@@ -126,6 +126,12 @@ fn warn_of_ignored_options(
     if let Some(note) = options.note_on_set().filter(|_| schedule.is_none()) {
         print_error(&note);
     }
+    for program in options.always.iter().rev().skip(1) {
+        let program = program.display();
+        print_error(&format!(
+            "--always {program} has no effect, because a later --always replaces it"
+        ));
+    }
     if !options.allow_unreached.is_empty() && !options.is_search {
         print_error(&"--allow-unreached has no effect outside of a search in virtual time");
     }

@@ -7,6 +7,7 @@ use std::time::Instant;
 
 use super::suspects::Suspects;
 use super::{Limits, NotShrunk, Shrunk, Tried, frequency, shrink};
+use crate::drivers::run::CrashedCheck;
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
 use crate::internal::ScheduleExt;
@@ -169,12 +170,16 @@ impl Replays<'_> {
         Ok((tested.run.timing.turns(), fails.then_some(tested)))
     }
 
-    /// Runs a schedule. Returns `None` if it has too few nodes or clients for the workload.
+    /// Runs a schedule. Returns `None` if it has too few nodes or clients for the workload, or if
+    /// its check crashes.
     fn replay(&self, schedule: Schedule, purpose: Purpose) -> io::Result<Option<Tested>> {
         let Ok(mut plan) = Arc::new(schedule).plan(&self.whole.plan) else {
             return Ok(None);
         };
         (plan.log_net_send, plan.log_net_recv) = (false, false);
-        (self.run)(plan, purpose).map(Some)
+        match (self.run)(plan, purpose) {
+            Err(error) if error.get_ref().is_some_and(|it| it.is::<CrashedCheck>()) => Ok(None),
+            tested => tested.map(Some),
+        }
     }
 }

@@ -18,8 +18,8 @@ impl TestOptions {
             },
             program: (&self.program).into(),
             args: self.args.clone(),
-            always: self.always.as_ref().map(|it| it.display().to_string()),
-            eventually: self.eventually.as_ref().map(|it| it.display().to_string()),
+            always: self.always.last().map(|it| it.display().to_string()),
+            eventually: self.eventually.last().map(|it| it.display().to_string()),
             what_if: self.what_if.clone(),
         }
     }
@@ -51,8 +51,8 @@ impl TestOptions {
             workload: workload.to_owned(),
             program: ProgramOptions::from(case.program),
             args: case.args,
-            always: case.always.map(Into::into),
-            eventually: case.eventually.map(Into::into),
+            always: case.always.into_iter().map(Into::into).collect(),
+            eventually: case.eventually.into_iter().map(Into::into).collect(),
             what_if: case.what_if,
             latency: millis(latency.mean()),
             latency_dist: match latency {

@@ -177,7 +177,7 @@ pub struct TestOptions {
     /// replies with an empty line, or with a line that describes the violation.
     #[arg(long, value_name = "PROGRAM")]
     #[arg(help_heading = "Checks")]
-    pub always: Option<PathBuf>,
+    pub always: Vec<PathBuf>,
 
     /// Program that checks the states of all nodes after the faults, in virtual time
     ///
@@ -185,7 +185,7 @@ pub struct TestOptions {
     /// {"time":30.0,"states":{"n1":{"term":3}}}, and replies with a line: what is wrong, or nothing.
     #[arg(long, value_name = "PROGRAM")]
     #[arg(help_heading = "Checks", hide_short_help = true)]
-    pub eventually: Option<PathBuf>,
+    pub eventually: Vec<PathBuf>,
 
     /// Number of keys that transactions choose from at a time. Default: 10
     #[arg(long, value_name = "INT", value_parser = positive_up_to(MOST_KEYS))]

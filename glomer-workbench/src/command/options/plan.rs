@@ -89,7 +89,7 @@ impl TestOptions {
             ("--eventually", &self.eventually),
         ];
         all.into_iter()
-            .filter_map(|(option, program)| Some((option, program.as_ref()?)))
+            .filter_map(|(option, program)| Some((option, program.last()?)))
     }
 
     /// Returns the faults of `--nemesis`. In real time, a set lacks those that need virtual time.
@@ -127,6 +127,11 @@ impl TestOptions {
             None => self.plan(workloads, 0)?,
         };
         plan.check_progress()?;
+        if self.eventually.len() > 1 {
+            return Err(
+                "--eventually takes one program; let that program run all checks".to_owned(),
+            );
+        }
         if self.clock == ClockKind::Virtual {
             return drivers::fits(&plan, Needs::VirtualTime).map_err(|error| error.to_string());
         }
@@ -136,8 +141,8 @@ impl TestOptions {
             ("--traced", self.traced),
             ("--links", self.links != LinkKind::Unordered),
             ("--choose", !self.choose.is_empty()),
-            ("--always", self.always.is_some()),
-            ("--eventually", self.eventually.is_some()),
+            ("--always", !self.always.is_empty()),
+            ("--eventually", !self.eventually.is_empty()),
             ("--what-if", !self.what_if.is_empty()),
         ];
         if let Some((name, _)) = virtual_only.iter().find(|(_, given)| *given) {
@@ -216,7 +221,7 @@ impl TestOptions {
         setting.max_writes_per_key = self.max_writes_per_key;
         setting.consistency_models = self.consistency_models.clone();
         setting.links = self.links;
-        setting.calms_down = self.eventually.is_some();
+        setting.calms_down = !self.eventually.is_empty();
         setting.requires_progress = self.require_progress;
         setting.choices = self.choose.iter().cloned().collect();
         setting.draws_choices = self.is_search || self.swarm;

@@ -17,6 +17,8 @@ pub(super) struct Eventually {
     /// The name and the latest state of each node; empty if it has shown none since its start.
     states: Vec<(String, String)>,
     has_checked: bool,
+    /// Why the latest states are not known.
+    unknown: Option<String>,
     unsettled: Option<Unsettled>,
 }
 
@@ -30,6 +32,7 @@ impl Eventually {
             checker: StateChecker::start("--eventually", program)?,
             states: nodes.iter().map(|it| (it.clone(), String::new())).collect(),
             has_checked: false,
+            unknown: None,
             unsettled: None,
         })
     }
@@ -39,12 +42,24 @@ impl Eventually {
         state.clone_into(&mut self.states[node].1);
     }
 
-    /// Asks the program about the latest states.
+    /// Asks the program about the latest states. `broken` is a node whose last state is not JSON, with that line.
     ///
     /// # Errors
     /// If the program ended, or does not reply.
-    pub(super) fn check(&mut self, now: Duration, interrupt: &AtomicBool) -> io::Result<()> {
+    pub(super) fn check(
+        &mut self,
+        now: Duration,
+        broken: Option<(usize, &str)>,
+        interrupt: &AtomicBool,
+    ) -> io::Result<()> {
         self.has_checked = true;
+        if let Some((node, line)) = broken {
+            let node: &str = &self.states[node].0;
+            self.unknown = Some(format!(
+                "The last state of {node} is not JSON, so --eventually did not run: {line}"
+            ));
+            return Ok(());
+        }
         let wrong = self.checker.check_all(now, &self.states, interrupt)?;
         let shown = self.states.iter().filter(|(_, state)| !state.is_empty());
         let kept = shown.take(KEPT_STATES);
@@ -62,7 +77,8 @@ impl Eventually {
     pub(super) fn finish(self, run: &mut Run, closest: Option<&str>) {
         // A run that ended earlier has a problem that says why.
         if self.has_checked {
-            run.checked_states.push(self.checker.evidence(closest));
+            let evidence = self.checker.evidence(closest);
+            run.checked_states.push(self.unknown.map_or(evidence, Err));
             run.unsettled = self.unsettled;
         }
     }

@@ -195,6 +195,12 @@ fn run_as(
     let closest = nodes.lines.as_ref().and_then(StateLines::closest);
     if let Some(checker) = &nodes.checker {
         run.checked_states.push(checker.evidence(closest));
+        if let Some((node, line)) = nodes.lines.as_ref().and_then(StateLines::broken) {
+            let node: &str = &nodes.slots[node].name;
+            run.warnings.push(format!(
+                "--always skipped a state of {node} that is not JSON: {line}"
+            ));
+        }
     }
     if let Some(eventually) = nodes.eventually {
         eventually.finish(&mut run, closest);

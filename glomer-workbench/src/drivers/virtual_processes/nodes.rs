@@ -226,7 +226,11 @@ impl VirtualNodes for ProcessNodes<'_> {
     fn between_rounds(&mut self, now: Duration, engine: &mut Engine) {
         if engine.continue_after_recovery(now)
             && let Some(eventually) = &mut self.eventually
-            && let Err(error) = eventually.check(now, self.control.interrupt)
+            && let Err(error) = eventually.check(
+                now,
+                self.lines.as_ref().and_then(StateLines::broken),
+                self.control.interrupt,
+            )
         {
             self.failure.get_or_insert(error);
         }

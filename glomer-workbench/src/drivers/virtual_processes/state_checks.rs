@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io::{self, Read, Write};
 use std::os::fd::{AsFd, BorrowedFd};
 use std::path::{Path, PathBuf, absolute};
-use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
+use std::process::{Child, ChildStdin, ChildStdout, Command, ExitStatus, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
@@ -13,6 +13,7 @@ use serde::Serialize;
 use serde_json::value::RawValue;
 
 use crate::drivers::process::{describe, start};
+use crate::drivers::run::CrashedCheck;
 
 /// Timeout for the reply to a state, in real time.
 const REPLY_LIMIT: Duration = Duration::from_secs(10);
@@ -52,7 +53,8 @@ pub(super) struct StateChecker {
     option: &'static str,
     program: PathBuf,
     child: Child,
-    input: ChildStdin,
+    /// `None` after the last line.
+    input: Option<ChildStdin>,
     output: ChildStdout,
     /// What the program wrote after its last reply.
     unread: Vec<u8>,
@@ -84,6 +86,11 @@ impl StateChecker {
         let named = |error: io::Error| {
             let path = program.display();
             io::Error::other(match error.kind() {
+                _ if program.is_dir() => format!("{option} {path}: this is a folder"),
+                io::ErrorKind::NotFound => format!(
+                    "{option} {path}: {error}. Name an executable file without arguments, such as a \
+                     script whose first line names its interpreter"
+                ),
                 io::ErrorKind::PermissionDenied => {
                     format!("{option} {path}: this is not executable; try chmod +x {path}")
                 }
@@ -99,7 +106,7 @@ impl StateChecker {
             option,
             program: program.to_owned(),
             child,
-            input,
+            input: Some(input),
             output,
             unread: Vec::new(),
             checked: 0,
@@ -119,9 +126,9 @@ impl StateChecker {
         }
         let closest = closest.map(|line| format!(". The first line that came close: {line}"));
         Err(format!(
-            "no node showed a state to {} {}. Write each state to standard error as a line of \
-             JSON, such as {{\"state\": {{\"term\": 3}}}}; a node written with Glomer needs a state that \
-             is `Debug` or `Serialize`{}",
+            "No node showed a state to {} {} since its last start. Write each state to standard \
+             error as a line of JSON, such as {{\"state\": {{\"term\": 3}}}}; a node written with \
+             Glomer needs a state that is `Debug` or `Serialize`{}",
             self.option,
             self.place(),
             closest.unwrap_or_default()
@@ -167,7 +174,26 @@ impl StateChecker {
             return Ok(None);
         }
         let time = now.as_secs_f64();
-        self.judge(&AllStates { time, states }, interrupt)
+        let reply = self.judge(&AllStates { time, states }, interrupt)?;
+        if reply.is_some() {
+            return Ok(reply);
+        }
+        // A complaint may follow an empty line.
+        self.input = None;
+        let deadline = Instant::now() + REPLY_LIMIT;
+        loop {
+            match self.read_line(deadline, interrupt) {
+                Ok(line) if !line.is_empty() => return Ok(Some(line)),
+                Ok(_) if Instant::now() < deadline => {}
+                Ok(_) => return self.failed(&io::ErrorKind::TimedOut.into(), interrupt),
+                Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => break,
+                Err(error) => return self.failed(&error, interrupt),
+            }
+        }
+        match self.status()? {
+            Some(status) if status.success() => Ok(None),
+            _ => self.failed(&io::ErrorKind::UnexpectedEof.into(), interrupt),
+        }
     }
 
     /// Counts a state, and returns it as JSON.
@@ -189,30 +215,47 @@ impl StateChecker {
     ) -> io::Result<Option<String>> {
         let mut line = serde_json::to_vec(line)?;
         line.push(b'\n');
-        let error = match self.ask(&line, interrupt) {
-            Ok(reply) => return Ok(Some(reply).filter(|reply| !reply.is_empty())),
-            // The signal of Ctrl-C may have ended the program, too.
-            Err(_) if interrupt.load(Ordering::Relaxed) => return Ok(None),
-            Err(error) if error.kind() == io::ErrorKind::TimedOut => format!(
-                "the program did not reply within {REPLY_LIMIT:?}. It must flush its output, as with \
-                 print(…, flush=True) in Python, and"
-            ),
-            Err(_) => format!("the program ended: {}. It must", self.status()?),
-        };
-        Err(io::Error::other(format!(
-            "{} {}: {error} reply to each line with a line, which is empty if nothing is wrong",
-            self.option,
-            self.place()
-        )))
+        match self.ask(&line, interrupt) {
+            Ok(reply) => Ok(Some(reply).filter(|reply| !reply.is_empty())),
+            Err(error) => self.failed(&error, interrupt),
+        }
+    }
+
+    /// Explains why the program gave no reply. Returns `None` after an interruption.
+    fn failed(&mut self, error: &io::Error, interrupt: &AtomicBool) -> io::Result<Option<String>> {
+        const RULE: &str = "reply to each line with a line, which is empty if nothing is wrong";
+        // The signal of Ctrl-C may have ended the program, too.
+        if interrupt.load(Ordering::Relaxed) {
+            return Ok(None);
+        }
+        let name = format!("{} {}", self.option, self.place());
+        if error.kind() == io::ErrorKind::TimedOut {
+            return Err(io::Error::other(match self.input {
+                Some(_) => format!(
+                    "{name}: the program did not reply within {REPLY_LIMIT:?}. It must flush its output, as \
+                     with print(…, flush=True) in Python, and {RULE}"
+                ),
+                None => format!("{name}: the program did not end after its input"),
+            }));
+        }
+        let status = self.status()?;
+        let status = status.map_or("it closed its input or output".to_owned(), describe);
+        let text = format!("{name}: the program ended: {status}. It must {RULE}");
+        Err(io::Error::other(CrashedCheck(text)))
     }
 
     /// Writes a line to the program, and returns its reply.
     fn ask(&mut self, line: &[u8], interrupt: &AtomicBool) -> io::Result<String> {
         let deadline = Instant::now() + REPLY_LIMIT;
+        let input = self.input.as_mut().ok_or(io::ErrorKind::BrokenPipe)?;
         for part in line.chunks(PIPE_BUF) {
-            wait(self.input.as_fd(), PollFlags::POLLOUT, deadline, interrupt)?;
-            self.input.write_all(part)?;
+            wait(input.as_fd(), PollFlags::POLLOUT, deadline, interrupt)?;
+            input.write_all(part)?;
         }
+        self.read_line(deadline, interrupt)
+    }
+
+    fn read_line(&mut self, deadline: Instant, interrupt: &AtomicBool) -> io::Result<String> {
         loop {
             let end = self.unread.iter().position(|byte| *byte == b'\n');
             if let Some(end) = end.or((self.unread.len() > LONGEST_REPLY).then_some(LONGEST_REPLY))
@@ -230,16 +273,16 @@ impl StateChecker {
         }
     }
 
-    /// Describes the end of a program that closed a pipe.
-    fn status(&mut self) -> io::Result<String> {
+    /// Waits for the end of a program that closed a pipe. Returns `None` if it goes on.
+    fn status(&mut self) -> io::Result<Option<ExitStatus>> {
         let deadline = Instant::now() + REPLY_LIMIT;
         while Instant::now() < deadline {
             if let Some(status) = self.child.try_wait()? {
-                return Ok(describe(status));
+                return Ok(Some(status));
             }
-            std::thread::sleep(Duration::from_millis(LOOK_INTERVAL.into()));
+            std::thread::sleep(Duration::from_millis(1));
         }
-        Ok("it closed its input or output".to_owned())
+        Ok(None)
     }
 }
 

@@ -28,6 +28,8 @@ struct NodeLog {
     path: PathBuf,
     file: Option<File>,
     unread: Vec<u8>,
+    /// A line after the node's last state that begins like a state, and is not JSON.
+    broken: Option<String>,
 }
 
 /// A state in a line.
@@ -46,6 +48,7 @@ impl StateLines {
             path,
             file: None,
             unread: Vec::new(),
+            broken: None,
         });
         StateLines {
             logs: logs.collect(),
@@ -59,7 +62,12 @@ impl StateLines {
     /// # Errors
     /// If the log cannot be read.
     pub(super) fn read(&mut self, node: usize) -> io::Result<Vec<String>> {
-        let NodeLog { path, file, unread } = &mut self.logs[node];
+        let NodeLog {
+            path,
+            file,
+            unread,
+            broken,
+        } = &mut self.logs[node];
         let file = match file {
             Some(file) => file,
             None => file.insert(File::open(path)?),
@@ -70,6 +78,7 @@ impl StateLines {
         };
         let mut states = Vec::new();
         for line in String::from_utf8_lossy(&unread[..end]).lines() {
+            let count = states.len();
             match state_of(line) {
                 Some(Found::Wrapped(state)) => {
                     self.takes_bare = false;
@@ -84,6 +93,11 @@ impl StateLines {
                     }
                 }
             }
+            if states.len() > count {
+                *broken = None;
+            } else if is_broken_state(line, self.takes_bare) {
+                *broken = Some(excerpt(line.as_bytes()));
+            }
         }
         unread.drain(..=end);
         Ok(states)
@@ -94,10 +108,26 @@ impl StateLines {
         self.takes_bare = false;
     }
 
+    /// Returns a node whose last state is not JSON, with that line.
+    pub(super) fn broken(&self) -> Option<(usize, &str)> {
+        let mut logs = self.logs.iter().enumerate();
+        logs.find_map(|(node, log)| Some((node, log.broken.as_deref()?)))
+    }
+
     /// Returns the first line that came close to a state.
     pub(super) fn closest(&self) -> Option<&str> {
         self.closest.as_ref().map(|(line, _)| line.as_str())
     }
+}
+
+/// Returns whether a line begins like a state and is not JSON, as with `NaN` or a printed `dict` of Python.
+fn is_broken_state(line: &str, takes_bare: bool) -> bool {
+    let object: &str = line.find('{').map_or("", |start| &line[start..]);
+    let is_wrapped = ["{\"state\":", "{'state':"]
+        .iter()
+        .any(|it| object.starts_with(it));
+    (is_wrapped || takes_bare && line.starts_with("{\""))
+        && serde_json::from_str::<&RawValue>(object).is_err()
 }
 
 fn state_of(line: &str) -> Option<Found<'_>> {
