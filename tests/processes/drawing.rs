@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use glomer_runtime::sim::{Latency, ms, secs};
 use glomer_workbench::faults::schedule::Schedule;
-use glomer_workbench::faults::{self, Faults, Kill, Pause, Skew};
+use glomer_workbench::faults::{self, Faults, Kill, LinkKind, Loss, Partition, Pause, Skew, Slow};
 use glomer_workbench::workloads::{Broadcast, Echo};
 use glomer_workbench::{Test, Tested, Tests};
 
@@ -76,10 +76,33 @@ fn each_seed_takes_a_few_faults_and_most_seeds_begin_calm() {
 }
 
 #[test]
-fn one_fault_with_a_given_interval_begins_at_once() {
-    let test = without_values().nemesis(Pause).nemesis_interval(secs(2));
-    let (runs, _) = of_seeds(test.seeds(0..10), |it| it.run.schedule.faults[0].begin);
-    assert_eq!(Vec::from_iter(runs.into_values()), [Duration::ZERO; 10]);
+fn listed_faults_with_a_given_interval_all_begin_at_once() {
+    let test = without_values().nemesis((Pause, Skew, Loss, Slow, Partition));
+    let test = test.nemesis_interval(secs(2)).seeds(0..10);
+    let (runs, _) = of_seeds(test, |it| {
+        let faults = it.run.schedule.faults.iter();
+        faults.filter(|fault| fault.begin.is_zero()).count()
+    });
+    assert_eq!(Vec::from_iter(runs.into_values()), [5; 10]);
+}
+
+#[test]
+fn the_evidence_names_the_faults_of_a_set_that_struck_nothing() {
+    let test = Test::new(Broadcast::default()).nodes(3).rate(5.0);
+    let test = test.links(LinkKind::Ordered).nemesis(faults::network());
+    let test = test.time_limit(secs(5)).tolerate_unknown().seeds(3..4);
+    let evidence = test.shrink(Duration::ZERO).run::<Flood>().evidence();
+    let (_, idle) = evidence.split_once("`duplicate`").expect(&evidence);
+    assert!(idle.contains(" struck nothing"), "{evidence}");
+}
+
+#[test]
+fn a_failure_says_that_all_nodes_were_dead() {
+    let options = "--clock virtual --node-count 2 --time-limit 10 --rate 10 --latency 0 --seed 1 --until-failure \
+                   --nemesis kill --nemesis-interval 0.5 --nemesis-targets any";
+    let (code, text) = flood(&Place::new(), options);
+    assert_eq!(code, Some(1), "{text}");
+    assert!(text.contains("killed all nodes at once"), "{text}");
 }
 
 #[test]

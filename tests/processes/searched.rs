@@ -174,7 +174,7 @@ fn the_last_line_names_an_option_that_no_node_offered() {
 #[test]
 fn a_seed_that_leaves_out_a_fault_leaves_out_its_probability() {
     let common = "test -w broadcast --clock virtual --node-count 4 --time-limit 2 --rate 20 --seed 0 --runs 12 \
-        --no-shrink --nemesis partition,loss,duplicate --nemesis-interval 1 --p-loss 1 --p-duplicate 1";
+        --no-shrink --nemesis partition,loss,duplicate --p-loss 1 --p-duplicate 1";
     for swarm in [None, Some("--swarm")] {
         let node = env!("CARGO_BIN_EXE_witness");
         let mut words: Vec<&str> = common.split_whitespace().chain(swarm).collect();

@@ -42,9 +42,14 @@ impl Drawn {
 /// of an option of the command without its dashes.
 pub fn draw(case: &Plan, is_given: impl Fn(&str) -> bool, seed: u64) -> (Plan, Drawn) {
     let settings = SearchSettings::of(seed, case.time_limit);
+    // Who lists the faults and sets their interval has planned them.
+    let is_planned = is_given("nemesis-interval") && !case.faults.iter().any(|it| it.is_of_set());
     let mut plan = Plan {
         seed,
-        faults: settings.faults(&case.faults),
+        faults: match is_planned && !is_given("swarm") {
+            true => case.faults.clone(),
+            false => settings.faults(&case.faults),
+        },
         ..case.clone()
     };
     // Without its fault, a probability would apply during the whole run.
@@ -94,8 +99,6 @@ pub fn draw(case: &Plan, is_given: impl Fn(&str) -> bool, seed: u64) -> (Plan, D
             drawn.push(("nemesis-targets", "minority".to_owned()));
         }
     }
-    // Who sets the interval of the only fault has planned its times.
-    let is_planned = is_given("nemesis-interval") && case.faults.iter().count() == 1;
     if !is_given("nemesis-timing") && !is_planned {
         plan.setting.faults_share_time = settings.faults_share_time;
         if settings.faults_share_time && !faults.is_empty() {

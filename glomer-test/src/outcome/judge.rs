@@ -155,7 +155,7 @@ fn weigh(kind: Kind, answers: &Answers, rules: Rules) -> Weight {
         Kind::LastRequestsTimedOut => Weight::Nothing,
         Kind::NeverSucceeded if answers.missing.rejected > 0 => Weight::Invalid,
         Kind::NeverSucceeded | Kind::NothingChecked
-            if is_alone && !answers.failed.is_empty() && could_not_succeed(answers.missing) =>
+            if is_alone && !answers.failed.is_empty() && could_not_succeed(answers) =>
         {
             Weight::Inconclusive
         }
@@ -168,9 +168,13 @@ fn weigh(kind: Kind, answers: &Answers, rules: Rules) -> Weight {
 }
 
 /// Returns whether no correct node could have given the missing results.
-pub(super) fn could_not_succeed(missing: Missing) -> bool {
-    missing.rejected + missing.under_faults + missing.refused + missing.unexplained == 0
-        && missing.no_data <= REFUSED_BY_CHANCE
+pub(super) fn could_not_succeed(answers: &Answers) -> bool {
+    let missing: Missing = answers.missing;
+    // Lost or slow messages stop a few operations of nodes that otherwise work.
+    let is_excused: bool = missing.under_faults == 0 || answers.has_success;
+    missing.rejected + missing.refused + missing.unexplained == 0
+        && is_excused
+        && missing.no_data + missing.under_faults <= REFUSED_BY_CHANCE
 }
 
 /// Returns whether faults or chance explain all missing results.

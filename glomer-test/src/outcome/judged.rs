@@ -66,7 +66,7 @@ impl Judged {
     pub(super) fn asked_nothing(&self) -> bool {
         self.judgement.inconclusive == Some(Inconclusive::Outage)
             && !self.answers.failed.is_empty()
-            && could_not_succeed(self.answers.missing)
+            && could_not_succeed(&self.answers)
     }
 
     /// Returns the reasons, with the fates of their messages.
@@ -78,6 +78,15 @@ impl Judged {
         };
         let (leading, others) = reasons.split_at(reasons.iter().take_while(is_of_driver).count());
         let mut why = Explanation::of_findings(others, run, expected);
+        if others
+            .first()
+            .is_some_and(|it| it.all_dead && it.kind == Kind::BrokenPromise)
+            && run.schedule.nodes.len() > 1
+        {
+            let sentence =
+                "Faults killed all nodes at once, so only data on their disks could survive.";
+            why.explain(sentence, None);
+        }
         if self.asked_nothing() {
             why.explain(&why_nothing_was_asked(expected.setting.nodes.len()), None);
         }

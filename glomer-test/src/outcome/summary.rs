@@ -308,6 +308,15 @@ impl Summary {
         if let Some(needless) = self.needless_faults() {
             let _ = write!(line, "; {needless}");
         }
+        let idle = self
+            .faults
+            .values()
+            .filter(|it| !it.struck && !self.is_needless(it));
+        let idle = idle.filter(|it| self.of_set.contains(&it.name));
+        let idle: Vec<String> = idle.map(|it| format!("`{}`", it.name)).collect();
+        if !idle.is_empty() && !self.is_replay {
+            let _ = write!(line, "; {} struck nothing", idle.join(", "));
+        }
         let left_out = self
             .offered
             .iter()

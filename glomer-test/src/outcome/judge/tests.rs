@@ -103,6 +103,8 @@ fn each_role_gives_its_verdict() {
         (never, some(9, missing!(unexplained: 3)), "invalid nothing but"),
         (never, some(9, missing!(unexplained: 4)), "invalid nothing nothing"),
         (never, some(40, missing!(cut_off: 20)), "nothing nothing but"),
+        (never, some(40, missing!(no_data: 7, under_faults: 3)), "nothing nothing but"),
+        (never, some(40, missing!(no_data: 7, under_faults: 4)), "invalid nothing but"),
         (never, none(10, missing!(under_faults: 10)), "invalid nothing but"),
         (never, none(11, missing!(cut_off: 11)), "nothing nothing nothing"),
         (never, none(11, missing!(refused: 11)), "invalid nothing nothing"),

@@ -40,7 +40,7 @@ use super::progress::Progress;
 use super::run::{Incident, Run, Timing};
 use super::spool::Spool;
 use super::states::StateRecorder;
-use super::virtual_time::drive;
+use super::virtual_time::{VirtualNodes, drive};
 use crate::engine::{Engine, Warn};
 use crate::faults::Needs;
 use crate::faults::plan::Plan;
@@ -170,6 +170,16 @@ fn run_as(
     if let Some(error) = nodes.failure {
         return Err(error);
     }
+    let broken = nodes.lines.as_ref().and_then(StateLines::broken);
+    let skipped = broken
+        .filter(|_| nodes.checker.is_some())
+        .map(|(node, line)| {
+            let node: &str = &nodes.slots[node].name;
+            format!("--always skipped a state of {node} that is not JSON: {line}")
+        });
+    if let Some(warning) = &skipped {
+        nodes.warn(warning);
+    }
     let origin = engine.origin().unwrap_or_default();
     nodes.logs.write_times(origin)?;
     if let Some(states) = &nodes.states {
@@ -183,6 +193,7 @@ fn run_as(
         unrepeatable: nodes.stray,
     };
     let mut run = Run::of(engine, errors, timing);
+    run.warnings.splice(..0, skipped);
     nodes.notes.finish(&nodes.chooser, &mut run);
     nodes.timers.finish(&mut run);
     if let Some(states) = nodes.states.as_ref().filter(|_| run.fails_in_the_end()) {
@@ -195,12 +206,6 @@ fn run_as(
     let closest = nodes.lines.as_ref().and_then(StateLines::closest);
     if let Some(checker) = &nodes.checker {
         run.checked_states.push(checker.evidence(closest));
-        if let Some((node, line)) = nodes.lines.as_ref().and_then(StateLines::broken) {
-            let node: &str = &nodes.slots[node].name;
-            run.warnings.push(format!(
-                "--always skipped a state of {node} that is not JSON: {line}"
-            ));
-        }
     }
     if let Some(eventually) = nodes.eventually {
         eventually.finish(&mut run, closest);
