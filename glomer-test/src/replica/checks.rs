@@ -5,10 +5,10 @@ use std::rc::Rc;
 
 use glomer_runtime::sim::Turn;
 
+use super::Replica;
 use super::ledger::{Event, Fingerprint};
 use super::listing::Listing;
 use super::node::ReplicaNode;
-use super::{Order, Replica};
 
 /// A replica at the moment at which it was the first to have a set of edits.
 pub(super) struct Witness<V> {
@@ -20,11 +20,12 @@ pub(super) struct Witness<V> {
 pub(super) fn no_panic<R: Replica>(_: &mut (), turn: &Turn<'_, ReplicaNode<R>>) {
     if let Some((text, place)) = &turn.state.panic {
         let text: Vec<&str> = text.lines().filter(|line| !line.is_empty()).collect();
+        let mut listing = listing(turn);
+        listing.advise_on_delivery(R::ORDER);
         panic!(
-            "the replica of {} panicked at {place}: {}\n\n{}",
+            "the replica of {} panicked at {place}: {}\n\n{listing}",
             turn.node,
             text.join("\n"),
-            listing(turn)
         );
     }
 }
@@ -66,9 +67,7 @@ pub(super) fn same_edits_same_value<R: Replica>(
     };
     listing.add(&other, &witness.events);
     let mut listing = listing.values([(node, value), (&other, &witness.value)]);
-    if R::ORDER == Order::Any && listing.has_copies() {
-        listing.advise("If the library needs each update only once, set `Replica::ORDER`.");
-    }
+    listing.advise_on_delivery(R::ORDER);
     panic!("{node} and {other} have the same edits, but different values\n\n{listing}");
 }
 
@@ -82,7 +81,7 @@ pub(super) fn all_agree<R: Replica>(nodes: &BTreeMap<&str, &ReplicaNode<R>>) {
         listing.add(name, &node.ledger.events);
     }
     listing.advise(match nodes.values().any(|node| node.syncs) {
-        true => "If the syncs need more rounds to bring all edits, raise `recovery_time`.",
+        true => "Does `apply` ignore edits that it has, and `sync_reply` omit none? Then raise `recovery_time`.",
         // With the same edits, the run would have failed before.
         false => "Not all updates have arrived yet; raise `recovery_time`.",
     });

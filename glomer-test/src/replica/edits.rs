@@ -10,8 +10,8 @@ const SAVES: f64 = 0.1;
 
 #[derive(Clone)]
 pub(super) struct Edits {
-    /// Whether the library can save.
-    pub(super) saves: bool,
+    /// Whether the library can save. `None` until the test has its replicas.
+    pub(super) saves: Option<bool>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -40,7 +40,7 @@ impl Workload for Edits {
 
     fn next(&mut self, cx: &mut OpContext<'_, Self>) -> Option<Op> {
         let seed = cx.rng.next_u64() as u32;
-        Some(match self.saves && cx.rng.chance(SAVES) {
+        Some(match self.saves == Some(true) && cx.rng.chance(SAVES) {
             true => Op::Save,
             false => Op::Edit { seed },
         })
@@ -60,8 +60,16 @@ impl Workload for Edits {
 
     /// The invariants compare the values, which shows nothing if these never change.
     fn check(&self, history: &TypedHistory<Op, bool>) -> Verdict {
+        if self.saves.is_none() {
+            return Verdict::unknown(
+                "a test of `Test::replicas` needs `run_replicas` instead of `run`",
+            );
+        }
         match history.iter().any(|it| it.output() == Some(&true)) {
             true => Verdict::new(true),
+            false if history.iter().all(|it| it.output().is_none()) => {
+                Verdict::inconclusive("no edit succeeded")
+            }
             false => Verdict::inconclusive(
                 "no edit changed the value of its replica; check that `Replica::value` returns what \
                  `Replica::edit` changes",

@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Debug};
 
-use super::ledger::{Event, Name};
+use super::Order;
+use super::ledger::{Edit, Event, Name};
 use crate::internal::counted;
 use crate::outcome::states::{compared, from_first_difference};
 use crate::outcome::wrap::shortened;
@@ -15,11 +16,11 @@ const EVENTS: usize = 20;
 /// Maximum number of characters of a value before or after an edit.
 const VALUE: usize = 44;
 
-/// Describes how an edit changed a value.
-pub(super) fn change<V: Debug>(before: &V, after: &V) -> String {
+/// Describes how an edit changed a value. If it did not, only its update shows what it did.
+pub(super) fn change<V: Debug>(before: &V, after: &V, update: &str) -> String {
     let texts = [format!("{before:?}"), format!("{after:?}")];
     if texts[0] == texts[1] {
-        return format!("{}, unchanged", shortened(&texts[0], VALUE));
+        return format!("unchanged, with the update {}", shortened(update, VALUE));
     }
     let shown: Vec<String> = match texts.iter().all(|text| text.chars().count() <= VALUE) {
         true => texts.into(),
@@ -33,7 +34,7 @@ pub(super) fn change<V: Debug>(before: &V, after: &V) -> String {
 pub(super) struct Listing {
     values: Vec<String>,
     replicas: BTreeMap<String, Vec<Event>>,
-    advice: Option<&'static str>,
+    advice: Option<String>,
 }
 
 impl Listing {
@@ -54,16 +55,60 @@ impl Listing {
         self
     }
 
-    pub(super) fn advise(&mut self, advice: &'static str) {
-        self.advice = Some(advice);
+    pub(super) fn advise(&mut self, advice: impl Into<String>) {
+        self.advice = Some(advice.into());
+    }
+
+    /// Adds a likely cause that is not a bug of the library, if the events show one.
+    pub(super) fn advise_on_delivery(&mut self, order: Order) {
+        let edits: BTreeMap<Name, &Edit> = self.edits();
+        if order == Order::Any && self.has_copies() {
+            self.advise("If the library needs each update only once, set `Replica::ORDER`.");
+        } else if order != Order::Causal && self.has_early_edit() {
+            self.advise("An update came before one that it follows. If the library forbids that, set `Replica::ORDER`.");
+        } else if let [edit] = Vec::from_iter(edits.into_values())[..]
+            && edit.update.contains("null")
+        {
+            let update: String = shortened(&edit.update, VALUE);
+            self.advise(format!(
+                "The update travelled as the JSON {update}, which has null for NaN and for Some(None)."
+            ));
+        }
+    }
+
+    fn edits(&self) -> BTreeMap<Name, &Edit> {
+        let events = self.replicas.values().flatten();
+        let edits = events.filter_map(|event| match event {
+            Event::Made(edit) | Event::Got(edit) => Some((edit.name, &**edit)),
+            _ => None,
+        });
+        edits.collect()
     }
 
     /// Returns whether a replica got an update twice.
-    pub(super) fn has_copies(&self) -> bool {
+    fn has_copies(&self) -> bool {
         self.replicas.values().any(|events| {
             let mut names: BTreeSet<Name> = BTreeSet::new();
             let mut events = events.iter();
             events.any(|event| matches!(event, Event::Got(edit) if !names.insert(edit.name)))
+        })
+    }
+
+    /// Returns whether a replica got an update before one that the maker of the update had.
+    fn has_early_edit(&self) -> bool {
+        self.replicas.values().any(|events| {
+            let mut names: BTreeSet<Name> = BTreeSet::new();
+            events.iter().any(|event| {
+                let (Event::Made(edit) | Event::Got(edit)) = event else {
+                    return false;
+                };
+                names.insert(edit.name);
+                let mut causes = edit.after.iter().enumerate();
+                matches!(event, Event::Got(_))
+                    && causes.any(|(node, &number)| {
+                        number > 0 && !names.contains(&Name { node, number })
+                    })
+            })
         })
     }
 }
@@ -73,25 +118,19 @@ impl fmt::Display for Listing {
         for line in &self.values {
             writeln!(f, "{line}")?;
         }
+        if let Some(advice) = &self.advice {
+            writeln!(f, "{advice}")?;
+        }
         writeln!(f, "The order at each replica:")?;
         for (replica, events) in &self.replicas {
             writeln!(f, "  {replica}: {}", described(events))?;
         }
-        if let Some(advice) = self.advice {
-            writeln!(f, "{advice}")?;
-        }
-        let events = self.replicas.values().flatten();
-        let edits: BTreeMap<Name, &str> = events
-            .filter_map(|event| match event {
-                Event::Made(edit) | Event::Got(edit) => Some((edit.name, &*edit.change)),
-                _ => None,
-            })
-            .collect();
+        let edits: BTreeMap<Name, &Edit> = self.edits();
         if !edits.is_empty() {
             writeln!(f, "The edits, and how each changed the value of its node:")?;
         }
-        for (name, change) in edits.iter().take(EDITS) {
-            writeln!(f, "  {name}: {change}")?;
+        for (name, edit) in edits.iter().take(EDITS) {
+            writeln!(f, "  {name}: {}", edit.change)?;
         }
         if edits.len() > EDITS {
             writeln!(f, "  and {}", counted(edits.len() - EDITS, "other edit"))?;

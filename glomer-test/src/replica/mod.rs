@@ -54,6 +54,9 @@
 //!
 //! The checks compare replicas with each other. They do not know which value is right, so they miss an edit
 //! that all replicas lose. The test fails if no edit changes a value.
+//!
+//! `always`, `eventually` and aimed faults do not see the replica. For a check of your own, assert inside
+//! `apply` or `value`.
 
 mod checks;
 mod edits;
@@ -82,10 +85,11 @@ use crate::{Test, Tests};
 /// not repeat its run.
 pub trait Replica: Sized + 'static {
     /// What a replica sends to its peers after an edit: an operation, a delta or its whole state. It travels
-    /// as JSON, so use `Vec<u8>` if the library has an encoding of its own.
+    /// as JSON, which loses `NaN` and `Some(None)`. Use `Vec<u8>` if the library has an encoding of its own.
     type Update: Serialize + DeserializeOwned;
 
-    /// What a user of the library sees, without ids and tombstones.
+    /// What a user of the library sees, without ids and tombstones. It must be a copy that later edits do not
+    /// change, and must always print the same, so use a `BTreeMap` instead of a `HashMap`.
     type Value: PartialEq + Debug;
 
     /// The order of delivery that the library needs. Default: [`Order::Any`].
@@ -110,7 +114,7 @@ pub trait Replica: Sized + 'static {
     fn value(&self) -> Self::Value;
 
     /// Returns the whole replica as bytes, with the updates that still wait for others. Default: `None`, for
-    /// a library that cannot save.
+    /// a library that cannot save. Return `Some` always or never.
     ///
     /// A tenth of the operations then save a replica, load it, and go on with the loaded one.
     fn save(&self) -> Option<Vec<u8>> {
@@ -128,6 +132,7 @@ pub trait Replica: Sized + 'static {
 
     /// Returns what this replica has, such as its version vector, so that a peer can
     /// [reply](Replica::sync_reply) with the rest. Default: `None`, for a library without a sync.
+    /// Return `Some` always or never.
     ///
     /// Each seed then draws the option `sync`. If it is true, nodes send only half of their updates, and
     /// never send one again. Instead, each node syncs with each peer once a second. Only the library knows
@@ -165,9 +170,8 @@ impl Test {
     /// Creates a test in which clients edit [replicated data](crate::replica), on 3 nodes for 10 s. Start it
     /// with [`run_replicas`](Test::run_replicas).
     pub fn replicas() -> Test {
-        Test::new(Edits { saves: false })
-            .nodes(3)
-            .time_limit(Duration::from_secs(10))
+        let test = Test::new(Edits { saves: None }).nodes(3);
+        test.time_limit(Duration::from_secs(10)).into_defaults()
     }
 
     /// Runs a test of [`Test::replicas`] with a replica of the type `R` on each node.
@@ -188,7 +192,7 @@ impl Test {
                  their disks; remove it from `nemesis`"
             );
         }
-        let saves: bool = R::new(0).save().is_some();
+        let saves = Some(R::new(0).save().is_some());
         self.plan.workload = AnyWorkload::new(Edits { saves });
         self.always(checks::no_panic::<R>)
             .always(checks::same_value_after_load::<R>)

@@ -53,6 +53,8 @@ pub(super) struct ReplicaNode<R: Replica> {
     own: Vec<Rc<Edit>>,
     /// The edits that have arrived and are not applied yet, in a random order.
     held: BTreeMap<(u64, Name), Edit>,
+    /// Whether the replica could save and sync when the node started.
+    offers: (bool, bool),
     /// Whether syncs repair losses. Otherwise nodes send their updates again.
     pub(super) syncs: bool,
     /// The value before a load that changed it.
@@ -80,10 +82,14 @@ impl<R: Replica> ReplicaNode<R> {
         cx.disk().append(STEPS, &Step::Started);
         self.guarded(|node| {
             node.restore(steps.into_iter().map(|(_, step)| step).collect());
-            node.syncs =
-                node.replica().sync_request().is_some() && cx.choose("sync", [false, true]);
+            let (can_save, can_sync) = (
+                node.replica().save().is_some(),
+                node.replica().sync_request().is_some(),
+            );
+            node.offers = (can_save, can_sync);
+            node.syncs = can_sync && cx.choose("sync", [false, true]);
             cx.sometimes(CONCURRENT, false);
-            if node.replica().save().is_some() {
+            if can_save {
                 cx.sometimes(LOADED, false);
             }
             if node.syncs {
@@ -101,6 +107,7 @@ impl<R: Replica> ReplicaNode<R> {
             let update = encode::<R>(&node.replica().edit(&Rng::seeded(seed.into())));
             let (before, after) = node.read_value();
             has_changed = before != after;
+            node.require_same_offers();
             let edit = Edit {
                 name: Name {
                     node: node.number,
@@ -108,7 +115,7 @@ impl<R: Replica> ReplicaNode<R> {
                 },
                 seed,
                 after: node.ledger.known().clone(),
-                change: listing::change(&before, &after),
+                change: listing::change(&before, &after, &update),
                 update,
             };
             cx.disk().append(STEPS, &Step::Edit(edit.clone()));
@@ -225,6 +232,7 @@ impl<R: Replica> ReplicaNode<R> {
             ledger: Ledger::new(init.node_ids.len()),
             own: Vec::new(),
             held: BTreeMap::new(),
+            offers: (false, false),
             syncs: false,
             before_load: None,
             panic: None,
@@ -242,6 +250,17 @@ impl<R: Replica> ReplicaNode<R> {
         self.replica.as_mut().expect("`init` creates the replica")
     }
 
+    /// Refuses a replica that saves or syncs only once it has data, because no run would check these methods.
+    fn require_same_offers(&mut self) {
+        let (can_save, can_sync) = self.offers;
+        if !can_save && self.replica().save().is_some() {
+            always(None, "save");
+        }
+        if !can_sync && self.replica().sync_request().is_some() {
+            always(None, "sync_request");
+        }
+    }
+
     /// Returns an id that no replica of the run has had. Each call needs a step on the disk.
     fn next_id(&mut self) -> u64 {
         self.replicas += 1;
@@ -255,6 +274,10 @@ impl<R: Replica> ReplicaNode<R> {
     /// Reads the value after a change. Returns the former value and the new one.
     fn read_value(&mut self) -> (Rc<R::Value>, Rc<R::Value>) {
         let after = Rc::new(self.replica().value());
+        assert!(
+            R::Value::eq(&after, &after),
+            "the value {after:?} is not equal to itself; let `Replica::value` return floats as `to_bits`"
+        );
         let before = self.value.replace(Rc::clone(&after));
         (before.unwrap_or_else(|| Rc::clone(&after)), after)
     }
@@ -349,7 +372,7 @@ fn send(cx: &Context, peer: &str, edits: Vec<Edit>) {
 
 fn always(bytes: Option<Vec<u8>>, method: &str) -> Vec<u8> {
     bytes.unwrap_or_else(|| {
-        panic!("`Replica::{method}` returned `None` after `Some`; return `Some` always or never")
+        panic!("`Replica::{method}` returned `None`; return `Some` always or never, also for an empty replica")
     })
 }
 

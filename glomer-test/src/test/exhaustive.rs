@@ -81,7 +81,10 @@ impl Test {
         let defaults = Plan::of(self.plan.workload.clone(), 1);
         let earlier = [
             ("rate", self.gives("rate")),
-            ("time_limit", self.plan.time_limit != defaults.time_limit),
+            (
+                "time_limit",
+                self.gives("time-limit") && self.plan.time_limit != defaults.time_limit,
+            ),
             ("latency", self.plan.latency != defaults.latency),
             ("delivery", self.plan.delivery != Delivery::OnTime),
             (

@@ -163,6 +163,12 @@ impl Test {
         self
     }
 
+    /// Treats the settings so far as defaults, of which no warning speaks.
+    pub(crate) fn into_defaults(mut self) -> Test {
+        self.given.clear();
+        self
+    }
+
     /// Sets the number of clients. Default: one to four for each node, which follows from the seed.
     pub fn concurrency(mut self, clients: usize) -> Test {
         self.given.push("concurrency");

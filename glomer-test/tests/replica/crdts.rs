@@ -241,6 +241,8 @@ impl<const MISTAKE: u8, const ORDER: u8> Replica for Map<MISTAKE, ORDER> {
 pub(crate) const NO_LOAD: u8 = 0;
 pub(crate) const NO_SYNC_REPLY: u8 = 1;
 pub(crate) const NO_JSON: u8 = 2;
+pub(crate) const NO_EMPTY_SAVE: u8 = 3;
+pub(crate) const NO_EMPTY_SYNC: u8 = 4;
 
 /// A set that only grows, with an incomplete implementation of the trait.
 pub(crate) struct Incomplete<const LACK: u8>(BTreeMap<Dot, ()>);
@@ -270,10 +272,35 @@ impl<const LACK: u8> Replica for Incomplete<LACK> {
     }
 
     fn save(&self) -> Option<Vec<u8>> {
-        (LACK == NO_LOAD).then(Vec::new)
+        (LACK == NO_LOAD || LACK == NO_EMPTY_SAVE && !self.0.is_empty()).then(Vec::new)
     }
 
     fn sync_request(&self) -> Option<Vec<u8>> {
-        (LACK == NO_SYNC_REPLY).then(Vec::new)
+        (LACK == NO_SYNC_REPLY || LACK == NO_EMPTY_SYNC && !self.0.is_empty()).then(Vec::new)
+    }
+}
+
+/// A register that all edits set to a value that JSON loses: infinity, or else NaN.
+pub(crate) struct Float<const IS_INFINITE: bool>(Option<f64>);
+
+impl<const IS_INFINITE: bool> Replica for Float<IS_INFINITE> {
+    type Update = Option<f64>;
+    type Value = Option<f64>;
+
+    fn new(_: u64) -> Self {
+        Float(None)
+    }
+
+    fn edit(&mut self, _: &Rng) -> Option<f64> {
+        self.0 = Some(if IS_INFINITE { f64::INFINITY } else { f64::NAN });
+        self.0
+    }
+
+    fn apply(&mut self, update: Option<f64>) {
+        self.0 = self.0.or(update);
+    }
+
+    fn value(&self) -> Option<f64> {
+        self.0
     }
 }
