@@ -128,6 +128,15 @@ impl SearchSettings {
         (exponential && on_time).then(|| Latency::exponential(Duration::from_millis(mean)))
     }
 
+    /// Returns the latency of any shape that a schedule names, as a swarm draws it.
+    pub fn swarmed_latency(schedule: &Schedule) -> Option<Latency> {
+        let mean = Duration::from_millis(schedule.recorded(MEAN_LATENCY)?.parse().ok()?);
+        let shapes = [Latency::constant, Latency::uniform, Latency::exponential];
+        let shape: &str = schedule.recorded(LATENCY_DIST).unwrap_or("constant");
+        let mut latencies = shapes.into_iter().map(|of| of(mean));
+        latencies.find(|latency| mean.is_zero() || latency.shape() == shape)
+    }
+
     /// Returns the options of the command for the latency, as a schedule stores them.
     pub fn words(&self) -> Vec<String> {
         let mean = self.latency.to_string();
