@@ -34,6 +34,8 @@ pub(crate) struct Diagram<'a> {
     pub(crate) lanes: Vec<&'a str>,
     /// The number of the message in each row, and whether the message arrives in that row.
     pub(crate) rows: Vec<(u64, bool)>,
+    /// The operations that have a row of their own instead of their messages.
+    pub(crate) operations: Vec<u64>,
 }
 
 pub(crate) fn diagrams(text: &str) -> Vec<Diagram<'_>> {
@@ -41,7 +43,16 @@ pub(crate) fn diagrams(text: &str) -> Vec<Diagram<'_>> {
     for line in text.lines() {
         if let Some(lanes) = line.strip_prefix("     seconds ") {
             let (lanes, rows) = (lanes.split_whitespace().collect(), Vec::new());
-            diagrams.push(Diagram { lanes, rows });
+            diagrams.push(Diagram {
+                lanes,
+                rows,
+                operations: Vec::new(),
+            });
+        } else if let Some(diagram) = diagrams.last_mut()
+            && let Some((_, label)) = line.rsplit_once('│')
+            && let Some([index]) = fill("  operation {} at ", label)
+        {
+            diagram.operations.push(index.parse().expect(line));
         } else if let Some(diagram) = diagrams.last_mut()
             && let Some((left, right)) = line.split_once(" → ")
             && fill::<2>("{}.{} ", left.trim_start())

@@ -157,7 +157,7 @@ fn slow_the_limit_of_shrinking_is_an_option() {
     // A few runs take all turns that a second of the limit allows.
     let (code, text) = test(
         &Place::new(),
-        "--seed 0 --choose lies=true --shrink-limit 1 -- options busy",
+        "--seed 0 --choose lies=true --node-count 8 --shrink-limit 1 -- options busy",
     );
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains("the search reached its limit"), "{text}");

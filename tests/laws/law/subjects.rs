@@ -83,7 +83,8 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
         let ids = run.messages_of(operation);
         // Some operations of `kafka` send nothing.
         if !ids.is_empty() {
-            tally.check(Check::DiagramHasOperations, is_drawn(&ids), || {
+            let is_shown: bool = is_drawn(&ids) || diagram.operations.contains(&operation.index);
+            tally.check(Check::DiagramHasOperations, is_shown, || {
                 shown(format!("operation {}: messages {ids:?}", operation.index))
             });
         }
