@@ -40,7 +40,12 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
         (first(outcome).unzip(), first(&other).unzip());
     let is_same = outcome.code == other.code && verdict == other_verdict;
     tally.check(Check::WordsKeepVerdict, is_same, shown);
-    if size.flatten().or(other_size.flatten()).is_some() {
+    // A search shrinks the failure that ends first, which may have another seed each time.
+    let is_compared: bool = match case.get("jobs").is_some_and(|jobs| jobs != "1") {
+        true => size.flatten().and(other_size.flatten()).is_some(),
+        false => size.flatten().or(other_size.flatten()).is_some(),
+    };
+    if is_compared {
         tally.check(Check::WordsKeepSmallestRun, size == other_size, || {
             format!(
                 "{}\nOperations and faults: {size:?} and {other_size:?}",

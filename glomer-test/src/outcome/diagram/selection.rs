@@ -97,6 +97,11 @@ impl Selection {
         } else {
             further.retain(|place| related.contains(place));
         }
+        // A reason without subjects gets a diagram, too, even if the list of faults fills the screen.
+        if shown.is_empty() {
+            let last = traffic.select(|it| !sets_up(it)).into_iter().rev();
+            add(&mut shown, telling.iter().copied().chain(last), LAST_HEARD);
+        }
         further.splice(0..0, telling);
         further.retain(|it| !shown.contains(it));
         let also = diagram.tested.reasons().skip(1).take(1);
