@@ -29,30 +29,35 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
         tally.check(Check::ClocksAgreeOnVerdict, is_same, shown);
     }
     for figure in [median_of_operations, median_of_values] {
-        if let [Some(in_virtual), Some(in_real)] = runs.map(figure) {
+        if let [Some((in_virtual, _)), Some((_, in_real))] = runs.map(figure) {
             let holds = in_virtual <= in_real * TOLERANCE.0 + TOLERANCE.1;
             tally.check(Check::VirtualTimeIsNotSlower, holds, || {
-                format!("{}\nMedians: {in_virtual} ms and {in_real} ms", shown())
+                let shown: String = shown();
+                format!("{shown}\nMedians: at least {in_virtual} ms, and at most {in_real} ms")
             });
         }
     }
 }
 
-/// Returns the median time of a successful operation, in ms.
-fn median_of_operations(run: &Stored) -> Option<f64> {
+/// Returns the bounds of the median time of a successful operation, in ms.
+///
+/// If about half of the operations need a retry, chance decides whether the median is a time with or
+/// without one. So the bounds are three standard deviations of its rank away from the middle.
+fn median_of_operations(run: &Stored) -> Option<(f64, f64)> {
     let succeeded = run.operations.iter().filter(|op| op.is_ok());
     let mut times: Vec<i64> = succeeded
         .flat_map(|op| Some(op.ended? - op.began))
         .collect();
     times.sort_unstable();
-    (times.len() >= SAMPLES).then(|| times[times.len() / 2] as f64 / 1e6)
+    let (middle, margin) = (times.len() / 2, times.len().isqrt() * 3 / 2);
+    let millis = |rank: usize| times[rank] as f64 / 1e6;
+    (times.len() >= SAMPLES).then(|| (millis(middle - margin), millis(middle + margin)))
 }
 
-/// Returns the median time until all reads have a value, in ms.
-fn median_of_values(run: &Stored) -> Option<f64> {
+/// Returns the median time until all reads have a value, in ms, as both bounds.
+fn median_of_values(run: &Stored) -> Option<(f64, f64)> {
     let figures = &run.results["workload"];
     let is_enough = figures["stable-count"].as_u64()? >= SAMPLES as u64;
-    figures["stable-latencies"]["0.5"]
-        .as_f64()
-        .filter(|_| is_enough)
+    let median: f64 = figures["stable-latencies"]["0.5"].as_f64()?;
+    is_enough.then_some((median, median))
 }
