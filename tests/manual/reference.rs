@@ -56,7 +56,8 @@ fn cell(text: &str) -> String {
 /// Generates the page of options from the command.
 fn options() -> String {
     let mut page = "# Options of `glomer`\n\n\
-        This page is generated from the command. `--help` shows the same.\n"
+        This page is generated from the command. `--help` shows the same. In a search, seeds\n\
+        [draw the settings](searches.md) of load, latency and faults that you do not set.\n"
         .to_owned();
     let grammar = grammar(&Workloads::default());
     let mut commands: Vec<_> = grammar.get_subcommands().collect();
@@ -90,7 +91,15 @@ fn options() -> String {
             let values: Vec<_> = argument.get_value_names().unwrap_or_default().to_vec();
             let takes_values = argument.get_action().takes_values();
             let value = values.first().filter(|_| takes_values);
-            let value = value.map(|value| format!(" {value}")).unwrap_or_default();
+            let is_optional: bool = !argument.is_positional()
+                && argument
+                    .get_num_args()
+                    .is_some_and(|it| it.min_values() == 0);
+            let value: String = match value {
+                Some(value) if is_optional => format!(" [{value}]"),
+                Some(value) => format!(" {value}"),
+                None => String::new(),
+            };
             let name = match (argument.get_short(), argument.get_long()) {
                 (Some(short), Some(long)) => format!("`-{short}`, `--{long}{value}`"),
                 (Some(short), None) => format!("`-{short}{value}`"),
@@ -103,16 +112,24 @@ fn options() -> String {
             let mut meaning = cell(&help.replacen("\n\n", ". ", 1).replace(".. ", ". "));
             let possible = argument.get_possible_values();
             let possible = possible.iter().filter(|value| !value.is_hide_set());
-            let possible: Vec<String> = possible.map(|it| format!("`{}`", it.get_name())).collect();
+            let possible: Vec<String> = possible
+                .map(|it| match it.get_help() {
+                    Some(help) => format!("<br>`{}`: {}.", it.get_name(), cell(&help.to_string())),
+                    None => format!(" `{}`,", it.get_name()),
+                })
+                .collect();
             if takes_values && !possible.is_empty() {
                 if !meaning.ends_with('.') {
                     meaning.push('.');
                 }
-                meaning += &format!(" Values: {}.", possible.join(", "));
+                meaning += &format!(
+                    " Values:{}.",
+                    possible.concat().trim_end_matches([',', '.'])
+                );
             }
             let defaults = argument.get_default_values().iter();
             let defaults: Vec<String> = defaults
-                .filter(|_| takes_values)
+                .filter(|_| takes_values && !argument.is_hide_default_value_set())
                 .map(|it| format!("`{}`", it.to_string_lossy()))
                 .collect();
             writeln!(page, "| {name} | {meaning} | {} |", defaults.join(" ")).unwrap();

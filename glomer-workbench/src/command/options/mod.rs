@@ -79,8 +79,13 @@ pub struct TestOptions {
 
     /// Number of concurrent clients; 2n means two for each node
     ///
-    /// If you omit the option, the seed chooses between 1n and 2n. In a search, it may also choose 4n.
-    #[arg(long, value_name = "NUM", default_value = "1n")]
+    /// Default: the seed chooses 1n or 2n; in a search, also 4n.
+    #[arg(
+        long,
+        value_name = "NUM",
+        default_value = "1n",
+        hide_default_value = true
+    )]
     #[arg(help_heading = "Load")]
     pub concurrency: Concurrency,
 
