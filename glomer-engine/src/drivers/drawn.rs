@@ -120,21 +120,22 @@ impl SearchSettings {
         Latency::exponential(Duration::from_millis(self.latency.into()))
     }
 
-    /// Returns the latency that a schedule names, which [`words`](SearchSettings::words) wrote.
+    /// Returns the latency that a schedule names, if [`words`](SearchSettings::words) wrote it.
     pub fn recorded_latency(schedule: &Schedule) -> Option<Latency> {
         let exponential = schedule.recorded(LATENCY_DIST) == Some(EXPONENTIAL);
         let on_time = schedule.recorded(DELIVERY) == Some(ON_TIME);
-        let mean = schedule.recorded(MEAN_LATENCY)?.parse().ok()?;
-        (exponential && on_time).then(|| Latency::exponential(Duration::from_millis(mean)))
+        SearchSettings::any_recorded_latency(schedule).filter(|_| exponential && on_time)
     }
 
-    /// Returns the latency of any shape that a schedule names, as a swarm draws it.
-    pub fn swarmed_latency(schedule: &Schedule) -> Option<Latency> {
+    /// Returns the latency of any shape that a schedule names, such as the one that a swarm drew.
+    pub fn any_recorded_latency(schedule: &Schedule) -> Option<Latency> {
         let mean = Duration::from_millis(schedule.recorded(MEAN_LATENCY)?.parse().ok()?);
-        let shapes = [Latency::constant, Latency::uniform, Latency::exponential];
-        let shape: &str = schedule.recorded(LATENCY_DIST).unwrap_or("constant");
-        let mut latencies = shapes.into_iter().map(|of| of(mean));
-        latencies.find(|latency| mean.is_zero() || latency.shape() == shape)
+        match schedule.recorded(LATENCY_DIST) {
+            None | Some("constant") => Some(Latency::constant(mean)),
+            Some("uniform") => Some(Latency::uniform(mean)),
+            Some(EXPONENTIAL) => Some(Latency::exponential(mean)),
+            Some(_) => None,
+        }
     }
 
     /// Returns the options of the command for the latency, as a schedule stores them.

@@ -81,7 +81,7 @@ impl Test {
         // The latency of a swarm is only the limit of what the recorded seed drew.
         let is_limit: bool = self.gives("swarm") && self.gives("latency");
         let schedule = self.schedule.as_deref().filter(|_| is_limit);
-        if let Some(latency) = schedule.and_then(SearchSettings::swarmed_latency) {
+        if let Some(latency) = schedule.and_then(SearchSettings::any_recorded_latency) {
             self = self.latency(latency);
         }
         warnings.extend(ignored_options(

@@ -17,7 +17,7 @@ use crate::faults::schedule::Schedule;
 use crate::faults::{Fault, Faults, LinkKind, Needs};
 use crate::internal::limits::{MOST_CLIENTS, MOST_FILE_BYTES, MOST_NODES};
 use crate::internal::{AnyWorkload, ScheduleExt, Workloads};
-use crate::outcome::draw::{duration as seconds, fit_clients};
+use crate::outcome::draw::{duration, fit_clients};
 use crate::report::store::SCHEDULE;
 use crate::workloads::Setting;
 
@@ -62,7 +62,7 @@ impl TestOptions {
     /// Returns the maximum delay before a node handles a message in a run with this seed, or `None`
     /// in real time.
     pub fn turn_latency(&self, seed: u64) -> Option<Duration> {
-        let given = self.turn_latency.map(|millis| seconds(millis / 1_000.0));
+        let given = self.turn_latency.map(|millis| duration(millis / 1_000.0));
         self.is_virtual()
             .then(|| given.unwrap_or_else(|| drivers::turn_latency(&self.workload, seed)))
     }
@@ -298,8 +298,8 @@ impl TestOptions {
         Plan {
             setting,
             seed,
-            interval: (self.rate > 0.0).then(|| seconds(1.0 / self.rate)),
-            time_limit: seconds(self.time_limit as f64),
+            interval: (self.rate > 0.0).then(|| duration(1.0 / self.rate)),
+            time_limit: duration(self.time_limit as f64),
             latency: match self.latency_dist {
                 LatencyDist::Constant => Latency::constant(mean),
                 LatencyDist::Uniform => Latency::uniform(mean),
@@ -310,11 +310,11 @@ impl TestOptions {
                 DeliveryOrder::OnTime => sim::Delivery::OnTime,
             },
             faults: self.faults(),
-            nemesis_interval: seconds(self.nemesis_interval),
+            nemesis_interval: duration(self.nemesis_interval),
             keeps_majority: self.nemesis_targets == NemesisTargets::Minority,
             p_loss: self.p_loss,
             p_duplicate: self.p_duplicate,
-            recovery_time: seconds(self.recovery_time),
+            recovery_time: duration(self.recovery_time),
             schedule: None,
             log_net_send: self.log_net_send,
             log_net_recv: self.log_net_recv,
