@@ -245,6 +245,7 @@ impl InProcess<'_> {
             node,
             step,
             states,
+            explains_itself,
             ..
         } = violation;
         let problem = Problem::of(&node, ProblemKind::Invariant { message, place });
@@ -253,6 +254,7 @@ impl InProcess<'_> {
             node,
             step,
             states,
+            explains_itself,
         };
         self.violation = Some((now, incident));
         Err(Box::new(problem))
@@ -294,6 +296,7 @@ impl InProcess<'_> {
                         node: name.clone(),
                         step: None,
                         states: self.host.state_excerpts(node),
+                        explains_itself: false,
                     };
                     (now, incident)
                 });

@@ -81,6 +81,9 @@ pub struct Incident {
     pub step: Option<String>,
     /// Names of nodes, this one first, with the start of their states as text.
     pub states: Vec<(String, String)>,
+    /// Whether the message of the problem says all that led to the turn.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub explains_itself: bool,
 }
 
 /// A check that did not hold after the faults had ended and the nodes had time to recover.

@@ -67,6 +67,8 @@ pub struct Invariant {
     checked: u64,
     /// Whether it must hold only after the nodes have recovered from all faults.
     is_eventual: bool,
+    /// Whether the message of its panic says all that led to the failure.
+    explains_itself: bool,
 }
 
 impl fmt::Debug for Invariant {
@@ -89,6 +91,8 @@ pub struct Violation {
     pub step: Option<String>,
     /// The names of up to five nodes, this one first, with the start of their states as text.
     pub states: Vec<(String, String)>,
+    /// Whether `message` says all that led to the violation. `states` is then empty.
+    pub explains_itself: bool,
 }
 
 impl Invariant {
@@ -121,6 +125,7 @@ impl Invariant {
             state: Some(StateType::of::<S>()),
             checked: 0,
             is_eventual: false,
+            explains_itself: false,
         }
     }
 
@@ -143,6 +148,7 @@ impl Invariant {
             state: Some(StateType::of::<S>()),
             checked: 0,
             is_eventual: true,
+            explains_itself: false,
         }
     }
 
@@ -158,7 +164,11 @@ impl Invariant {
             place,
             node: host.names()[node].clone(),
             step: None,
-            states: host.state_excerpts(node),
+            states: match self.explains_itself {
+                true => Vec::new(),
+                false => host.state_excerpts(node),
+            },
+            explains_itself: self.explains_itself,
         })
     }
 }
@@ -250,6 +260,9 @@ pub trait InvariantExt {
     /// Creates an invariant for nodes of any state type. `check` gets all nodes, the time, and the number of
     /// the node that had a turn.
     fn of_host(check: impl FnMut(&Host, Duration, usize) + 'static) -> Invariant;
+
+    /// Declares that the message of a failure says all that led to it, so that it needs no messages and states.
+    fn explaining_itself(self) -> Invariant;
 }
 
 impl InvariantExt for Invariant {
@@ -262,6 +275,14 @@ impl InvariantExt for Invariant {
             state: None,
             checked: 0,
             is_eventual: false,
+            explains_itself: false,
+        }
+    }
+
+    fn explaining_itself(self) -> Invariant {
+        Invariant {
+            explains_itself: true,
+            ..self
         }
     }
 }

@@ -20,12 +20,12 @@ const BODY: usize = 90;
 /// Returns the reason for the problem that ended a run.
 pub(crate) fn of_problem(run: &Run, problem: &Problem) -> Reason {
     let reason = of_message(&problem.headline(), "");
-    if !reason.lines().is_empty() {
-        return reason.about([Subject::FailedTurn]);
-    }
     let Some(incident) = &run.violation else {
         return reason;
     };
+    if incident.explains_itself {
+        return reason.about([Subject::FailedTurn]);
+    }
     let (time, node) = (seconds(incident.time), &incident.node);
     let when = match &incident.step {
         Some(step) => format!("At {time}, {node} had just handled {step}."),
@@ -39,7 +39,7 @@ pub(crate) fn of_problem(run: &Run, problem: &Problem) -> Reason {
 }
 
 /// Returns the reason for the message of an assertion. The first paragraph becomes the headline, followed by
-/// `origin`. Further paragraphs keep their lines, and take the place of messages and states.
+/// `origin`. Further paragraphs keep their lines.
 pub(super) fn of_message(message: &str, origin: &str) -> Reason {
     let (first, details) = message.split_once("\n\n").unwrap_or((message, ""));
     let lines: Vec<&str> = first.lines().map(str::trim).collect();
@@ -90,6 +90,7 @@ pub(super) fn first_error(run: &Run) -> Option<Incident> {
         node: reply.src.to_string(),
         step: None,
         states: Vec::new(),
+        explains_itself: false,
     })
 }
 

@@ -194,10 +194,12 @@ impl Test {
         }
         let saves = Some(R::new(0).save().is_some());
         self.plan.workload = AnyWorkload::new(Edits { saves });
-        self.always(checks::no_panic::<R>)
-            .always(checks::same_value_after_load::<R>)
-            .always(checks::same_edits_same_value::<R>)
-            .eventually(checks::all_agree::<R>)
-            .run_programs(|_| Program::of_part(ReplicaNode::<R>::new))
+        let test: Test = self.with_explaining_checks(|test| {
+            test.always(checks::no_panic::<R>)
+                .always(checks::same_value_after_load::<R>)
+                .always(checks::same_edits_same_value::<R>)
+                .eventually(checks::all_agree::<R>)
+        });
+        test.run_programs(|_| Program::of_part(ReplicaNode::<R>::new))
     }
 }

@@ -17,6 +17,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use glomer_runtime::internal::InvariantExt;
 use glomer_runtime::sim::{Delivery, Invariant, Latency, Turn};
 
 use crate::checker::{Availability, ConsistencyModel};
@@ -240,7 +241,8 @@ impl Test {
     /// of these. Default: none.
     ///
     /// Each seed takes one to four of the faults. Most seeds begin calm, and their faults share the time in
-    /// which they are active.
+    /// which they are active. If you list single faults and also set [their interval](Test::nemesis_interval),
+    /// each run has all of them, and each fault has its own times.
     pub fn nemesis(mut self, faults: impl Into<Faults>) -> Test {
         let faults: Faults = faults.into();
         let earlier = self.plan.faults.iter().map(|fault| fault.name());
@@ -421,8 +423,7 @@ impl Test {
     /// `check` gets a memory for the whole run, which starts with its default value, and the node
     /// after its turn. [`Turn::each_state`] returns the states of the other nodes.
     ///
-    /// A failure shows the last messages and the states. If the message of the panic has an empty line, it
-    /// shows the lines after that one instead.
+    /// A failure shows the message of the panic, the last messages to the node, and the states.
     ///
     /// ```
     /// use std::collections::BTreeMap;
@@ -456,5 +457,16 @@ impl Test {
             Invariant::new(move |memory: &mut M, turn: &Turn<'_, S>| check(memory, turn))
         }));
         self
+    }
+
+    /// Adds the checks of `add`, whose messages say all that led to a failure.
+    pub(crate) fn with_explaining_checks(self, add: impl FnOnce(Test) -> Test) -> Test {
+        let earlier: usize = self.invariants.len();
+        let mut test: Test = add(self);
+        for new in &mut test.invariants[earlier..] {
+            let plain: NewInvariant = Arc::clone(new);
+            *new = Arc::new(move || plain().explaining_itself());
+        }
+        test
     }
 }

@@ -49,6 +49,24 @@ fn is_closed(_: &mut (), turn: &Turn<'_, Door>) {
 }
 
 #[test]
+fn an_empty_line_in_the_message_of_a_check_hides_no_messages_and_states() {
+    let test = echo_test().always(|_: &mut (), turn: &Turn<'_, Door>| {
+        assert!(!turn.state.is_open, "the door is open\n\nClose it.");
+    });
+    let parts = [
+        "\nWhy: the door is open (an invariant at ",
+        "\n  Close it.\n",
+        "\n  The last messages to n",
+        ": Door { is_open: true }\n",
+    ];
+    assert_has(&failure(test.run::<Door>()), &parts);
+
+    let test = echo_test().eventually(|_: &BTreeMap<&str, &Door>| panic!("no rest\n\nWait."));
+    let parts = ["\n  Wait.\n", ": Door { is_open: "];
+    assert_has(&failure(test.run::<Door>()), &parts);
+}
+
+#[test]
 fn an_invariant_holds_between_two_timers_of_the_same_moment() {
     let text = failure(echo_test().always(is_closed).run::<Door>());
     let parts = [

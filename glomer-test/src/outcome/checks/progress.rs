@@ -66,11 +66,7 @@ const NO_PROGRESS: &str = "a node made no progress";
 fn unsettled(check: &Unsettled, nodes: usize) -> Finding {
     let place: &String = &check.place;
     let origin = format!(" (`eventually` at {place}, after the faults ended)");
-    let reason = of_message(&check.message, &origin);
-    let reason = match reason.lines().is_empty() {
-        true => with_states(reason, &check.states, nodes),
-        false => reason,
-    };
+    let reason = with_states(of_message(&check.message, &origin), &check.states, nodes);
     Finding {
         place: Some(place.clone()),
         ..Finding::new(Kind::NoProgress, reason)

@@ -325,6 +325,7 @@ impl ProcessNodes<'_> {
                 node: name.clone(),
                 step: None,
                 states: vec![(name.clone(), start_of(&state))],
+                explains_itself: false,
             };
             self.violation.get_or_insert((now, incident));
         }
