@@ -28,17 +28,23 @@ enum Scope {
 
 impl Scope {
     fn from_environment() -> Scope {
-        if let Ok(seeds) = env::var("LAWS_SEEDS") {
-            let seed = |text: &str| -> u64 { text.parse().expect("LAWS_SEEDS is N or N..M") };
-            return Scope::Given(match seeds.split_once("..") {
-                Some((first, end)) => seed(first)..seed(end),
-                None => seed(&seeds)..seed(&seeds) + 1,
-            });
+        let seeds = variable("LAWS_SEEDS", "a seed or a range such as 0..100", |text| {
+            let range: Range<u64> = match text.split_once("..") {
+                Some((first, end)) => first.parse().ok()?..end.parse().ok()?,
+                None => text.parse().ok()?..text.parse::<u64>().ok()?.checked_add(1)?,
+            };
+            (!range.is_empty()).then_some(range)
+        });
+        let time = variable("LAWS_MINUTES", "a number above 0", |text| {
+            let time = Duration::try_from_secs_f64(60.0 * text.parse::<f64>().ok()?).ok()?;
+            (!time.is_zero()).then_some(time)
+        });
+        match (seeds, time) {
+            (Some(_), Some(_)) => panic!("LAWS_SEEDS and LAWS_MINUTES are both set; unset one"),
+            (Some(seeds), None) => Scope::Given(seeds),
+            (None, Some(time)) => Scope::New(time),
+            (None, None) => Scope::Fixed,
         }
-        env::var("LAWS_MINUTES").map_or(Scope::Fixed, |minutes| {
-            let minutes: f64 = minutes.parse().expect("LAWS_MINUTES is a number");
-            Scope::New(Duration::from_secs_f64(60.0 * minutes))
-        })
     }
 
     fn seeds(&self) -> Range<u64> {
@@ -48,6 +54,12 @@ impl Scope {
             Scope::New(_) => SystemTime::UNIX_EPOCH.elapsed().unwrap().as_millis() as u64..u64::MAX,
         }
     }
+}
+
+/// Returns the value of an environment variable, if it is set.
+fn variable<T>(name: &str, expected: &str, parse: fn(&str) -> Option<T>) -> Option<T> {
+    let text: String = env::var(name).ok()?;
+    Some(parse(&text).unwrap_or_else(|| panic!("{name} must be {expected}, but is {text:?}")))
 }
 
 /// The results of all cases.
@@ -144,13 +156,13 @@ fn check_case(case: &Case, keeps_files: bool) -> Tally {
 /// If a seed breaks a law, or if the fixed seeds leave a check unused.
 pub(crate) fn run() {
     let (scope, began) = (Scope::from_environment(), Instant::now());
-    let jobs: usize = match env::var("LAWS_JOBS") {
-        Ok(jobs) => jobs.parse().expect("LAWS_JOBS is a number"),
-        Err(_) => thread::available_parallelism().map_or(1, NonZero::get),
-    };
+    let jobs = variable("LAWS_JOBS", "a number above 0", |text| text.parse().ok());
+    let jobs: usize = (jobs.or(thread::available_parallelism().ok())).map_or(1, NonZero::get);
     let all = scope.seeds();
-    assert!(!all.is_empty(), "LAWS_SEEDS is an empty range: {all:?}");
-    assert!(jobs > 0, "LAWS_JOBS must be at least 1");
+    match scope {
+        Scope::New(time) => println!("Seeds from {} on, for {time:.0?}", all.start),
+        _ => println!("Seeds {all:?}"),
+    }
     let is_single = all.end - all.start == 1;
     let (seeds, totals) = (Mutex::new(all.clone()), Mutex::new(Totals::default()));
     let next = || match scope {
@@ -160,7 +172,7 @@ pub(crate) fn run() {
     let work = || {
         for case in std::iter::from_fn(next).map(Case::draw) {
             // Real time is slow, and its runs do not repeat.
-            if case.way != Way::BothClocks || is_single || matches!(scope, Scope::New(_)) {
+            if case.way != Way::BothClocks || !matches!(scope, Scope::Fixed) {
                 let tally = check_case(&case, is_single);
                 totals.lock().unwrap().add(&case, tally, is_single);
             }

@@ -23,7 +23,6 @@ impl Subjects<'_> {
         let on_link = |src: &str, dest: &str| -> Vec<u64> {
             let all = run.messages.iter();
             let all = all.filter(|(_, it)| it.src == src && it.dest == dest);
-            let all = all.filter(|(_, it)| it.body["type"] != "reconnected");
             all.map(|(id, _)| *id).collect()
         };
         let listed = list(&run.why()["messages"]).iter();
@@ -31,6 +30,7 @@ impl Subjects<'_> {
         for claim in lines.iter().flat_map(|line| terminal::claims(line)) {
             if let Claim::Sent(src, dest, time) = claim {
                 let mut ids = on_link(&src, &dest);
+                ids.retain(|id| run.messages[id].body["type"] != "reconnected");
                 ids.retain(|id| (run.messages[id].sent - time).abs() <= ROUNDING);
                 messages.push(ids);
             }
