@@ -245,7 +245,6 @@ impl InProcess<'_> {
             node,
             step,
             states,
-            explains_itself,
             ..
         } = violation;
         let problem = Problem::of(&node, ProblemKind::Invariant { message, place });
@@ -254,7 +253,7 @@ impl InProcess<'_> {
             node,
             step,
             states,
-            explains_itself,
+            explains_itself: self.host.violation_explains_itself(),
         };
         self.violation = Some((now, incident));
         Err(Box::new(problem))

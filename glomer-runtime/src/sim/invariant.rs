@@ -91,8 +91,6 @@ pub struct Violation {
     pub step: Option<String>,
     /// The names of up to five nodes, this one first, with the start of their states as text.
     pub states: Vec<(String, String)>,
-    /// Whether `message` says all that led to the violation. `states` is then empty.
-    pub explains_itself: bool,
 }
 
 impl Invariant {
@@ -168,7 +166,6 @@ impl Invariant {
                 true => Vec::new(),
                 false => host.state_excerpts(node),
             },
-            explains_itself: self.explains_itself,
         })
     }
 }
@@ -209,6 +206,8 @@ struct Invariants {
     all: Vec<Invariant>,
     /// The first violation.
     violation: Option<Violation>,
+    /// Whether the invariant of that violation explains itself.
+    is_explained: bool,
     /// The state types of the nodes that had turns, if an invariant has not checked any state.
     seen: Vec<&'static str>,
 }
@@ -224,6 +223,7 @@ impl Observer for Invariants {
             {
                 let step = step.and_then(|step| host.describe(node, step));
                 self.violation = Some(Violation { step, ..violation });
+                self.is_explained = invariant.explains_itself;
                 return;
             }
             if invariant.checked == 0
@@ -298,6 +298,9 @@ pub trait HostInvariants {
     /// If an invariant does not hold now, or did not hold after an earlier step of any node.
     fn check_invariants(&mut self, now: Duration, node: usize) -> Result<(), Violation>;
 
+    /// Returns whether the broken invariant [explains itself](InvariantExt::explaining_itself).
+    fn violation_explains_itself(&mut self) -> bool;
+
     /// Returns for each invariant of a state type the number of states that it has checked, or why it has
     /// checked none.
     fn checked_states(&mut self) -> Vec<Result<u64, String>>;
@@ -309,6 +312,7 @@ impl HostInvariants for Host {
             self.set_observer(Invariants {
                 all,
                 violation: None,
+                is_explained: false,
                 seen: Vec::new(),
             });
         }
@@ -319,6 +323,11 @@ impl HostInvariants for Host {
         let invariants = self.observer::<Invariants>();
         let violation = invariants.and_then(|it| it.violation.take());
         violation.map_or(Ok(()), Err)
+    }
+
+    fn violation_explains_itself(&mut self) -> bool {
+        self.observer::<Invariants>()
+            .is_some_and(|it| it.is_explained)
     }
 
     fn checked_states(&mut self) -> Vec<Result<u64, String>> {

@@ -59,7 +59,7 @@ fn write(dir: &Path, failed: &FailedCluster<'_>) -> io::Result<()> {
         node: violation.node.clone(),
         step: violation.step.clone(),
         states: violation.states.clone(),
-        explains_itself: violation.explains_itself,
+        explains_itself: false,
     });
     let verdict = Verdict::new(false).because(reason(failed, &run));
     let seconds = run.end() as f64 / 1e9;
