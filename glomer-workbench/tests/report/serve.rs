@@ -402,7 +402,10 @@ fn a_run_has_a_page_before_it_ends() {
 
     let address = loop {
         let list = server.get("/");
-        if let Some((_, rest)) = list.split_once("href=\"/echo/") {
+        // In its first moment, a run is only a folder.
+        if let Some((_, rest)) = list.split_once("href=\"/echo/")
+            && !list.contains("<li class=\"half-written\">")
+        {
             assert!(list.contains("running"), "{list}");
             break format!("/echo/{}", rest.split('"').next().unwrap());
         }
