@@ -21,6 +21,7 @@ mod former;
 #[doc(hidden)]
 pub mod internal;
 mod outcome;
+pub mod record;
 pub mod replica;
 mod stored;
 mod test;

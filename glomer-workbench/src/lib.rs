@@ -35,8 +35,8 @@ pub use glomer_checkers::history;
 use glomer_test::internal::{engine, outcome};
 #[doc(inline)]
 pub use glomer_test::{
-    Results, Run, Shrunk, Test, Tested, Tests, checker, edn, faults, objects, replica, verdict,
-    workloads,
+    Results, Run, Shrunk, Test, Tested, Tests, checker, edn, faults, objects, record, replica,
+    verdict, workloads,
 };
 
 /// The items that a file with a workload of your own needs.

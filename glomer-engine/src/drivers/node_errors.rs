@@ -90,6 +90,7 @@ impl NodeErrors {
     ///
     /// # Errors
     /// If the file cannot be read.
+    #[doc(hidden)]
     pub fn read(&mut self, node: &str, log: &Path) -> io::Result<()> {
         match File::open(log) {
             Ok(file) => self.take(node, BufReader::new(file)),
@@ -102,6 +103,7 @@ impl NodeErrors {
     ///
     /// # Errors
     /// If it cannot be read.
+    #[doc(hidden)]
     pub fn take(&mut self, node: &str, mut stderr: impl BufRead) -> io::Result<()> {
         let first = self.causes.len();
         let mut line = Vec::new();
@@ -121,6 +123,7 @@ impl NodeErrors {
     }
 
     /// Adds a panic that a handler caught, unless its place is known.
+    #[doc(hidden)]
     pub fn add_caught(&mut self, node: &str, panic: &CaughtPanic) {
         let known = &mut self.caught_panics;
         if known.len() < MOST_CAUSES && known.iter().all(|(_, it)| it.place != panic.place) {
@@ -129,6 +132,7 @@ impl NodeErrors {
     }
 
     /// Adds a line that reports no error.
+    #[doc(hidden)]
     pub fn note(&mut self, node: &str, line: &str) {
         let [mark, words] = UNUSED;
         if let Some(warning) = line.strip_prefix(mark).filter(|it| it.contains(words))
@@ -156,6 +160,7 @@ impl NodeErrors {
 
     /// Adds an error that a node reported, without the start of the line. The errors of a node stay
     /// together.
+    #[doc(hidden)]
     pub fn report(&mut self, node: &str, error: &str) {
         let mut nodes = self.causes.iter().map(|cause| &cause.node);
         let first = nodes.position(|other| other == node);

@@ -200,16 +200,19 @@ impl Journal {
     }
 
     /// Says that the driver stores later events if the first ones exceed this size.
+    #[doc(hidden)]
     pub fn store_after(&mut self, bytes: usize) {
         self.stores_after = Some(bytes);
     }
 
     /// Returns the approximate size of the events that wait for the driver.
+    #[doc(hidden)]
     pub fn waiting(&self) -> usize {
         self.waiting_bytes
     }
 
     /// Takes the events that wait for the driver.
+    #[doc(hidden)]
     pub fn take_waiting(&mut self) -> Vec<NetEvent> {
         self.waiting_bytes = 0;
         std::mem::take(&mut self.waiting)
@@ -221,6 +224,7 @@ impl Journal {
     }
 
     /// Adds the events that the driver took.
+    #[doc(hidden)]
     pub fn add_stored(&mut self, stored: Box<dyn StoredEvents>) {
         self.stored = Some(stored);
     }
@@ -232,6 +236,7 @@ impl Journal {
     }
 
     /// Adds a timer, unless the journal has [`MOST_TIMERS`](Journal::MOST_TIMERS).
+    #[doc(hidden)]
     pub fn add_timer(&mut self, timer: TimerEvent) {
         if self.timers.len() < Journal::MOST_TIMERS {
             self.timers.push(timer);
@@ -244,6 +249,7 @@ impl Journal {
     }
 
     /// Adds a request, unless there is one of its type. Returns whether it was added.
+    #[doc(hidden)]
     pub fn add_missing_reply(&mut self, reply: MissingReply) -> bool {
         let known = self.missing_replies.iter();
         let is_new = known.clone().all(|known| known.request != reply.request);
@@ -288,6 +294,7 @@ impl Journal {
     }
 
     /// Measures the time of all events so far from another start.
+    #[doc(hidden)]
     pub fn rebase(&mut self, origin: i64) {
         for event in self.events.iter_mut().chain(&mut self.waiting) {
             event.time -= origin;
@@ -295,6 +302,7 @@ impl Journal {
     }
 
     /// Adds an event. `body` is the whole body; the journal cuts it if necessary.
+    #[doc(hidden)]
     pub fn record(
         &mut self,
         time: i64,
@@ -344,6 +352,7 @@ impl Journal {
 
     /// Adds events from elsewhere that have the same start of time. They get new numbers after
     /// those of the events here.
+    #[doc(hidden)]
     pub fn merge(&mut self, events: impl IntoIterator<Item = NetEvent>) {
         let next = self.events.iter().map(|event| event.id + 1).max();
         let next = next.unwrap_or_default();

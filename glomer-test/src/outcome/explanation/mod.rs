@@ -80,6 +80,7 @@ impl Explanation {
     }
 
     /// Explains the verdicts on a run, and adds what happened to messages.
+    #[doc(hidden)]
     pub fn of_run<'v>(
         verdicts: impl IntoIterator<Item = (&'static str, &'v Verdict)>,
         run: &Run,

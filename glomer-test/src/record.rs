@@ -1,0 +1,30 @@
+//! The types in the fields of a [`Run`](crate::Run) and its [`Results`](crate::Results), for tests that
+//! read them.
+//!
+//! ```
+//! use glomer_test::Tested;
+//! use glomer_test::record::{EventKind, NetEvent};
+//!
+//! fn messages_of_n0(tested: &Tested) -> usize {
+//!     let is_own = |event: &&NetEvent| event.kind == EventKind::Send && &*event.src == "n0";
+//!     tested.run.journal.events().iter().filter(is_own).count()
+//! }
+//! ```
+
+#[doc(inline)]
+pub use glomer_runtime::log::CaughtPanic;
+
+#[doc(inline)]
+pub use crate::drivers::node_errors::{Cause, NodeErrors, OtherLines};
+#[doc(inline)]
+pub use crate::drivers::run::{Incident, Timing, Unsettled};
+#[doc(inline)]
+pub use crate::engine::Hits;
+#[doc(inline)]
+pub use crate::engine::journal::{Counts, EventKind, Journal, MissingReply, NetEvent, TimerEvent};
+#[doc(inline)]
+pub use crate::engine::problem::{FirstTurnFailure, NonReply, Problem, ProblemKind};
+#[doc(inline)]
+pub use crate::engine::wire::LineError;
+pub use crate::outcome::explanation::Explanation;
+pub use crate::outcome::verdicts::Verdicts;
