@@ -500,7 +500,6 @@ fn help_and_version_have_exit_code_0() {
         ("--latency ", "0"),
         ("--latency-dist", "constant"),
         ("--delivery", "in-turn"),
-        ("--concurrency", "1n"),
         ("--nemesis-interval", "10"),
         ("--topology", "grid"),
         ("--consistency-models", "strict-serializable"),

@@ -344,7 +344,19 @@ fn a_check_after_the_faults_does_not_pass_by_mistake() {
         "is not JSON, so --eventually did not run",
     );
     let always = options.replace("--eventually", "--always");
-    ends(&node, &always, 0, "--always skipped a state");
+    ends(&node, &always, 0, "Valid, but --always skipped a state");
+
+    let node = place.node(&[SHOWS_STATE]);
+    script(
+        &place,
+        "#!/bin/sh\nwhile read -r _; do printf '\\n\\n'; done\n",
+    );
+    ends(&node, &always, 255, "wrote several lines for one state");
+    script(
+        &place,
+        "#!/bin/sh\nwhile read -r s; do case $s in *null*) echo;; *) printf 'no\\nway\\n';; esac; done\n",
+    );
+    ends(&node, &always, 1, "Why: no (an invariant");
 }
 
 #[test]

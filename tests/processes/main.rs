@@ -5,6 +5,7 @@ mod clock;
 mod cluster;
 mod diagrams;
 mod disk;
+mod doubts;
 mod drawing;
 mod explained;
 mod failing;

@@ -24,6 +24,8 @@ pub struct Run {
     pub journal: Journal,
     /// Problems that did not end the run.
     pub warnings: Vec<String>,
+    /// What the driver saw that looks wrong, and breaks no promise.
+    pub doubts: Vec<String>,
     /// Errors that nodes reported.
     pub node_errors: NodeErrors,
     /// The problem that ended the run early.
@@ -117,6 +119,7 @@ impl Run {
     }
 
     /// Returns the record of an engine whose run has ended.
+    #[doc(hidden)]
     pub fn of(mut engine: Engine, node_errors: NodeErrors, timing: Timing) -> Run {
         let startup = engine.origin().unwrap_or_default();
         let (hits, impact) = (engine.hits(), engine.take_impact());
@@ -147,10 +150,12 @@ impl Run {
             choices: BTreeMap::new(),
             unsettled: None,
             last_states: Vec::new(),
+            doubts: Vec::new(),
         }
     }
 
     /// Notes the options that nodes asked for, and warns of given values that no node offered.
+    #[doc(hidden)]
     pub fn note_choices(&mut self, chooser: &Chooser, choices: BTreeMap<String, Chosen>) {
         let unused = chooser
             .values
@@ -202,6 +207,7 @@ impl Run {
             choices: BTreeMap::new(),
             unsettled: None,
             last_states: Vec::new(),
+            doubts: Vec::new(),
         }
     }
 }

@@ -8,7 +8,7 @@ use super::coverage::Coverage;
 use super::ending::Ending;
 use super::evidence::FaultUse;
 use super::incident::without_backtraces;
-use super::judge::Inconclusive;
+use super::judge::{Inconclusive, is_by_chance};
 use super::rules::{ErrorRule, Role};
 use super::tested::Tested;
 use crate::engine::impact::Awaited;
@@ -187,7 +187,8 @@ impl Summary {
         for f in &answers.failed {
             let (first, blamed) = self.failed.entry(f.clone()).or_insert((seed, 0));
             *first = seed.min(*first);
-            *blamed += u64::from(matches!(why, Inconclusive::NoReply | Inconclusive::Refused));
+            let lacks_a_cause: bool = matches!(why, Inconclusive::NoReply | Inconclusive::Refused);
+            *blamed += u64::from(lacks_a_cause && !is_by_chance(answers));
         }
     }
 

@@ -18,6 +18,8 @@ pub struct Observations {
     unsettled: Option<Unsettled>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     last_states: Vec<(String, String)>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    doubts: Vec<String>,
     violation: Option<Incident>,
     first_error: Option<Incident>,
     /// The errors of nodes, which logs may have only in part.
@@ -35,6 +37,7 @@ impl Observations {
             checked_states: run.checked_states.clone(),
             unsettled: run.unsettled.clone(),
             last_states: run.last_states.clone(),
+            doubts: run.doubts.clone(),
             violation: run.violation.clone(),
             first_error: run.first_error.clone(),
             errors: run.node_errors.causes.clone(),
@@ -55,6 +58,7 @@ impl Observations {
         run.checked_states = self.checked_states;
         run.unsettled = self.unsettled;
         run.last_states = self.last_states;
+        run.doubts = self.doubts;
         run.violation = self.violation;
         run.first_error = self.first_error;
         run.node_errors.causes = self.errors;

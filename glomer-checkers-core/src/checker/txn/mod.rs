@@ -132,20 +132,25 @@ fn with_reads<Txn>(
     history: &TypedHistory<Txn, Txn>,
     reads: impl Fn(&Txn) -> bool,
 ) -> Verdict {
-    if verdict.validity() != Validity::True
-        || history.iter().any(|it| {
-            it.output()
-                .is_some_and(|result| reads(result) || reads(&it.op))
-        })
-    {
+    let has_read: bool = history.iter().any(|it| it.output().is_some_and(&reads));
+    if verdict.validity() != Validity::True || has_read {
         return verdict;
     }
-    match history.iter().filter(|it| reads(&it.op)).count() {
-        0 => verdict,
-        count => Verdict::inconclusive(format!(
+    let reading = || history.iter().filter(|it| reads(&it.op));
+    let succeeded: usize = reading().filter(|it| it.output().is_some()).count();
+    match (reading().count(), succeeded) {
+        (0, _) => verdict,
+        (count, 0) => Verdict::inconclusive(format!(
             "none of {} that read succeeded, so the history shows nothing",
             counted(count, "transaction")
         )),
+        (_, count) => {
+            let unknown = Verdict::unknown(format!(
+                "the results of {} lack their reads, so the history shows nothing",
+                counted(count, "transaction")
+            ));
+            verdict.warnings().iter().fold(unknown, Verdict::warn)
+        }
     }
 }
 

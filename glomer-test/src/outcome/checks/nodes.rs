@@ -3,6 +3,7 @@
 use crate::drivers::run::Run;
 use crate::engine::problem::Problem;
 use crate::faults::plan::Plan;
+use crate::internal::listed;
 use crate::outcome::finding::{Finding, Kind};
 use crate::outcome::incident;
 use crate::verdict::Reason;
@@ -23,9 +24,27 @@ pub(super) fn findings(run: &Run, plan: &Plan) -> Vec<Finding> {
         let reason = Reason::new(format!("no node offered the option `{name}`"));
         Finding::new(Kind::UnusedOption, reason)
     });
+    let doubts = run.doubts.iter().map(Reason::new).chain(unasked(plan));
+    let doubts = doubts.map(|reason| Finding::new(Kind::Doubt, reason));
     let single = [problem, errors(run), idle_invariant(run)];
     let single = single.into_iter().flatten();
-    single.chain(unused).chain(options).collect()
+    single.chain(unused).chain(options).chain(doubts).collect()
+}
+
+/// Returns the reason for nodes without a client. Only the clients of a user's workload ask other nodes.
+fn unasked(plan: &Plan) -> Option<Reason> {
+    let (nodes, clients) = (&plan.setting.nodes, plan.setting.concurrency);
+    let unasked: Vec<&str> = nodes.iter().skip(clients).map(String::as_str).collect();
+    // A history of another tool may not say how many clients it had.
+    if clients == 0 || unasked.is_empty() || plan.workload.is_own() {
+        return None;
+    }
+    let reason = Reason::new(match unasked.len() {
+        ..=3 => format!("no client asked {}", listed(&unasked)),
+        count => format!("no client asked {count} of the {} nodes", nodes.len()),
+    });
+    let remedy: String = format!("Raise the concurrency from {clients} to {}.", nodes.len());
+    Some(reason.because(remedy, []))
 }
 
 fn early_end(run: &Run, problem: &Problem) -> Finding {

@@ -2,7 +2,7 @@
 //!
 //! No checker shows them: an operation without a result breaks no promise.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::drivers::run::Run;
 use crate::faults::plan::Plan;
@@ -61,7 +61,8 @@ pub(super) fn findings(run: &Run, plan: &Plan, expected: &Expectations) -> Vec<F
     let results = nodes.values().flatten().filter(|it| it.answer.is_result());
     let results: Vec<&Op> = results.map(|it| it.invoked).collect();
     let silent = nodes.iter().filter_map(|(node, requests)| {
-        never_answered(node, requests, &results)
+        never_replied(node, requests, &results, run, plan)
+            .or_else(|| never_answered(node, requests, &results))
             .or_else(|| stalled(node, requests))
             .or_else(|| lacks_a_function(node, requests, &results))
             .or_else(|| unread(node, requests, &results))
@@ -76,7 +77,64 @@ pub(super) fn findings(run: &Run, plan: &Plan, expected: &Expectations) -> Vec<F
                 .find_map(|(node, requests)| last_timeouts(node, requests)),
         );
     }
+    if !plan.workload.is_own() {
+        findings.extend(rejections(&nodes, &results));
+    }
     findings
+}
+
+/// Returns the reason for a node whose operations all timed out, while other nodes gave results. Each
+/// timeout blocks a client, so a short run has only few.
+fn never_replied(
+    node: &str,
+    requests: &[Request<'_>],
+    results: &[&Op],
+    run: &Run,
+    plan: &Plan,
+) -> Option<Reason> {
+    if results.is_empty() || requests.iter().any(|it| it.answer != Answer::Timeout) {
+        return None;
+    }
+    let is_undisturbed = |it: &Request<'_>| it.is_calm && network_cannot_explain(it, run, plan);
+    let reachable: usize = requests.iter().filter(|it| !it.is_cut_off).count();
+    let is_enough: bool =
+        reachable > IN_A_ROW || requests.len() > 1 && requests.iter().all(is_undisturbed);
+    is_enough.then(|| no_reply(node, requests).citing([requests[0].invoked.index]))
+}
+
+fn no_reply(node: &str, requests: &[Request<'_>]) -> Reason {
+    let count: String = counted(requests.len(), "operation");
+    let text: String = format!("Its {count} timed out, while other nodes gave results.");
+    Reason::new(format!("{node} replied to no request")).because(text, [])
+}
+
+/// Returns whether neither loss nor latency explains the timeout of a request.
+fn network_cannot_explain(request: &Request<'_>, run: &Run, plan: &Plan) -> bool {
+    let loses: bool = plan.p_loss.is_some_and(|p| p > 0.0) || run.schedule.changes_messages();
+    let waited = u128::from(request.end.abs_diff(request.invoked.time));
+    !loses && waited > LATENCIES * plan.latency.mean().as_nanos()
+}
+
+/// Returns the finding for requests that nodes do not understand, although they understand others of that
+/// function.
+fn rejections(nodes: &BTreeMap<&str, Vec<Request<'_>>>, results: &[&Op]) -> Option<Finding> {
+    let working: BTreeSet<&str> = results.iter().map(|op| &*op.f).collect();
+    let rejected = nodes.iter().flat_map(|(node, requests)| {
+        let rejected = requests.iter().filter(|it| it.answer == Answer::Rejected);
+        rejected.map(move |it| (it.invoked, *node))
+    });
+    let rejected: Vec<(&Op, &str)> = rejected.filter(|it| working.contains(&*it.0.f)).collect();
+    let (first, node) = rejected.iter().min_by_key(|(op, _)| op.index)?;
+    let reason = Reason::new(format!(
+        "{} failed as malformed or not supported",
+        counted(rejected.len(), "operation")
+    ));
+    let (f, time) = (&first.f, first.time as f64 / 1e9);
+    let text: String = format!("The first was the `{f}` of {time:.3} s at {node}.");
+    Some(Finding::new(
+        Kind::Doubt,
+        reason.because(text, [first.index]),
+    ))
 }
 
 /// Returns the reason for a node without any result. `results` has the operations of all nodes with one.
@@ -91,10 +149,7 @@ fn never_answered(node: &str, requests: &[Request<'_>], results: &[&Op]) -> Opti
     }
     let count: String = counted(requests.len(), "operation");
     let reason = match requests.iter().all(|it| it.answer == Answer::Timeout) {
-        true => Reason::new(format!("{node} replied to no request")).because(
-            format!("Its {count} timed out, while other nodes gave results."),
-            [],
-        ),
+        true => no_reply(node, requests),
         false => Reason::new(format!("{node} gave no result for any of its {count}"))
             .because("Other nodes gave results.", []),
     };
@@ -171,16 +226,11 @@ fn timeouts(
     outages: &Outages<'_>,
     nodes: &BTreeMap<&str, Vec<Request<'_>>>,
 ) -> Option<Finding> {
-    let loses: bool = plan.p_loss.is_some_and(|p| p > 0.0);
-    if loses || run.schedule.changes_messages() {
-        return None;
-    }
-    let longest: u128 = LATENCIES * plan.latency.mean().as_nanos();
     let timeouts = nodes.iter().flat_map(|(node, requests)| {
         let timeouts = requests.iter().filter(|it| {
             it.answer == Answer::Timeout
                 && outages.first().is_none_or(|fault| it.end < fault)
-                && u128::from(it.end.abs_diff(it.invoked.time)) > longest
+                && network_cannot_explain(it, run, plan)
         });
         timeouts.map(move |it| (it.invoked, *node))
     });

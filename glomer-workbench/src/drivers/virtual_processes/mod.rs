@@ -40,7 +40,7 @@ use super::progress::Progress;
 use super::run::{Incident, Run, Timing};
 use super::spool::Spool;
 use super::states::StateRecorder;
-use super::virtual_time::{VirtualNodes, drive};
+use super::virtual_time::drive;
 use crate::engine::{Engine, Warn};
 use crate::faults::Needs;
 use crate::faults::plan::Plan;
@@ -177,9 +177,6 @@ fn run_as(
             let node: &str = &nodes.slots[node].name;
             format!("--always skipped a state of {node} that is not JSON: {line}")
         });
-    if let Some(warning) = &skipped {
-        nodes.warn(warning);
-    }
     let origin = engine.origin().unwrap_or_default();
     nodes.logs.write_times(origin)?;
     if let Some(states) = &nodes.states {
@@ -193,7 +190,7 @@ fn run_as(
         unrepeatable: nodes.stray,
     };
     let mut run = Run::of(engine, errors, timing);
-    run.warnings.splice(..0, skipped);
+    run.doubts.extend(skipped);
     nodes.notes.finish(&nodes.chooser, &mut run);
     nodes.timers.finish(&mut run);
     if let Some(states) = nodes.states.as_ref().filter(|_| run.fails_in_the_end()) {

@@ -24,6 +24,8 @@ const PIPE_BUF: usize = 512;
 /// Maximum length of a reply in bytes. A longer one is cut off.
 const LONGEST_REPLY: usize = 64 << 10;
 
+const RULE: &str = "reply to each line with a line, which is empty if nothing is wrong";
+
 /// What happens with the states that nodes show.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct StateUse<'a> {
@@ -60,6 +62,8 @@ pub(super) struct StateChecker {
     unread: Vec<u8>,
     /// Number of states that the program has checked, without `null`, which nodes have when they start.
     checked: u64,
+    /// Whether the program has described a violation.
+    has_complained: bool,
 }
 
 /// A line for the program of `--always`.
@@ -110,6 +114,7 @@ impl StateChecker {
             output,
             unread: Vec::new(),
             checked: 0,
+            has_complained: false,
         })
     }
 
@@ -139,7 +144,7 @@ impl StateChecker {
     /// what is wrong. Returns `None` after an interruption.
     ///
     /// # Errors
-    /// If the program ended, or does not reply.
+    /// If the program ended, does not reply, or replies more than once.
     pub(super) fn check(
         &mut self,
         now: Duration,
@@ -152,7 +157,18 @@ impl StateChecker {
             node,
             state: self.take(state)?,
         };
-        self.judge(&line, interrupt)
+        let wrong: Option<String> = self.judge(&line, interrupt)?;
+        // A description may have several lines. After an empty line, a further one would count as the
+        // reply to the next state.
+        self.has_complained |= wrong.is_some();
+        if !self.has_complained && !self.unread.is_empty() {
+            return Err(io::Error::other(format!(
+                "{} {}: the program wrote several lines for one state. It must {RULE}",
+                self.option,
+                self.place()
+            )));
+        }
+        Ok(wrong)
     }
 
     /// Checks the states of all nodes, by their names, as [`check`](Self::check) does for one.
@@ -223,7 +239,6 @@ impl StateChecker {
 
     /// Explains why the program gave no reply. Returns `None` after an interruption.
     fn failed(&mut self, error: &io::Error, interrupt: &AtomicBool) -> io::Result<Option<String>> {
-        const RULE: &str = "reply to each line with a line, which is empty if nothing is wrong";
         // The signal of Ctrl-C may have ended the program, too.
         if interrupt.load(Ordering::Relaxed) {
             return Ok(None);
