@@ -4,11 +4,11 @@ mod lines;
 mod process;
 mod program;
 
-use std::env;
 use std::future::pending;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
+use std::{env, fs};
 
 use nix::sys::signal::Signal;
 
@@ -67,6 +67,10 @@ pub(crate) async fn run_program(
 ) -> Result<()> {
     let disk = program.disk.clone();
     if let Some(folder) = disk.or_else(|| env::var_os("GLOMER_DISK").map(PathBuf::from)) {
+        // Only a node that is written with Glomer creates its folder itself.
+        if let Err(error) = fs::create_dir_all(&folder) {
+            tracing::warn!("cannot create the disk {}: {error}", folder.display());
+        }
         carrier.set_disk(disk::is_empty(&folder));
     }
     let mut node = Node {

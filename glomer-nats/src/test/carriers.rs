@@ -74,11 +74,19 @@ impl Carriers {
     pub(super) async fn stop(&self, node: &Name, for_ms: u64) -> Result<Past> {
         self.ask(node, &Request::Kill { for_ms }).await?;
         self.ask(node, &Request::StartJournal).await?;
+        self.past(node).await
+    }
+
+    /// Returns what happened to a node until now.
+    pub(super) async fn past(&self, node: &Name) -> Result<Past> {
         let answer = self.send(node, &Request::Status).await?;
-        let status: Reply = serde_json::from_slice(&answer.payload)?;
+        let Reply::Status(status) = serde_json::from_slice(&answer.payload)? else {
+            return Err(format!("the carrier of {node} did not reply with its status").into());
+        };
         Ok(Past {
-            has_disk: matches!(status, Reply::Status(status) if status.disk),
+            has_disk: status.disk,
             is_new: answer.headers.is_some_and(|it| it.get(NEW).is_some()),
+            restarts: status.restarts,
         })
     }
 
@@ -188,4 +196,6 @@ pub(super) struct Past {
     pub(super) has_disk: bool,
     /// Whether the node began without data, and has heard of no client.
     pub(super) is_new: bool,
+    /// How often the node ended by itself.
+    pub(super) restarts: u64,
 }

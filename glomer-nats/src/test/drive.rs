@@ -8,6 +8,7 @@ use async_nats::Message;
 use futures_util::StreamExt;
 use futures_util::future::{join_all, try_join_all};
 use glomer_workbench::faults::plan::Plan;
+use glomer_workbench::internal::counted;
 use glomer_workbench::internal::drivers::RemoteNodes;
 use glomer_workbench::internal::drivers::node_errors::NodeErrors;
 use glomer_workbench::internal::drivers::progress::Progress;
@@ -58,8 +59,8 @@ impl LiveCluster {
     ) -> Result<Run> {
         if plan.faults.named("wipe").is_some() {
             return Err(
-                "--nemesis wipe is not possible here, because the disks of these nodes are on other \
-                 machines: omit it"
+                "--nemesis wipe is not possible here, because a test cannot delete the disks of \
+                 running nodes: omit it"
                     .into(),
             );
         }
@@ -113,7 +114,9 @@ impl LiveCluster {
             reports,
         };
         let stop = |name| carriers.stop(name, LEASE);
-        let pasts = try_join_all(names.iter().map(stop)).await?;
+        let pasts = try_join_all(names.iter().map(stop)).await;
+        let pasts =
+            pasts.map_err(|error| format!("a test begins by killing each node, but {error}"))?;
         // One node may have passed its data on to all others.
         let is_used = pasts.iter().any(|past| !past.is_new);
         let keep: Vec<&str> = names
@@ -151,6 +154,16 @@ impl LiveCluster {
         let read = join_all(names.iter().map(|name| carriers.journal(name))).await;
         let mut run = Run::of(driver.engine, NodeErrors::default(), Timing::Elsewhere);
         run.warnings.extend(warnings);
+        for (name, past) in names.iter().zip(&pasts) {
+            // A carrier that does not reply also lacks its journal, which gets a warning.
+            let restarts: u64 = carriers.past(name).await.map_or(0, |now| now.restarts);
+            if let ends @ 1.. = restarts.saturating_sub(past.restarts) {
+                let ends: String = counted(ends as usize, "time");
+                let doubt: String =
+                    format!("{name} ended by itself {ends}; see the log of its carrier");
+                run.doubts.push(doubt);
+            }
+        }
         let mut journals = Vec::new();
         for (name, read) in names.iter().zip(read) {
             let unread = match read {
@@ -276,6 +289,8 @@ impl LiveDriver {
                 }
                 Action::Kill(node) => {
                     self.requested[node].is_killed = true;
+                    // A kill ends a pause, and the engine resumes only nodes that are still paused.
+                    self.requested[node].is_paused = false;
                     self.order(node, Order::Ask(Request::Kill { for_ms: LEASE }));
                 }
                 Action::Pause(node) => {

@@ -131,6 +131,37 @@ fn a_node_that_stores_its_values_in_seq_kv_survives_kills() {
 }
 
 #[test]
+fn a_node_that_ends_by_itself_does_not_look_good() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let _nodes = carriers(&server, &["n1"], &[&PLAIN[..], &["fragile"]].concat());
+    let (output, _store, results) = tested(&server, "echo", &[]);
+    let warnings: String = results["warnings"].to_string();
+    assert!(warnings.contains("n1 ended by itself"), "{output:?}");
+    assert!(!output.stdout.contains("looks good"), "{output:?}");
+}
+
+#[test]
+fn a_node_that_is_killed_in_a_pause_is_not_paused_again() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let mut nodes = carriers(&server, &NODES, &PLAIN);
+    let more = "--nemesis pause,kill --nemesis-timing shared --nemesis-interval 0.5 --time-limit 8 --seed 2";
+    let (output, store, _) = tested(&server, "broadcast", &Vec::from_iter(more.split(' ')));
+    let history: String = fs::read_to_string(store.path().join("latest/history.edn")).unwrap();
+    for (name, node) in NODES.iter().zip(&mut nodes) {
+        node.signal(Signal::SIGINT);
+        node.ends();
+        let log: String = node.prints("as requested");
+        let pauses: usize = log.matches(&format!("Pause {name},")).count();
+        let recorded: usize = history.matches(&format!("\"{name}\" :paused")).count();
+        assert_eq!(pauses, recorded, "{output:?}\n{log}");
+    }
+}
+
+#[test]
 fn faults_of_a_killed_test_expire() {
     let Some(server) = Server::start() else {
         return;

@@ -28,6 +28,8 @@ fn up_starts_and_ends_server_services_and_nodes() {
     let call = |node: &str, body: &str| Output::of(&["call", node, body, "--server", &url]);
     let output = call("n2", r#"{"type": "echo", "echo": 5}"#);
     assert_eq!(output.code, 0, "{output:?}");
+    let output = call("n2", r#"{"type": "disk"}"#);
+    assert!(output.stdout.contains("disk_ok"), "{output:?}");
     let output = call("lin-kv", r#"{"type": "write", "key": 1, "value": 2}"#);
     assert_eq!(output.code, 0, "{output:?}");
     assert!(output.stdout.contains("write_ok"), "{output:?}");

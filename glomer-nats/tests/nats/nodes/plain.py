@@ -18,6 +18,11 @@ for line in sys.stdin:
         me = body["node_id"]
     elif kind == "echo":
         reply["echo"] = body["echo"]
+        counter += "fragile" in sys.argv
+        if "fragile" in sys.argv and counter == 5:
+            sys.exit(3)
+    elif kind == "disk":
+        reply["files"] = os.listdir(os.environ["GLOMER_DISK"])
     elif kind == "add":
         # Count here, and in each node that gets the message from this one.
         counter += 1
