@@ -215,3 +215,20 @@ fn a_test_draws_the_same_runs_as_a_swarm() {
     let limits = "--rate 30 --concurrency 2n --latency 40 --delivery on-time --nemesis-interval 2";
     assert_same_runs(test.nemesis_interval(secs(2)), &format!("--swarm {limits}"));
 }
+
+#[test]
+fn the_replay_of_a_swarm_has_the_latency_of_its_run_and_not_the_limit() {
+    let test = without_values().swarm().latency(Latency::constant(ms(50)));
+    for (options, mean) in [("--latency 7 --latency-dist uniform", 7), ("--rate 5", 0)] {
+        let (mut schedules, _) = of_seeds(test.clone().seeds([1]), |it| it.run.schedule.clone());
+        let mut schedule: Schedule = schedules.remove(&1).unwrap();
+        let words = format!("test --workload broadcast {options}");
+        schedule.arguments = words.split(' ').map(str::to_owned).collect();
+        let (latencies, _) = of_seeds(test.clone().schedule(schedule), |it| it.plan.latency.mean());
+        assert_eq!(
+            Vec::from_iter(latencies.into_values()),
+            [ms(mean)],
+            "{options}"
+        );
+    }
+}

@@ -81,7 +81,9 @@ impl Test {
         // The latency of a swarm is only the limit of what the recorded seed drew.
         let is_limit: bool = self.gives("swarm") && self.gives("latency");
         let schedule = self.schedule.as_deref().filter(|_| is_limit);
-        if let Some(latency) = schedule.and_then(SearchSettings::any_recorded_latency) {
+        if let Some(schedule) = schedule.filter(|it| !it.command().is_empty()) {
+            // The options of a run omit a latency of 0.
+            let latency = SearchSettings::any_recorded_latency(schedule).unwrap_or_default();
             self = self.latency(latency);
         }
         warnings.extend(ignored_options(
