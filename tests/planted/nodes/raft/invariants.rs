@@ -80,7 +80,10 @@ fn committed_entries_stay(logs: &mut Logs, turn: &Turn<'_, Raft>) {
         applied[..known] == logs.committed[..known],
         "{node} applied another entry than an earlier node"
     );
-    logs.committed.extend_from_slice(&applied[known..]);
+    // A single node applies an entry before its disk has it, and only the reply waits.
+    if raft.nodes > 1 || turn.is_durable {
+        logs.committed.extend_from_slice(&applied[known..]);
+    }
     let terms = raft.log.iter().map(|entry| entry.term).collect();
     logs.terms.insert(node.to_owned(), terms);
 
