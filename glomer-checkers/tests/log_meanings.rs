@@ -974,3 +974,61 @@ fn a_second_meaning_of_a_word_gets_a_warning() {
     let warning = "`--word fail=shed` has no effect, because `--word ok=shed` comes first";
     expect(&shed, "--word ok=shed --word fail=shed", INVALID, warning);
 }
+
+#[test]
+fn reads_and_writes_must_both_have_their_keys() {
+    let keyless_read = log(&[r#"put "key": "k", "value": 1"#, r#"get "value": null"#]);
+    expect_advice(&keyless_read, "--field key=", INVALID);
+    expect(&keyless_read, "", REFUSED, "no `get` has it");
+    let keyless_write = log(&[r#"put "value": 1"#, r#"get "key": "k", "value": 1"#]);
+    expect_advice(&keyless_write, "--field key=", VALID);
+    // Go omits the key 0.
+    let omitted = log(&[
+        r#"put "value": 1"#,
+        r#"put "key": 1, "value": 2"#,
+        r#"get "value": 1"#,
+    ]);
+    expect(&omitted, "", VALID, "key=key");
+}
+
+#[test]
+fn a_key_may_be_a_number_in_writes_and_a_text_in_reads() {
+    let with = |read: &str| {
+        let get = format!(r#"get "key": "7", "value": {read}"#);
+        log(&[r#"put "key": 7, "value": 1"#, &get])
+    };
+    expect(&with("1"), "", VALID, r#"7 and "7" count as the same key"#);
+    expect(&with("null"), "", INVALID, "count as the same key");
+    let both = log(&[
+        r#"put "key": 7, "value": 1"#,
+        r#"put "key": "7", "value": 2"#,
+        r#"get "key": 7, "value": 1"#,
+    ]);
+    expect(&both, "", VALID, "count as different keys");
+}
+
+#[test]
+fn ends_under_a_second_key_are_not_ignored() {
+    let log: String = stale().replacen(r#""end""#, r#""stop""#, 2);
+    expect_advice(&log, "--field end=end --field end=stop", INVALID);
+}
+
+#[test]
+fn starts_and_ends_may_be_dates_in_different_units() {
+    let log = r#"{"client": 1, "op": "put", "value": 1, "start": 1766541104, "end": 1766541105000}
+{"client": 2, "op": "put", "value": 2, "start": 1766541106, "end": 1766541107000}
+{"client": 3, "op": "get", "value": 1, "start": 1766541108, "end": 1766541109000}"#;
+    expect(log, "", INVALID, "start=start:s, end=end:ms");
+}
+
+#[test]
+fn fencing_tokens_under_a_key_of_their_own_get_a_warning() {
+    let with = |second: u8| {
+        let again = format!(r#"acquire "token": {second}"#);
+        log(&[r#"acquire "token": 5"#, "release", &again]).replace("ben", "anna")
+    };
+    let warning = "`--field result=token` if it is the fencing token";
+    expect(&with(4), "", VALID, warning);
+    expect(&with(4), "--field result=token", INVALID, "fenced-lock");
+    expect(&with(6), "--field result=token", VALID, "fenced-lock");
+}

@@ -305,3 +305,9 @@ fn a_log_gets_a_page_on_request() {
         "{output:?}"
     );
 }
+
+#[test]
+fn a_function_that_never_ended_gets_a_warning() {
+    let log: String = stale().replace("150", "null").replace("250", "null");
+    expect(&log, "", VALID, "Warning: no `put` has an end.");
+}

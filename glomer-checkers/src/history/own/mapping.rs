@@ -667,9 +667,13 @@ impl<'a> Mapping<'a> {
                 field.name()
             ))
         };
+        // Starts and ends may be dates in different units.
+        let own = |column: &Column| date_unit(&[&column.times]);
+        let are_dates: bool = moments.iter().all(|(_, column)| own(column).is_some());
         let mut units = Vec::new();
         for &(field, column) in &moments {
             let unit = stated(field, column).or(shown);
+            let unit = unit.or_else(|| own(column).filter(|_| are_dates));
             if unit.is_none() && has_stamps && column.times.has_numbers() {
                 return Err(unknown(field, column, "timestamps"));
             }

@@ -5,6 +5,7 @@ mod arguments;
 mod conditions;
 mod doubt;
 mod enums;
+mod keys;
 mod mapping;
 mod names;
 mod operations;

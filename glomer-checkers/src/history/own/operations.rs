@@ -5,6 +5,7 @@ use rustc_hash::FxHashMap;
 use super::arguments::split_arguments;
 use super::conditions::{Conditions, versions};
 use super::doubt::Doubt;
+use super::keys::{join_spellings, require_keys};
 use super::mapping::{Dropped, Form, Mapping, TRANSFER};
 use super::names::Field;
 use super::outcomes::Outcomes;
@@ -338,6 +339,8 @@ impl<'a> Operations<'a> {
             .apply(&mut self.whole, mapping, &self.origins, &mut self.dropped)?;
         self.settle()?;
         require_values(&self.whole, mapping, &self.unread, &self.origins)?;
+        require_keys(&self.whole, mapping, &self.origins)?;
+        warnings.extend(join_spellings(&mut self.whole));
         let (mut nil_words, nil_doubts) = find_nil(&mut self.whole, mapping, &self.origins);
         let mut doubts = self.outcomes.doubts();
         doubts.extend(nil_doubts);

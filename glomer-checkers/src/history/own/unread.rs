@@ -138,6 +138,15 @@ impl<'a> Unread<'a> {
         if self.may_be_amount() {
             readings.push(adding(Field::Value, Effect::Changes, "it is the amount"));
         }
+        if self.may_be_end(mapping) {
+            readings.push(adding(Field::End, Effect::Changes, "it is an end, too"));
+        }
+        // Tokens change the workload, so no trial with the same checker shows their effect.
+        let may_be_token: bool = mapping.lacks(Field::Result) && self.may_be_token();
+        if may_be_token {
+            let token = Reading::new(Effect::None, "it is the fencing token");
+            readings.push(token.field("result", name));
+        }
         if mapping.lacks(Field::Expected) && self.may_be_condition() {
             let condition = Reading::new(Effect::Changes, "it is the value that a write expects");
             readings.push(condition.field("expected", name));
@@ -167,7 +176,7 @@ impl<'a> Unread<'a> {
         Some(Doubt {
             guess,
             readings,
-            needs_warning: false,
+            needs_warning: may_be_token,
         })
     }
 
@@ -212,6 +221,24 @@ impl<'a> Unread<'a> {
         self.column.times.count == self.column.count
             && !self.functions.is_empty()
             && self.functions.iter().all(|f| is_increment(f))
+    }
+
+    /// Returns whether the key has a usual name for an end, and times for entries that lack their end.
+    fn may_be_end(&self, mapping: &Mapping<'_>) -> bool {
+        let column = self.column;
+        let ends: usize = mapping.all(Field::End).map(|end| end.count).sum();
+        mapping.has(Field::End)
+            && Field::End.rank(column.key()).is_some()
+            && column.times.count == column.count
+            && ends + column.count <= mapping.survey.entries()
+    }
+
+    /// Returns whether the key has numbers in acquisitions of locks, and the name of a fencing token.
+    fn may_be_token(&self) -> bool {
+        let is_token = |word: &String| among(word, "token fence fencing");
+        words(self.column.key()).iter().any(is_token)
+            && self.column.times.count == self.column.count
+            && self.functions.contains("acquire")
     }
 
     /// Returns whether only writes have the key, and its name is that of the old value of a `cas`.

@@ -1,5 +1,6 @@
 //! Chooses the checker of a history, and makes sure that its verdict does not depend on a guess.
 
+use std::collections::BTreeSet;
 use std::io;
 use std::path::Path;
 
@@ -266,6 +267,15 @@ fn stats_of_log(stats: &Verdict, history: &History) -> Verdict {
             true => verdict.because(reason.clone()),
             false => verdict.warn(reason.headline()),
         };
+    }
+    // The counts are those of ends.
+    let functions = |is_start: bool| -> BTreeSet<&str> {
+        let ops = history.client_ops();
+        let ops = ops.filter(|op| (op.kind == OpType::Invoke) == is_start);
+        ops.map(|op| op.f.as_str()).collect()
+    };
+    for f in functions(true).difference(&functions(false)) {
+        verdict = verdict.warn(format!("no `{f}` has an end"));
     }
     let only_writes = || {
         let mut functions = history.client_ops().map(|op| op.f.as_str());
