@@ -3,16 +3,20 @@
 mod checkers;
 mod nodes;
 mod progress;
+mod requests;
 mod silent_nodes;
 
 use serde::{Deserialize, Serialize};
 
+use self::requests::Requests;
 use super::answers::Answers;
 use super::expectations::Expectations;
 use super::finding::{Finding, Kind};
+use super::outages::Outages;
 use super::verdicts::Verdicts;
 use crate::drivers::run::Run;
 use crate::faults::plan::Plan;
+use crate::internal::SettingExt;
 use crate::verdict::Reason;
 
 /// A check of a `Test` that failed. Only the test has its code, so a stored run keeps this result.
@@ -54,7 +58,12 @@ pub(super) fn findings(
     if run.problem.is_none() {
         findings.extend(progress::findings(run, plan));
         if answers.results < answers.operations {
-            findings.extend(silent_nodes::findings(run, plan, expected));
+            let (outages, cast) = (Outages::of(run, expected), plan.setting.cast());
+            let requests = Requests::of(run, &cast, &outages);
+            findings.extend(silent_nodes::findings(run, plan, &outages, &requests));
+            if !plan.workload.is_own() {
+                findings.extend(requests.rejections());
+            }
         }
     }
     if answers.operations == 0 {

@@ -2,13 +2,13 @@
 //!
 //! No checker shows them: an operation without a result breaks no promise.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
+use super::requests::{Request, Requests};
 use crate::drivers::run::Run;
 use crate::faults::plan::Plan;
-use crate::history::{Op, Process};
-use crate::internal::{Answer, ScheduleExt, SettingExt, counted};
-use crate::outcome::expectations::Expectations;
+use crate::history::Op;
+use crate::internal::{Answer, ScheduleExt, counted};
 use crate::outcome::finding::{Finding, Kind};
 use crate::outcome::judge::FAILED_BY_CHANCE;
 use crate::outcome::outages::Outages;
@@ -27,133 +27,91 @@ const IN_A_ROW: usize = 10;
 /// A correct node may need this many mean latencies for an operation.
 const LATENCIES: u128 = 20;
 
-/// An operation that a client sent to a node.
-struct Request<'a> {
-    invoked: &'a Op,
-    /// The time of its end.
-    end: i64,
-    answer: Answer,
-    /// Whether no fault was active during it.
-    is_calm: bool,
-    /// Whether faults had stopped its node, or had left it without a majority.
-    is_cut_off: bool,
+/// The longest wait for a reply that the network explains, in ns. With loss, it explains any.
+#[derive(Clone, Copy)]
+struct Excused(u128);
+
+impl Excused {
+    fn of(run: &Run, plan: &Plan) -> Excused {
+        let loses: bool = plan.p_loss.is_some_and(|p| p > 0.0) || run.schedule.changes_messages();
+        Excused(match loses {
+            true => u128::MAX,
+            false => LATENCIES * plan.latency.mean().as_nanos(),
+        })
+    }
+
+    fn covers(self, request: &Request<'_>) -> bool {
+        u128::from(request.end.abs_diff(request.invoked.time)) <= self.0
+    }
 }
 
-pub(super) fn findings(run: &Run, plan: &Plan, expected: &Expectations) -> Vec<Finding> {
-    let outages = Outages::of(run, expected);
-    let cast = plan.setting.cast();
-    let mut nodes: BTreeMap<&str, Vec<Request<'_>>> = BTreeMap::new();
-    for (invoked, completed) in run.history.pairs() {
-        let answer = Answer::of(invoked, completed);
-        if let Process::Client(process) = invoked.process
-            && let Some(node) = cast.node(process)
-            && answer != Answer::NotAsked
-        {
-            nodes.entry(node).or_default().push(Request {
-                invoked,
-                end: completed.unwrap_or(invoked).time,
-                answer,
-                is_calm: answer.is_result() || !outages.overlap(invoked, completed),
-                is_cut_off: !answer.is_result() && outages.hit(invoked, completed),
-            });
-        }
-    }
-    let results = nodes.values().flatten().filter(|it| it.answer.is_result());
-    let results: Vec<&Op> = results.map(|it| it.invoked).collect();
+pub(super) fn findings(
+    run: &Run,
+    plan: &Plan,
+    outages: &Outages<'_>,
+    Requests { nodes, results }: &Requests<'_>,
+) -> Vec<Finding> {
+    let excused = Excused::of(run, plan);
     let silent = nodes.iter().filter_map(|(node, requests)| {
-        never_replied(node, requests, &results, run, plan)
-            .or_else(|| never_answered(node, requests, &results))
+        never_answered(node, requests, results, excused)
             .or_else(|| stalled(node, requests))
-            .or_else(|| lacks_a_function(node, requests, &results))
-            .or_else(|| unread(node, requests, &results))
+            .or_else(|| lacks_a_function(node, requests, results))
+            .or_else(|| unread(node, requests, results))
     });
     let silent = silent.map(|reason| Finding::new(Kind::SilentNode, reason));
     let mut findings: Vec<Finding> = silent.collect();
     if findings.is_empty() && !results.is_empty() {
-        findings.extend(stalled_function(&nodes).or_else(|| timeouts(run, plan, &outages, &nodes)));
+        findings.extend(stalled_function(nodes).or_else(|| timeouts(outages, nodes, excused)));
         findings.extend(
             nodes
                 .iter()
                 .find_map(|(node, requests)| last_timeouts(node, requests)),
         );
     }
-    if !plan.workload.is_own() {
-        findings.extend(rejections(&nodes, &results));
-    }
     findings
 }
 
-/// Returns the reason for a node whose operations all timed out, while other nodes gave results. Each
-/// timeout blocks a client, so a short run has only few.
-fn never_replied(
+/// Returns the reason for a node without any result. `results` has the operations of all nodes with one.
+fn never_answered(
     node: &str,
     requests: &[Request<'_>],
     results: &[&Op],
-    run: &Run,
-    plan: &Plan,
+    excused: Excused,
 ) -> Option<Reason> {
-    if results.is_empty() || requests.iter().any(|it| it.answer != Answer::Timeout) {
+    if results.is_empty() || requests.iter().any(|it| it.answer.is_result()) {
         return None;
     }
-    let is_undisturbed = |it: &Request<'_>| it.is_calm && network_cannot_explain(it, run, plan);
-    let reachable: usize = requests.iter().filter(|it| !it.is_cut_off).count();
-    let is_enough: bool =
-        reachable > IN_A_ROW || requests.len() > 1 && requests.iter().all(is_undisturbed);
-    is_enough.then(|| no_reply(node, requests).citing([requests[0].invoked.index]))
-}
-
-fn no_reply(node: &str, requests: &[Request<'_>]) -> Reason {
+    let is_mute: bool = requests.iter().all(|it| it.answer == Answer::Timeout);
+    let first: &Request<'_> = match is_mute && are_enough_timeouts(requests, excused) {
+        true => requests.first()?,
+        false => first_of_enough_failures(requests)?,
+    };
     let count: String = counted(requests.len(), "operation");
-    let text: String = format!("Its {count} timed out, while other nodes gave results.");
-    Reason::new(format!("{node} replied to no request")).because(text, [])
-}
-
-/// Returns whether neither loss nor latency explains the timeout of a request.
-fn network_cannot_explain(request: &Request<'_>, run: &Run, plan: &Plan) -> bool {
-    let loses: bool = plan.p_loss.is_some_and(|p| p > 0.0) || run.schedule.changes_messages();
-    let waited = u128::from(request.end.abs_diff(request.invoked.time));
-    !loses && waited > LATENCIES * plan.latency.mean().as_nanos()
-}
-
-/// Returns the finding for requests that nodes do not understand, although they understand others of that
-/// function.
-fn rejections(nodes: &BTreeMap<&str, Vec<Request<'_>>>, results: &[&Op]) -> Option<Finding> {
-    let working: BTreeSet<&str> = results.iter().map(|op| &*op.f).collect();
-    let rejected = nodes.iter().flat_map(|(node, requests)| {
-        let rejected = requests.iter().filter(|it| it.answer == Answer::Rejected);
-        rejected.map(move |it| (it.invoked, *node))
-    });
-    let rejected: Vec<(&Op, &str)> = rejected.filter(|it| working.contains(&*it.0.f)).collect();
-    let (first, node) = rejected.iter().min_by_key(|(op, _)| op.index)?;
-    let reason = Reason::new(format!(
-        "{} failed as malformed or not supported",
-        counted(rejected.len(), "operation")
-    ));
-    let (f, time) = (&first.f, first.time as f64 / 1e9);
-    let text: String = format!("The first was the `{f}` of {time:.3} s at {node}.");
-    Some(Finding::new(
-        Kind::Doubt,
-        reason.because(text, [first.index]),
-    ))
-}
-
-/// Returns the reason for a node without any result. `results` has the operations of all nodes with one.
-fn never_answered(node: &str, requests: &[Request<'_>], results: &[&Op]) -> Option<Reason> {
-    let calm: Vec<&Request<'_>> = requests.iter().filter(|it| it.is_calm).collect();
-    let (first, last) = (calm.first()?, calm.last()?);
-    // Between two faults, a correct node may not have the time to recover.
-    let had_time: bool = calm.len() == requests.len() || last.end - first.invoked.time >= STALL;
-    let is_enough: bool = last.invoked.is_final || calm.len() > FEW && had_time;
-    if !is_enough || results.is_empty() || requests.iter().any(|it| it.answer.is_result()) {
-        return None;
-    }
-    let count: String = counted(requests.len(), "operation");
-    let reason = match requests.iter().all(|it| it.answer == Answer::Timeout) {
-        true => no_reply(node, requests),
+    let reason = match is_mute {
+        true => Reason::new(format!("{node} replied to no request")).because(
+            format!("Its {count} timed out, while other nodes gave results."),
+            [],
+        ),
         false => Reason::new(format!("{node} gave no result for any of its {count}"))
             .because("Other nodes gave results.", []),
     };
     Some(reason.citing([first.invoked.index]))
+}
+
+/// Returns whether these timeouts are more than bad luck. Each blocks a client, so a short run has few.
+fn are_enough_timeouts(timeouts: &[Request<'_>], excused: Excused) -> bool {
+    let reachable: usize = timeouts.iter().filter(|it| !it.is_cut_off).count();
+    let is_undisturbed = |it: &Request<'_>| it.is_calm && !excused.covers(it);
+    reachable > IN_A_ROW || timeouts.len() > 1 && timeouts.iter().all(is_undisturbed)
+}
+
+/// Returns the first failure without a fault, if such failures are more than bad luck.
+fn first_of_enough_failures<'r, 'a>(failures: &'r [Request<'a>]) -> Option<&'r Request<'a>> {
+    let calm: Vec<&Request<'_>> = failures.iter().filter(|it| it.is_calm).collect();
+    let (first, last) = (*calm.first()?, calm.last()?);
+    // Between two faults, a correct node may not have the time to recover.
+    let had_time: bool = calm.len() == failures.len() || last.end - first.invoked.time >= STALL;
+    (last.invoked.is_final || calm.len() > FEW && had_time).then_some(first)
 }
 
 fn stalled(node: &str, requests: &[Request<'_>]) -> Option<Reason> {
@@ -221,16 +179,15 @@ fn unread(node: &str, requests: &[Request<'_>], results: &[&Op]) -> Option<Reaso
 
 /// Returns the finding for timeouts that neither a fault nor the latency explains.
 fn timeouts(
-    run: &Run,
-    plan: &Plan,
     outages: &Outages<'_>,
     nodes: &BTreeMap<&str, Vec<Request<'_>>>,
+    excused: Excused,
 ) -> Option<Finding> {
     let timeouts = nodes.iter().flat_map(|(node, requests)| {
         let timeouts = requests.iter().filter(|it| {
             it.answer == Answer::Timeout
                 && outages.first().is_none_or(|fault| it.end < fault)
-                && network_cannot_explain(it, run, plan)
+                && !excused.covers(it)
         });
         timeouts.map(move |it| (it.invoked, *node))
     });
