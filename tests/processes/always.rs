@@ -354,7 +354,7 @@ fn a_check_after_the_faults_does_not_pass_by_mistake() {
     ends(&node, &always, 255, "wrote several lines for one state");
     script(
         &place,
-        "#!/bin/sh\nwhile read -r s; do case $s in *null*) echo;; *) printf 'no\\nway\\n';; esac; done\n",
+        "#!/bin/sh\nwhile read -r s; do printf 'no\\nway\\n'; done\n",
     );
     ends(&node, &always, 1, "Why: no (an invariant");
 }

@@ -92,7 +92,7 @@ pub(super) struct ProcessNodes<'a> {
 
 impl VirtualNodes for ProcessNodes<'_> {
     fn start(&mut self, now: Duration, node: usize) -> Result<(), ProblemKind> {
-        // A state that is gone cannot be wrong. `between_rounds` handles failures.
+        // `between_rounds` handles failures of the checker.
         let _ = self.show_state(now, node, String::new());
         let slot = &self.slots[node];
         let seed = node_seed(self.seed, &slot.name, slot.incarnation);
@@ -319,7 +319,7 @@ impl ProcessNodes<'_> {
         let checker = self.checker.as_mut().filter(|_| self.failure.is_none());
         let interrupt = self.control.interrupt;
         let checked = checker.map_or(Ok(None), |it| it.check(now, name, &state, interrupt));
-        if matches!(checked, Ok(Some(_))) && !state.is_empty() {
+        if matches!(checked, Ok(Some(_))) {
             let incident = Incident {
                 time: 0,
                 node: name.clone(),

@@ -158,6 +158,11 @@ impl StateChecker {
             state: self.take(state)?,
         };
         let wrong: Option<String> = self.judge(&line, interrupt)?;
+        if state.is_empty() && wrong.is_some() {
+            // A state that is gone cannot be wrong.
+            self.unread.clear();
+            return Ok(None);
+        }
         // A description may have several lines. After an empty line, a further one would count as the
         // reply to the next state.
         self.has_complained |= wrong.is_some();
