@@ -265,8 +265,8 @@ impl ServerArgs {
             // `async_nats` reports an untrusted certificate as an error of the stream.
             _ if error.to_string().contains("certificate") => TLS,
             _ => {
-                "start one (`nats-server -js`), or select another with --server; `glomer-nats up` \
-                 starts its own server"
+                "start one (`nats-server -js`), or select another with --server; without --server \
+                 and NATS_URL, `glomer-nats up` starts its own server"
             }
         };
         format!(

@@ -64,7 +64,6 @@ pub struct Record {
 }
 
 /// A panic that did not end its step, because a handler or its library caught it.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CaughtPanic {
     /// The place in the source.
@@ -77,6 +76,7 @@ impl CaughtPanic {
     const START: &str = "caught a panic at ";
 
     /// Reads a line that a node in another process wrote to its standard error.
+    #[doc(hidden)]
     pub fn of_line(line: &str) -> Option<CaughtPanic> {
         let text = line.strip_prefix("glomer warn: ")?;
         let (place, message) = text.strip_prefix(Self::START)?.split_once(": ")?;

@@ -514,6 +514,10 @@ fn help_and_version_have_exit_code_0() {
         let shown = described.and_then(|rest| rest.split(']').next());
         assert_eq!(shown, Some(default), "{option}");
     }
+    assert!(
+        help.contains("Default: the seed chooses 1n or 2n"),
+        "{help}"
+    );
 }
 
 #[test]
