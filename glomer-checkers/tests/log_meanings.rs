@@ -999,6 +999,11 @@ fn a_key_may_be_a_number_in_writes_and_a_text_in_reads() {
     };
     expect(&with("1"), "", VALID, r#"7 and "7" count as the same key"#);
     expect(&with("null"), "", INVALID, "count as the same key");
+    for [written, read] in [["7", "7.0"], [r#"["t", 0]"#, r#"["t", "0"]"#]] {
+        let put = format!(r#"put "key": {written}, "value": 1"#);
+        let lost = log(&[&put, &format!(r#"get "key": {read}, "value": null"#)]);
+        expect(&lost, "", INVALID, "count as the same key");
+    }
     let both = log(&[
         r#"put "key": 7, "value": 1"#,
         r#"put "key": "7", "value": 2"#,
@@ -1011,6 +1016,26 @@ fn a_key_may_be_a_number_in_writes_and_a_text_in_reads() {
 fn ends_under_a_second_key_are_not_ignored() {
     let log: String = stale().replacen(r#""end""#, r#""stop""#, 2);
     expect_advice(&log, "--field end=end --field end=stop", INVALID);
+    let log: String = stale().replace(r#""end": 250"#, r#""acked": 250"#);
+    expect_advice(&log, "--field end=acked --field end=end", INVALID);
+    let log: String = stale().replace(r#""end": 250"#, r#""took": 50"#);
+    let advice = "--field start=start --field end=end --field duration=took";
+    expect_advice(&log, advice, INVALID);
+    let without_start = "--field end=end --field duration=took";
+    expect(&log, without_start, REFUSED, "add `--field start=KEY`");
+}
+
+#[test]
+fn a_key_may_be_a_map() {
+    let with = |read: u8| {
+        log(&[
+            r#"put "key": {"table": "a", "id": 1}, "value": 1"#,
+            r#"put "key": {"table": "b", "id": 1}, "value": 2"#,
+            &format!(r#"get "key": {{"table": "a", "id": 1}}, "value": {read}"#),
+        ])
+    };
+    expect(&with(1), "", VALID, "not read: nothing");
+    expect(&with(2), "", INVALID, "key=key");
 }
 
 #[test]
@@ -1029,6 +1054,14 @@ fn fencing_tokens_under_a_key_of_their_own_get_a_warning() {
     };
     let warning = "`--field result=token` if it is the fencing token";
     expect(&with(4), "", VALID, warning);
+    let beside_result: String = with(4).replace(r#""token""#, r#""result": true, "token""#);
+    expect(&beside_result, "", VALID, warning);
     expect(&with(4), "--field result=token", INVALID, "fenced-lock");
     expect(&with(6), "--field result=token", VALID, "fenced-lock");
+}
+
+#[test]
+fn a_sum_that_is_too_low_names_the_least_one() {
+    let log: String = log(&[r#"add "value": 3"#, r#"read "value": 1"#]);
+    expect(&log, "", INVALID, "returned 1, but the sum was at least 3");
 }

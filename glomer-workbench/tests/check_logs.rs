@@ -311,3 +311,32 @@ fn a_function_that_never_ended_gets_a_warning() {
     let log: String = stale().replace("150", "null").replace("250", "null");
     expect(&log, "", VALID, "Warning: no `put` has an end.");
 }
+
+#[test]
+fn a_function_whose_keys_no_other_has_gets_a_warning() {
+    let put = r#"put "key": "user:1", "value": 1"#;
+    let unread: String = log(&[put, r#"get "key": "1", "value": null"#]);
+    expect(
+        &unread,
+        "",
+        VALID,
+        "no `get` has a key that another operation has",
+    );
+    let acquire = r#"acquire "key": "a""#;
+    let unreleased: String = log(&[acquire, "release", acquire]);
+    expect(&unreleased, "", INVALID, "no `release` has a key that");
+    let read = check(&["-"], &log(&[put, r#"get "key": "user:1", "value": 1"#]));
+    assert!(!text(&read.stderr).contains("Warning"));
+}
+
+#[test]
+fn fencing_tokens_may_be_texts() {
+    let falling = [
+        r#"acquire "result": "10""#,
+        "release",
+        r#"acquire "result": "9""#,
+    ];
+    let falling: String = log(&falling).replace("ben", "anna");
+    expect(&falling, "", VALID, "add `-w fenced-lock`");
+    expect(&falling, "-w fenced-lock", INVALID, "Why: ");
+}

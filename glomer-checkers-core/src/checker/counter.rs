@@ -255,14 +255,10 @@ pub fn counter_at_any_time<Op, Output>(
         return verdict;
     };
     let (who, index) = (history.who(operation.process), operation.invoked.index);
-    let (possible, bound) = if sum < least {
-        ("at least", least)
-    } else {
-        ("at most", most)
-    };
-    let reason = Reason::new(format!(
-        "a read returned {sum}, but {possible} {bound} was possible"
-    ))
+    let reason = Reason::new(match sum < least {
+        true => format!("a read returned {sum}, but the sum was at least {least}"),
+        false => format!("a read returned {sum}, but at most {most} was possible"),
+    })
     .of_kind("a read returned an impossible sum")
     .because(
         format!("{who} returned {sum} at {end} (operation {index})."),

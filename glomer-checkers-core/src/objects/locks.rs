@@ -46,7 +46,11 @@ pub fn mutex(history: &TypedHistory<AcquireOrRelease, Edn>) -> Verdict {
 pub fn fenced_lock(history: &TypedHistory<AcquireOrRelease, Edn>) -> Verdict {
     let token = |output: &Edn| {
         let field = output.get("fence").or_else(|| output.get("token"));
-        field.unwrap_or(output).as_int()
+        match field.unwrap_or(output) {
+            // The JSON of Protocol Buffers has each large number as text.
+            Edn::String(digits) => digits.parse().ok(),
+            token => token.as_int(),
+        }
     };
     let mut acquired = history.iter().filter_map(|it| match it.op {
         AcquireOrRelease::Acquire(_) => it.output(),

@@ -1,6 +1,7 @@
 //! `glomer check`: checks a recorded history of Glomer, Maelstrom, Jepsen or another tool.
 
 pub(super) mod checker;
+mod evidence;
 mod options;
 mod page;
 mod shown;
@@ -92,6 +93,14 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         print_mapping(&format!("Checking as {name}"), &mapping);
     }
     let mut warnings = [recording.warnings.as_slice(), checker.ignored_options()].concat();
+    if args.workload.is_none()
+        && name == "mutex"
+        && evidence::has_tokens_as_texts(&recording.history)
+    {
+        let text =
+            "`acquire` returns numbers as texts. If they are fencing tokens, add `-w fenced-lock`";
+        warnings.push(text.to_owned());
+    }
 
     let mut checked = checker.check(&recording.history);
     let hint = checker.confirm(&recording, &checked);

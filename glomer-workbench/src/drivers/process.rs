@@ -395,7 +395,7 @@ pub(super) fn explained(program: &Path, error: io::Error) -> io::Error {
         ),
         Some(Errno::ENOENT) => format!(
             "the interpreter of {program} does not exist; the first line of a script names it, as in \
-             #!/usr/bin/env python3"
+             #!/usr/bin/env python3, and must not end with the carriage return of Windows"
         ),
         _ if open_files::are_exhausted(&error) => {
             format!("{program}: {error}; {}", open_files::ADVICE)

@@ -10,6 +10,7 @@ use crate::history::HistoryError;
 use crate::history::entry::{KEY, Op};
 use crate::history::order::Whole;
 use crate::history::origins::Origins;
+use crate::internal::Excerpt;
 
 /// Returns an error if all writes have a key and no read has one, or the reverse. No read would then
 /// say anything about a write.
@@ -40,44 +41,53 @@ pub(super) fn require_keys(
     Ok(())
 }
 
-/// Joins keys such as 7 and `"7"` if no function has both forms, because the log then only spells
-/// them in two ways. Returns a warning if the log has such keys.
+/// Joins keys such as 7, 7.0 and `"7"` if each function keeps to one form, because the log then only
+/// spells them in several ways. Returns a warning if the log has such keys.
 pub(super) fn join_spellings(operations: &mut [Whole]) -> Option<String> {
     let keys = || {
         let starts = operations.iter().map(|operation| &operation.invocation);
         starts.filter_map(|start| Some((start.f.as_str(), start.key()?)))
     };
-    let numbers: FxHashSet<i64> = keys().filter_map(|(_, key)| key.as_int()).collect();
-    let twin = |key: &Edn| match key {
-        Edn::String(text) => {
-            let number: i64 = text.parse().ok()?;
-            (numbers.contains(&number) && number.to_string() == *text).then_some(number)
-        }
-        _ => None,
-    };
-    let first: i64 = keys().find_map(|(_, key)| twin(key))?;
-    let mut has_numbers: FxHashMap<&str, bool> = FxHashMap::default();
-    let is_mixed: bool = keys().any(|(f, key)| {
-        let is_number: bool = key.as_int().is_some();
-        *has_numbers.entry(f).or_insert(is_number) != is_number
-    });
-    if is_mixed {
+    let spellings: FxHashSet<&Edn> = keys().map(|(_, key)| key).collect();
+    let twins = spellings
+        .iter()
+        .map(|key| ((*key).clone(), with_numbers(key)));
+    let twins: FxHashMap<Edn, Edn> = twins
+        .filter(|(key, plain)| key != plain && spellings.contains(plain))
+        .collect();
+    let (key, plain) = keys().find_map(|(_, key)| twins.get_key_value(key))?;
+    let plains: FxHashSet<&Edn> = twins.values().collect();
+    let with_twins = keys().filter(|(_, key)| twins.contains_key(key));
+    let with_twins: FxHashSet<&str> = with_twins.map(|(f, _)| f).collect();
+    let both: String = format!("the keys {} and {}", Excerpt(plain), Excerpt(key));
+    if let Some((f, _)) = keys().find(|(f, key)| with_twins.contains(f) && plains.contains(key)) {
         return Some(format!(
-            "the keys {first} and \"{first}\" count as different keys, because one function has both forms"
+            "{both} count as different keys, because `{f}` has both forms"
         ));
     }
     for operation in operations {
-        let ops = operation
-            .completion
-            .iter_mut()
-            .chain([&mut operation.invocation]);
-        for (name, key) in ops.flat_map(|op| &mut op.extra) {
-            if let Some(number) = twin(key).filter(|_| name == KEY) {
-                *key = Edn::Int(number);
+        let ends = operation.completion.iter_mut();
+        for (name, key) in ends
+            .chain([&mut operation.invocation])
+            .flat_map(|op| &mut op.extra)
+        {
+            if let Some(plain) = twins.get(key).filter(|_| name == KEY) {
+                key.clone_from(plain);
             }
         }
     }
-    Some(format!(
-        "the keys {first} and \"{first}\" count as the same key"
-    ))
+    Some(format!("{both} count as the same key"))
+}
+
+/// Returns a key in which each part that spells an integer is that integer.
+fn with_numbers(key: &Edn) -> Edn {
+    let digits: String = match key {
+        Edn::Vector(parts) => return Edn::vector(parts.iter().map(with_numbers)),
+        Edn::String(text) => text.strip_suffix(".0").unwrap_or(text).to_owned(),
+        Edn::Float(number) => number.to_string(),
+        _ => return key.clone(),
+    };
+    let number: Option<i64> = digits.parse().ok();
+    let number = number.filter(|number| number.to_string() == digits);
+    number.map_or_else(|| key.clone(), Edn::Int)
 }

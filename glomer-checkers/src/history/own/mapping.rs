@@ -536,6 +536,8 @@ impl<'a> Mapping<'a> {
                 2 * functions > column.count
                     || column.count_words(|word| is_function(word) && is_named(word)) > 0
             }
+            // A key may be a map of its parts.
+            Field::Key if column.key() == "key" => column.count > 0 && !column.has_child("key"),
             Field::Process | Field::Id | Field::Key => column.count > 0 && column.maps == 0,
             // No operation may have ended.
             Field::End if column.count == 0 => Field::Result.rank(column.key()).is_none(),

@@ -292,7 +292,7 @@ impl<'a> Operations<'a> {
             .moment(Field::Duration, entry)?
             .filter(|(duration, _)| *duration >= 0);
         let (start, end) = match (start, end, duration) {
-            (Some(start), None, Some(duration)) if !self.mapping.has(Field::End) => {
+            (Some(start), None, Some(duration)) => {
                 let end = (
                     start.0.saturating_add(duration.0),
                     format!("{} + {}", start.1, duration.1),
@@ -307,6 +307,11 @@ impl<'a> Operations<'a> {
                 Some(end),
             ),
             (Some(start), end, _) => (start, end),
+            (None, ..) if !self.mapping.has(Field::Start) => {
+                let message = "lacks its end or its duration, which together give its start. If it has \
+                               a start, add `--field start=KEY`";
+                return Err(message.to_owned());
+            }
             (None, ..) => {
                 return Err("has no start. Each operation needs one, also if it is 0".to_owned());
             }

@@ -44,6 +44,8 @@ pub(super) struct Unread<'a> {
     names: FxHashSet<u64>,
     /// Whether a read that returned a value has the key.
     is_in_success: bool,
+    /// Whether an entry with an end has the key.
+    is_in_end: bool,
 }
 
 impl<'a> Unread<'a> {
@@ -61,6 +63,7 @@ impl<'a> Unread<'a> {
             is_optional: false,
             names: FxHashSet::default(),
             is_in_success: false,
+            is_in_end: false,
         });
         watched.collect()
     }
@@ -80,6 +83,7 @@ impl<'a> Unread<'a> {
                 self.of_reads.push(value.clone());
             }
         }
+        self.is_in_end |= is_end && value.is_some_and(|value| !is_blank(value));
         let has_returned = is_read && !is_blank(&op.value);
         self.is_in_success |= has_returned && value.is_some_and(|value| !is_blank(value));
         if is_end && self.words.len() <= FEW {
@@ -138,11 +142,10 @@ impl<'a> Unread<'a> {
         if self.may_be_amount() {
             readings.push(adding(Field::Value, Effect::Changes, "it is the amount"));
         }
-        if self.may_be_end(mapping) {
-            readings.push(adding(Field::End, Effect::Changes, "it is an end, too"));
-        }
+        readings.extend(self.as_end(mapping));
         // Tokens change the workload, so no trial with the same checker shows their effect.
-        let may_be_token: bool = mapping.lacks(Field::Result) && self.may_be_token();
+        let may_be_token: bool =
+            mapping.named.field(Field::Result).is_none() && self.may_be_token();
         if may_be_token {
             let token = Reading::new(Effect::None, "it is the fencing token");
             readings.push(token.field("result", name));
@@ -223,14 +226,24 @@ impl<'a> Unread<'a> {
             && self.functions.iter().all(|f| is_increment(f))
     }
 
-    /// Returns whether the key has a usual name for an end, and times for entries that lack their end.
-    fn may_be_end(&self, mapping: &Mapping<'_>) -> bool {
+    /// Returns the reading in which the key ends operations, if it has times, and only in entries that
+    /// lack their end.
+    fn as_end(&self, mapping: &Mapping<'_>) -> Option<Reading> {
         let column = self.column;
-        let ends: usize = mapping.all(Field::End).map(|end| end.count).sum();
-        mapping.has(Field::End)
-            && Field::End.rank(column.key()).is_some()
-            && column.times.count == column.count
-            && ends + column.count <= mapping.survey.entries()
+        let (start, end) = (mapping.column(Field::Start)?, mapping.column(Field::End)?);
+        if self.is_in_end || column.times.count < column.count {
+            return None;
+        }
+        Some(match Field::Duration.rank(column.key()) {
+            Some(_) => Reading::new(Effect::Changes, "it is the duration")
+                .field("start", &start.name)
+                .field("end", &end.name)
+                .field("duration", &column.name),
+            None => (mapping.names_with(Field::End, column).into_iter()).fold(
+                Reading::new(Effect::Changes, "it is an end, too"),
+                |reading, key| reading.field("end", key),
+            ),
+        })
     }
 
     /// Returns whether the key has numbers in acquisitions of locks, and the name of a fencing token.

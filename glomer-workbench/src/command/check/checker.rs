@@ -1,18 +1,18 @@
 //! Chooses the checker of a history, and makes sure that its verdict does not depend on a guess.
 
-use std::collections::BTreeSet;
 use std::io;
 use std::path::Path;
 
+use super::evidence::stats_of_log;
 use super::page::explanation;
 use crate::checker::Availability;
 use crate::edn::Edn;
-use crate::history::{History, OpType, Reader, Recording};
+use crate::history::{History, Reader, Recording};
 use crate::internal::{AnyWorkload, Workloads};
 use crate::objects::{Expected, Object};
 use crate::outcome::explanation::Explanation;
 use crate::outcome::verdicts::{Verdicts, check_history, with_verdict};
-use crate::verdict::{Reason, Validity, Verdict};
+use crate::verdict::Validity;
 use crate::workloads::{LinKv, Setting, Workload};
 
 /// The user's requirements for a history.
@@ -247,50 +247,6 @@ const UNWRITTEN: &str = "a read returned a value that no operation wrote";
 const NOT_EMPTY: &str = "`--unknown-initial-values` or `--initial-value VALUE`";
 const CUT_WRITE: &str = "no verdict, because the cut line may have written a value that a read returned. \
     Complete the line, or delete it if it wrote nothing";
-
-/// Returns the verdict on the counts of somebody's own log. Unlike a workload, such a log does not
-/// promise that each function succeeds: its only `cas` may rightly fail.
-fn stats_of_log(stats: &Verdict, history: &History) -> Verdict {
-    let succeeded = || history.client_ops().filter(|op| op.kind == OpType::Ok);
-    let is_read = |f: &str| ["read", "get", "dequeue", "drain", "poll"].contains(&f);
-    let shows_nothing = succeeded().next().is_none()
-        || history.client_ops().any(|op| is_read(&op.f)) && !succeeded().any(|op| is_read(&op.f));
-    let mut verdict = Verdict::new(match shows_nothing {
-        true => Validity::Unknown,
-        false => Validity::True,
-    });
-    for (name, figure) in stats.figures() {
-        verdict = verdict.figure(name, figure.clone());
-    }
-    for reason in stats.reasons() {
-        verdict = match shows_nothing {
-            true => verdict.because(reason.clone()),
-            false => verdict.warn(reason.headline()),
-        };
-    }
-    // The counts are those of ends.
-    let functions = |is_start: bool| -> BTreeSet<&str> {
-        let ops = history.client_ops();
-        let ops = ops.filter(|op| (op.kind == OpType::Invoke) == is_start);
-        ops.map(|op| op.f.as_str()).collect()
-    };
-    for f in functions(true).difference(&functions(false)) {
-        verdict = verdict.warn(format!("no `{f}` has an end"));
-    }
-    let only_writes = || {
-        let mut functions = history.client_ops().map(|op| op.f.as_str());
-        functions.all(|f| ["write", "put", "set", "append", "delete", "del"].contains(&f))
-    };
-    match shows_nothing {
-        true if stats.reasons().is_empty() => {
-            verdict.because(Reason::new("no read or other result is in the log"))
-        }
-        false if only_writes() => {
-            verdict.warn("the log has no reads, so it shows nothing about the values")
-        }
-        _ => verdict,
-    }
-}
 
 /// Confirms the verdict that the checker of a workload gave to the history in a file, if that is
 /// somebody's own log. Only `glomer check` has the options for such logs.
