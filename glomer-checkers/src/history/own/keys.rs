@@ -12,6 +12,9 @@ use crate::history::order::Whole;
 use crate::history::origins::Origins;
 use crate::internal::Excerpt;
 
+/// Returns whether a function has a role, such as reading.
+type Role = fn(&str) -> bool;
+
 /// Returns an error if all writes have a key and no read has one, or the reverse. No read would then
 /// say anything about a write.
 pub(super) fn require_keys(
@@ -19,12 +22,12 @@ pub(super) fn require_keys(
     mapping: &Mapping<'_>,
     origins: &Origins,
 ) -> Result<(), HistoryError> {
-    let starts = |is_meant: fn(&str) -> bool| {
+    let starts = |is_meant: Role| {
         let starts = operations.iter().map(|operation| &operation.invocation);
         starts.filter(move |start| is_meant(&start.f))
     };
     let has_key = |start: &Op| start.key().is_some();
-    let roles: [[fn(&str) -> bool; 2]; 2] = [[is_reader, is_write], [is_write, is_reader]];
+    let roles: [[Role; 2]; 2] = [[is_reader, is_write], [is_write, is_reader]];
     for [one, other] in roles {
         if let (Some(lacking), Some(having)) = (starts(one).next(), starts(other).next())
             && let Some(column) = mapping.column(Field::Key)
