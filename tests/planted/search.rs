@@ -396,7 +396,8 @@ fn exhaustive(planted: &Planted) -> String {
     let verdicts = [Validity::True, Validity::Unknown, Validity::False];
     let runs: usize = verdicts.iter().map(|verdict| tests.count(*verdict)).sum();
     match tests.refused() {
-        Some(_) => runs.to_string(),
+        Some(_) if tests.count(Validity::False) > 0 => runs.to_string(),
+        Some(_) => format!("none of {runs}, without results"),
         None => format!("none of {runs}"),
     }
 }
