@@ -96,7 +96,8 @@ fn print_row(name: &str, first_seed: impl Fn(Range<u64>) -> Option<u64>) {
 
 /// Checks that all runs pass with progress, and that few of them show nothing.
 fn assert_correct(search: Test, run: fn(Test) -> Tests) {
-    let tests = run(search.require_progress().seeds(CORRECT_SEEDS));
+    // At the lowest rates that seeds draw, many runs have no `cas` that finds its expected value.
+    let tests = run(search.rate(10.0).require_progress().seeds(CORRECT_SEEDS));
     let unknown = tests.count(Validity::Unknown);
     tests.assert_valid();
     assert_at_most_a_tenth(unknown);
