@@ -100,6 +100,7 @@ fn compare_events(run: &Stored, node: &str, log: &[Entry], cut: &[u64]) -> Resul
     // The network sends this message in the name of a node.
     let sent = of_node("send", |message| &message.src);
     let mut sent = sent.filter(|(_, _, message)| message.body["type"] != "reconnected");
+    let is_cut = |place: usize| cut.contains(&number(&run.events[place]["id"]));
     let (mut last_read, mut now) = (0, i64::MIN);
     for entry in log {
         let (logged, event) = match entry {
@@ -109,7 +110,12 @@ fn compare_events(run: &Stored, node: &str, log: &[Entry], cut: &[u64]) -> Resul
         };
         // The end of a run may cut the last turn short.
         let Some((place, time, message)) = event else {
-            return match run.summary["lacks_final_phase"] == true || run.is_invalid() {
+            // Some workloads have no final phase that an interrupted run could lack.
+            let is_last_turn = !cut.is_empty() && received.all(|(place, ..)| is_cut(place));
+            return match is_last_turn
+                || run.summary["lacks_final_phase"] == true
+                || run.is_invalid()
+            {
                 true => Ok(()),
                 false => Err(format!("logged {entry:?}, which has no event")),
             };
@@ -125,7 +131,6 @@ fn compare_events(run: &Stored, node: &str, log: &[Entry], cut: &[u64]) -> Resul
             last_read = place;
         }
     }
-    let is_cut = |place: usize| cut.contains(&number(&run.events[place]["id"]));
     match received.find(|(place, ..)| !is_cut(*place)) {
         Some((_, time, message)) if run.summary["lacks_final_phase"] != true => {
             Err(format!("never read {message:?}, received at {time} ns"))
