@@ -13,7 +13,7 @@ const SMALL: u64 = 50;
 /// Up to this number of operations may all find no data, or no leader, by chance.
 const REFUSED_BY_CHANCE: u64 = 10;
 
-/// Up to this number of operations may fail for no known cause, if others succeed.
+/// Up to this number of operations may fail for no known cause, if others have a result.
 pub(super) const FAILED_BY_CHANCE: u64 = 3;
 
 /// The verdict of a run. The numbers are indices of its findings.
@@ -180,7 +180,8 @@ pub(super) fn could_not_succeed(answers: &Answers) -> bool {
 /// Returns whether faults or chance explain all missing results.
 pub(super) fn is_by_chance(answers: &Answers) -> bool {
     let missing: Missing = answers.missing;
-    let allowed: u64 = match answers.has_success {
+    // A node that finds no data works, as one that reads a missing key does.
+    let allowed: u64 = match answers.has_success || missing.no_data > 0 {
         true => FAILED_BY_CHANCE,
         false => 0,
     };

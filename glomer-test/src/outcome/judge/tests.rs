@@ -100,6 +100,8 @@ fn each_role_gives_its_verdict() {
         (never, none(2, missing!(no_data: 2)), "nothing nothing but"),
         (never, none(2, missing!(refused: 2)), "invalid nothing but"),
         (never, none(1, missing!(unexplained: 1)), "invalid nothing nothing"),
+        (never, none(2, missing!(unexplained: 1, no_data: 1)), "invalid nothing but"),
+        (never, none(5, missing!(unexplained: 4, no_data: 1)), "invalid nothing nothing"),
         (never, some(9, missing!(unexplained: 3)), "invalid nothing but"),
         (never, some(9, missing!(unexplained: 4)), "invalid nothing nothing"),
         (never, some(40, missing!(cut_off: 20)), "nothing nothing but"),
