@@ -48,11 +48,12 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
     }
 }
 
-/// Returns the messages of the last moment of an interrupted run. Its nodes may end before they read them.
+/// Returns the messages of the last moment of a run that ended early, as after an interruption or a broken
+/// invariant. Its nodes may end before they read them.
 fn cut_turn(trial: &Trial<'_>, run: &Stored) -> Vec<u64> {
-    let is_interrupted: bool = trial.outcome.code == 255;
+    let ended_early: bool = trial.outcome.code == 255 || !run.results["problem"].is_null();
     let received = run.events.iter().filter(|it| it["event"] == "receive");
-    let received = received.filter(|_| is_interrupted);
+    let received = received.filter(|_| ended_early);
     let last: Option<i64> = received.clone().map(time).max();
     let cut = received.filter(|it| Some(time(it)) == last);
     cut.map(|it| number(&it["id"])).collect()
@@ -110,7 +111,7 @@ fn compare_events(run: &Stored, node: &str, log: &[Entry], cut: &[u64]) -> Resul
         };
         // The end of a run may cut the last turn short.
         let Some((place, time, message)) = event else {
-            // Some workloads have no final phase that an interrupted run could lack.
+            // Some workloads have no final phase that such a run could lack.
             let is_last_turn = !cut.is_empty() && received.all(|(place, ..)| is_cut(place));
             return match is_last_turn
                 || run.summary["lacks_final_phase"] == true
