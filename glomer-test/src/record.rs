@@ -21,6 +21,8 @@ pub use crate::drivers::run::{Incident, Timing, Unsettled};
 #[doc(inline)]
 pub use crate::engine::Hits;
 #[doc(inline)]
+pub use crate::engine::epilogue::{Epilogue, Late, Stuck};
+#[doc(inline)]
 pub use crate::engine::journal::{Counts, EventKind, Journal, MissingReply, NetEvent, TimerEvent};
 #[doc(inline)]
 pub use crate::engine::problem::{FirstTurnFailure, NonReply, Problem, ProblemKind};

@@ -120,7 +120,8 @@ fn a_run_prints_its_results_and_stores_all_files() {
     assert!(count > 5);
     assert_eq!(results["net"]["all"]["send-count"], 2 * (2 + count));
     assert_eq!(results["net"]["servers"]["msg-count"], 0);
-    assert_eq!(results["lateness"]["count"], 2 + count);
+    // Each node also gets a probe.
+    assert_eq!(results["lateness"]["count"], 2 + count + 2);
 
     let listed: Value = serde_json::from_str(&read(&dir.join("run.json"))).unwrap();
     assert_eq!(listed["verdict"], "valid");
@@ -209,7 +210,8 @@ fn errors_that_nodes_log_are_reported_even_for_a_valid_run() {
     );
     let count = |cause: &Value| cause["count"].as_u64().unwrap();
     assert_eq!(errors["count"], count(first) + count(second));
-    assert_eq!(results["stats"]["count"], errors["count"]);
+    // Each node also gets a probe.
+    assert_eq!(count(&results["stats"]) + 2, errors["count"]);
     for cause in [first, second] {
         assert_eq!(cause["cause"], "`echo` at node.sh:9");
         let sample = cause["sample"].as_str().unwrap();
@@ -313,7 +315,7 @@ fn runs_with_too_few_transactions_are_unknown() {
     );
     fs::write(place.path("node.sh"), node).unwrap();
     let test = "test -w txn-rw-register --bin node.sh --node-count 1 --concurrency 2n --rate 0.1 \
-                --time-limit 1 --max-txn-length 1 --clock virtual --runs 2 --seed 1";
+                --time-limit 1 --max-txn-length 1 --clock virtual --runs 2 --seed 1 --probes false";
     let output = place.glomer(&test.split_whitespace().collect::<Vec<_>>());
     let printed = stderr(&output);
     assert_eq!(output.status.code(), Some(2), "{printed}");
@@ -651,7 +653,12 @@ fn every_outcome_has_its_exit_code_and_last_line() {
         (NODE.to_owned(), "", 0, "Everything looks good!"),
         (NODE.replace("$text", "no"), "", 1, invalid),
         (answers("echo garbage"), "", 1, invalid),
-        (NODE.to_owned(), "-w txn-list-append --rate 0", 2, unknown),
+        (
+            NODE.to_owned(),
+            "-w txn-list-append --rate 0 --probes false",
+            2,
+            unknown,
+        ),
         (answers("exit 3"), "", 255, cut_short),
         (NODE.replace("init_ok", "no"), "", 255, cut_short),
         // Several runs have the exit code of the worst one.

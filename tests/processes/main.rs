@@ -11,6 +11,7 @@ mod explained;
 mod failing;
 mod life;
 mod machines;
+mod probes;
 mod replay;
 mod same_run;
 mod searched;

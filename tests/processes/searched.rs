@@ -79,16 +79,16 @@ fn a_stored_schedule_keeps_its_option() {
 fn the_command_requires_progress_and_explains_its_lack_again() {
     let place = Place::new();
     let (code, text) = test(&place, "-w lin-kv --require-progress --rate 0 --seed 0");
-    let expected = "Why: n0 and n1 made no progress after the faults ended";
+    let expected = "Why: n0 and n1 are stuck";
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains(expected), "{text}");
     let (code, text) = place.glomer(&["explain", "store/latest"]);
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains(expected), "{text}");
 
-    let (code, text) = test(&place, "--require-progress");
+    let (code, text) = test(&place, "--require-progress --probes false");
     assert_eq!(code, Some(255), "{text}");
-    assert!(text.contains("echo cannot require progress"), "{text}");
+    assert!(text.contains("progress needs the probes"), "{text}");
 }
 
 #[test]

@@ -231,7 +231,7 @@ fn a_valid_search_ends_with_its_evidence_and_its_caveat() {
     let parts = [
         "--topology has no effect on the workload unique-ids",
         "; the nodes sent each other no message, so `partition` had no effect",
-        "\nValid, but n0 completed nothing after ",
+        "\nValid, but n0 is stuck ",
     ];
     assert_has(&text, &parts);
     let evidence = |line: &str| line.starts_with("3 runs: ") && line.contains(" with a result)");
@@ -242,12 +242,21 @@ fn a_valid_search_ends_with_its_evidence_and_its_caveat() {
 fn a_search_without_a_limit_ends_if_a_function_never_succeeds() {
     let options =
         "test -w broadcast --node-count 1 --time-limit 2 --clock virtual --until-failure --seed 0";
-    let (code, text) = glomer(&Place::new(), options, "fails all reads");
-    assert_eq!(code, Some(1), "{text}");
-    assert_has(
-        &text,
-        &["The search fails because no `read` succeeded in any of the 3"],
-    );
+    for (more, part) in [
+        ("", "n0 is stuck on `read`"),
+        (
+            " --probes false",
+            "The search fails because no `read` succeeded in any of the 3",
+        ),
+    ] {
+        let (code, text) = glomer(
+            &Place::new(),
+            &format!("{options}{more}"),
+            "fails all reads",
+        );
+        assert_eq!(code, Some(1), "{text}");
+        assert_has(&text, &[part]);
+    }
 }
 
 #[test]
@@ -280,7 +289,8 @@ fn functions_without_a_state_are_named_with_the_remedy() {
         "`tidy` at ",
         "never runs, because it has no state parameter; add the parameter `_: &State`",
     ];
-    let options = "test -w echo --node-count 1 --rate 0 --time-limit 1 --clock virtual --bin";
+    let options =
+        "test -w echo --node-count 1 --rate 0 --time-limit 1 --probes false --clock virtual --bin";
     let (_, text) = Place::new().glomer(&options.split(' ').chain([FORGETFUL]).collect::<Vec<_>>());
     assert_has(&text, &parts);
     assert_has(&text, &["\nValid, but `read` at "]);
@@ -473,19 +483,19 @@ fn a_challenge_is_not_done_with_dead_nodes() {
     };
     let (code, text) = run("challenge 4");
     assert_eq!(code, Some(1), "{text}");
-    assert_has(&text, &["Why: n1 replied to no request.", "not done yet"]);
+    assert_has(&text, &["Why: n1 and n2 are stuck", "not done yet"]);
 
     // The only node stops after its first echo, or refuses all later values.
     for (challenge, change, reason) in [
         (
             "1",
             "if kind == 'echo' and (total := total + 1) > 1: continue",
-            "Why: n0 stopped to reply",
+            "Why: n0 is stuck.",
         ),
         (
             "3a",
             "if kind == 'broadcast' and logs: more, kind = {'code': 11}, 'error'",
-            "Why: no `broadcast` had a result",
+            "Why: n0 is stuck on `broadcast`",
         ),
     ] {
         let more = format!(
@@ -509,7 +519,7 @@ fn a_challenge_is_not_done_with_dead_nodes() {
     // A client assigns keys without a node, which is not a result of that node.
     let (code, text) = run("test -w kafka --node-count 2 --concurrency 2n --time-limit 10");
     assert_eq!(code, Some(0), "{text}");
-    assert_has(&text, &["\nValid, but n1 replied to no request."]);
+    assert_has(&text, &["\nValid, but n1 is stuck."]);
 }
 
 #[test]
@@ -527,9 +537,11 @@ fn only_a_smallest_run_may_show_too_little() {
         glomer(&place, &options, "refuses all requests")
     };
     let (code, text) = replay("one.json -w lin-kv");
+    assert_eq!(code, Some(1), "{text}");
+    let (code, text) = replay("one.json -w lin-kv --probes false");
     assert_eq!(code, Some(0), "{text}");
     assert_has(&text, &["\nValid, but no `read` succeeded.\n"]);
-    let (code, text) = replay("old/latest/schedule.json -w broadcast");
+    let (code, text) = replay("old/latest/schedule.json -w broadcast --probes false");
     assert_eq!(code, Some(2), "{text}");
 }
 

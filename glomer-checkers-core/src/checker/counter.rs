@@ -106,15 +106,11 @@ pub fn counter<Op, Output>(
         }
     }
     reads.sort();
-    let mut acceptable = vec![(sum, sum)];
-    for delta in indeterminate {
-        acceptable = with_or_without(&acceptable, delta);
-        if acceptable.len() > MAX_RANGES {
-            return Verdict::unknown(format!(
-                "the indeterminate additions allow more than {MAX_RANGES} separate ranges of sums"
-            ));
-        }
-    }
+    let Some(acceptable) = possible_sums(sum, &indeterminate) else {
+        return Verdict::unknown(format!(
+            "the indeterminate additions allow more than {MAX_RANGES} separate ranges of sums"
+        ));
+    };
 
     let wrong = reads.iter().filter(|(_, sum)| !contains(&acceptable, *sum));
     let wrong: Vec<(Moment, i128)> = wrong.copied().collect();
@@ -519,6 +515,14 @@ fn number(value: i128) -> Edn {
 fn contains(ranges: &[(i128, i128)], sum: i128) -> bool {
     let at = ranges.partition_point(|(_, upper)| *upper < sum);
     ranges.get(at).is_some_and(|(lower, _)| *lower <= sum)
+}
+
+/// Returns the sorted ranges of a sum with or without each indeterminate addition, unless they are too many.
+pub fn possible_sums(sum: i128, indeterminate: &[i128]) -> Option<Vec<(i128, i128)>> {
+    let mut deltas = indeterminate.iter();
+    deltas.try_fold(vec![(sum, sum)], |ranges, delta| {
+        Some(with_or_without(&ranges, *delta)).filter(|it| it.len() <= MAX_RANGES)
+    })
 }
 
 /// Returns the union of `ranges` and of the same ranges shifted by `delta`. `ranges` are sorted and

@@ -14,4 +14,10 @@ pub trait Onlooker<Op, Output> {
 
     /// Returns the verdict. `history` contains the operations with the remaining results.
     fn verdict(self: Box<Self>, history: &TypedHistory<Op, Output>) -> Verdict;
+
+    /// Returns a copy in the same state, so that a run can get a verdict and go on.
+    #[doc(hidden)]
+    fn boxed_copy(&self) -> Option<Box<dyn Onlooker<Op, Output>>> {
+        None
+    }
 }

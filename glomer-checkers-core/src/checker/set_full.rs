@@ -184,7 +184,7 @@ impl<Op> SetOnlooker<Op> {
     }
 }
 
-impl<Op> Onlooker<Op, Edn> for SetOnlooker<Op> {
+impl<Op: 'static> Onlooker<Op, Edn> for SetOnlooker<Op> {
     fn begins(&mut self, op: &Op, at: Moment) {
         match (self.added)(op) {
             Some(element) => self.set.add(element.clone(), at),
@@ -215,6 +215,11 @@ impl<Op> Onlooker<Op, Edn> for SetOnlooker<Op> {
 
     fn verdict(mut self: Box<Self>, history: &TypedHistory<Op, Edn>) -> Verdict {
         verdict(history, self.set.finish())
+    }
+
+    fn boxed_copy(&self) -> Option<Box<dyn Onlooker<Op, Edn>>> {
+        let (added, set) = (self.added, self.set.clone());
+        Some(Box::new(SetOnlooker { added, set }))
     }
 }
 

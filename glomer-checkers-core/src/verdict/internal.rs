@@ -41,6 +41,10 @@ pub trait ReasonExt {
     #[must_use]
     fn conclude(self, sentence: &str) -> Reason;
 
+    /// Calls the missing value of the reason late, because it arrived after the checked history.
+    #[must_use]
+    fn of_late_value(self) -> Reason;
+
     /// Adds subjects to the last line.
     #[must_use]
     fn about(self, subjects: impl IntoIterator<Item = Subject>) -> Reason;
@@ -82,6 +86,14 @@ pub trait ReasonExt {
 }
 
 impl ReasonExt for Reason {
+    fn of_late_value(mut self) -> Reason {
+        let carried = self.lines.iter().find(|it| matches!(it, Line::Carried(_)));
+        if let Some(Line::Carried(what)) = carried {
+            self.headline = format!("value {} is late", crate::history::Excerpt(&what.value));
+        }
+        self.of_kind("a value is late")
+    }
+
     fn conclude(mut self, sentence: &str) -> Reason {
         let is_accepted: bool = std::mem::take(&mut self.is_accepted_by_maelstrom);
         let lines = self.lines_with_subjects().into_iter();

@@ -66,6 +66,7 @@ pub fn run_with(
         violation: None,
         first_error: None,
         unsettled: None,
+        checks_states: true,
         aims_faults: plan.schedule.is_none() && plan.faults.iter().any(|fault| fault.is_aimed()),
     };
     let mut engine = Engine::new(plan);
@@ -119,6 +120,7 @@ struct InProcess<'a> {
     violation: Option<(Duration, Incident)>,
     first_error: Option<(Duration, Incident)>,
     unsettled: Option<Unsettled>,
+    checks_states: bool,
     /// Whether faults choose their targets by the states of nodes.
     aims_faults: bool,
 }
@@ -206,7 +208,9 @@ impl VirtualNodes for InProcess<'_> {
         nodes.dedup();
         for node in &nodes {
             self.forward_output(now, *node, sent);
-            self.check_invariants(now, *node)?;
+            if self.checks_states {
+                self.check_invariants(now, *node)?;
+            }
         }
         Ok(nodes)
     }
@@ -218,6 +222,7 @@ impl VirtualNodes for InProcess<'_> {
     fn warn(&mut self, _: &str) {}
 
     fn between_rounds(&mut self, now: Duration, engine: &mut Engine) {
+        self.checks_states = engine.checks_states();
         if self.aims_faults {
             engine.aim_faults(&self.host);
         }

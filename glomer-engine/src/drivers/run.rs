@@ -9,17 +9,20 @@ use hdrhistogram::Histogram;
 use serde::{Deserialize, Serialize};
 
 use super::node_errors::NodeErrors;
+use crate::engine::epilogue::Epilogue;
 use crate::engine::impact::Impact;
 use crate::engine::journal::Journal;
 use crate::engine::problem::Problem;
 use crate::engine::{Engine, Hits};
 use crate::faults::schedule::Schedule;
-use crate::history::{History, OpType};
+use crate::history::{History, Op, OpType};
 
 /// The record of a run.
 pub struct Run {
-    /// Operations of clients and of the nemesis.
+    /// Operations of clients and of the nemesis, up to the final reads.
     pub history: History,
+    /// The repeated final reads and the probes, and what they show.
+    pub epilogue: Epilogue,
     /// Messages on the network.
     pub journal: Journal,
     /// Problems that did not end the run.
@@ -55,7 +58,7 @@ pub struct Run {
     pub choices: BTreeMap<String, Chosen>,
     /// The check of the states that did not hold after the recovery time.
     pub unsettled: Option<Unsettled>,
-    /// Names of nodes with their states at the end, if an operation of the final phase did not succeed.
+    /// Names of nodes with their states at the end, if a final operation or a probe did not succeed.
     pub last_states: Vec<(String, String)>,
 }
 
@@ -113,9 +116,21 @@ impl fmt::Debug for Run {
 impl Run {
     /// Returns the time of the last operation, message or broken invariant, in ns.
     pub fn end(&self) -> i64 {
-        let operation = self.history.0.last().map_or(0, |op| op.time);
+        let operation = self.entries().next_back().map_or(0, |op| op.time);
         let violation = self.violation.as_ref().map_or(0, |it| it.time);
         operation.max(violation).max(self.journal.last())
+    }
+
+    /// Returns the entries of the history, and then those after the cut.
+    pub fn entries(&self) -> impl DoubleEndedIterator<Item = &Op> + Clone {
+        self.history.0.iter().chain(&self.epilogue.history.0)
+    }
+
+    /// Returns the operations of clients with their completions, also those after the cut.
+    pub fn pairs(&self) -> Vec<(&Op, Option<&Op>)> {
+        let mut pairs = self.history.pairs();
+        pairs.extend(self.epilogue.history.pairs());
+        pairs
     }
 
     /// Returns the record of an engine whose run has ended.
@@ -128,11 +143,13 @@ impl Run {
         warnings.extend(caught.map(|(node, panic)| format!("{node} {panic}")));
         let (mut schedule, main_entries) = engine.take_schedule();
         let lacks_final_phase = engine.lacks_final_phase();
+        let epilogue = engine.take_epilogue();
         let (history, journal, problem) = engine.finish();
         // By now, the checker has released its copy of the operations.
         schedule.add_invoked(&history.0[..main_entries]);
         Run {
             history,
+            epilogue,
             journal,
             warnings,
             node_errors,
@@ -168,10 +185,11 @@ impl Run {
         self.choices = choices;
     }
 
-    /// Returns whether an operation of the final phase did not succeed, so that the states of nodes matter.
+    /// Returns whether a final operation or a probe did not succeed, so that the states of nodes matter.
     pub fn fails_in_the_end(&self) -> bool {
         let mut last = self.history.0.iter().rev().take_while(|op| op.is_final);
-        last.any(|op| matches!(op.kind, OpType::Fail | OpType::Info))
+        !self.epilogue.stuck.is_empty()
+            || last.any(|op| matches!(op.kind, OpType::Fail | OpType::Info))
     }
 
     /// Describes each option that nodes asked for: `pre_vote = true`.
@@ -191,6 +209,7 @@ impl Run {
         Run {
             history,
             journal,
+            epilogue: Epilogue::default(),
             warnings: Vec::new(),
             node_errors: NodeErrors::default(),
             problem: None,

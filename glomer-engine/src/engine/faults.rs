@@ -143,7 +143,6 @@ impl Engine {
         fault: &str,
         effect: Effect,
     ) -> Option<(usize, &'static str)> {
-        self.note_foreign_fault(&effect);
         match effect {
             Effect::Partition(grudge) => {
                 for (node, others) in &grudge {

@@ -84,6 +84,11 @@ impl FaultUse {
         self.awaits = self.awaits.max(other.awaits);
     }
 
+    /// Returns whether the fault struck a message, a disk or a process. A wrong clock strikes none of these.
+    pub fn disturbs(&self) -> bool {
+        self.struck && self.awaits.is_some()
+    }
+
     /// Returns whether the fault can strike only messages.
     pub fn awaits_messages(&self) -> bool {
         use Awaited::{Copy, Delay, Drop, OneMessage};

@@ -67,6 +67,29 @@ pub struct Counts {
     pub received: u64,
 }
 
+/// The numbers of the events up to the cut.
+#[derive(Clone, Copy, Debug, Default)]
+struct Figures {
+    clients: Counts,
+    servers: Counts,
+    dropped: u64,
+}
+
+impl Figures {
+    /// Returns the number that counts an event.
+    fn of(&mut self, kind: EventKind, src: &str, dest: &str) -> &mut u64 {
+        let counts = match involves_client(src, dest) {
+            true => &mut self.clients,
+            false => &mut self.servers,
+        };
+        match kind {
+            EventKind::Send => &mut counts.sent,
+            EventKind::Recv => &mut counts.received,
+            EventKind::Drop(_) => &mut self.dropped,
+        }
+    }
+}
+
 /// A request without a reply, to which the node wrote something else.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct MissingReply {
@@ -90,14 +113,16 @@ pub trait StoredEvents: Debug + Send + Sync + UnwindSafe + RefUnwindSafe {
     fn since(&self, time: i64) -> Box<dyn Iterator<Item = io::Result<NetEvent>> + '_>;
 }
 
-/// The events of a run, up to a limit, and their numbers.
+/// The events of a run, up to a limit, and their numbers. The numbers of messages end at the cut, before
+/// the probes.
 #[derive(Debug, Default)]
 pub struct Journal {
     /// The first events.
     events: Vec<NetEvent>,
-    clients: Counts,
-    servers: Counts,
-    dropped: u64,
+    figures: Figures,
+    /// The time after which events do not count for the figures.
+    cut: Option<i64>,
+    total: u64,
     /// Approximate size of the first events in bytes.
     bytes: usize,
     /// Size of the first events after which the driver stores the others, if it does.
@@ -137,9 +162,8 @@ impl Journal {
     pub(super) fn copy(&self) -> Journal {
         Journal {
             events: self.events.clone(),
-            clients: self.clients,
-            servers: self.servers,
-            dropped: self.dropped,
+            figures: self.figures,
+            total: self.total,
             ..Journal::default()
         }
     }
@@ -272,25 +296,35 @@ impl Journal {
 
     /// Returns the number of all events, including those that are missing here.
     pub fn total(&self) -> u64 {
-        let [clients, servers] = [self.clients, self.servers].map(|it| it.sent + it.received);
-        clients + servers + self.dropped
+        self.total
     }
 
     /// Returns the number of messages from and to clients. As for Maelstrom, every name that starts
     /// with `c` is a client.
     pub fn clients(&self) -> Counts {
-        self.clients
+        self.figures.clients
     }
 
     /// Returns the number of messages between nodes, and between nodes and services.
     pub fn servers(&self) -> Counts {
-        self.servers
+        self.figures.servers
     }
 
     /// Returns the number of messages that were sent but not delivered, because of partitions,
     /// loss, dead nodes and closed clients.
     pub fn dropped(&self) -> u64 {
-        self.dropped
+        self.figures.dropped
+    }
+
+    /// Leaves the events after this time out of the numbers of messages.
+    #[doc(hidden)]
+    pub fn cut_at(&mut self, time: i64) {
+        let mut figures: Figures = self.figures;
+        for event in self.since(time.saturating_add(1)) {
+            let count: &mut u64 = figures.of(event.kind, &event.src, &event.dest);
+            *count = count.saturating_sub(1);
+        }
+        (self.figures, self.cut) = (figures, Some(time));
     }
 
     /// Measures the time of all events so far from another start.
@@ -312,15 +346,9 @@ impl Journal {
         dest: &Arc<str>,
         body: &Arc<str>,
     ) {
-        let counts = if involves_client(src, dest) {
-            &mut self.clients
-        } else {
-            &mut self.servers
-        };
-        match kind {
-            EventKind::Send => counts.sent += 1,
-            EventKind::Recv => counts.received += 1,
-            EventKind::Drop(_) => self.dropped += 1,
+        self.total += 1;
+        if self.cut.is_none_or(|cut| time <= cut) {
+            *self.figures.of(kind, src, dest) += 1;
         }
         // Events that wait for the driver may also fill the memory, if it is late.
         self.is_full |= self.bytes + self.waiting_bytes >= Self::BYTES;

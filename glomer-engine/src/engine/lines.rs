@@ -12,7 +12,7 @@ const IN_FLIGHT_LIMIT: usize = 2 << 30;
 impl Engine {
     /// Handles a line that a node wrote, without its line break.
     pub fn line(&mut self, now: Duration, node: usize, line: &[u8]) {
-        if self.is_over() || self.ignores_output_of(node) {
+        if self.is_over() {
             return;
         }
         let mut parsed = wire::parse(line);
@@ -41,9 +41,6 @@ impl Engine {
                             self.warn_of_wrong_src(node, &message.src);
                         }
                         self.check_dest(node, dest, message.body);
-                        if self.ignores_output_of(node) {
-                            return;
-                        }
                         let count = self.message_count.as_mut();
                         if let Some(storm) = count.and_then(|it| it.add(now, line, message.body)) {
                             return self.stop(Problem::without_node(storm));

@@ -19,9 +19,6 @@ use crate::workloads::received::{ReceivedReply, is_error};
 use crate::workloads::run::SetUp;
 use crate::workloads::text::{excerpt, json_text};
 
-/// Timeout for the reply to `init`.
-const INIT_TIMEOUT: Duration = Duration::from_secs(10);
-
 impl Engine {
     pub(super) fn start_node(&mut self, now: Duration, node: usize) {
         self.nodes[node] = NodeState::Up;
@@ -41,7 +38,7 @@ impl Engine {
             node,
             body: init,
         };
-        self.request(now, client, request, INIT_TIMEOUT);
+        self.request(now, client, request, self.plan.setting.init_timeout);
     }
 
     /// Sets up a node for the workload.
@@ -133,7 +130,7 @@ impl Engine {
     fn restart_timeout(&self, client: Address) -> Option<Duration> {
         self.origin?;
         match self.clients.owner(client)? {
-            Owner::Init(_) => Some(INIT_TIMEOUT),
+            Owner::Init(_) => Some(self.plan.setting.init_timeout),
             Owner::Setup(_) => Some(self.workload.timeout()),
             Owner::Thread(_) => None,
         }
@@ -162,7 +159,9 @@ impl Engine {
         dest: Address,
         body: &Arc<str>,
     ) {
-        self.count_message(kind, src, dest);
+        if self.epilogue.cut.is_none() {
+            self.count_message(kind, src, dest);
+        }
         let (src, dest) = (&self.names[src.index()], &self.names[dest.index()]);
         let label = match kind {
             EventKind::Send if self.plan.log_net_send => Some("send"),
@@ -279,7 +278,7 @@ impl Engine {
             Owner::Init(node) => {
                 let instead = mismatch.map(|mismatch| json_text(&mismatch.body));
                 let problem = ProblemKind::NoInit {
-                    after: INIT_TIMEOUT,
+                    after: self.plan.setting.init_timeout,
                     instead: instead.map(|body| NonReply::NoReply { body }),
                 };
                 self.failed(node, problem);

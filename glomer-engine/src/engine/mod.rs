@@ -4,8 +4,10 @@
 //! output is the actions for the driver, and the time of the next event. Times are measured from
 //! the creation of the engine. The same seed and the same input give the same output.
 
+mod calm;
 pub mod clients;
 mod connections;
+pub mod epilogue;
 mod faults;
 mod foreign;
 pub mod impact;
@@ -16,12 +18,13 @@ mod messages;
 mod operations;
 mod output;
 mod phases;
+mod probes;
 pub mod problem;
-mod progress;
 mod storm;
 mod unread;
 pub mod wire;
 
+pub use calm::CALM_LATENCY;
 pub use faults::LinkState;
 #[allow(deprecated, reason = "programs may use the former name")]
 #[doc(hidden)]
@@ -41,10 +44,12 @@ use glomer_runtime::sim::{Address, Held, Network, Role};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use self::clients::Clients;
+use self::epilogue::Epilogue;
 use self::impact::Impact;
 use self::inboxes::Inboxes;
 use self::journal::Journal;
 use self::journal::{NetEvent, StoredEvents};
+use self::probes::{Probing, Step};
 use self::problem::{Problem, ProblemKind};
 use self::storm::MessageCount;
 use self::unread::UnreadNodes;
@@ -79,6 +84,10 @@ enum Phase {
     Recovering(Duration),
     /// Threads perform their final operations.
     Final(FinalPhase),
+    /// The history and the figures are complete, and the run goes on at this time.
+    Cut(Duration),
+    /// Threads find out whether the nodes work on a calm network.
+    Probing(Probing),
     /// The run is over.
     Over,
 }
@@ -102,6 +111,14 @@ fn bytes(value: &Edn) -> usize {
         _ => 0,
     };
     size_of::<Edn>() + within
+}
+
+/// Cuts off a long result.
+fn shorten(op: &mut Op) {
+    if op.kind != crate::history::OpType::Invoke && bytes(&op.value) > EXCERPT_BYTES {
+        let shown = excerpt(op.value.to_string().as_bytes());
+        op.value = Edn::Tagged("glomer/cut".to_owned(), Box::new(shown.into()));
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -176,6 +193,9 @@ pub struct Engine {
     grudges: Vec<(String, Grudge)>,
 
     history: History,
+    epilogue: Epilogue,
+    /// The functions of which a node did not understand a request.
+    rejected: BTreeSet<String>,
     /// Approximate size of the history's values in bytes.
     history_bytes: usize,
     journal: Journal,
@@ -283,6 +303,8 @@ impl Engine {
             faults: Vec::new(),
             grudges: Vec::new(),
             history: History::default(),
+            epilogue: Epilogue::default(),
+            rejected: BTreeSet::new(),
             history_bytes: 0,
             journal: Journal::default(),
             in_flight: 0,
@@ -375,12 +397,7 @@ impl Engine {
     /// Cuts off long results in the history, from this entry on. The schedule needs the values of
     /// invocations.
     pub fn shorten_values(&mut self, from: usize) {
-        for op in &mut self.history.0[from..] {
-            if op.kind != crate::history::OpType::Invoke && bytes(&op.value) > EXCERPT_BYTES {
-                let shown = excerpt(op.value.to_string().as_bytes());
-                op.value = Edn::Tagged("glomer/cut".to_owned(), Box::new(shown.into()));
-            }
-        }
+        self.history.0[from..].iter_mut().for_each(shorten);
     }
 
     /// Says that the driver stores messages if they exceed this size in bytes.
@@ -425,9 +442,15 @@ impl Engine {
             let invoked = operation.as_ref()?.invoked;
             Some((thread, self.threads.process(thread), invoked))
         });
-        let verdict = self.workload.check(&self.plan.setting, left.collect());
-        self.journal.judge(verdict);
+        if self.journal.verdict().is_none() {
+            self.journal.judge(self.workload.check(left.collect()));
+        }
         (self.history, self.journal, self.problem)
+    }
+
+    /// Takes what happened after the cut, after the run.
+    pub(crate) fn take_epilogue(&mut self) -> Epilogue {
+        std::mem::take(&mut self.epilogue)
     }
 
     /// Counts what the faults struck.
@@ -459,7 +482,7 @@ impl Engine {
     pub fn stop(&mut self, mut problem: Problem) {
         if self.problem.is_none() {
             self.add_set_up(&mut problem);
-            self.lacks_final_phase = self.workload.has_final_phase() && !self.has_ended();
+            self.lacks_final_phase = self.workload.has_final_phase() && !self.has_ended(&problem);
             self.problem = Some(problem);
             self.phase = Phase::Over;
         }
@@ -478,9 +501,13 @@ impl Engine {
     }
 
     /// Returns whether every thread has completed the final phase.
-    fn has_ended(&mut self) -> bool {
-        let Phase::Final(phase) = &self.phase else {
-            return self.is_over();
+    fn has_ended(&mut self, problem: &Problem) -> bool {
+        let phase = match &self.phase {
+            Phase::Final(phase) => phase,
+            // A value that the final reads lack may only be late, unless a node ends the run.
+            Phase::Probing(probing) if probing.step != Step::Reread => return true,
+            Phase::Cut(_) | Phase::Probing(_) => return problem.node.is_some(),
+            _ => return self.is_over(),
         };
         let last = self.history.0.last().map_or(0, |op| op.time);
         let last = self.origin.unwrap_or_default() + Duration::from_nanos(last.unsigned_abs());
@@ -588,7 +615,8 @@ impl Engine {
                 let strike = self.next_strike().map(|at| origin + at);
                 [Some(end), op, strike].into_iter().flatten().min()
             }
-            Phase::Recovering(until) => Some(*until),
+            Phase::Recovering(until) | Phase::Cut(until) => Some(*until),
+            Phase::Probing(probing) => probing.next_due(),
             Phase::Final(phase) => {
                 let threads = phase.threads.iter().enumerate();
                 threads
@@ -616,6 +644,8 @@ impl Engine {
             Phase::Healing(_) => ("healing", None),
             Phase::Recovering(until) => ("recovering", Some(until.saturating_sub(now))),
             Phase::Final(_) => ("final operations", None),
+            Phase::Probing(it) if it.step == Step::Reread => ("repeating final reads", None),
+            Phase::Cut(_) | Phase::Probing(_) => ("probing", None),
             Phase::Over => ("over", None),
         };
         Status {

@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use super::clients::Owner;
 use super::problem::Problem;
-use super::{Engine, InvokedOp, Phase, ThreadClient, bytes, nanos};
+use super::{Engine, InvokedOp, Phase, ThreadClient, bytes, nanos, shorten};
 use crate::edn::Edn;
 use crate::history::typed::Moment;
 use crate::history::{Op, OpType, Process};
 use crate::workloads::Notation;
-use crate::workloads::answer::WITHOUT_REQUEST;
+use crate::workloads::answer::{Answer, WITHOUT_REQUEST};
 use crate::workloads::received::{MalformedReply, ReceivedReply};
 use crate::workloads::run::{ClientAction, Completion, Invocation};
 
@@ -111,6 +111,7 @@ impl Engine {
         let completed = self.note(now, end.kind, process, &op, value, end.error);
         self.workload.completed(thread, process, invoked, completed);
         match end.kind {
+            _ if self.epilogue.cut.is_some() => {}
             OpType::Ok => self.status.ok += 1,
             OpType::Fail => self.status.fail += 1,
             OpType::Info => self.status.info += 1,
@@ -118,6 +119,15 @@ impl Engine {
         }
         self.threads.end(thread, end.kind == OpType::Info);
         self.blocked = false;
+        if let Some(entry) = self.epilogue.history.0.last() {
+            let begun = &self.epilogue.history.0[invoked.index - self.history.0.len()];
+            let answer = self.plan.workload.answer(begun, Some(entry));
+            self.probe_ended(now, thread, invoked.index, answer);
+        } else if end.kind != OpType::Ok
+            && Answer::of(&self.history.0[invoked.index], self.history.0.last()) == Answer::Rejected
+        {
+            self.rejected.insert(op.notation.f);
+        }
     }
 
     /// Warns of a malformed reply, up to the maximum number of warnings.
@@ -138,7 +148,7 @@ impl Engine {
         error: Option<Edn>,
     ) -> Moment {
         let moment = Moment {
-            index: self.history.0.len(),
+            index: self.next_index(),
             time: now.saturating_sub(self.origin.unwrap_or_default()),
         };
         let Notation { f, extra, .. } = &op.notation;
@@ -154,12 +164,21 @@ impl Engine {
         moment
     }
 
-    pub(super) fn push(&mut self, now: Duration, op: Op) {
+    fn next_index(&self) -> usize {
+        self.history.0.len() + self.epilogue.history.0.len()
+    }
+
+    pub(super) fn push(&mut self, now: Duration, mut op: Op) {
+        op.index = self.next_index();
+        op.time = nanos(now.saturating_sub(self.origin.unwrap_or_default()));
         self.history_bytes += bytes(&op.value);
-        self.history.0.push(Op {
-            index: self.history.0.len(),
-            time: nanos(now.saturating_sub(self.origin.unwrap_or_default())),
-            ..op
-        });
+        if self.epilogue.cut.is_none() {
+            return self.history.0.push(op);
+        }
+        // No checker reads these entries, so they need no file.
+        if self.history_exceeds_memory() {
+            shorten(&mut op);
+        }
+        self.epilogue.history.0.push(op);
     }
 }

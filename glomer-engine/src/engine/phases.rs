@@ -6,7 +6,7 @@ use std::time::Duration;
 use glomer_runtime::Rng;
 
 use super::problem::Problem;
-use super::{Engine, FinalPhase, Phase, nanos, progress};
+use super::{Engine, FinalPhase, Phase, Step, nanos};
 use crate::workloads::run::{FinalChoice, NextChoice};
 use crate::workloads::{FinalContext, Notation};
 
@@ -39,10 +39,10 @@ impl Engine {
                 None => Phase::Draining,
             },
             Phase::Draining if self.threads.all_free() && self.nemesis_completion.is_none() => {
-                if self.workload.has_final_phase() || self.calms_down() {
+                if self.recovers() {
                     Phase::Healing(self.nemesis.heal(&self.plan).into())
                 } else {
-                    Phase::Over
+                    self.cut(now)
                 }
             }
             Phase::Healing(strikes) if self.nemesis_completion.is_none() => {
@@ -51,7 +51,11 @@ impl Engine {
                         self.strike(now, strike);
                         return true;
                     }
-                    None => Phase::Recovering(self.calm_down(now) + self.plan.recovery_time),
+                    None if self.epilogue.cut.is_some() => self.begin_step(now, Step::Reread),
+                    None if self.plan.setting.calms_down => {
+                        Phase::Recovering(self.calm_down(now) + self.plan.recovery_time)
+                    }
+                    None => Phase::Recovering(now + self.plan.recovery_time),
                 }
             }
             Phase::Recovering(_) if self.waits_after_recovery => return false,
@@ -60,10 +64,20 @@ impl Engine {
                 threads: vec![(0, Some(now)); self.threads.count()],
             }),
             Phase::Final(_) => return self.final_ops(now),
+            Phase::Cut(until) if *until <= now => match self.recovers() {
+                true => self.begin_step(now, Step::Reread),
+                false => Phase::Healing(self.nemesis.heal(&self.plan).into()),
+            },
+            Phase::Probing(_) => return self.probe(now),
             _ => return false,
         };
         self.phase = next;
         true
+    }
+
+    /// Returns whether the faults end before the cut.
+    fn recovers(&self) -> bool {
+        self.workload.has_final_phase() || self.plan.setting.calms_down
     }
 
     /// Starts the operations of clients and of the nemesis that are due. Returns whether there were
@@ -187,11 +201,7 @@ impl Engine {
                 elapsed: now - start,
                 rng: &self.final_rng,
             };
-            let step = match self.plan.setting.requires_progress {
-                true => progress::probe(&mut *self.workload, &self.plan, &self.history, &cx),
-                false => self.workload.final_step(cx),
-            };
-            match step {
+            match self.workload.final_step(cx) {
                 Ok(FinalChoice::Op(op)) => {
                     *done += 1;
                     self.invoke(now, thread, op);
@@ -205,7 +215,7 @@ impl Engine {
             && phase.threads.iter().all(|(_, next)| next.is_none())
             && self.threads.all_free()
         {
-            self.phase = Phase::Over;
+            self.phase = self.cut(now);
         }
         progressed
     }

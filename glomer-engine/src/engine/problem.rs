@@ -473,7 +473,8 @@ impl Problem {
             ProblemKind::Stranger { .. } => Some("A message's src is the name of its own node."),
             ProblemKind::NoInit { .. } => Some(
                 "A node must reply to {\"type\": \"init\", \"msg_id\": M, …} with \
-                 {\"type\": \"init_ok\", \"in_reply_to\": M}, and flush its output.",
+                 {\"type\": \"init_ok\", \"in_reply_to\": M}, and flush its output. If it needs more time, \
+                 raise --init-timeout.",
             ),
             ProblemKind::NoVirtualTime { .. } => Some(
                 "It does not reply to `init` either. Try it in real time, without the virtual clock.",

@@ -4,11 +4,8 @@
 //! reading the output of that node. Names come and go: Maelstrom registers nodes one by one while
 //! others already run, and removes clients after a timeout.
 //!
-//! Whether an early message reaches a registered node depends on timing, so the workbench delivers
-//! it and warns. After a late message to a client, the workbench stops reading the node, too, since
-//! its verdicts must be those of Maelstrom. It continues to read where Maelstrom has no equivalent:
-//! in other workloads, and after faults that Maelstrom does not have. A pause, for example, makes
-//! any node late. Nothing is late where messages arrive on time after a latency, as in searches.
+//! The workbench warns, and goes on reading, because otherwise it would blame the node for what it ignored.
+//! Nothing is late where messages arrive on time after a latency, as in searches.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,7 +13,6 @@ use glomer_runtime::sim::{Address, Delivery, Role};
 
 use super::{Engine, Phase};
 use crate::edn::Edn;
-use crate::faults::Effect;
 
 /// The field of `init_ok` with which a node says that it holds its messages until the others run.
 const HOLDS: &str = "holds_messages";
@@ -30,7 +26,7 @@ pub enum Warn {
     LateAndEarly,
 }
 
-/// The nodes whose messages cause a warning, or whose output is ignored.
+/// The nodes whose messages cause a warning.
 #[derive(Default)]
 pub(super) struct UnreadNodes {
     warn: Option<Warn>,
@@ -39,10 +35,6 @@ pub(super) struct UnreadNodes {
     /// Description of the first early message of each node.
     early: BTreeMap<usize, String>,
     has_warned_of_late: bool,
-    /// Whether the run had a fault that Maelstrom does not have.
-    has_foreign_faults: bool,
-    /// Nodes that sent a late message, and whose output is ignored since.
-    unread: BTreeSet<usize>,
 }
 
 impl Engine {
@@ -51,20 +43,14 @@ impl Engine {
         self.unread_nodes.warn = Some(warn);
     }
 
-    /// Returns whether the output of a node is ignored.
-    pub(super) fn ignores_output_of(&self, node: usize) -> bool {
-        self.unread_nodes.unread.contains(&node)
-    }
-
-    /// Notes whether Maelstrom has this fault.
-    pub(super) fn note_foreign_fault(&mut self, effect: &Effect) {
-        self.unread_nodes.has_foreign_faults |=
-            !matches!(effect, Effect::Partition(_) | Effect::Heal);
-    }
-
     /// Checks whether Maelstrom would stop reading a node after a message to `dest`.
     pub(super) fn check_dest(&mut self, node: usize, dest: Address, body: &str) {
-        let Some(warn) = self.unread_nodes.warn else {
+        // Maelstrom's run would have ended at the cut.
+        let Some(warn) = self
+            .unread_nodes
+            .warn
+            .filter(|_| self.epilogue.cut.is_none())
+        else {
             return;
         };
         match self.network.role(dest) {
@@ -89,22 +75,13 @@ impl Engine {
         if self.plan.delivery == Delivery::OnTime && !self.plan.latency.mean().is_zero() {
             return;
         }
-        let is_maelstroms =
-            self.plan.workload.is_maelstroms() && !self.unread_nodes.has_foreign_faults;
-        if is_maelstroms {
-            self.unread_nodes.unread.insert(node);
-        } else if std::mem::replace(&mut self.unread_nodes.has_warned_of_late, true) {
+        if std::mem::replace(&mut self.unread_nodes.has_warned_of_late, true) {
             return;
         }
-        let reader = if is_maelstroms {
-            "This run, like Maelstrom,"
-        } else {
-            "The real Maelstrom"
-        };
         let (node, client) = (&self.names[node], &self.names[dest.index()]);
         self.warn(format!(
-            "{node} sent {} to {client} after the timeout of its request. {reader} stops reading a \
-             node after such a message. Reply within the timeout, or not at all",
+            "{node} sent {} to {client} after the timeout of its request. The real Maelstrom stops \
+             reading a node after such a message. Reply within the timeout, or not at all",
             kind(body)
         ));
     }

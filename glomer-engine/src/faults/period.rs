@@ -2,7 +2,7 @@
 
 use super::Faults;
 use crate::edn::Edn;
-use crate::history::{History, Process};
+use crate::history::{History, Op, Process};
 
 /// A fault, from the operation that began it to the one that ended it.
 #[derive(Debug)]
@@ -106,11 +106,19 @@ fn boundary<'a>(f: &'a str, nemesis: &'a Faults) -> Option<Boundary<'a>> {
 /// invocation and its completion. A fault may have an effect from the invocation of its beginning
 /// to the completion of its end.
 pub fn periods<'a>(history: &'a History, nemesis: &'a Faults) -> Vec<FaultPeriod<'a>> {
+    periods_of(history.0.iter(), nemesis)
+}
+
+/// Returns the [`periods`] of these entries.
+pub fn periods_of<'a>(
+    entries: impl Iterator<Item = &'a Op>,
+    nemesis: &'a Faults,
+) -> Vec<FaultPeriod<'a>> {
     let mut faults: Vec<FaultPeriod<'a>> = Vec::new();
     // The function of the operation in flight.
     let mut invoked: Option<&str> = None;
     let mut ending: Option<usize> = None;
-    for op in history.0.iter().filter(|op| op.process == Process::Nemesis) {
+    for op in entries.filter(|op| op.process == Process::Nemesis) {
         let is_completion = invoked == Some(op.f.as_str());
         invoked = (!is_completion).then_some(&op.f);
         let last_of = |kind: &str, faults: &[FaultPeriod<'_>]| {

@@ -12,7 +12,10 @@ use super::effect::{Effect, Needs};
 use super::schedule::Schedule;
 use super::target::Target;
 use crate::edn::Edn;
-use crate::workloads::{AnyWorkload, Setting, Workload};
+use crate::workloads::{AnyWorkload, Asks, Setting, Workload};
+
+/// Maelstrom's recovery time.
+const RECOVERY_TIME: Duration = Duration::from_secs(10);
 
 /// The plan of a run: workload, nodes, network and faults.
 // Programs may name all fields, so a new setting belongs into `Setting`.
@@ -125,7 +128,7 @@ impl Plan {
             keeps_majority: false,
             p_loss: None,
             p_duplicate: None,
-            recovery_time: Duration::from_secs(10),
+            recovery_time: RECOVERY_TIME,
             schedule: None,
             log_net_send: false,
             log_net_recv: false,
@@ -134,17 +137,33 @@ impl Plan {
         }
     }
 
+    /// Returns the recovery time if the user set it. A value that arrives later then fails the run.
+    #[doc(hidden)]
+    pub fn given_recovery_time(&self) -> Option<Duration> {
+        Some(self.recovery_time).filter(|it| self.setting.limits_recovery || *it != RECOVERY_TIME)
+    }
+
+    /// Returns whether the run ends with probes, unless it fails earlier.
+    #[doc(hidden)]
+    pub fn has_probes(&self) -> bool {
+        self.setting.asks == Asks::Probes && self.workload.has_probes(&self.setting)
+    }
+
     /// Checks that the run can show progress, if the plan requires it.
     ///
     /// # Errors
-    /// If the workload has no probes, or a node has no client.
+    /// If the run has no probes, or a node has no client.
     pub fn check_progress(&self) -> Result<(), String> {
         let (workload, nodes) = (&self.workload, self.setting.nodes.len());
         if self.setting.requires_progress && !workload.has_probes(&self.setting) {
             return Err(format!(
-                "{workload} cannot require progress; that needs lin-kv, transactions, or a workload with \
-                 `probe` and without a final phase"
+                "{workload} cannot require progress, because it has no probes; implement `Workload::probe`"
             ));
+        }
+        if self.setting.requires_progress && self.setting.asks == Asks::Nothing {
+            return Err(
+                "progress needs the probes; turn them on, or do not require progress".to_owned(),
+            );
         }
         if self.setting.requires_progress && self.setting.concurrency < nodes {
             return Err(format!(

@@ -22,8 +22,10 @@ pub enum Answer {
     Success,
     /// The client performed the operation without a node.
     NotAsked,
-    /// The key does not exist, or has another value. That is an exact result, too.
+    /// The key does not exist, or has another value, and the checker examines that.
     NoData,
+    /// The same error, with its code, if the checker is not known to examine it.
+    Unexamined(u32),
     /// The transaction conflicts with another one.
     Conflict,
     /// The node waits for others, such as for a new leader.
@@ -37,7 +39,8 @@ pub enum Answer {
 }
 
 impl Answer {
-    /// Returns the answer to an operation, which may lack its completion.
+    /// Returns the answer to an operation, which may lack its completion. Only its workload can say that
+    /// the answer is [`NoData`](Answer::NoData).
     pub fn of(invoked: &Op, completed: Option<&Op>) -> Answer {
         let Some(completed) = completed else {
             return Answer::Timeout;
@@ -45,9 +48,15 @@ impl Answer {
         if invoked.f == CRASH || completed.beside(WITHOUT_REQUEST).is_some() {
             return Answer::NotAsked;
         }
-        match (completed.kind, error_name(completed)) {
+        if let (OpType::Fail, Some(code)) = (
+            completed.kind,
+            completed.error.as_ref().and_then(lacking_data),
+        ) {
+            return Answer::Unexamined(code);
+        }
+        let error: Option<&Edn> = completed.beside(ERROR_NAME).or(completed.error.as_ref());
+        match (completed.kind, error.and_then(error_name)) {
             (OpType::Ok, _) => Answer::Success,
-            (OpType::Fail, Some("key-does-not-exist" | "precondition-failed")) => Answer::NoData,
             (OpType::Fail, Some("txn-conflict")) => Answer::Conflict,
             (_, Some("temporarily-unavailable")) => Answer::Unavailable,
             (_, Some("not-supported" | "malformed-request" | MALFORMED_REPLY)) => Answer::Rejected,
@@ -62,8 +71,17 @@ impl Answer {
     }
 }
 
-fn error_name(completed: &Op) -> Option<&str> {
-    match completed.beside(ERROR_NAME).or(completed.error.as_ref())? {
+/// Returns the code of an error that says that a key does not exist, or has another value.
+pub(super) fn lacking_data(error: &Edn) -> Option<u32> {
+    match error_name(error)? {
+        "key-does-not-exist" => Some(20),
+        "precondition-failed" => Some(22),
+        _ => None,
+    }
+}
+
+fn error_name(error: &Edn) -> Option<&str> {
+    match error {
         Edn::List(parts) | Edn::Vector(parts) => parts.first()?.name(),
         Edn::String(text) => Some(name_in_earlier_versions(text).unwrap_or(text)),
         name => name.name(),

@@ -5,11 +5,12 @@ use glomer_checkers_core::internal::{SetOnlooker, objects, set_full};
 use glomer_runtime::Error;
 use serde_json::json;
 
+use super::readback::{Readback, SetReads};
 use super::topology::Neighbours;
 use super::unique_numbers::UniqueNumbers;
 use super::{
-    Client, Errors, FinalContext, FinalStep, OpContext, ReplyForm, Setting, Shape, TypedHistory,
-    Workload, take,
+    Client, Errors, FinalContext, FinalStep, OpContext, Operation, ReplyForm, Setting, Shape,
+    TypedHistory, Workload, take,
 };
 use crate::checker::Onlooker;
 use crate::edn::Edn;
@@ -33,6 +34,14 @@ const READ_OK: ReplyForm = ReplyForm {
 pub struct Broadcast {
     neighbours: Neighbours,
     numbers: UniqueNumbers,
+}
+
+/// Returns the value that an operation adds.
+fn added(op: &Op) -> Option<&Edn> {
+    match op {
+        Op::Broadcast(value) => Some(value),
+        Op::Read => None,
+    }
 }
 
 impl Workload for Broadcast {
@@ -81,6 +90,18 @@ impl Workload for Broadcast {
         FinalStep::once(&cx, Op::Read)
     }
 
+    fn completed(&mut self, operation: &Operation<Op, Edn>) {
+        self.numbers.note(added(&operation.op));
+    }
+
+    fn probe(&mut self, _: usize, done: usize) -> Option<Op> {
+        (done == 0).then(|| Op::Broadcast(self.numbers.unused()))
+    }
+
+    fn readback(_: &Setting) -> Option<Box<dyn Readback<Op, Edn>>> {
+        Some(Box::new(SetReads::new(Op::Read, added)))
+    }
+
     fn errors(op: &Op) -> Errors {
         match op {
             Op::Broadcast(_) => Errors::Definite,
@@ -93,10 +114,7 @@ impl Workload for Broadcast {
     }
 
     fn onlooker(&self) -> Option<Box<dyn Onlooker<Op, Edn>>> {
-        Some(Box::new(SetOnlooker::new(|op| match op {
-            Op::Broadcast(value) => Some(value),
-            Op::Read => None,
-        })))
+        Some(Box::new(SetOnlooker::new(added)))
     }
 
     fn meaning(name: &str) -> Option<&'static str> {

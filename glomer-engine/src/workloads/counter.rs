@@ -5,8 +5,10 @@ use glomer_checkers_core::internal::objects::AddOrRead;
 use glomer_runtime::{Error, Rng};
 
 use super::add_or_read::{errors, perform};
+use super::readback::{CounterReads, Readback};
 use super::{
-    Client, Errors, FinalContext, FinalStep, OpContext, ReplyForm, Shape, TypedHistory, Workload,
+    Client, Errors, FinalContext, FinalStep, OpContext, ReplyForm, Setting, Shape, TypedHistory,
+    Workload,
 };
 use crate::edn::Edn;
 use crate::verdict::Verdict;
@@ -15,6 +17,9 @@ const READ_OK: ReplyForm = ReplyForm {
     kind: "read_ok",
     fields: &[("value", Shape::Int)],
 };
+
+/// The addition of a probe. It is large, so that indeterminate additions rarely hide its loss.
+const PROBE: i64 = 400;
 
 /// `pn-counter`: adds numbers and reads, half and half. Most numbers are from -5 to 4, some are
 /// large.
@@ -64,6 +69,14 @@ macro_rules! counter {
 
             fn final_step(&mut self, cx: FinalContext<'_>) -> FinalStep<AddOrRead> {
                 FinalStep::once(&cx, AddOrRead::Read)
+            }
+
+            fn probe(&mut self, _: usize, done: usize) -> Option<AddOrRead> {
+                (done == 0).then(|| AddOrRead::Add(PROBE.into()))
+            }
+
+            fn readback(_: &Setting) -> Option<Box<dyn Readback<AddOrRead, Edn>>> {
+                Some(Box::<CounterReads>::default())
             }
 
             fn errors(op: &AddOrRead) -> Errors {

@@ -83,6 +83,10 @@ impl Workload for Echo {
         Ok(Edn::map(named.map(|(key, value)| (key, value.clone()))))
     }
 
+    fn probe(&mut self, node: usize, done: usize) -> Option<EchoOp> {
+        (done == 0).then(|| EchoOp(format!("Please echo {node}").into()))
+    }
+
     /// Maelstrom compares the pairs that knossos' `pairs` returns. An operation with an unknown
     /// outcome counts as correct. A failed one has no reply body, so it counts as wrong.
     fn check(&self, history: &TypedHistory<EchoOp, Edn>) -> Verdict {
@@ -92,6 +96,8 @@ impl Workload for Echo {
                 let EchoOp(sent) = &operation.op;
                 let received = match &operation.outcome {
                     Outcome::Ok(received) => received,
+                    // A probe is repeated until its deadline.
+                    Outcome::Fail if operation.is_final => return None,
                     Outcome::Fail => sent,
                     Outcome::Info => return None,
                 };

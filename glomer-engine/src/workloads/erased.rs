@@ -6,13 +6,14 @@ use std::sync::Arc;
 
 use glomer_checkers_core::internal::{TypedHistoryExt, objects};
 
+use super::answer::Answer;
 use super::cast::SettingExt;
 use super::run::{TypedRun, WorkloadRun};
 use super::{Notation, NotedOp, Setting, Workload};
 use crate::checker::Availability;
 use crate::edn::Edn;
-use crate::history::History;
 use crate::history::typed::TypedHistory;
+use crate::history::{History, Op};
 use crate::verdict::Verdict;
 
 /// A workload of any type.
@@ -34,6 +35,7 @@ trait Erased: Any + Send + Sync {
     fn value_fields(&self) -> &'static [&'static str];
     fn can_read(&self, operation: &Notation) -> Result<(), String>;
     fn keys(&self, operation: &Notation) -> Vec<Edn>;
+    fn examines(&self, operation: &Notation, code: u32) -> bool;
     fn dependencies(&self, operations: &[(usize, Notation)]) -> Vec<Option<usize>>;
 }
 
@@ -88,7 +90,7 @@ impl AnyWorkload {
         self.0.can_run(setting)
     }
 
-    /// Returns whether a test of the workload can require progress.
+    /// Returns whether the workload has probes.
     pub(crate) fn has_probes(&self, setting: &Setting) -> bool {
         self.0.has_probes(setting)
     }
@@ -139,10 +141,33 @@ impl AnyWorkload {
         self.0.keys(operation)
     }
 
+    /// Returns the keys that an operation of a history uses, if the workload names them.
+    #[doc(hidden)]
+    pub fn keys_of(&self, invoked: &Op) -> Vec<Edn> {
+        self.0.keys(&notation(invoked))
+    }
+
+    /// Returns the answer to an operation, which may lack its completion.
+    #[doc(hidden)]
+    pub fn answer(&self, invoked: &Op, completed: Option<&Op>) -> Answer {
+        match Answer::of(invoked, completed) {
+            Answer::Unexamined(code) if self.0.examines(&notation(invoked), code) => Answer::NoData,
+            answer => answer,
+        }
+    }
+
     /// Returns, for each operation, the index of the last earlier operation that it depends on.
     /// `operations` has pairs of a thread and its operation, in the order of their start.
     pub(crate) fn dependencies(&self, operations: &[(usize, Notation)]) -> Vec<Option<usize>> {
         self.0.dependencies(operations)
+    }
+}
+
+fn notation(invoked: &Op) -> Notation {
+    Notation {
+        f: invoked.f.clone(),
+        value: invoked.value.clone(),
+        extra: invoked.extra.clone(),
     }
 }
 
@@ -178,7 +203,7 @@ impl<W: Workload> Erased for W {
     fn has_probes(&self, setting: &Setting) -> bool {
         let mut workload = self.clone();
         workload.begin(setting);
-        !workload.has_final_phase() && workload.probe(0, 0).is_some()
+        workload.probe(0, 0).is_some()
     }
 
     fn ends_with_a_phase(&self, setting: &Setting) -> bool {
@@ -223,6 +248,10 @@ impl<W: Workload> Erased for W {
 
     fn keys(&self, operation: &Notation) -> Vec<Edn> {
         W::Op::read(operation).map_or(Vec::new(), |op| W::keys_of(&op))
+    }
+
+    fn examines(&self, operation: &Notation, code: u32) -> bool {
+        W::Op::read(operation).is_ok_and(|op| W::examines_error(&op, code))
     }
 
     fn dependencies(&self, operations: &[(usize, Notation)]) -> Vec<Option<usize>> {

@@ -7,8 +7,8 @@ use glomer_runtime::{Error, Rng};
 
 use super::cast::SettingExt;
 use super::{
-    Client, Errors, FinalContext, FinalStep, Notation, NotedOp, NotedOutput, OpContext, Setting,
-    Threads, Workload,
+    Client, Errors, FinalContext, FinalStep, Notation, NotedOp, NotedOutput, OpContext, Readback,
+    Setting, Stage, Threads, Unseen, Workload,
 };
 use crate::checker::Availability;
 use crate::edn::Edn;
@@ -171,6 +171,29 @@ fn context<'a, W: Workload, P: Workload>(
     }
 }
 
+/// The reads of the first workload.
+struct BaseReads<Op, Output>(Box<dyn Readback<Op, Output>>);
+
+impl<Op: Clone, Output: Clone, A, B> Readback<Either<Op, A>, Either<Output, B>>
+    for BaseReads<Op, Output>
+{
+    fn note(
+        &mut self,
+        thread: usize,
+        stage: Stage,
+        operation: &Operation<Either<Op, A>, Either<Output, B>>,
+    ) {
+        if let Some(operation) = part(operation, Either::base, Either::base) {
+            self.0.note(thread, stage, &operation);
+        }
+    }
+
+    fn unseen(&self, thread: usize) -> Option<(Either<Op, A>, Unseen)> {
+        let (op, unseen) = self.0.unseen(thread)?;
+        Some((Either::Base(op), unseen))
+    }
+}
+
 impl<W: Workload, A: Workload> Workload for Extended<W, A> {
     const NAME: &'static str = A::NAME;
     const ABOUT: &'static str = A::ABOUT;
@@ -244,6 +267,17 @@ impl<W: Workload, A: Workload> Workload for Extended<W, A> {
 
     fn probe(&mut self, node: usize, done: usize) -> Option<Self::Op> {
         self.base.probe(node, done).map(Either::Base)
+    }
+
+    fn readback(setting: &Setting) -> Option<Box<dyn Readback<Self::Op, Self::Output>>> {
+        Some(Box::new(BaseReads(W::readback(setting)?)))
+    }
+
+    fn examines_error(op: &Self::Op, code: u32) -> bool {
+        match op {
+            Either::Base(op) => W::examines_error(op, code),
+            Either::Added(op) => A::examines_error(op, code),
+        }
     }
 
     fn keeps_clients(&self) -> bool {

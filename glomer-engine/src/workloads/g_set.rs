@@ -5,9 +5,11 @@ use glomer_checkers_core::internal::{SetOnlooker, objects, set_full};
 use glomer_runtime::Error;
 
 use super::add_or_read::{errors, perform};
+use super::readback::{Readback, SetReads};
 use super::unique_numbers::UniqueNumbers;
 use super::{
-    Client, Errors, FinalContext, FinalStep, OpContext, ReplyForm, Shape, TypedHistory, Workload,
+    Client, Errors, FinalContext, FinalStep, OpContext, Operation, ReplyForm, Setting, Shape,
+    TypedHistory, Workload,
 };
 use crate::checker::Onlooker;
 use crate::edn::Edn;
@@ -22,6 +24,14 @@ const READ_OK: ReplyForm = ReplyForm {
 #[derive(Clone, Copy, Debug, Default)]
 pub struct GSet {
     numbers: UniqueNumbers,
+}
+
+/// Returns the value that an operation adds.
+fn added(op: &AddOrRead) -> Option<&Edn> {
+    match op {
+        AddOrRead::Add(value) => Some(value),
+        AddOrRead::Read => None,
+    }
 }
 
 impl Workload for GSet {
@@ -51,6 +61,18 @@ impl Workload for GSet {
         FinalStep::once(&cx, AddOrRead::Read)
     }
 
+    fn completed(&mut self, operation: &Operation<AddOrRead, Edn>) {
+        self.numbers.note(added(&operation.op));
+    }
+
+    fn probe(&mut self, _: usize, done: usize) -> Option<AddOrRead> {
+        (done == 0).then(|| AddOrRead::Add(self.numbers.unused()))
+    }
+
+    fn readback(_: &Setting) -> Option<Box<dyn Readback<AddOrRead, Edn>>> {
+        Some(Box::new(SetReads::new(AddOrRead::Read, added)))
+    }
+
     fn errors(op: &AddOrRead) -> Errors {
         errors(op)
     }
@@ -60,10 +82,7 @@ impl Workload for GSet {
     }
 
     fn onlooker(&self) -> Option<Box<dyn Onlooker<AddOrRead, Edn>>> {
-        Some(Box::new(SetOnlooker::new(|op| match op {
-            AddOrRead::Add(element) => Some(element),
-            AddOrRead::Read => None,
-        })))
+        Some(Box::new(SetOnlooker::new(added)))
     }
 
     fn meaning(name: &str) -> Option<&'static str> {

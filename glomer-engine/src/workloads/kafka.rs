@@ -5,11 +5,13 @@
 //! all messages from the beginning.
 //!
 //! Maelstrom stops the final polls after 10 s. Here they continue while they return new messages.
-//! Nodes that are too slow for a poll of all keys get polls of one key at a time. Then a client of
+//! A poll takes a few keys at a time, or only one if nodes are too slow for that. Then a client of
 //! each node polls some keys from the middle.
 //!
 //! With Maelstrom's rare `assign` alone, nearly all polls at a low rate would be empty. So a client
 //! that has kept its keys for a second gets those of the last messages, if it lacks most of them.
+
+mod readback;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -19,10 +21,12 @@ use glomer_checkers_core::internal::objects::{LogsOp as Op, LogsOutput as Output
 use glomer_runtime::{Error, Rng};
 use serde_json::json;
 
+use self::readback::LogReads;
+use super::probe_keys::ProbeKeys;
 use super::txn::{Generator, MicroOp};
 use super::{
-    Client, Errors, FinalContext, FinalStep, OpContext, ReplyForm, Setting, Shape, TypedHistory,
-    Workload, take,
+    Client, Errors, FinalContext, FinalStep, OpContext, Readback, ReplyForm, Setting, Shape,
+    TypedHistory, Workload, take,
 };
 use crate::edn::Edn;
 use crate::history::typed::{Operation, Outcome};
@@ -64,6 +68,11 @@ const FINAL_EXTENSION: Duration = Duration::from_secs(5);
 const FINAL_HOPS: u32 = 100;
 /// Mean time between two final polls of a thread.
 const FINAL_POLL_INTERVAL: Duration = Duration::from_millis(200);
+/// Number of keys in a final poll. A node may ask a service for each message in turn. In virtual time, each
+/// reply waits for some ms, so a poll of hundreds of keys would time out only there.
+const KEYS_AT_ONCE: usize = 16;
+/// Time between two such polls.
+const BATCH_INTERVAL: Duration = Duration::from_millis(1);
 
 /// The highest offset of each key.
 type Offsets = BTreeMap<u64, i64>;
@@ -86,6 +95,7 @@ pub struct Kafka {
     assigned_at: Vec<Duration>,
     unseen: Unseen,
     finale: Option<FinalPolls>,
+    probes: ProbeKeys<()>,
     concurrency: usize,
     nodes: usize,
     latency: Duration,
@@ -109,6 +119,7 @@ impl Workload for Kafka {
             concurrency: setting.concurrency,
             nodes: setting.nodes.len(),
             latency: setting.latency,
+            probes: ProbeKeys::new(setting),
             ..Kafka::default()
         };
     }
@@ -185,6 +196,11 @@ impl Workload for Kafka {
     }
 
     fn completed(&mut self, operation: &Operation<Op, Output>) {
+        if let Some((key, message)) = sent(&operation.op) {
+            let has_result: bool = operation.output().is_some();
+            self.probes
+                .note(operation.process, (key, ()), Some(message), has_result);
+        }
         let thread = operation.process as usize % self.concurrency.max(1);
         let (Outcome::Ok(Output { value, .. }), Op::Send(_) | Op::Poll(_)) =
             (&operation.outcome, &operation.op)
@@ -213,13 +229,26 @@ impl Workload for Kafka {
 
     fn final_step(&mut self, cx: FinalContext<'_>) -> FinalStep<Op> {
         let finale = self.finale.get_or_insert_with(|| FinalPolls {
-            keys: self.highest.keys().copied().collect(),
             threads: vec![FinalReader::new(&self.highest); self.concurrency],
             middles: middles(&self.acknowledged),
             nodes: self.nodes,
             latency: self.latency,
         });
         finale.step(cx)
+    }
+
+    /// The new key gets two messages, because a node without committed offsets may return 0.
+    fn probe(&mut self, node: usize, done: usize) -> Option<Op> {
+        let (key, ()) = self.probes.next(node, done, &[(); 2])?;
+        Some(send_op(key, self.probes.new_value()))
+    }
+
+    fn readback(setting: &Setting) -> Option<Box<dyn Readback<Op, Output>>> {
+        Some(Box::new(LogReads::new(setting)))
+    }
+
+    fn keys_of(op: &Op) -> Vec<Edn> {
+        Vec::from_iter(sent(op).map(|(key, _)| name(key)))
     }
 
     fn errors(op: &Op) -> Errors {
@@ -317,7 +346,6 @@ impl Unseen {
 /// The final phase, in which each thread polls until it has seen every offset that was seen before.
 #[derive(Clone, Debug)]
 struct FinalPolls {
-    keys: Vec<u64>,
     threads: Vec<FinalReader>,
     /// The offsets from which the first thread of each node polls again.
     middles: Offsets,
@@ -334,6 +362,10 @@ struct FinalReader {
     reached: Offsets,
     /// The keys of the thread's client. A new client has none.
     assigned: Vec<u64>,
+    /// Whether the thread has keys left for which it has not asked.
+    has_more_keys: bool,
+    /// Whether its last operation was a poll.
+    has_polled: bool,
     /// Whether the thread polls one key at a time.
     by_key: bool,
     /// Whether the thread has read all logs, and polls some of them again.
@@ -349,6 +381,8 @@ impl FinalReader {
             missing: highest.clone(),
             reached: Offsets::new(),
             assigned: Vec::new(),
+            has_more_keys: false,
+            has_polled: false,
             by_key: false,
             is_in_the_middle: false,
             has_news: false,
@@ -365,8 +399,10 @@ impl FinalReader {
             .retain(|key, target| offsets.get(key).is_none_or(|seen| seen < target));
     }
 
-    fn assign(&mut self, keys: Vec<u64>) -> FinalStep<Op> {
-        self.assigned = keys;
+    /// Assigns up to this number of the keys that the thread lacks.
+    fn assign(&mut self, count: usize) -> FinalStep<Op> {
+        self.assigned = self.missing.keys().take(count).copied().collect();
+        self.has_more_keys = !self.by_key && self.missing.len() > count;
         FinalStep::Invoke(Op::Assign {
             keys: names(self.assigned.iter().copied()),
             from_beginning: true,
@@ -406,6 +442,11 @@ impl FinalPolls {
         if reader.is_in_the_middle && reader.assigned.is_empty() {
             return FinalStep::Done;
         }
+        // A key that lags behind must not keep the thread from asking for the others.
+        if std::mem::take(&mut reader.has_polled) && reader.has_more_keys && !reader.has_news {
+            reader.deadline = cx.elapsed + FINAL_LIMIT;
+            return reader.assign(usize::MAX);
+        }
         if std::mem::take(&mut reader.has_news) {
             let extension = match reader.by_key {
                 true => patience,
@@ -414,26 +455,30 @@ impl FinalPolls {
             reader.deadline = reader.deadline.max(cx.elapsed + extension);
         }
         if reader.deadline <= cx.elapsed {
-            // A thread without keys got no reply to a poll. Without latency, the size of the poll
-            // is not the cause.
-            let was_too_slow = reader.assigned.is_empty() && !self.latency.is_zero();
+            // A thread without keys got no reply to a poll.
+            let was_too_slow = reader.assigned.is_empty();
             if reader.by_key || !was_too_slow || node_was_read {
                 return FinalStep::Done;
             }
             reader.by_key = true;
             reader.deadline = cx.elapsed + patience;
         }
-        let follows_missing = |key: &u64| reader.missing.contains_key(key);
+        let has_work: bool = reader
+            .assigned
+            .iter()
+            .any(|key| reader.missing.contains_key(key));
         match cx.done {
             0 => FinalStep::Invoke(Op::Crash),
-            1 => reader.assign(self.keys.clone()),
-            _ if reader.by_key && !reader.assigned.iter().any(follows_missing) => {
-                let next = reader.missing.keys().next().copied();
-                reader.assign(next.into_iter().collect())
-            }
+            1 => reader.assign(KEYS_AT_ONCE),
+            _ if reader.by_key && !has_work => reader.assign(1),
+            _ if reader.has_more_keys && !has_work => reader.assign(KEYS_AT_ONCE),
             _ if cx.elapsed < reader.next_poll => FinalStep::Wait(reader.next_poll),
             _ => {
-                reader.next_poll = cx.elapsed + stagger(FINAL_POLL_INTERVAL, cx.rng);
+                let pause: Duration = match reader.has_more_keys {
+                    true => BATCH_INTERVAL,
+                    false => stagger(FINAL_POLL_INTERVAL, cx.rng),
+                };
+                (reader.next_poll, reader.has_polled) = (cx.elapsed + pause, true);
                 FinalStep::Invoke(poll())
             }
         }
@@ -451,10 +496,24 @@ fn poll() -> Op {
 fn send_or_poll(op: MicroOp) -> Op {
     match op {
         MicroOp::Read { .. } => poll(),
-        MicroOp::Write { key, value } => {
-            let send = Edn::vector([Edn::kw("send"), name(key), value.into()]);
-            Op::Send(Edn::vector([send]))
-        }
+        MicroOp::Write { key, value } => send_op(key, value.into()),
+    }
+}
+
+fn send_op(key: u64, message: Edn) -> Op {
+    Op::Send(Edn::vector([Edn::vector([
+        Edn::kw("send"),
+        name(key),
+        message,
+    ])]))
+}
+
+/// Returns the key and the message of a send.
+fn sent(op: &Op) -> Option<(u64, &Edn)> {
+    let Op::Send(value) = op else { return None };
+    match micro_op(value)? {
+        [_, key, message] => Some((key_of(key)?, message)),
+        _ => None,
     }
 }
 

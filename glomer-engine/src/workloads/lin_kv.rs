@@ -1,14 +1,16 @@
 //! `lin-kv`: a linearizable map of registers.
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::HashSet;
 use std::time::Duration;
 
 use glomer_runtime::{Error, Rng};
 use serde_json::json;
 
+use super::answer::lacking_data;
+use super::probe_keys::ProbeKeys;
 use super::{
-    Client, Errors, OpContext, Operation, PROBE_KEYS, ReplyForm, Setting, Shape, Threads,
-    TypedHistory, Workload, take,
+    Client, Errors, OpContext, Operation, ReplyForm, Setting, Shape, Threads, TypedHistory,
+    Workload, take,
 };
 use crate::edn::Edn;
 use crate::objects::{self, Function, KeyedOp as Op, KeyedOutput};
@@ -51,8 +53,15 @@ pub struct LinKv {
     size: usize,
     next_key: u64,
     timeout: Duration,
-    /// The keys whose last operation did not succeed, so that they may hang.
-    doubtful: BTreeSet<Edn>,
+    probes: ProbeKeys<Access>,
+}
+
+/// The kinds of operations. A read comes first, because a write may repair what a key lost.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Access {
+    Read,
+    Cas,
+    Write,
 }
 
 /// A key in use.
@@ -106,6 +115,7 @@ impl Workload for LinKv {
         *self = LinKv {
             size,
             timeout: (10 * setting.latency).max(Duration::from_secs(1)),
+            probes: ProbeKeys::new(setting),
             ..LinKv::default()
         };
         for _ in 0..setting.concurrency / size {
@@ -150,11 +160,19 @@ impl Workload for LinKv {
     }
 
     fn completed(&mut self, operation: &Operation<Op, KeyedOutput>) {
-        if !operation.is_final {
-            match operation.output() {
-                Some(_) => self.doubtful.remove(&operation.op.key),
-                None => self.doubtful.insert(operation.op.key.clone()),
-            };
+        let Operation {
+            op, process, error, ..
+        } = operation;
+        let code: Option<u32> = error.as_ref().and_then(lacking_data);
+        let has_result: bool =
+            operation.output().is_some() || code.is_some_and(|it| Self::examines_error(op, it));
+        let access = match op.f {
+            Function::Write(_) => Access::Write,
+            Function::Cas(..) => Access::Cas,
+            _ => Access::Read,
+        };
+        if let Some(key) = op.key.as_int().and_then(|it| u64::try_from(it).ok()) {
+            self.probes.note(*process, (key, access), None, has_result);
         }
         let Some(output) = operation.output() else {
             return;
@@ -197,17 +215,23 @@ impl Workload for LinKv {
         Ok(KeyedOutput { key, value })
     }
 
-    /// Each node writes and reads a key of its own, and then each key that may hang.
+    /// The `cas` keeps the value, so on the new key it must succeed also when it is repeated.
     fn probe(&mut self, node: usize, done: usize) -> Option<Op> {
-        let key: Edn = match done / 2 {
-            0 => (PROBE_KEYS + node as u64).into(),
-            later => self.doubtful.iter().nth(later - 1)?.clone(),
+        let first = [Access::Write, Access::Cas, Access::Read];
+        let (key, access) = self.probes.next(node, done, &first)?;
+        let f = match access {
+            Access::Read => Function::Read,
+            Access::Cas => Function::Cas(Edn::Int(1), Edn::Int(1)),
+            Access::Write => Function::Write(Edn::Int(1)),
         };
-        let f = match done % 2 {
-            0 => Function::Write(0_u64.into()),
-            _ => Function::Read,
-        };
-        Some(Op { key, f })
+        Some(Op { key: key.into(), f })
+    }
+
+    fn examines_error(op: &Op, code: u32) -> bool {
+        matches!(
+            (&op.f, code),
+            (Function::Read | Function::Cas(..), 20) | (Function::Cas(..), 22)
+        )
     }
 
     fn keeps_clients(&self) -> bool {

@@ -97,6 +97,7 @@ mod add_or_read;
 pub(crate) mod answer;
 mod broadcast;
 pub(crate) mod cast;
+mod checking;
 pub(crate) mod client;
 mod counter;
 mod echo;
@@ -107,6 +108,8 @@ mod kafka;
 pub(crate) mod known;
 mod lin_kv;
 pub(crate) mod link_kind;
+mod probe_keys;
+mod readback;
 pub(crate) mod received;
 mod reply_form;
 pub(crate) mod request_error;
@@ -142,14 +145,13 @@ pub use extended::{Either, Extended};
 pub use g_set::GSet;
 pub use kafka::{Kafka, KafkaConsumer};
 pub use lin_kv::LinKv;
+#[doc(hidden)]
+pub use readback::{Asks, Readback, Stage, Unseen};
 pub use reply_form::{ReplyForm, Shape};
 pub use request_error::{Errors, RequestError};
 pub use topology::{Neighbours, Topology};
 pub use txn::{TxnListAppend, TxnRwRegister};
 pub use unique_ids::UniqueIds;
-
-/// The first key of probes. Other operations count their keys from 0, and never reach it.
-const PROBE_KEYS: u64 = 1_000_000_000;
 
 /// The requests of clients and the check of their results. See the [module](self).
 ///
@@ -228,14 +230,29 @@ pub trait Workload: Clone + Send + Sync + Sized + 'static {
         FinalStep::Done
     }
 
-    /// Returns the next operation that a node must complete if the test requires progress, or `None` if
-    /// the node has completed all. `done` is the number of those that have succeeded. After a failure, the
-    /// run asks again.
+    /// Returns the next *probe* of a node, or `None` if the node has passed all. `done` is the number of those
+    /// that have passed. Default: none, so runs do not examine progress.
     ///
-    /// A probe must be able to succeed after any history, also in a replay, which does not call
-    /// [`next`](Workload::next). Only a workload without a final phase can have probes. Default: none.
+    /// Probes come last in a run, on a calm network. After a failure, the run calls this function again. A node
+    /// is *stuck* if no probe passes for 30 s. So probe each kind of operation, in a way that can succeed after
+    /// any history. A replay does not call [`next`](Workload::next).
+    ///
+    /// [`check`](Workload::check) gets the history without the probes. If the test requires progress and the
+    /// workload has no final phase, a second call also gets the probes, marked as final.
     fn probe(&mut self, _node: usize, _done: usize) -> Option<Self::Op> {
         None
+    }
+
+    /// Returns what repeats the final reads, and reads what the probes wrote.
+    #[doc(hidden)]
+    fn readback(_: &Setting) -> Option<Box<dyn Readback<Self::Op, Self::Output>>> {
+        None
+    }
+
+    /// Returns whether [`check`](Workload::check) examines this error of an operation: 20 (key-does-not-exist)
+    /// or 22 (precondition-failed). The error then counts as a result, and passes a probe. Default: `false`.
+    fn examines_error(_op: &Self::Op, _code: u32) -> bool {
+        false
     }
 
     /// Returns whether a thread keeps its client and its session when its process ends. Default:
@@ -344,9 +361,19 @@ pub struct Setting {
     /// Whether the run ends all faults and lets the nodes recover on a calm network, also if the workload
     /// has no final phase.
     pub calms_down: bool,
-    /// Whether each node must complete the [probes](Workload::probe) of the workload after it has recovered
-    /// on a calm network.
+    /// Whether a node that fails its [probes](Workload::probe) makes the run invalid.
     pub requires_progress: bool,
+    /// What the run asks the nodes after the cut.
+    #[doc(hidden)]
+    pub asks: Asks,
+    /// Whether the user set the recovery time, even if to its default.
+    #[doc(hidden)]
+    pub limits_recovery: bool,
+    /// Whether each node reads what the probes wrote at the others, also where the workload does not promise it.
+    #[doc(hidden)]
+    pub examines_replication: bool,
+    /// Timeout for the reply to `init`.
+    pub init_timeout: Duration,
     /// Values of the nodes' [options](glomer_runtime::Context::choose), as `Debug` prints them.
     pub choices: BTreeMap<String, String>,
     /// Whether the seed draws the other options of the nodes. Otherwise they have their first values.
@@ -372,6 +399,10 @@ impl Setting {
             links: LinkKind::Unordered,
             calms_down: false,
             requires_progress: false,
+            asks: Asks::Probes,
+            limits_recovery: false,
+            examines_replication: false,
+            init_timeout: Duration::from_secs(10),
             choices: BTreeMap::new(),
             draws_choices: false,
             faults_share_time: false,

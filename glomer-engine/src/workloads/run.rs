@@ -4,21 +4,20 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::time::Duration;
 
-use glomer_checkers_core::internal::TypedHistoryExt;
 use glomer_runtime::Rng;
 
-use super::cast::SettingExt;
+use super::checking::Checking;
 use super::client::{Client, ClientRequest, ClientTask, TaskState};
 use super::received::{MalformedReply, ReceivedReply};
 use super::request_error::RequestError;
 use super::threads::Threads;
 use super::{
-    FinalContext, FinalStep, Notation, NotedOp, NotedOutput, OpContext, Setting, Workload,
+    FinalContext, FinalStep, Notation, NotedOp, NotedOutput, OpContext, Readback, Setting, Stage,
+    Unseen, Workload,
 };
-use crate::checker::Onlooker;
 use crate::edn::Edn;
 use crate::history::OpType;
-use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
+use crate::history::typed::{Moment, Operation, Outcome};
 use crate::verdict::Verdict;
 
 /// An operation that a client has to perform, as the history notes it.
@@ -101,8 +100,14 @@ pub(crate) trait WorkloadRun {
 
     fn final_step(&mut self, cx: FinalContext<'_>) -> Result<FinalChoice, String>;
 
-    /// Chooses the next probe of a thread, after `done` of them have succeeded.
-    fn probe(&mut self, thread: usize, done: usize) -> Result<FinalChoice, String>;
+    /// Chooses the next probe of a thread, after `done` of them have passed.
+    fn probe(&mut self, thread: usize, done: usize) -> Result<Option<Invocation>, String>;
+
+    /// Returns what the final reads of a thread have not shown yet.
+    fn unseen(&self, thread: usize) -> Option<Unseen>;
+
+    /// Chooses the read that should show it.
+    fn read_unseen(&mut self, thread: usize) -> Result<Option<Invocation>, String>;
 
     /// Starts the operation that was chosen for a thread.
     fn invoke(&mut self, thread: usize, process: u64, at: Moment) -> Result<ClientAction, String>;
@@ -121,9 +126,9 @@ pub(crate) trait WorkloadRun {
     /// Hands an operation that has ended to the workload, and stores it for the checker.
     fn completed(&mut self, thread: usize, process: u64, invoked: Moment, completed: Moment);
 
-    /// Checks all operations after the run and returns the verdict. `unfinished` has the operations
+    /// Checks all operations so far and returns the verdict. `unfinished` has the operations
     /// that have not ended: the thread, its process, and when the operation started.
-    fn check(self: Box<Self>, setting: &Setting, unfinished: Vec<(usize, u64, Moment)>) -> Verdict;
+    fn check(&mut self, unfinished: Vec<(usize, u64, Moment)>) -> Verdict;
 
     fn keeps_clients(&self) -> bool;
 
@@ -135,11 +140,8 @@ pub(super) struct TypedRun<W: Workload> {
     nodes: Rc<[String]>,
     threads: Vec<ClientThread<W>>,
     set_ups: Vec<Option<ClientTask<()>>>,
-    /// A copy of the workload for the check, in its original state.
-    checker: W,
-    onlooker: Option<Box<dyn Onlooker<W::Op, W::Output>>>,
-    /// Operations that have ended.
-    ended: Vec<Operation<W::Op, W::Output>>,
+    checking: Checking<W>,
+    readback: Option<Box<dyn Readback<W::Op, W::Output>>>,
 }
 
 struct ClientThread<W: Workload> {
@@ -159,6 +161,7 @@ impl<W: Workload> Default for ClientThread<W> {
 
 struct PendingOp<W: Workload> {
     op: W::Op,
+    stage: Stage,
     is_final: bool,
     task: Option<ClientTask<W::Output>>,
     outcome: Outcome<W::Output>,
@@ -167,7 +170,7 @@ struct PendingOp<W: Workload> {
 
 impl<W: Workload> TypedRun<W> {
     pub(super) fn new(workload: &W, setting: &Setting) -> TypedRun<W> {
-        let checker = workload.clone();
+        let checking = Checking::new(workload, setting);
         let mut workload = workload.clone();
         workload.begin(setting);
         TypedRun {
@@ -177,9 +180,8 @@ impl<W: Workload> TypedRun<W> {
                 .map(|_| ClientThread::default())
                 .collect(),
             set_ups: setting.nodes.iter().map(|_| None).collect(),
-            onlooker: checker.onlooker(),
-            checker,
-            ended: Vec::new(),
+            checking,
+            readback: W::readback(setting),
         }
     }
 
@@ -201,12 +203,19 @@ impl<W: Workload> TypedRun<W> {
     }
 
     /// Stores the next operation of a thread.
-    fn choose(&mut self, thread: usize, op: W::Op, is_final: bool) -> Result<Invocation, String> {
+    fn choose(&mut self, thread: usize, op: W::Op, stage: Stage) -> Result<Invocation, String> {
+        let is_final: bool = match stage {
+            Stage::Main => false,
+            Stage::Final => W::MARKS_FINAL,
+            // The checker of a final phase takes a final operation for a read.
+            Stage::Probe => !self.workload.has_final_phase(),
+        };
         let notation = op
             .note()
             .map_err(|error| invalid_notation::<W>("an operation", &error))?;
         self.threads[thread].operation = Some(PendingOp {
             op,
+            stage,
             is_final,
             task: None,
             outcome: Outcome::Info,
@@ -348,7 +357,7 @@ impl<W: Workload> WorkloadRun for TypedRun<W> {
             rng,
         });
         Ok(match op {
-            Some(op) => NextChoice::Op(thread, self.choose(thread, op, false)?),
+            Some(op) => NextChoice::Op(thread, self.choose(thread, op, Stage::Main)?),
             None => NextChoice::Pass,
         })
     }
@@ -356,7 +365,7 @@ impl<W: Workload> WorkloadRun for TypedRun<W> {
     fn scheduled(&mut self, thread: usize, notation: &Notation) -> Result<Invocation, String> {
         let op = W::Op::read(notation)
             .map_err(|error| format!("the schedule has an invalid operation: {error}"))?;
-        self.choose(thread, op, false)
+        self.choose(thread, op, Stage::Main)
     }
 
     fn has_final_phase(&self) -> bool {
@@ -366,17 +375,26 @@ impl<W: Workload> WorkloadRun for TypedRun<W> {
     fn final_step(&mut self, cx: FinalContext<'_>) -> Result<FinalChoice, String> {
         let thread = cx.thread;
         Ok(match self.workload.final_step(cx) {
-            FinalStep::Invoke(op) => FinalChoice::Op(self.choose(thread, op, W::MARKS_FINAL)?),
+            FinalStep::Invoke(op) => FinalChoice::Op(self.choose(thread, op, Stage::Final)?),
             FinalStep::Wait(until) => FinalChoice::Wait(until),
             FinalStep::Done => FinalChoice::Done,
         })
     }
 
-    fn probe(&mut self, thread: usize, done: usize) -> Result<FinalChoice, String> {
-        Ok(match self.workload.probe(self.node(thread), done) {
-            Some(op) => FinalChoice::Op(self.choose(thread, op, true)?),
-            None => FinalChoice::Done,
-        })
+    fn probe(&mut self, thread: usize, done: usize) -> Result<Option<Invocation>, String> {
+        let op = self.workload.probe(self.node(thread), done);
+        op.map(|op| self.choose(thread, op, Stage::Probe))
+            .transpose()
+    }
+
+    fn unseen(&self, thread: usize) -> Option<Unseen> {
+        Some(self.readback.as_ref()?.unseen(thread)?.1)
+    }
+
+    fn read_unseen(&mut self, thread: usize) -> Result<Option<Invocation>, String> {
+        let read = self.readback.as_ref().and_then(|it| it.unseen(thread));
+        read.map(|(op, _)| self.choose(thread, op, Stage::Final))
+            .transpose()
     }
 
     fn invoke(&mut self, thread: usize, process: u64, at: Moment) -> Result<ClientAction, String> {
@@ -385,9 +403,8 @@ impl<W: Workload> WorkloadRun for TypedRun<W> {
         let Some(operation) = &mut self.threads[thread].operation else {
             return Err("no operation was chosen for the thread".to_owned());
         };
-        if let Some(onlooker) = &mut self.onlooker {
-            onlooker.begins(&operation.op, at);
-        }
+        self.checking
+            .begins(&operation.op, at, operation.stage == Stage::Main);
         let (own_client, op) = (client.clone(), operation.op.clone());
         #[expect(
             clippy::await_holding_refcell_ref,
@@ -422,37 +439,32 @@ impl<W: Workload> WorkloadRun for TypedRun<W> {
     }
 
     fn completed(&mut self, thread: usize, process: u64, invoked: Moment, completed: Moment) {
-        if let Some(operation) = self.threads[thread].operation.take() {
-            let mut operation = operation.ended(process, invoked, Some(completed));
-            self.workload.completed(&operation);
-            if let Some(onlooker) = &mut self.onlooker {
-                onlooker.ends(&mut operation);
-            }
-            self.ended.push(operation);
+        let Some(operation) = self.threads[thread].operation.take() else {
+            return;
+        };
+        let stage: Stage = operation.stage;
+        let operation = operation.ended(process, invoked, Some(completed));
+        self.workload.completed(&operation);
+        if let Some(readback) = &mut self.readback {
+            readback.note(thread, stage, &operation);
         }
+        if operation.output().is_some() && self.workload.has_final_phase() {
+            // A write outdates all final reads, and a read those of its thread.
+            let count: u64 = self.threads.len() as u64;
+            self.checking
+                .supersede(|other| stage == Stage::Probe || other % count == process % count);
+        }
+        self.checking.ends(operation);
     }
 
-    fn check(
-        mut self: Box<Self>,
-        setting: &Setting,
-        unfinished: Vec<(usize, u64, Moment)>,
-    ) -> Verdict {
-        let mut operations = std::mem::take(&mut self.ended);
-        operations.extend(
-            unfinished
-                .into_iter()
-                .filter_map(|(thread, process, invoked)| {
-                    let operation = self.threads[thread].operation.take()?;
-                    Some(operation.ended(process, invoked, None))
-                }),
-        );
-        operations.sort_by_key(|operation| operation.invoked);
-        self.checker.begin(setting);
-        let history = TypedHistory::of(operations).with_cast(setting.cast());
-        match self.onlooker {
-            Some(onlooker) => onlooker.verdict(&history),
-            None => self.checker.check(&history),
-        }
+    fn check(&mut self, unfinished: Vec<(usize, u64, Moment)>) -> Verdict {
+        let unfinished = unfinished
+            .into_iter()
+            .filter_map(|(thread, process, invoked)| {
+                let operation = self.threads[thread].operation.take()?;
+                Some(operation.ended(process, invoked, None))
+            });
+        self.checking.verdict(unfinished.collect())
     }
 
     fn keeps_clients(&self) -> bool {

@@ -1,14 +1,17 @@
 //! `txn-list-append` and `txn-rw-register`: transactions over lists and registers.
 
-use std::collections::{BTreeSet, HashMap};
+mod readback;
+
+use std::collections::HashMap;
 
 use glomer_checkers_core::internal::objects::{NotedMop, Txn};
 use glomer_runtime::{Error, Rng};
 use serde_json::json;
 
+use self::readback::TxnReads;
+use super::probe_keys::ProbeKeys;
 use super::{
-    Client, OpContext, Operation, PROBE_KEYS, ReplyForm, Setting, Shape, TypedHistory, Workload,
-    take,
+    Client, OpContext, Operation, Readback, ReplyForm, Setting, Shape, TypedHistory, Workload, take,
 };
 use crate::checker::{ConsistencyModel, ListOp, RegisterOp, list_append, rw_register};
 use crate::edn::Edn;
@@ -97,6 +100,12 @@ trait FromMicroOp: NotedMop {
 
     /// Returns the key of the operation.
     fn key(&self) -> &Edn;
+
+    /// Returns the value that the operation writes.
+    fn written(&self) -> Option<&Edn>;
+
+    /// Returns whether the operation is a read that found a value.
+    fn has_found(&self) -> bool;
 }
 
 impl FromMicroOp for ListOp<Edn, Edn> {
@@ -110,6 +119,17 @@ impl FromMicroOp for ListOp<Edn, Edn> {
     fn key(&self) -> &Edn {
         let (ListOp::Read(key, _) | ListOp::Append(key, _)) = self;
         key
+    }
+
+    fn written(&self) -> Option<&Edn> {
+        match self {
+            ListOp::Append(_, value) => Some(value),
+            ListOp::Read(..) => None,
+        }
+    }
+
+    fn has_found(&self) -> bool {
+        matches!(self, ListOp::Read(_, Some(list)) if !list.is_empty())
     }
 }
 
@@ -125,6 +145,17 @@ impl FromMicroOp for RegisterOp<Edn, Edn> {
         let (RegisterOp::Read(key, _) | RegisterOp::Write(key, _)) = self;
         key
     }
+
+    fn written(&self) -> Option<&Edn> {
+        match self {
+            RegisterOp::Write(_, value) => Some(value),
+            RegisterOp::Read(..) => None,
+        }
+    }
+
+    fn has_found(&self) -> bool {
+        matches!(self, RegisterOp::Read(_, Some(value)) if !value.is_nil())
+    }
 }
 
 /// The common state of both workloads.
@@ -132,10 +163,8 @@ impl FromMicroOp for RegisterOp<Edn, Edn> {
 struct Transactions {
     generator: Generator,
     models: Vec<ConsistencyModel>,
-    /// Number of probes so far.
-    probes: u64,
-    /// The keys whose last transaction did not succeed, so that they may hang.
-    doubtful: BTreeSet<u64>,
+    /// The kind of an access says whether it writes.
+    probes: ProbeKeys<bool>,
 }
 
 impl Transactions {
@@ -143,8 +172,7 @@ impl Transactions {
         Transactions {
             generator: Generator::new(setting, setting.max_txn_length),
             models: setting.consistency_models.clone(),
-            probes: 0,
-            doubtful: BTreeSet::new(),
+            probes: ProbeKeys::new(setting),
         }
     }
 
@@ -154,28 +182,30 @@ impl Transactions {
     }
 
     fn completed<Mop: FromMicroOp>(&mut self, operation: &Operation<Txn<Mop>, Txn<Mop>>) {
-        let mops = operation.op.0.iter().filter(|_| !operation.is_final);
-        for key in mops.filter_map(|mop| u64::try_from(mop.key().as_int()?).ok()) {
-            match operation.output() {
-                Some(_) => self.doubtful.remove(&key),
-                None => self.doubtful.insert(key),
-            };
+        let has_result: bool = operation.output().is_some();
+        for mop in &operation.op.0 {
+            if let Some(key) = number(mop.key()) {
+                let value: Option<&Edn> = mop.written();
+                self.probes
+                    .note(operation.process, (key, value.is_some()), value, has_result);
+            }
         }
     }
 
-    /// Returns a transaction that writes a new key, and then one that reads and writes each key that may hang.
-    fn probe<Mop: FromMicroOp>(&mut self, done: usize) -> Option<Txn<Mop>> {
-        let new: u64 = PROBE_KEYS + self.probes;
-        let mops: Vec<MicroOp> = match done.checked_sub(1) {
-            None => vec![MicroOp::Write { key: new, value: 1 }],
-            Some(place) => {
-                let key: u64 = *self.doubtful.iter().nth(place)?;
-                vec![MicroOp::Read { key }, MicroOp::Write { key, value: new }]
-            }
+    fn probe<Mop: FromMicroOp>(&mut self, node: usize, done: usize) -> Option<Txn<Mop>> {
+        let op = match self.probes.next(node, done, &[true])? {
+            (key, true) => MicroOp::Write {
+                key,
+                value: number(&self.probes.new_value())?,
+            },
+            (key, false) => MicroOp::Read { key },
         };
-        self.probes += 1;
-        Some(Txn(mops.into_iter().map(Mop::from_micro_op).collect()))
+        Some(Txn(vec![Mop::from_micro_op(op)]))
     }
+}
+
+fn number(value: &Edn) -> Option<u64> {
+    u64::try_from(value.as_int()?).ok()
 }
 
 async fn perform<Mop: NotedMop>(
@@ -231,8 +261,12 @@ macro_rules! transactions {
                 self.0.completed(operation);
             }
 
-            fn probe(&mut self, _: usize, done: usize) -> Option<Self::Op> {
-                self.0.probe(done)
+            fn probe(&mut self, node: usize, done: usize) -> Option<Self::Op> {
+                self.0.probe(node, done)
+            }
+
+            fn readback(setting: &Setting) -> Option<Box<dyn Readback<Self::Op, Self::Op>>> {
+                Some(Box::new(TxnReads::new(setting)))
             }
 
             fn keeps_clients(&self) -> bool {

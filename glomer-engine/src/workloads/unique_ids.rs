@@ -36,6 +36,10 @@ impl Workload for UniqueIds {
         Ok(take(&mut reply, "id"))
     }
 
+    fn probe(&mut self, _: usize, done: usize) -> Option<Generate> {
+        (done == 0).then_some(Generate)
+    }
+
     fn keeps_clients(&self) -> bool {
         true
     }

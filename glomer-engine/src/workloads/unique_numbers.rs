@@ -2,6 +2,8 @@
 
 use glomer_runtime::Rng;
 
+use crate::edn::Edn;
+
 /// Number of candidates for the next number.
 const BLOCK: u64 = 8;
 
@@ -13,6 +15,8 @@ pub(super) struct UniqueNumbers {
     start: u64,
     /// A bit for each number of the block that was returned.
     returned: u8,
+    /// The highest number that a client has used. A replay draws none.
+    highest: i64,
 }
 
 impl UniqueNumbers {
@@ -26,6 +30,17 @@ impl UniqueNumbers {
         let place = free[rng.below(free.len() as u64) as usize];
         self.returned |= 1 << place;
         self.start + place
+    }
+
+    /// Notes a value that a client has used.
+    pub(super) fn note(&mut self, value: Option<&Edn>) {
+        self.highest = self.highest.max(value.and_then(Edn::as_int).unwrap_or(0));
+    }
+
+    /// Returns a number above all that were noted.
+    pub(super) fn unused(&mut self) -> Edn {
+        self.highest = self.highest.wrapping_add(1);
+        self.highest.into()
     }
 }
 

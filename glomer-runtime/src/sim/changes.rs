@@ -217,6 +217,11 @@ impl<T> Changes<T> {
         })
     }
 
+    /// Drops the changes to messages that no node has sent yet.
+    pub(super) fn drop_unused(&mut self) {
+        self.all.retain(|(change, sent)| *sent >= change.number);
+    }
+
     /// Applies the change to an arriving message. Returns `None` if the message is delayed: by its change, or
     /// until `earliest`.
     pub(super) fn apply(

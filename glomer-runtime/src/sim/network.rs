@@ -367,6 +367,12 @@ impl<T> Network<T> {
         self.changes.unused()
     }
 
+    /// Drops these changes, so that later messages keep their fate.
+    #[doc(hidden)]
+    pub fn drop_unused_changes(&mut self) {
+        self.changes.drop_unused();
+    }
+
     /// Describes the [arranged](Network::arrange) handlings that matched no message.
     pub(super) fn unused_handlings(&self) -> impl Iterator<Item = String> {
         let arranged = self.interceptions.iter();

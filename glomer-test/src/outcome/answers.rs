@@ -1,54 +1,64 @@
-//! Counts what clients got in a run, and why they lack results.
+//! Counts what clients got in a run, and what the probes say of the functions that never succeeded.
 
 use std::collections::BTreeSet;
 
-use super::expectations::Expectations;
-use super::outages::Outages;
 use crate::drivers::run::Run;
-use crate::history::{Op, OpType, Process};
-use crate::internal::{Answer, VerdictExt};
+use crate::faults::plan::Plan;
+use crate::history::{Op, OpType};
+use crate::internal::{Answer, ScheduleExt, VerdictExt};
 use crate::verdict::Verdict;
 
-/// What clients got in a run.
+/// What clients got in a run, up to the cut.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Answers {
     /// Number of operations that ended.
     pub operations: u64,
     /// Number of those that have a result.
     pub results: u64,
-    /// Whether an operation succeeded at a node. Some need only their client.
-    pub has_success: bool,
+    /// Whether a node performed an operation, or found no data for one.
+    pub has_answer: bool,
     /// The functions that succeeded at least once.
     pub succeeded: BTreeSet<String>,
     /// The functions that never succeeded.
     pub failed: BTreeSet<String>,
-    /// The operations of these functions, and of those that never succeeded in the final phase.
-    pub missing: Missing,
+    /// The worst end of an operation of these functions, and of those that never succeeded in the final phase.
+    pub missing: Option<Missing>,
+    /// Whether a function never succeeded in the final phase, also when clients repeated it.
+    pub lacks_final: bool,
+    /// Whether a node refused or ignored a missing operation after the first success. So it did not only wait
+    /// for a first leader.
+    pub fails_after_success: bool,
+    /// Whether a fault struck a message, a disk or a process.
+    pub has_faults: bool,
+    /// What the probes say of the functions that never succeeded.
+    pub probes: Probes,
     /// What the workload's checker says of a history that it neither accepts nor rejects.
     pub lack: Option<Lack>,
 }
 
-/// Numbers of operations that did not succeed, each under its first cause.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Missing {
-    /// The node does not know the request, or the form of its reply.
-    pub rejected: u64,
+/// The end of an operation that did not succeed, from best to worst.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Missing {
     /// The operation found no suitable data.
-    pub no_data: u64,
-    /// Faults had stopped the node or had left it without a majority, or the node was unavailable in a
-    /// run with faults.
-    pub cut_off: u64,
-    /// Some fault was active.
-    pub under_faults: u64,
+    NoData,
     /// The node was unavailable, or transactions conflicted.
-    pub refused: u64,
-    /// Nothing explains the failure.
-    pub unexplained: u64,
-    /// Whether, in a run without faults, a node refused or ignored one of these operations after the first
-    /// success. So it did not only wait for a first leader.
-    pub has_late: bool,
-    /// Whether any of these operations belongs to the final phase.
-    pub has_final: bool,
+    Refused,
+    /// The operation timed out, or got another error.
+    Failed,
+    /// The node does not know the request, or the form of its reply.
+    Rejected,
+}
+
+/// What the probes say of the functions that never succeeded before the cut.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Probes {
+    /// The run had no probes, or none of such a function.
+    #[default]
+    Absent,
+    /// Each of them works on a calm network.
+    Passed,
+    /// One of them does not.
+    Failed,
 }
 
 /// What a history lacks, in the view of its checker.
@@ -62,67 +72,106 @@ pub enum Lack {
 
 impl Answers {
     /// Counts the operations of a run. `verdict` is that of the workload's checker.
-    pub(super) fn of(run: &Run, verdict: &Verdict, expected: &Expectations) -> Answers {
+    pub(super) fn of(run: &Run, plan: &Plan, verdict: &Verdict) -> Answers {
         let mut answers = Answers {
             lack: match verdict.lacks_dependencies() {
                 true => Some(Lack::Dependencies),
                 false => verdict.is_inconclusive().then_some(Lack::Results),
             },
+            has_faults: run.schedule.changes_messages()
+                || run.impact.faults.iter().any(|it| it.disturbs()),
             ..Answers::default()
         };
-        let mut failed: Vec<(&Op, Option<&Op>, Answer)> = Vec::new();
+        let is_own: bool = plan.workload.is_own();
+        let mut failed: Vec<(&Op, Answer)> = Vec::new();
         let mut first_success: i64 = i64::MAX;
-        let (mut succeeded, mut in_the_end) = (BTreeSet::<&str>::new(), BTreeSet::<&str>::new());
+        let later = run
+            .epilogue
+            .history
+            .client_ops()
+            .filter(|op| op.kind == OpType::Ok);
+        let later: BTreeSet<&str> = later.map(|op| &*op.f).collect();
+        let (mut succeeded, mut in_the_end) = (BTreeSet::<&str>::new(), later.clone());
         for (invoked, completed) in run.history.pairs() {
-            if invoked.process == Process::Nemesis {
-                continue;
-            }
-            let answer = Answer::of(invoked, completed);
-            if let (Answer::Success, Some(completed)) = (answer, completed) {
-                answers.has_success = true;
-                first_success = first_success.min(completed.time);
-            }
+            let answer: Answer = plan.workload.answer(invoked, completed);
             answers.operations += u64::from(completed.is_some());
             answers.results += u64::from(answer.is_result() || answer == Answer::NotAsked);
+            let answer: Answer = match answer {
+                // A user's workload may expect these errors without saying so.
+                Answer::Unexamined(_) if is_own => Answer::NoData,
+                answer => answer,
+            };
+            answers.has_answer |= answer.is_result();
+            if let (Answer::Success, Some(completed)) = (answer, completed) {
+                first_success = first_success.min(completed.time);
+            }
             if completed.is_some_and(|op| op.kind == OpType::Ok) {
                 succeeded.insert(&invoked.f);
                 in_the_end.extend(invoked.is_final.then_some(&*invoked.f));
             } else if answer != Answer::NotAsked {
-                failed.push((invoked, completed, answer));
+                failed.push((invoked, answer));
             }
         }
-        failed.retain(|(op, ..)| match op.is_final {
-            true => !in_the_end.contains(&*op.f),
-            false => !succeeded.contains(&*op.f),
-        });
-        if !failed.is_empty() {
-            let outages = Outages::of(run, expected);
-            for (invoked, completed, answer) in failed {
-                answers.missing.add(invoked, completed, answer, &outages);
-                answers.missing.has_late |= invoked.time > first_success
-                    && !matches!(answer, Answer::NoData | Answer::Conflict)
-                    && !outages.exist();
-                if !succeeded.contains(&*invoked.f) && !answers.failed.contains(&invoked.f) {
-                    answers.failed.insert(invoked.f.clone());
-                }
+        for (op, answer) in failed {
+            let lacks_final: bool = op.is_final && !in_the_end.contains(&*op.f);
+            if !succeeded.contains(&*op.f) {
+                answers.failed.insert(op.f.clone());
+            } else if !lacks_final {
+                continue;
             }
+            answers.lacks_final |= lacks_final;
+            answers.fails_after_success |=
+                op.time > first_success && !matches!(answer, Answer::NoData | Answer::Conflict);
+            answers.missing = answers.missing.max(Some(match answer {
+                Answer::Rejected => Missing::Rejected,
+                Answer::NoData => Missing::NoData,
+                Answer::Unavailable | Answer::Conflict => Missing::Refused,
+                _ => Missing::Failed,
+            }));
         }
         answers.succeeded = succeeded.into_iter().map(str::to_owned).collect();
+        let unserved: Vec<&String> = answers
+            .failed
+            .iter()
+            .filter(|f| !later.contains(f.as_str()))
+            .collect();
+        answers.probes = Probes::of(run, plan, &answers, &unserved);
         answers
+    }
+
+    /// Returns whether nodes do not know a function.
+    pub(super) fn is_rejected(&self) -> bool {
+        self.missing == Some(Missing::Rejected)
+    }
+
+    /// Returns whether Maelstrom's rule must stand in for probes: a function never succeeded, and neither a
+    /// fault nor missing data may be the cause.
+    pub(super) fn is_unexplained(&self) -> bool {
+        self.probes == Probes::Absent && !self.has_faults && self.missing > Some(Missing::NoData)
     }
 }
 
-impl Missing {
-    fn add(&mut self, invoked: &Op, completed: Option<&Op>, answer: Answer, outages: &Outages<'_>) {
-        self.has_final |= invoked.is_final;
-        *match answer {
-            Answer::Rejected => &mut self.rejected,
-            Answer::NoData => &mut self.no_data,
-            Answer::Unavailable if outages.exist() => &mut self.cut_off,
-            _ if outages.hit(invoked, completed) => &mut self.cut_off,
-            _ if outages.overlap(invoked, completed) => &mut self.under_faults,
-            Answer::Unavailable | Answer::Conflict => &mut self.refused,
-            _ => &mut self.unexplained,
-        } += 1;
+impl Probes {
+    /// `unserved` has the functions that succeeded neither before nor after the cut.
+    fn of(run: &Run, plan: &Plan, answers: &Answers, unserved: &[&String]) -> Probes {
+        let epilogue = &run.epilogue;
+        let is_stuck_on = |op: &Op| epilogue.stuck.iter().any(|it| it.tries.contains(&op.index));
+        // The probes of a node end with the first that misses its deadline.
+        let are_all_stuck: bool = epilogue.stuck.len()
+            >= plan
+                .setting
+                .nodes
+                .len()
+                .min(plan.setting.concurrency)
+                .max(1);
+        let mut tries = epilogue.history.client_ops().filter(|op| is_stuck_on(op));
+        let has_failed: bool =
+            !answers.failed.is_empty() && answers.missing > Some(Missing::NoData);
+        match unserved {
+            [] if are_all_stuck && has_failed => Probes::Failed,
+            [] if epilogue.has_probed => Probes::Passed,
+            [_, ..] if are_all_stuck || tries.any(|op| unserved.contains(&&op.f)) => Probes::Failed,
+            _ => Probes::Absent,
+        }
     }
 }

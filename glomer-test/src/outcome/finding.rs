@@ -33,16 +33,14 @@ pub enum Kind {
     RefusedStart,
     /// The workload's checker rejects the history.
     BrokenPromise,
-    /// The nodes failed their probes, or a check of `eventually`.
+    /// The nodes failed probes that the user requires, or a check of `eventually`.
     NoProgress,
     /// Fewer operations succeeded than the user demands.
     TooFewSucceeded,
     /// A check of a `Test` failed.
     FailedCheck,
-    /// A node or a function gave no results, or stopped to give them, while no fault was active.
-    SilentNode,
-    /// The last requests to a node timed out, but they were too few for a warning.
-    LastRequestsTimedOut,
+    /// A node failed its probes, and the user does not require progress.
+    Stuck,
     /// An invariant checked no state.
     IdleInvariant,
     /// The workload's checker cannot read the history.

@@ -223,5 +223,5 @@ fn condition<'s>(schedule: &'s Schedule, option: &str) -> Option<&'s str> {
 /// Returns whether the nodes get time to recover, because something examines them afterwards.
 fn has_recovery(plan: &Plan) -> bool {
     let setting = &plan.setting;
-    plan.workload.has_final_phase(setting) || setting.calms_down || setting.requires_progress
+    plan.workload.has_final_phase(setting) || setting.calms_down || plan.has_probes()
 }

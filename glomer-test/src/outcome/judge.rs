@@ -1,20 +1,15 @@
 //! The judge: a pure function from the findings of a run to its verdict. It serves `Test`, the commands
 //! and stored runs, and nothing changes a verdict after it.
 
-use super::answers::{Answers, Lack, Missing};
+use super::answers::{Answers, Lack, Missing, Probes};
 use super::ending::Ending;
 use super::finding::{Finding, Kind};
 use super::rules::{ErrorRule, Role, Rules};
 use crate::verdict::Validity;
 
-/// Maximum number of operations of a replay that may be too small to show anything.
+/// Without probes, a replay of up to this many operations counts as a smallest run. A schedule that a person
+/// copied or wrote does not say that it is one.
 const SMALL: u64 = 50;
-
-/// Up to this number of operations may all find no data, or no leader, by chance.
-const REFUSED_BY_CHANCE: u64 = 10;
-
-/// Up to this number of operations may fail for no known cause, if others have a result.
-pub(super) const FAILED_BY_CHANCE: u64 = 3;
 
 /// The verdict of a run. The numbers are indices of its findings.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -36,15 +31,15 @@ pub struct Judgement {
 /// The reason why a run shows nothing, although nothing is wrong in it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Inconclusive {
-    /// Faults kept operations from succeeding.
+    /// Operations failed in a run with faults.
     Outage,
     /// The run had too few operations to find suitable data.
     NoData,
     /// Operations succeeded, but no two of them depend on each other.
     NoDependencies,
-    /// Operations timed out or failed while no fault was active.
+    /// Operations timed out or failed in a run without faults.
     NoReply,
-    /// Nodes refused operations while no fault was active.
+    /// Nodes refused operations in a run without faults.
     Refused,
     /// The checker could not decide.
     Undecided,
@@ -85,13 +80,12 @@ pub fn judge(findings: &[Finding], answers: &Answers, rules: Rules) -> Judgement
         Weight::Invalid => Validity::False,
     };
     let is_cut_short: bool = has(|kind| matches!(kind, Kind::CutShort | Kind::RefusedStart));
-    let is_wrong =
-        |index: usize| weight(index) == Weight::Invalid && kind(index) < Kind::SilentNode;
+    let is_wrong = |index: usize| weight(index) == Weight::Invalid && kind(index) <= Kind::Stuck;
     let shows_a_mistake: bool = ranked.iter().any(|index| is_wrong(*index));
     let is_reason = |index: usize| match kind(index) {
         Kind::NodeError => weight(index) > Weight::Nothing,
         // A run with a mistake does show something. Shrinking removes operations on purpose.
-        Kind::NeverSucceeded if shows_a_mistake && is_by_chance(answers) => false,
+        Kind::NeverSucceeded if shows_a_mistake && !is_hopeless(answers, rules) => false,
         Kind::NothingChecked | Kind::NoOperation if shows_a_mistake => false,
         // Operations that failed cannot depend on each other.
         Kind::NothingChecked
@@ -131,7 +125,7 @@ fn may_follow_from_early_end(kind: Kind, answers: &Answers) -> bool {
 fn weigh(kind: Kind, answers: &Answers, rules: Rules) -> Weight {
     let is_alone: bool = rules.role == Role::Alone;
     let shows_nothing: Weight = match rules.role {
-        Role::Replay if is_too_small(answers, rules) => Weight::Caveat,
+        Role::Replay if passes_as_replay(answers, rules) => Weight::Caveat,
         _ => Weight::Inconclusive,
     };
     match kind {
@@ -151,76 +145,51 @@ fn weigh(kind: Kind, answers: &Answers, rules: Rules) -> Weight {
         // Checkers may reject a history only because nothing succeeded in it.
         Kind::BrokenPromise if !is_alone && answers.succeeded.is_empty() => shows_nothing,
         Kind::BrokenPromise => Weight::Invalid,
-        Kind::SilentNode | Kind::LastRequestsTimedOut if rules.needs_all_nodes => Weight::Invalid,
-        Kind::LastRequestsTimedOut => Weight::Nothing,
-        Kind::NeverSucceeded if answers.missing.rejected > 0 => Weight::Invalid,
-        Kind::NeverSucceeded | Kind::NothingChecked
-            if is_alone && !answers.failed.is_empty() && could_not_succeed(answers) =>
-        {
-            Weight::Inconclusive
+        Kind::Stuck if answers.probes == Probes::Failed && !rules.tolerates_unknown => {
+            Weight::Invalid
         }
-        Kind::NeverSucceeded if is_alone => Weight::Invalid,
-        Kind::NothingChecked if is_alone || answers.missing.rejected > 0 => Weight::Unknown,
+        Kind::NeverSucceeded
+            if is_hopeless(answers, rules) || is_alone && answers.is_unexplained() =>
+        {
+            Weight::Invalid
+        }
+        Kind::NothingChecked if answers.is_rejected() || is_alone && answers.failed.is_empty() => {
+            Weight::Unknown
+        }
         Kind::NoOperation if is_alone => Weight::Caveat,
         Kind::NeverSucceeded | Kind::NothingChecked | Kind::NoOperation => shows_nothing,
-        Kind::SilentNode | Kind::Doubt | Kind::UnusedOption => Weight::Caveat,
+        Kind::Stuck | Kind::Doubt | Kind::UnusedOption => Weight::Caveat,
     }
 }
 
-/// Returns whether no correct node could have given the missing results.
-pub(super) fn could_not_succeed(answers: &Answers) -> bool {
-    let missing: Missing = answers.missing;
-    // Lost or slow messages stop a few operations of nodes that otherwise work.
-    let is_excused: bool = missing.under_faults == 0 || answers.has_success;
-    missing.rejected + missing.refused + missing.unexplained == 0
-        && is_excused
-        && missing.no_data + missing.under_faults <= REFUSED_BY_CHANCE
+/// Returns whether a function that never succeeded would not succeed in a longer run either.
+fn is_hopeless(answers: &Answers, rules: Rules) -> bool {
+    answers.is_rejected() || answers.probes == Probes::Failed && !rules.tolerates_unknown
 }
 
-/// Returns whether faults or chance explain all missing results.
-pub(super) fn is_by_chance(answers: &Answers) -> bool {
-    let missing: Missing = answers.missing;
-    // A node that finds no data works, as one that reads a missing key does.
-    let allowed: u64 = match answers.has_success || missing.no_data > 0 {
-        true => FAILED_BY_CHANCE,
-        false => 0,
-    };
-    missing.rejected == 0
-        && !missing.has_final
-        && missing.no_data + missing.refused <= REFUSED_BY_CHANCE
-        && missing.unexplained <= allowed
-}
-
-/// Returns whether a replay is a smallest run, which shows nothing once its failure is gone. Schedules
-/// that people copied or wrote do not say so, so their size counts, too.
-fn is_too_small(answers: &Answers, rules: Rules) -> bool {
-    let most: u64 = match (rules.is_shrunk, answers.has_success) {
-        (true, true) => u64::MAX,
-        (true, false) | (false, true) => SMALL,
-        (false, false) => REFUSED_BY_CHANCE,
-    };
-    answers.operations <= most && is_by_chance(answers)
+/// Returns whether a replay that shows nothing passes, as a smallest run must once its failure is gone.
+fn passes_as_replay(answers: &Answers, rules: Rules) -> bool {
+    let is_small: bool = rules.is_shrunk || answers.operations <= SMALL;
+    let is_mute: bool =
+        !answers.has_answer && !answers.has_faults && answers.missing > Some(Missing::Refused);
+    match answers.probes {
+        _ if answers.lacks_final => false,
+        Probes::Passed => is_small || why_inconclusive(answers) != Inconclusive::Undecided,
+        Probes::Absent => is_small && !is_mute,
+        Probes::Failed => false,
+    }
 }
 
 fn why_inconclusive(answers: &Answers) -> Inconclusive {
-    let missing: Missing = answers.missing;
-    let with_faults: u64 = missing.cut_off + missing.under_faults;
-    let without: u64 = missing.refused + missing.unexplained;
-    if without > 0 && without >= with_faults {
-        match missing.unexplained {
-            0 => Inconclusive::Refused,
-            _ => Inconclusive::NoReply,
-        }
-    } else if with_faults > 0 {
-        Inconclusive::Outage
-    } else if missing.no_data > 0 || answers.succeeded.is_empty() {
-        Inconclusive::NoData
-    } else {
-        match answers.lack {
-            Some(Lack::Dependencies) => Inconclusive::NoDependencies,
-            Some(Lack::Results) => Inconclusive::NoData,
-            None => Inconclusive::Undecided,
-        }
+    match (answers.missing, answers.lack) {
+        (Some(Missing::NoData), _) => Inconclusive::NoData,
+        (Some(_), _) if answers.has_faults => Inconclusive::Outage,
+        (Some(Missing::Refused), _) => Inconclusive::Refused,
+        (Some(_), _) => Inconclusive::NoReply,
+        (None, _) if answers.succeeded.is_empty() => Inconclusive::NoData,
+        (None, Some(Lack::Dependencies)) => Inconclusive::NoDependencies,
+        (None, Some(Lack::Results)) => Inconclusive::NoData,
+        (None, None) => Inconclusive::Undecided,
     }
 }
 

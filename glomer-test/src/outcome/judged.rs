@@ -1,28 +1,20 @@
 //! The findings of a run with their judgement, and the reasons and warnings that follow from both.
 
-use super::answers::Answers;
+use std::time::Duration;
+
+use super::answers::{Answers, Missing, Probes};
+use super::case::millis;
 use super::checks;
 use super::expectations::Expectations;
 use super::explanation::Explanation;
 use super::finding::{Finding, Kind};
-use super::judge::{Inconclusive, Judgement, could_not_succeed, is_by_chance, judge};
+use super::judge::{Inconclusive, Judgement, judge};
 use super::rules::{ErrorRule, Rules};
 use super::verdicts::Verdicts;
 use crate::drivers::run::Run;
+use crate::engine::CALM_LATENCY;
 use crate::faults::plan::Plan;
 use crate::verdict::Validity;
-
-/// Explains why a run of this number of nodes shows nothing.
-fn why_nothing_was_asked(nodes: usize) -> String {
-    let cut_off = match nodes {
-        1 => "",
-        _ => ", could reach at most half of the cluster because of faults",
-    };
-    format!(
-        "Each time, the node was killed or paused{cut_off}, or replied that it was not available yet. So the \
-         run shows nothing."
-    )
-}
 
 /// A judgement, with the input of the judge.
 #[derive(Clone, Debug)]
@@ -42,7 +34,7 @@ impl Judged {
         checked: &Verdicts,
         rules: Rules,
     ) -> Judged {
-        let answers = Answers::of(run, &checked.workload, expected);
+        let answers = Answers::of(run, plan, &checked.workload);
         let findings = checks::findings(run, plan, expected, checked, &answers);
         Judged::new(findings, answers, rules)
     }
@@ -64,9 +56,44 @@ impl Judged {
 
     /// Returns whether faults kept clients from asking anything.
     pub(super) fn asked_nothing(&self) -> bool {
-        self.judgement.inconclusive == Some(Inconclusive::Outage)
-            && !self.answers.failed.is_empty()
-            && could_not_succeed(&self.answers)
+        self.judgement.inconclusive == Some(Inconclusive::Outage) && !self.answers.failed.is_empty()
+    }
+
+    /// Explains why a function that never succeeded does not make the run invalid.
+    fn why_nothing_is_shown(&self, latency: Duration) -> Option<String> {
+        let answers: &Answers = &self.answers;
+        if self.judgement.inconclusive.is_none()
+            || answers.failed.is_empty()
+            || answers.missing <= Some(Missing::NoData)
+        {
+            return None;
+        }
+        let what: &str = if answers.has_answer {
+            "too little"
+        } else {
+            "nothing"
+        };
+        let latency =
+            (latency > CALM_LATENCY).then(|| format!(" at a latency of {} ms", millis(latency)));
+        let faults: &str = if answers.has_faults {
+            " under these faults"
+        } else {
+            ""
+        };
+        let cause: String = match latency.unwrap_or_default() + faults {
+            cause if cause.is_empty() => " before the time limit".to_owned(),
+            cause => cause,
+        };
+        match answers.probes {
+            Probes::Passed => Some(format!(
+                "It works on a calm network, but {what} succeeded{cause}. So the run shows nothing."
+            )),
+            Probes::Absent if answers.has_faults => Some(
+                "Faults may be the cause, and no probe examined that. So the run shows nothing."
+                    .to_owned(),
+            ),
+            Probes::Absent | Probes::Failed => None,
+        }
     }
 
     /// Returns the reasons, with the fates of their messages.
@@ -87,11 +114,13 @@ impl Judged {
                 "Faults killed all nodes at once, so only data on their disks could survive.";
             why.explain(sentence, None);
         }
-        if self.asked_nothing() {
-            why.explain(&why_nothing_was_asked(expected.setting.nodes.len()), None);
+        if let Some(sentence) = self.why_nothing_is_shown(expected.setting.latency) {
+            why.explain(&sentence, None);
         }
         // Maelstrom may reject the run that a schedule was shrunk from, or reject this run for another reason.
-        if self.rules.is_shrunk || !self.answers.failed.is_empty() && !is_by_chance(&self.answers) {
+        if self.rules.is_shrunk
+            || !self.answers.failed.is_empty() && self.answers.missing > Some(Missing::NoData)
+        {
             why.forget_maelstrom();
         }
         for finding in leading.iter().rev() {
@@ -106,18 +135,18 @@ impl Judged {
         let caveats = caveats.filter_map(|finding| match finding.kind {
             // The run has its own warnings for these.
             Kind::NodeError | Kind::UnusedOption => None,
-            Kind::SilentNode | Kind::Doubt | Kind::NoOperation => Some(finding.warning()),
+            Kind::Stuck | Kind::Doubt | Kind::NoOperation => Some(finding.warning()),
             _ => (self.judgement.validity == Validity::True).then(|| {
                 let what: &str = finding.reason.headline();
-                format!("{what}; with so few operations, that can happen to correct nodes")
+                format!("{what}; in a replay, that can happen to correct nodes")
             }),
         });
         let ended = run.node_errors.ended.iter();
         let ended = ended.filter(|_| self.rules.errors == ErrorRule::Tolerate);
         let ended = ended.map(|node| {
             format!(
-                "{node} ended after a panic, as `end_on_panic` or a write of a part demands; it stays down \
-                 unless a fault restarts it, and checks of states skip it"
+                "{node} ended after a panic, as `end_on_panic`, `end_if_step_panics` or a write of a part \
+                 demands; it stays down unless a fault restarts it, and checks of states skip it"
             )
         });
         ended.chain(caveats).collect()

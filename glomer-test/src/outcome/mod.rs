@@ -27,7 +27,6 @@ pub mod incident;
 pub mod journal_body;
 pub mod judge;
 mod judged;
-mod outages;
 pub mod results;
 pub mod rules;
 pub mod search;

@@ -13,7 +13,7 @@ use crate::drivers::run::{Run, Timing};
 use crate::edn::Edn;
 use crate::engine::journal::{Counts, Journal};
 use crate::faults::plan::Plan;
-use crate::history::OpType;
+use crate::history::{History, OpType};
 use crate::internal::{Subject, VerdictExt};
 use crate::verdict::{Validity, Verdict};
 use glomer_engine::internal::version::{self, Versioned};
@@ -128,7 +128,7 @@ pub fn check_run(run: &Run, expected: &Expectations) -> Results {
 /// Returns the verdicts of the checkers on a run.
 pub(super) fn verdicts(run: &Run, expected: &Expectations) -> Verdicts {
     let (workload, availability) = (&expected.workload, expected.availability);
-    let mut checked = match run.journal.verdict() {
+    let mut checked = match run.epilogue.refuted.as_ref().or(run.journal.verdict()) {
         Some(verdict) => with_verdict(
             verdict.clone(),
             &run.history,
@@ -150,7 +150,13 @@ impl Results {
         checked: Verdicts,
         judged: &Judged,
     ) -> Results {
-        let shown = |verdict: &Verdict| verdict.to_edn(&run.history);
+        // The figures of a promise that broke after the cut show later entries.
+        let whole = run
+            .epilogue
+            .refuted
+            .as_ref()
+            .map(|_| History(run.entries().cloned().collect()));
+        let shown = |verdict: &Verdict| verdict.to_edn(whole.as_ref().unwrap_or(&run.history));
         let mut map = Edn::map([
             ("exceptions", shown(&checked.exceptions)),
             ("stats", shown(&checked.stats)),
@@ -173,7 +179,10 @@ impl Results {
             map.insert("problem", problem.to_edn());
         }
         let of_run = run.warnings.iter().cloned();
-        let of_checkers = checked.warnings().map(str::to_owned);
+        let of_checkers: Vec<String> = match &run.epilogue.accepted {
+            Some(warnings) => warnings.clone(),
+            None => checked.warnings().map(str::to_owned).collect(),
+        };
         let warnings = of_run.chain(of_checkers).chain(judged.warnings(run));
         let validity: Validity = judged.judgement.validity;
         let hides: bool = expected.stale_reads_may_hide && validity == Validity::True;

@@ -14,8 +14,8 @@ pub struct Rules {
     pub errors: ErrorRule,
     /// Whether the run was shrunk from one that Maelstrom may reject.
     pub is_shrunk: bool,
-    /// Whether a node that gives no results fails the run, as in a challenge.
-    pub needs_all_nodes: bool,
+    /// Whether the user accepts runs in which a function never succeeds.
+    pub tolerates_unknown: bool,
 }
 
 /// The purpose of a run, which decides what it means if the run shows nothing.
@@ -27,8 +27,8 @@ pub enum Role {
     Alone,
     /// The run is one of a search. If it shows nothing, it is inconclusive.
     Search,
-    /// The run repeats a schedule. It is judged as in a search, but a smallest run is valid once its
-    /// failure is gone.
+    /// The run repeats a schedule. It is judged as in a search, but it passes with a doubt if it shows
+    /// nothing, as a smallest run does once its failure is gone.
     Replay,
 }
 

@@ -7,8 +7,9 @@ use std::fmt::{self, Write};
 use super::coverage::Coverage;
 use super::ending::Ending;
 use super::evidence::FaultUse;
+use super::finding::Kind;
 use super::incident::without_backtraces;
-use super::judge::{Inconclusive, is_by_chance};
+use super::judge::Inconclusive;
 use super::rules::{ErrorRule, Role};
 use super::tested::Tested;
 use crate::engine::impact::Awaited;
@@ -19,7 +20,7 @@ use crate::verdict::Validity;
 /// A search warns if at least one of this many runs showed nothing.
 const MANY_INCONCLUSIVE: u64 = 5;
 
-/// A function that fails without a fault in this many runs, and never succeeds, makes a search invalid.
+/// A function without probes that fails without a fault in this many runs, and never succeeds, makes a search invalid.
 /// After fewer runs, the search is unknown.
 const RUNS_TO_BLAME: u64 = 3;
 
@@ -53,6 +54,10 @@ pub struct Summary {
     is_partial: bool,
     /// Whether a run showed nothing in its final phase, which a longer recovery time may change.
     lacks_recovery: bool,
+    /// Whether the runs have no probes.
+    lacks_probes: bool,
+    /// What the first run with a stuck node says of it. No other doubt may hide that.
+    stuck: Option<Repeated>,
     succeeded: BTreeSet<String>,
     /// For each function that never succeeded in some inconclusive run: the smallest of their seeds, and
     /// the number of those in which it failed without a fault.
@@ -78,12 +83,21 @@ struct InconclusiveRuns {
 }
 
 /// A text that several runs had.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 struct Repeated {
     runs: u64,
     /// The smallest of their seeds, and the text of that run.
     seed: u64,
     text: String,
+}
+
+impl Repeated {
+    fn add(&mut self, seed: u64, text: String) {
+        if self.runs == 0 || seed < self.seed {
+            (self.seed, self.text) = (seed, text);
+        }
+        self.runs += 1;
+    }
 }
 
 /// The reason why a search fails although none of its runs did.
@@ -131,6 +145,7 @@ impl Summary {
             None => self.worst = self.worst.max(Some(ending)),
         }
         self.operations += answers.operations;
+        self.lacks_probes = !tested.plan.has_probes();
         self.results += answers.results;
         self.invariants = evidence.invariants;
         self.states += evidence.states;
@@ -158,6 +173,11 @@ impl Summary {
         let warnings = tested.results.warnings.iter().cloned().chain(errors);
         count(&mut self.warnings, seed, warnings);
         count(&mut self.caveats, seed, tested.caveats());
+        let mut caveats = tested.judged.at(&tested.judged.judgement.caveats);
+        if let Some(stuck) = caveats.find(|it| it.kind == Kind::Stuck) {
+            let text: String = stuck.reason.headline().to_owned();
+            self.stuck.get_or_insert_default().add(seed, text);
+        }
         if rules.role == Role::Search && tested.run.timing.unrepeatable().is_some() {
             self.unrepeatable = Some(self.unrepeatable.unwrap_or(seed).min(seed));
         }
@@ -166,11 +186,12 @@ impl Summary {
     fn add_inconclusive(&mut self, tested: &Tested, why: Inconclusive) {
         let (seed, plan, answers) = (tested.seed, &tested.plan, &tested.judged.answers);
         let setting = match why {
-            Inconclusive::Outage => plan.nemesis_interval.as_secs_f64(),
             Inconclusive::NoData | Inconclusive::NoDependencies | Inconclusive::Undecided => {
                 answers.operations as f64
             }
-            Inconclusive::NoReply | Inconclusive::Refused => plan.latency.mean().as_millis() as f64,
+            Inconclusive::Outage | Inconclusive::NoReply | Inconclusive::Refused => {
+                plan.latency.mean().as_millis() as f64
+            }
         };
         let all = self.inconclusive.entry(why).or_insert(InconclusiveRuns {
             runs: 0,
@@ -178,7 +199,7 @@ impl Summary {
             reason: String::new(),
             setting: (setting, setting),
         });
-        self.lacks_recovery |= answers.missing.has_final;
+        self.lacks_recovery |= answers.lacks_final;
         all.runs += 1;
         if let Some(reason) = tested.reasons().next().filter(|_| seed <= all.seed) {
             (all.seed, all.reason) = (seed, reason.headline().to_owned());
@@ -187,8 +208,7 @@ impl Summary {
         for f in &answers.failed {
             let (first, blamed) = self.failed.entry(f.clone()).or_insert((seed, 0));
             *first = seed.min(*first);
-            let lacks_a_cause: bool = matches!(why, Inconclusive::NoReply | Inconclusive::Refused);
-            *blamed += u64::from(lacks_a_cause && !is_by_chance(answers));
+            *blamed += u64::from(answers.is_unexplained());
         }
     }
 
@@ -306,6 +326,9 @@ impl Summary {
                 amount(self.inconclusive_runs(), "run")
             );
         }
+        if self.lacks_probes {
+            line.push_str("; no probes, so progress was not examined");
+        }
         if let Some(needless) = self.needless_faults() {
             let _ = write!(line, "; {needless}");
         }
@@ -380,29 +403,31 @@ impl Summary {
             (least, most) if least == most => least.to_string(),
             (least, most) => format!("{least} to {most}"),
         };
+        let remedy: &str = match self.lacks_recovery {
+            true => "raise the recovery time",
+            false => "raise the time limit, and set a higher rate",
+        };
         let cause = match why {
+            Inconclusive::Outage if most.setting.1 == 0.0 || !self.nodes_talked => {
+                format!("faults kept operations from succeeding; {remedy}")
+            }
             Inconclusive::Outage => format!(
-                "faults kept operations from succeeding, at a nemesis interval of {range} s; {}",
-                match self.lacks_recovery {
-                    true => "raise the recovery time",
-                    false => "raise the time limit, and set a higher rate",
-                }
+                "operations failed under faults, at a mean latency of {range} ms; set a lower latency, or {remedy}"
             ),
             Inconclusive::Undecided => format!("the checker could not decide: {}", most.reason),
             Inconclusive::NoData | Inconclusive::NoDependencies => format!(
                 "too few operations ran ({range}): {}; raise the rate or the time limit",
                 most.reason
             ),
-            Inconclusive::Refused => {
+            Inconclusive::Refused if most.setting.1 == 0.0 => {
                 format!("nodes refused operations without a fault: {}", most.reason)
             }
             Inconclusive::NoReply if most.setting.1 == 0.0 => {
                 "operations failed without a fault and without latency; run that seed alone, and read the files in node-logs of its folder"
                     .to_owned()
             }
-            Inconclusive::NoReply => format!(
-                "operations failed without a fault, at a mean latency of {range} ms; if they timed out, \
-                 set a lower latency"
+            Inconclusive::NoReply | Inconclusive::Refused => format!(
+                "operations failed without a fault, at a mean latency of {range} ms; set a lower latency"
             ),
         };
         (runs * MANY_INCONCLUSIVE >= total).then(|| match total {
@@ -432,15 +457,15 @@ impl Summary {
 
     /// Returns what the verdict would hide if it is valid.
     pub fn caveat(&self) -> Option<String> {
-        if self.many_inconclusive().is_some() {
+        if self.stuck.is_none() && self.many_inconclusive().is_some() {
             return Some(format!(
                 "{} of {} runs showed nothing",
                 self.inconclusive_runs(),
                 self.total()
             ));
         }
-        let Some(Repeated { runs, seed, text }) = by_frequency(&self.caveats).first().copied()
-        else {
+        let most_frequent = by_frequency(&self.caveats).first().copied();
+        let Some(Repeated { runs, seed, text }) = self.stuck.as_ref().or(most_frequent) else {
             let unrepeatable = |seed| format!("seed {seed} may not repeat its run");
             let idle = self.idle_faults().next().map(idle);
             return idle.or(self.unrepeatable.map(unrepeatable));
@@ -486,20 +511,8 @@ fn count(all: &mut BTreeMap<String, Repeated>, seed: u64, texts: impl Iterator<I
         kinds.entry(without_numbers(&text)).or_insert(text);
     }
     for (kind, text) in kinds {
-        if let Some(known) = all.get_mut(&kind) {
-            known.runs += 1;
-            if seed < known.seed {
-                (known.seed, known.text) = (seed, text);
-            }
-        } else if all.len() < MOST_WARNINGS {
-            all.insert(
-                kind,
-                Repeated {
-                    runs: 1,
-                    seed,
-                    text,
-                },
-            );
+        if all.len() < MOST_WARNINGS || all.contains_key(&kind) {
+            all.entry(kind).or_default().add(seed, text);
         }
     }
 }

@@ -165,7 +165,7 @@ impl Tested {
     pub fn failure(&self) -> Option<&Finding> {
         let answers = &self.judged.answers;
         self.failures().next().filter(|finding| match finding.kind {
-            _ if answers.missing.rejected > 0 => true,
+            _ if answers.is_rejected() => true,
             Kind::BrokenPromise => !answers.succeeded.is_empty(),
             kind => kind < Kind::NeverSucceeded,
         })
@@ -190,7 +190,11 @@ impl Tested {
             || answers.lack == Some(Lack::Dependencies);
         match answers.operations {
             0 => self.evidence.states > 0,
-            _ => !answers.succeeded.is_empty() && is_decided && !answers.missing.has_late,
+            _ => {
+                !answers.succeeded.is_empty()
+                    && is_decided
+                    && (answers.has_faults || !answers.fails_after_success)
+            }
         }
     }
 

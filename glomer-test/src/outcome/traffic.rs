@@ -108,7 +108,7 @@ impl<'a> Traffic<'a> {
         if indices.is_empty() {
             return numbers;
         }
-        let pairs = run.history.pairs().into_iter();
+        let pairs = run.pairs().into_iter();
         let spans: HashMap<usize, _> = pairs
             .filter(|(begun, _)| indices.contains(&begun.index))
             .map(|(begun, ended)| {
@@ -239,7 +239,7 @@ impl<'a> Traffic<'a> {
         // The first request of each operation.
         let mut firsts: HashMap<usize, usize> = HashMap::new();
         let mut later = self.messages.len();
-        for op in run.history.0.iter().rev() {
+        for op in run.entries().rev() {
             let (OpType::Invoke, Process::Client(process)) = (op.kind, op.process) else {
                 continue;
             };

@@ -134,6 +134,7 @@ fn changes(
     let numbers = run.journal.numbers_on_links();
     let messages = places.map(|place| &traffic.messages[place]);
     messages
+        .filter(|it| run.epilogue.cut.is_none_or(|cut| it.sent.time <= cut))
         .filter(|it| is_node(&it.sent.src) && is_node(&it.sent.dest))
         .filter_map(|it| Some(SavingChange::of(it, *numbers.get(&it.sent.id)?)))
         .collect()

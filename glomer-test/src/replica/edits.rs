@@ -53,6 +53,10 @@ impl Workload for Edits {
         }
     }
 
+    fn probe(&mut self, node: usize, done: usize) -> Option<Op> {
+        (done == 0).then_some(Op::Edit { seed: node as u32 })
+    }
+
     /// A node replies without asking its peers.
     fn timeout(&self) -> Duration {
         Duration::from_secs(1)

@@ -15,12 +15,16 @@ use crate::outcome::tested::Tested;
 /// The files with the whole history of a run.
 pub const HISTORIES: [&str; 2] = ["history.edn", "history.jsonl"];
 
+/// The files with the entries after the cut.
+pub const PROBES: [&str; 2] = ["probes.edn", "probes.jsonl"];
+
 /// The files of a run to which its page links.
-pub const FILES: [&str; 5] = [
+pub const FILES: [&str; 6] = [
     "results.edn",
     results::FILE,
     HISTORIES[0],
     HISTORIES[1],
+    PROBES[0],
     SCHEDULE,
 ];
 
@@ -56,6 +60,9 @@ impl Tested {
         } else {
             write_history(dir, &run.history)?;
         }
+        if !run.epilogue.history.0.is_empty() {
+            write_entries(dir, PROBES, &run.epilogue.history)?;
+        }
         let (faults, nodes) = (self.fault_periods(), &self.plan.setting.nodes);
         events::write(dir, &run.journal, &faults, nodes, &dir.join(NODE_LOGS))
     }
@@ -81,7 +88,10 @@ pub fn write_results(dir: &Path, map: &Edn, ending: Ending) -> io::Result<()> {
 /// # Errors
 /// If a file cannot be written.
 pub fn write_history(dir: &Path, history: &History) -> io::Result<()> {
-    let [edn, jsonl] = HISTORIES;
+    write_entries(dir, HISTORIES, history)
+}
+
+fn write_entries(dir: &Path, [edn, jsonl]: [&str; 2], history: &History) -> io::Result<()> {
     let mut entries = history.0.iter().map(Op::to_edn);
     folder::write_with(&dir.join(edn), |file| {
         entries.try_for_each(|entry| writeln!(file, "{entry}"))

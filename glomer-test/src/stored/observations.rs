@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::drivers::node_errors::Cause;
 use crate::drivers::run::{Incident, Run, Unsettled};
+use crate::engine::epilogue::Epilogue;
 use crate::outcome::checks::FailedCheck;
 use crate::outcome::rules::Rules;
 use crate::outcome::tested::Tested;
@@ -13,6 +14,9 @@ use crate::outcome::tested::Tested;
 #[serde(default)]
 pub struct Observations {
     rules: Rules,
+    /// Earlier versions had no such experiment.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub epilogue: Option<StoredEpilogue>,
     checked_states: Vec<Result<u64, String>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     unsettled: Option<Unsettled>,
@@ -29,11 +33,27 @@ pub struct Observations {
     pub of_test: Option<(Vec<FailedCheck>, Vec<String>)>,
 }
 
+/// What happened after the cut, apart from the entries.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct StoredEpilogue {
+    #[serde(flatten)]
+    found: Epilogue,
+    /// Number of entries, which shows whether their file is whole.
+    pub entries: usize,
+    /// Whether they show a broken promise. Only the results have its reasons.
+    pub is_refuted: bool,
+}
+
 impl Observations {
     pub(crate) fn of(tested: &Tested) -> Observations {
         let run = &tested.run;
         Observations {
             rules: tested.rules(),
+            epilogue: Some(StoredEpilogue {
+                found: run.epilogue.clone(),
+                entries: run.epilogue.history.0.len(),
+                is_refuted: run.epilogue.refuted.is_some(),
+            }),
             checked_states: run.checked_states.clone(),
             unsettled: run.unsettled.clone(),
             last_states: run.last_states.clone(),
@@ -55,6 +75,10 @@ impl Observations {
 
     /// Puts the observations back into a run that was read, and returns its rules.
     pub fn restore(self, run: &mut Run) -> Rules {
+        run.epilogue = self.epilogue.map(|it| it.found).unwrap_or_default();
+        if let Some(time) = run.epilogue.cut {
+            run.journal.cut_at(time);
+        }
         run.checked_states = self.checked_states;
         run.unsettled = self.unsettled;
         run.last_states = self.last_states;

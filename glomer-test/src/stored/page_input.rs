@@ -13,7 +13,7 @@ use crate::engine::journal::Journal;
 use crate::faults::Faults;
 use crate::history::History;
 use crate::internal::AnyWorkload;
-use crate::internal::period::{FaultPeriod, periods};
+use crate::internal::period::{FaultPeriod, periods_of};
 use crate::outcome::incident;
 use crate::outcome::results::{Ending, Results};
 use crate::outcome::tested::Tested;
@@ -64,8 +64,14 @@ pub struct FailedTurn {
 }
 
 /// A function that writes a page to a folder. The page opens at the failed turn, if the run has one.
-pub type WritePage =
-    fn(&Path, &ReportInput<'_>, &[FaultPeriod<'_>], Option<&FailedTurn>) -> io::Result<()>;
+/// The history has the entries after the cut.
+pub type WritePage = fn(
+    &Path,
+    &ReportInput<'_>,
+    &History,
+    &[FaultPeriod<'_>],
+    Option<&FailedTurn>,
+) -> io::Result<()>;
 
 /// The functions that write pages. `glomer-workbench` registers them.
 #[derive(Debug)]
@@ -102,7 +108,7 @@ impl Tested {
     /// Returns the periods of the run's faults.
     #[doc(hidden)]
     pub fn fault_periods(&self) -> Vec<FaultPeriod<'_>> {
-        periods(&self.run.history, &self.plan.faults)
+        periods_of(self.run.entries(), &self.plan.faults)
     }
 
     /// Writes the report to `dir`, which has the logs.
@@ -152,6 +158,7 @@ impl Tested {
                 logs: &logs_of(&plan.setting.nodes)?,
                 files: &exports::files_in(dir),
             },
+            &run.epilogue.history,
             faults,
             failed.as_ref(),
         )

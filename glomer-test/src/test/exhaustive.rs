@@ -145,6 +145,9 @@ impl Test {
     pub(super) fn explore(mut self, deviations: usize, program: &Programs<'_>) -> Tests {
         let mut warnings = self.unused_settings();
         self.plan.faults = Faults::none();
+        if !self.gives("probes") && !self.plan.setting.requires_progress {
+            self = self.probes(false);
+        }
         let seed = self.seeds.iter().flatten().next().copied().unwrap_or(0);
         let plan = self.plan_of(seed);
         let first = self.run_plan(plan.clone(), program, None);

@@ -280,11 +280,18 @@ impl Test {
         self
     }
 
-    /// Sets the time that nodes have to recover from faults before the final operations. Default:
-    /// 10 s.
+    /// Sets the time that nodes have to recover from faults before the final operations. A value that
+    /// arrives later fails the test. Default: 10 s, and a late value only gets a warning.
     pub fn recovery_time(mut self, time: Duration) -> Test {
         self.given.push("recovery-time");
         self.plan.recovery_time = time;
+        self.plan.setting.limits_recovery = true;
+        self
+    }
+
+    /// Sets the timeout for the reply to `init`. Default: 10 s.
+    pub fn init_timeout(mut self, timeout: Duration) -> Test {
+        self.plan.setting.init_timeout = timeout;
         self
     }
 
@@ -353,7 +360,7 @@ impl Test {
     /// follows from the seed of the schedule, or from each of the [`seeds`](Test::seeds).
     ///
     /// A smallest run passes once its failure is gone, even if it has too few operations for all checks.
-    /// A larger run that shows nothing fails the test.
+    /// It fails if a function works neither in the run nor in its probes.
     pub fn schedule(mut self, schedule: Schedule) -> Test {
         self.schedule = Some(Arc::new(schedule));
         self

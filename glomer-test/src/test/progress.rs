@@ -6,14 +6,22 @@ use std::sync::Arc;
 use glomer_runtime::sim::Invariant;
 
 use super::Test;
+use crate::workloads::Asks;
 
 impl Test {
-    /// Requires that every node completes operations again after the faults have ended.
+    /// Sets whether each run ends with an experiment on a calm network: clients repeat the final reads that
+    /// lack something, and then perform the [probes](crate::workloads::Workload::probe) at each node.
+    /// Default: `true`, except with [`exhaustive`](Test::exhaustive).
+    pub fn probes(mut self, are_on: bool) -> Test {
+        self.given.push("probes");
+        self.plan.setting.asks = if are_on { Asks::Probes } else { Asks::Nothing };
+        self
+    }
+
+    /// Fails the test if a node is stuck: it passes no [probe](Test::probes) for 30 s. Default: a warning.
     ///
-    /// The nodes get the [recovery time](Test::recovery_time) on a calm network: without loss or copies,
-    /// and with a latency of at most 5 ms. Then each node must complete the
-    /// [probes](crate::workloads::Workload::probe) of the workload before 10 of them have failed.
-    /// `lin-kv` and the workloads of transactions have probes. With other workloads, the test fails.
+    /// Invariants and the checks of [`judge`](Test::judge) then also see the probes. If the workload has no
+    /// probes, the test fails.
     pub fn require_progress(mut self) -> Test {
         self.given.push("require-progress");
         self.plan.setting.requires_progress = true;

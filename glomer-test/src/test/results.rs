@@ -76,7 +76,7 @@ impl Tests {
     }
 
     /// Returns what looks wrong and does not fail the test: settings, faults and functions without an
-    /// effect, many inconclusive runs, and nodes that stopped to complete operations.
+    /// effect, many inconclusive runs, and nodes that are late or stuck.
     pub fn warnings(&self) -> Vec<String> {
         // A failure ends the search, so the other runs say little.
         if self.refused.is_some() {

@@ -245,7 +245,7 @@ impl Test {
         let began = Instant::now();
         let again = self.run_plan(tested.plan.clone(), program, Some(state_budget()));
         let took = began.elapsed();
-        if tested.run.history != again.run.history {
+        if tested.run.entries().ne(again.run.entries()) {
             let difference = difference::between(&tested.run, &again.run).unwrap_or_default();
             tested.note(format!(
                 "{NOT_REPEATABLE}; {}. {difference}",
@@ -381,7 +381,7 @@ impl Test {
                 false => ErrorRule::Fail,
             },
             is_shrunk: self.is_shrunk,
-            ..Rules::default()
+            tolerates_unknown: self.tolerate_unknown,
         }
     }
 
@@ -396,12 +396,26 @@ impl Test {
                 .objections
                 .push(without_backtraces(&errors.to_string()));
         }
+        let cut: usize = tested.run.history.0.len();
+        if self.plan.setting.requires_progress {
+            tested
+                .run
+                .history
+                .0
+                .append(&mut tested.run.epilogue.history.0);
+        }
         let failed = self.checks.iter().filter_map(|check| {
             let (text, place) = catch_failure(|| check(&tested)).err()?;
             let place = Some(place);
             Some(FailedCheck { text, place })
         });
         let failed: Vec<FailedCheck> = failed.collect();
+        tested
+            .run
+            .epilogue
+            .history
+            .0
+            .extend(tested.run.history.0.drain(cut..));
         tested.with_failed_checks(failed)
     }
 }

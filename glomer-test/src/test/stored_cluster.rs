@@ -151,6 +151,7 @@ fn write(dir: &Path, failed: &FailedCluster<'_>) -> io::Result<()> {
             logs: &logs,
             files: &exports::files_in(dir),
         },
+        &History::default(),
         &faults,
         failed_turn.as_ref(),
     )

@@ -138,6 +138,7 @@ impl Load {
     fn plan(&self, time_limit: Duration) -> Plan {
         let mut plan = Plan::of(self.workload.clone(), self.nodes);
         plan.setting.latency = self.latency;
+        plan.setting.asks = crate::workloads::Asks::Nothing;
         Plan {
             seed: 1,
             interval: Some(Duration::from_secs_f64(1.0 / self.rate)),

@@ -110,6 +110,13 @@ pub(super) fn brief(attempt: &CheckedRun) -> String {
             "messages"
         );
     }
+    if attempt.run.journal.total() > 0 && !attempt.plan.has_probes() {
+        let _ = writeln!(
+            text,
+            "  {:width$}  {:>6} so progress was not examined",
+            "probes", "none,"
+        );
+    }
     if let Some(states) = attempt.run.checked_states.iter().flatten().max() {
         let _ = writeln!(
             text,

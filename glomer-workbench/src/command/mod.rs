@@ -28,6 +28,7 @@ pub mod shrink;
 mod smallest;
 mod stored_options;
 mod stored_page;
+mod stored_probes;
 mod stored_run;
 pub mod test;
 mod this_program;

@@ -12,7 +12,7 @@ use crate::verdict::Validity;
 
 /// The options of a short run without faults, up to the name of the workload.
 const TRIAL: &str = "test --bin node --node-count 1 --time-limit 2 --rate 20 --recovery-time 1 \
-    --clock virtual -w";
+    --probes false --clock virtual -w";
 
 impl RunSetup<'_> {
     /// Returns whether the user named no workload, and the nodes performed none of its writes.

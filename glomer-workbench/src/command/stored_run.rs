@@ -18,6 +18,7 @@ use super::check::checker::confirm_log;
 use super::options::TestOptions;
 use super::recorded_messages::{self, RecordedMessages};
 use super::stored_options::{self, CheckOptions};
+use super::stored_probes;
 use super::this_program::shell_command;
 use crate::drivers::logs::LOG;
 use crate::drivers::node_errors::NodeErrors;
@@ -182,13 +183,29 @@ impl Folder<'_> {
         if let Some(findings) = summary.findings.clone() {
             options.rules = findings.restore(&mut run);
         }
+        match summary
+            .findings
+            .as_ref()
+            .and_then(|it| it.epilogue.as_ref())
+        {
+            Some(epilogue) => stored_probes::read(dir, epilogue.entries, &mut run)?,
+            None => {
+                let warnings = items(&recorded, WARNINGS).filter_map(Edn::name);
+                run.epilogue.former_doubts = Some(
+                    warnings
+                        .filter(|it| stored_probes::is_former_doubt(it))
+                        .map(str::to_owned)
+                        .collect(),
+                );
+            }
+        }
         let facts = StoredFacts {
             summary: &summary,
             recorded: &recorded,
             has_checker: is_known,
         };
-        let mut attempt = facts.judge(plan, run, options);
-        if let Some(remedy) = summary.remedy.as_ref().filter(|_| is_known) {
+        let (mut attempt, is_judged) = facts.judge(plan, run, options);
+        if let Some(remedy) = summary.remedy.as_ref().filter(|_| is_judged) {
             let found = what_if::SavingChange::named(&attempt, remedy);
             if let Some(found) = found {
                 let found = if is_of_test {
@@ -247,7 +264,7 @@ impl Folder<'_> {
             recorded: &recorded,
             has_checker: false,
         };
-        let attempt = facts.judge(plan, run, options);
+        let (attempt, _) = facts.judge(plan, run, options);
         let nodes = summary
             .nodes
             .map(|count| ("nodes".to_owned(), count.to_string()));
@@ -446,20 +463,44 @@ struct StoredFacts<'a> {
 }
 
 impl StoredFacts<'_> {
-    /// Judges the run. Nothing else decides the verdict of a run that Glomer stored.
-    fn judge(&self, plan: Plan, run: Run, options: TestOptions) -> CheckedRun {
+    /// Judges the run. Nothing else decides the verdict of a run that Glomer stored. Also returns whether
+    /// the results are today's.
+    fn judge(&self, plan: Plan, run: Run, options: TestOptions) -> (CheckedRun, bool) {
         let mut tested = Tested::of(plan, run, options.availability, options.rules);
         // The checks of a test cannot be repeated without its code.
         let (checks, notes) = self.of_test(&tested);
         tested = tested.with_failed_checks(checks);
         notes.into_iter().for_each(|note| tested.note(note));
-        if !self.has_checker {
+        let is_judged: bool = self.has_checker && !self.keeps_results(&tested);
+        if !is_judged {
             tested = with_stored_results(tested, self.recorded, self.summary);
         }
-        CheckedRun {
+        let run = CheckedRun {
             tested,
             options,
             original: None,
+        };
+        (run, is_judged)
+    }
+
+    /// Returns whether the stored verdict rests on something that today's checks cannot repeat: a check of the
+    /// entries after the cut, or the rules of progress of an earlier version.
+    fn keeps_results(&self, tested: &Tested) -> bool {
+        if self.summary.verdict.is_none() {
+            return false;
+        }
+        let checker: Option<Validity> = self.recorded.get("workload").and_then(Validity::of);
+        match self
+            .summary
+            .findings
+            .as_ref()
+            .and_then(|it| it.epilogue.as_ref())
+        {
+            Some(epilogue) => epilogue.is_refuted,
+            None => {
+                Validity::of(self.recorded) != Some(tested.validity())
+                    && checker == Some(tested.results.checked.workload.validity())
+            }
         }
     }
 

@@ -14,9 +14,10 @@ use crate::outcome::journal_body::JournalBody;
 pub(super) struct ClientNames(HashMap<Process, Arc<str>>);
 
 impl ClientNames {
-    pub(super) fn of(history: &History, journal: &Journal) -> ClientNames {
-        let mut names = senders(history, journal);
-        for op in history.client_ops() {
+    /// `parts` has the entries before and after the cut.
+    pub(super) fn of(parts: [&History; 2], journal: &Journal) -> ClientNames {
+        let mut names = senders(parts, journal);
+        for op in parts[0].client_ops() {
             if let Some(client) = op.client() {
                 let name = || match client.name() {
                     Some(name) => format!("client {name}").into(),
@@ -37,13 +38,14 @@ impl ClientNames {
 
 /// Returns the clients that sent the requests of processes. A client sends its request at the time of the
 /// invocation, and requests of the same time have the order of their invocations.
-fn senders(history: &History, journal: &Journal) -> HashMap<Process, Arc<str>> {
+fn senders(parts: [&History; 2], journal: &Journal) -> HashMap<Process, Arc<str>> {
     let mut senders: HashMap<Process, Arc<str>> = HashMap::new();
     // A client serves another process only after its own has ended with an unknown outcome.
     let mut taken: HashSet<Arc<str>> = HashSet::new();
     let requests = (journal.all()).filter(|it| it.kind == EventKind::Send && is_client(&it.src));
     let mut requests = requests.peekable();
-    for ops in history.0.chunk_by(|one, other| one.time == other.time) {
+    let moments = parts.map(|it| it.0.chunk_by(|one, other| one.time == other.time));
+    for ops in moments.into_iter().flatten() {
         let mut new: Vec<&Op> = Vec::new();
         for op in ops {
             match (op.kind, senders.get(&op.process)) {

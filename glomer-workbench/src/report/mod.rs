@@ -27,6 +27,7 @@ pub use glomer_test::internal::stored::page_input::ReportInput;
 pub(crate) use glomer_test::internal::stored::{events, exports, node_output, stand_in, summary};
 
 pub(crate) use self::text::address;
+use crate::history::History;
 use crate::internal::period;
 
 // A failing test of a program that has this module also gets its page.
@@ -61,30 +62,35 @@ pub fn write_within(most_messages: u64, dir: &Path, run: &ReportInput<'_>) -> io
         most_messages,
         dir,
         run,
+        &History::default(),
         &period::periods(run.history, run.nemesis),
         None,
     )
 }
 
 /// Writes the report of a run whose faults do not follow from its history. The page opens at the
-/// turn `failed`, if the run has one.
+/// turn `failed`, if the run has one. `probes` has the entries after the cut.
 pub(crate) fn write_with_faults(
     dir: &Path,
     run: &ReportInput<'_>,
+    probes: &History,
     faults: &[period::FaultPeriod<'_>],
     failed: Option<&FailedTurn>,
 ) -> io::Result<()> {
-    write_files(lamport::MOST_BYTES, dir, run, faults, failed)
+    write_files(lamport::MOST_BYTES, dir, run, probes, faults, failed)
 }
 
 fn write_files(
     most_messages: u64,
     dir: &Path,
     run: &ReportInput<'_>,
+    probes: &History,
     faults: &[period::FaultPeriod<'_>],
     failed: Option<&FailedTurn>,
 ) -> io::Result<()> {
-    let operations = operations::operations(run.history);
+    let mut operations = operations::operations(run.history);
+    let cut: usize = operations.len();
+    operations.extend(operations::operations(probes));
     // The plots end a little after the last operation.
     let end = run.history.0.last().map_or(0, |op| op.time);
     let until = (plot::seconds(end) * 1.01).max(1.0);
@@ -106,17 +112,18 @@ fn write_files(
     )?;
     // Without an error, the explanation has read all messages, too.
     run.journal.readable()?;
-    let latency = latency::svg(&operations, faults, until);
-    let rate = rate::svg(&operations, faults, until);
+    let latency = latency::svg(&operations[..cut], faults, until);
+    let rate = rate::svg(&operations[..cut], faults, until);
     store::write(&dir.join("latency.svg"), &latency)?;
     store::write(&dir.join("rate.svg"), &rate)?;
     let opening = playback::Opening::of(run, &diagram);
-    let clients = clients::ClientNames::of(run.history, run.journal);
+    let clients = clients::ClientNames::of([run.history, probes], run.journal);
     let scene = playback::scene(dir, run, &operations, &clients, faults, &diagram, &opening)?;
     let shown = page::PageParts {
         scene: &scene,
         opening: &opening,
         operations: &operations,
+        cut,
         clients: &clients,
         faults,
         diagram: &diagram,

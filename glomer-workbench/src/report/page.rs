@@ -33,6 +33,8 @@ const MAX_TAILS: usize = 50;
 /// The parts of the page that are computed from the run.
 pub(super) struct PageParts<'a> {
     pub(super) operations: &'a [Pair<'a>],
+    /// Number of the operations before the cut.
+    pub(super) cut: usize,
     pub(super) clients: &'a ClientNames,
     pub(super) faults: &'a [FaultPeriod<'a>],
     pub(super) diagram: &'a Diagram,
@@ -139,20 +141,23 @@ pub(super) fn end(run: &ReportInput<'_>, diagram: &Diagram) -> i64 {
 }
 
 fn tiles(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
-    let ok = shown
-        .operations
+    let (operations, probes) = shown.operations.split_at(shown.cut);
+    let ok = operations
         .iter()
         .filter(|o| o.outcome() == Ended::Ok)
         .count();
-    let latencies = latencies(shown.operations.iter());
-    let last = shown.operations.iter().filter(|o| o.invocation.is_final);
+    let latencies = latencies(operations.iter());
+    let last = operations.iter().filter(|o| o.invocation.is_final);
     let last = last.count();
-    let mut tiles: Vec<(&str, String)> = vec![("operations", count(shown.operations.len() - last))];
+    let mut tiles: Vec<(&str, String)> = vec![("operations", count(operations.len() - last))];
     if last > 0 {
         tiles.push(("final operations", count(last)));
     }
-    if !shown.operations.is_empty() {
-        let share = 100.0 * ok as f64 / shown.operations.len() as f64;
+    if !probes.is_empty() {
+        tiles.push(("probes", count(probes.len())));
+    }
+    if !operations.is_empty() {
+        let share = 100.0 * ok as f64 / operations.len() as f64;
         // Round down, so that "100 %" means all operations.
         tiles.push(("ok", format!("{:.1} %", (share * 10.0).floor() / 10.0)));
     }
@@ -165,7 +170,7 @@ fn tiles(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
     }
     let messages = run.journal.clients().sent + run.journal.servers().sent;
     // A history without messages does not show how many the run had.
-    if messages > 0 || shown.operations.is_empty() {
+    if messages > 0 || operations.is_empty() {
         tiles.push((
             "messages",
             count(usize::try_from(messages).unwrap_or(usize::MAX)),

@@ -205,7 +205,7 @@ fn read_listening(node: &mut Listening, cx: &Context) -> BTreeSet<u64> {
 #[test]
 fn of_two_clients_that_ask_at_once_the_cited_one_is_marked() {
     let test = sets().nodes(1).concurrency(2).turn_latency(Duration::ZERO);
-    let tests = test.shrink(Duration::ZERO).run::<Listening>();
+    let tests = test.probes(false).shrink(Duration::ZERO).run::<Listening>();
     let tested = tests.refused().unwrap();
     let marked = tested.reasons().next().unwrap().messages();
     let mut events = tested.run.journal.events().iter();
@@ -327,7 +327,7 @@ fn a_lack_of_progress_shows_its_fault_and_the_states() {
     let test = test.nemesis(Kill).nemesis_interval(secs(1));
     let text = with_subjects(test.require_progress().run::<Sulking>());
     let parts = [
-        " made no progress",
+        "Why: n0 is stuck.",
         " s  kill",
         "== kill ends: n",
         ": Sulking { has_restarted: true, ",

@@ -202,7 +202,7 @@ fn each_fault_and_setting_without_an_effect_gets_a_warning() {
             "a later `nemesis` replaced the fault `kill`",
         ),
         (
-            echo_test().recovery_time(secs(1)),
+            echo_test().probes(false).recovery_time(secs(1)),
             "`recovery_time` has no effect on the workload echo",
         ),
         (with(never.clone().into()), "`hold-message` had no effect"),
@@ -495,7 +495,7 @@ fn a_replay_passes_when_its_failure_is_gone() {
         .run::<Store>();
     assert_has(
         &tests.warnings().concat(),
-        &["no `read` succeeded; with so few operations"],
+        &["no `read` succeeded; in a replay, that can happen"],
     );
     tests.assert_valid();
     let tests = Test::new(workloads::Echo)
@@ -575,10 +575,7 @@ fn a_function_that_always_fails_at_one_node_gets_a_warning() {
             0 => Program::of::<Store>(),
             _ => Program::of::<NoWrites>(),
         });
-    assert_has(
-        &tests.warnings().concat(),
-        &["n1 completed no `cas` or `write`, while other nodes did"],
-    );
+    assert_has(&tests.warnings().concat(), &["n1 is stuck on `write`"]);
 }
 
 /// A node that panics in the handler of this type.

@@ -287,7 +287,13 @@ async fn unheard(_: &Shared<Mute>, cx: &Context, echo: serde_json::Value) -> ser
 }
 
 #[test]
-fn a_run_without_replies_is_unknown_and_fails() {
+fn a_run_without_replies_fails_and_is_unknown_without_probes() {
+    let tests = echo_test().run::<Mute>();
+    assert_eq!(tests.refused().unwrap().validity(), Validity::False);
+    let tests = echo_test().tolerate_unknown().run::<Mute>();
+    assert_eq!(tests.count(Validity::Unknown), 4);
+
+    let echo_test = || echo_test().probes(false);
     let tests = echo_test().run::<Mute>();
     assert_eq!(tests.refused().unwrap().validity(), Validity::Unknown);
     let text = panic_message(|| echo_test().run::<Mute>().assert_valid());
@@ -323,7 +329,7 @@ fn read_unread(_: &Unread) -> Result<(), Error> {
 fn a_function_that_never_succeeds_is_not_valid() {
     let counted = || Test::new(GCounter).time_limit(secs(5)).seeds(0..2);
     let tests = counted().run_with(|_| Unread);
-    assert_eq!(tests.refused().unwrap().validity(), Validity::Unknown);
+    assert_eq!(tests.refused().unwrap().validity(), Validity::False);
     let text = panic_message(|| counted().run_with(|_| Unread).assert_valid());
     assert!(text.contains("no `read` succeeded"), "{text}");
     assert!(!text.contains("no operation succeeded"), "{text}");

@@ -59,7 +59,10 @@ fn a_node_that_refuses_everything_fails_a_replay_and_an_exhaustive_search() {
     for code in [11, 20, 22, 30] {
         for schedule in [&short, &long] {
             let text = failure(refusing(test().schedule(schedule.clone()), code));
-            assert!(text.contains("\nWhy: no `"), "error {code}: {text}");
+            assert!(
+                text.contains("\nWhy: n0, n1 and n2 are stuck"),
+                "error {code}: {text}"
+            );
         }
         let text = failure(refusing(test().exhaustive(1), code));
         assert!(text.starts_with("lin-kv is unknown"), "{text}");
@@ -104,10 +107,7 @@ fn the_line_of_a_seed_that_shows_nothing_fails_only_with_the_wrong_node() {
         "{text}"
     );
     let (passes, text) = run(&[("GLOMER_SEED", seed), ("REFUSES", "1")]);
-    assert!(
-        !passes && text.contains("succeeded in any of the 30 runs"),
-        "{text}"
-    );
+    assert!(!passes && text.contains("Why: n0 is stuck"), "{text}");
 }
 
 /// Asks for echoes, and gives the verdict of a function of their number.
@@ -250,14 +250,11 @@ fn keys_that_hang_get_a_warning_and_fail_the_probes() {
     let test = || few(Test::new(LinKv::default())).latency(Latency::constant(ms(1)));
     let tests = test().run::<Leaking>();
     let (warnings, evidence) = (tests.warnings().concat(), tests.evidence());
-    assert!(
-        warnings.contains(" operations timed out without a fault"),
-        "{warnings}"
-    );
+    assert!(warnings.contains("n0 is stuck on key 0"), "{warnings}");
     assert!(evidence.ends_with(" with a result)"), "{evidence}");
     for test in [test(), few(Test::new(TxnListAppend::default()))] {
         let text = failure(test.require_progress().run::<Leaking>());
-        assert!(text.contains("\nWhy: n0 made no progress"), "{text}");
+        assert!(text.contains("\nWhy: n0 is stuck"), "{text}");
     }
     let tests = test().require_progress().run::<Store>();
     assert_eq!(tests.warnings(), Vec::<String>::new());
@@ -340,10 +337,7 @@ fn a_node_that_refuses_one_kind_of_requests_is_not_green() {
     let lin_kv = || Test::new(LinKv::default());
     let tests = picky(long(lin_kv()), |kind, now| kind == "write" && now > secs(2));
     let warnings: String = tests.warnings().concat();
-    assert!(
-        warnings.contains("no `write` had a result after "),
-        "{warnings}"
-    );
+    assert!(warnings.contains("n0 is stuck on `write`"), "{warnings}");
 
     let text = failure(picky(lin_kv().exhaustive(0).rate(4.0), |kind, _| {
         kind == "read"
@@ -372,5 +366,5 @@ fn a_fault_that_struck_nothing_excuses_no_timeout() {
         }),
     });
     let warnings: String = tests.warnings().concat();
-    assert!(warnings.contains("n1 replied to no request"), "{warnings}");
+    assert!(warnings.contains("n1 is stuck;"), "{warnings}");
 }

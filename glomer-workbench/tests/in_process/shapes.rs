@@ -304,5 +304,5 @@ fn runs_without_suitable_data_fail_a_test_only_if_it_has_no_others() {
         ..Store::default()
     });
     let refused = tests.refused().expect("no run shows anything");
-    assert_eq!((refused.seed, refused.validity()), (3, Validity::Unknown));
+    assert_eq!((refused.seed, refused.validity()), (3, Validity::False));
 }

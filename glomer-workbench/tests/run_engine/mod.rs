@@ -21,11 +21,14 @@ use glomer_workbench::internal::AnyWorkload;
 use glomer_workbench::internal::engine::journal::{EventKind, Journal};
 use glomer_workbench::internal::engine::problem::{Problem, ProblemKind};
 use glomer_workbench::internal::engine::{Action, Engine};
-use glomer_workbench::workloads::{Broadcast, Echo, Kafka, LinKv, TxnListAppend, Workload};
+use glomer_workbench::workloads::{Asks, Broadcast, Echo, Kafka, LinKv, TxnListAppend, Workload};
 use serde_json::{Value, json};
 
+/// Returns a plan that ends at the cut.
 fn plan(workload: impl Workload, nodes: usize) -> Plan {
-    plan_of(&AnyWorkload::new(workload), nodes)
+    let mut plan = plan_of(&AnyWorkload::new(workload), nodes);
+    plan.setting.asks = Asks::Nothing;
+    plan
 }
 
 fn plan_of(workload: &AnyWorkload, nodes: usize) -> Plan {
@@ -732,20 +735,19 @@ fn kafka_polls_all_messages_from_the_beginning_in_the_final_phase() {
     assert_eq!(crashes, 4);
     let assigns: Vec<&&Op> = final_phase.iter().filter(|op| op.f == "assign").collect();
     let with = |key: &str| assigns.iter().filter(|op| op.extra[0].0 == key).count();
-    // A client of each node then polls from the middle.
+    // Each client takes the keys in three batches. A client of each node then polls from the middle.
     assert_eq!(
         (assigns.len(), with("seek-to-beginning?"), with("offsets")),
-        (6, 4, 2)
+        (14, 12, 2)
     );
     // A stored history shows the committed offsets that nodes returned.
     let mut assigned = ran.ops(OpType::Ok).filter(|op| op.f == "assign");
     assert!(assigned.any(|op| op.extra.iter().any(|(key, _)| key == "committed")));
     // Includes keys that were polled but never sent to, like Maelstrom.
-    let keys: BTreeSet<&str> = assigns[0]
-        .value
-        .as_seq()
-        .unwrap()
+    let keys: BTreeSet<&str> = assigns
         .iter()
+        .filter(|op| op.process == assigns[0].process)
+        .flat_map(|op| op.value.as_seq().unwrap())
         .filter_map(|key| key.name())
         .collect();
     assert!(logs.keys().all(|key| keys.contains(key.as_str())));

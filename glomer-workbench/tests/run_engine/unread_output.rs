@@ -85,7 +85,7 @@ fn replies_after_the_timeout_cause_one_warning() {
 }
 
 #[test]
-fn a_reply_after_the_timeout_ends_reading_like_in_maelstrom() {
+fn a_reply_after_the_timeout_gets_a_warning_and_reading_goes_on() {
     let last_answer = |faults: Faults| {
         let mut echoes = 0;
         let mut node = |number: usize, src: &str, body: &Value| -> Vec<(String, Value)> {
@@ -113,17 +113,12 @@ fn a_reply_after_the_timeout_ends_reading_like_in_maelstrom() {
         let last = ran.ops(OpType::Ok).last().map(|op| op.time);
         (last.unwrap() / 1_000_000_000, ran.warnings[0].clone())
     };
-    let (last, warning) = last_answer(Partition.into());
-    assert_eq!(last, 5, "the late reply comes after 6 s");
-    assert!(
-        warning.contains("This run, like Maelstrom, stops reading"),
-        "{warning}"
-    );
-    // With faults that Maelstrom does not have, the engine keeps reading.
-    let (last, warning) = last_answer(Loss.into());
-    assert!(last > 8, "{last}");
-    assert!(
-        warning.contains("The real Maelstrom stops reading"),
-        "{warning}"
-    );
+    for faults in [Partition.into(), Loss.into()] {
+        let (last, warning) = last_answer(faults);
+        assert!(last > 8, "{last}");
+        assert!(
+            warning.contains("The real Maelstrom stops reading"),
+            "{warning}"
+        );
+    }
 }

@@ -86,13 +86,14 @@ fn partitioned(test: Test) -> Test {
 }
 
 #[test]
-fn a_demand_for_progress_gives_the_recovery_time_an_effect() {
+fn probes_give_the_recovery_time_an_effect() {
     let test = partitioned(Test::new(LinKv::default())).rate(30.0);
     let warns = |test: Test| {
         let warnings = test.tolerate_unknown().run::<Proxy>().warnings().join("\n");
         warnings.contains("has no effect on the workload lin-kv")
     };
-    assert!(warns(test.clone()));
+    assert!(warns(test.clone().probes(false)));
+    assert!(!warns(test.clone()));
     assert!(!warns(test.require_progress()));
 }
 
@@ -113,12 +114,9 @@ fn a_node_that_stays_unavailable_fails_only_if_progress_is_required() {
         "0 operations, 1 fault"
     );
     let text = failure(tests);
+    assert!(text.contains("Why: n1 is stuck."), "{text}");
     assert!(
-        text.contains(" made no progress after the faults ended"),
-        "{text}"
-    );
-    assert!(
-        text.contains("failed 10 operations. The last `read`"),
+        text.contains("On a calm network, its client tried "),
         "{text}"
     );
 
@@ -239,8 +237,8 @@ fn a_demand_that_cannot_be_checked_fails() {
         "{text}"
     );
 
-    let text = failure(echoes().require_progress().run::<Proxy>());
-    assert!(text.contains("echo cannot require progress"), "{text}");
+    let text = failure(echoes().probes(false).require_progress().run::<Proxy>());
+    assert!(text.contains("progress needs the probes"), "{text}");
 }
 
 #[derive(Default)]
@@ -265,7 +263,7 @@ fn probes_of_transactions_cause_no_anomaly_in_a_replay() {
     test.judge(move |tested| {
         assert_eq!(
             tested.run.history.0.iter().filter(|op| op.is_final).count(),
-            2
+            4
         );
         let replay = replayed.clone().schedule(tested.run.schedule.clone());
         replay.run::<Lists>().assert_valid();

@@ -132,12 +132,12 @@ const MISTAKES: &[Mistake] = &[
     Mistake {
         name: "cannot read",
         at: At::First,
-        shown: Shown::Warning("the final read from n0"),
+        shown: Shown::Warning("n0 is stuck on `read`"),
     },
     Mistake {
         name: "cannot read",
         at: At::Last,
-        shown: Shown::Warning("the final read from n2"),
+        shown: Shown::Warning("n2 is stuck on `read`"),
     },
     Mistake {
         name: "cannot read in the end",

@@ -124,8 +124,8 @@ const IDS: &[Mistake] = &[
     mistake("repeats the first id", At::Last, "the same id"),
     mistake("repeats the hundredth id", At::First, "the same id"),
     mistake("repeats the hundredth id", At::Last, "the same id"),
-    warned("is busy", At::First, "n0 gave no result"),
-    warned("is busy", At::Last, "n2 gave no result"),
+    warned("is busy", At::First, "n0 is stuck"),
+    warned("is busy", At::Last, "n2 is stuck"),
 ];
 
 /// Returns a test with the options of challenge 1, but with three nodes.

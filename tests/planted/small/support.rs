@@ -90,8 +90,8 @@ fn shows(tested: &Tested, shown: Shown) -> bool {
     }
 }
 
-/// Searches up to 20 seeds for each mistake. Messages arrive in Maelstrom's order, as with
-/// `glomer challenge`.
+/// Searches up to 20 seeds for each mistake. Messages arrive in Maelstrom's order, and a late value
+/// counts as lost, as with `glomer challenge`.
 ///
 /// # Panics
 /// If a mistake was not found. The message lists all of these.
@@ -101,6 +101,7 @@ pub(crate) fn assert_found<S: 'static>(test: &Test, make: fn(Planted) -> S, mist
         let shown = mistake.shown;
         let test = (test.clone().seeds(0..20).shrink(Duration::ZERO)).delivery(Delivery::InTurn);
         let found = test
+            .recovery_time(Duration::from_secs(10))
             // A warning alone ends no search.
             .judge(move |tested| match shown {
                 Shown::Warning(_) => assert!(!shows(tested, shown), "it shows the warning"),

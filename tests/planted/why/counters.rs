@@ -184,7 +184,7 @@ async fn read_stored(_: &Shared<Trusting>, cx: &Context) -> Result<u64, Error> {
 
 #[test]
 fn explains_a_stale_read_of_seq_kv() {
-    assert_eq!(why::<Trusting>(g_counter()), "\
+    assert_eq!(why::<Trusting>(g_counter().recovery_time(secs(10))), "\
 Why: the sum of n1 is 2 too low.
   n1 returned 21 at 15.023 s (operation 63).
   10 additions were acknowledged. Their sum is 23.

@@ -21,7 +21,7 @@ pub(super) struct Finished<'w, K> {
 }
 
 /// The tracked state of a set. Keys identify the elements.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Watched<K> {
     places: FxHashMap<K, usize>,
     elements: Vec<Seen>,
@@ -40,7 +40,7 @@ pub(super) struct Watched<K> {
     first_final: Option<Moment>,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Seen {
     /// The start of the last attempt to add it.
     added: Moment,
@@ -57,7 +57,7 @@ struct Seen {
     times: usize,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Read {
     invoked: Moment,
     completed: Moment,

@@ -32,6 +32,9 @@ pub trait TypedHistoryExt<Op, Output> {
 
     /// Sets which nodes the processes send requests to.
     fn with_cast(self, cast: Cast) -> Self;
+
+    /// Returns the operations.
+    fn into_operations(self) -> Vec<Operation<Op, Output>>;
 }
 
 impl<Op, Output> TypedHistoryExt<Op, Output> for TypedHistory<Op, Output> {
@@ -45,5 +48,9 @@ impl<Op, Output> TypedHistoryExt<Op, Output> for TypedHistory<Op, Output> {
 
     fn with_cast(self, cast: Cast) -> Self {
         Self { cast, ..self }
+    }
+
+    fn into_operations(self) -> Vec<Operation<Op, Output>> {
+        self.operations
     }
 }

@@ -13,7 +13,7 @@ use crate::checker::{Availability, ConsistencyModel};
 use crate::faults::plan::Plan;
 use crate::faults::{self, Duplicate, Fault, Faults, LinkKind, Loss, Slow};
 use crate::internal::limits::{LONGEST, MOST_KEYS, MOST_TXN_LENGTH};
-use crate::workloads::{Echo, Topology};
+use crate::workloads::{Asks, Echo, Topology};
 
 /// The settings of a run that its schedule lacks. Each has the meaning of the option of that name.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -32,8 +32,11 @@ pub struct Settings {
     /// Only the faults that the command offers.
     pub nemesis: Faults,
     pub nemesis_interval: Duration,
-    pub recovery_time: Duration,
+    /// `None` unless the user set it.
+    pub recovery_time: Option<Duration>,
     pub require_progress: bool,
+    pub probes: bool,
+    pub init_timeout: Duration,
     pub p_loss: Option<f64>,
     pub p_duplicate: Option<f64>,
     pub rate: f64,
@@ -81,7 +84,9 @@ impl Settings {
             traced: false,
             nemesis: (faults.filter_map(|it| faults::named(it.name()).ok())).collect(),
             nemesis_interval: plan.nemesis_interval,
-            recovery_time: plan.recovery_time,
+            recovery_time: plan.given_recovery_time(),
+            probes: setting.asks != Asks::Nothing,
+            init_timeout: setting.init_timeout,
             require_progress: setting.requires_progress,
             p_loss: plan.p_loss,
             p_duplicate: plan.p_duplicate,
@@ -142,8 +147,18 @@ impl Settings {
             let interval = seconds(self.nemesis_interval).max(0.001);
             add("nemesis-interval", interval.to_string(), None);
         }
-        let time = self.recovery_time;
-        if time != Settings::default().recovery_time {
+        if !self.probes {
+            add("probes", "false".to_owned(), Some("false".to_owned()));
+        }
+        let time = self.init_timeout;
+        if time != Settings::default().init_timeout {
+            add(
+                "init-timeout",
+                seconds(time).to_string(),
+                Some(duration(time)),
+            );
+        }
+        if let Some(time) = self.recovery_time {
             let code = Some(duration(time));
             add("recovery-time", seconds(time).to_string(), code);
         }
@@ -217,7 +232,9 @@ impl Settings {
                 self.nemesis = faults.collect::<Result<Faults, String>>()?;
             }
             ("nemesis-interval", _) => self.nemesis_interval = time(text, 1.0)?,
-            ("recovery-time", _) => self.recovery_time = time(text, 1.0)?,
+            ("recovery-time", _) => self.recovery_time = Some(time(text, 1.0)?),
+            ("probes", _) => self.probes = parse(text)?,
+            ("init-timeout", _) => self.init_timeout = time(text, 1.0)?,
             ("require-progress", _) => self.require_progress = parse(text)?,
             ("p-loss", _) => self.p_loss = Some(within(text, 0.0..=1.0)?),
             ("p-duplicate", _) => self.p_duplicate = Some(within(text, 0.0..=1.0)?),
@@ -318,7 +335,7 @@ mod tests {
             "links": "tcp", "max-txn-length": "7", "max-writes-per-key": "9", "nemesis": "kill,loss",
             "nemesis-interval": "1.14", "p-duplicate": "0.25", "p-loss": "0.1", "rate": "33.3",
             "recovery-time": "0", "require-progress": "true", "topology": "tree3", "traced": "true",
-            "turn-latency": "7.5",
+            "turn-latency": "7.5", "probes": "false", "init-timeout": "12",
         });
         let settings: Settings = from_value(stored.clone()).unwrap();
         let mean = Duration::from_micros(300);

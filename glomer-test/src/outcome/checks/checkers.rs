@@ -2,7 +2,7 @@
 
 use crate::drivers::run::Run;
 use crate::edn::Edn;
-use crate::history::History;
+use crate::faults::plan::Plan;
 use crate::internal::period::{FaultPeriod, periods};
 use crate::internal::{ReasonExt, VerdictExt, without_numbers};
 use crate::outcome::expectations::Expectations;
@@ -19,11 +19,17 @@ const FAILURE_FIGURES: [&str; 5] = [
     "stale-count",
 ];
 
-pub(super) fn findings(run: &Run, expected: &Expectations, checked: &Verdicts) -> Vec<Finding> {
+pub(super) fn findings(
+    run: &Run,
+    plan: &Plan,
+    expected: &Expectations,
+    checked: &Verdicts,
+) -> Vec<Finding> {
     if checked.validity() == Validity::True {
         return Vec::new();
     }
-    let workload: &Verdict = &checked.workload;
+    let repeated: Option<Verdict> = after_repeated_reads(run, plan, &checked.workload);
+    let workload: &Verdict = repeated.as_ref().unwrap_or(&checked.workload);
     // A checker may not be able to read a history only because it lacks results.
     let is_unreadable: bool = workload.error().is_some()
         && !workload.is_inconclusive()
@@ -60,13 +66,27 @@ pub(super) fn findings(run: &Run, expected: &Expectations, checked: &Verdicts) -
                 Finding {
                     name: name(&reason.kind()),
                     place: reason.place().filter(|_| is_own).map(ToString::to_string),
-                    all_dead: !faults.is_empty() && all_dead(span(&run.history, reason)),
+                    all_dead: !faults.is_empty() && all_dead(span(run, reason)),
                     ..Finding::new(kind, reason.clone())
                 }
             })),
         }
     }
     findings
+}
+
+/// Returns the verdict that replaces that of the cut, if the checker accepts the repeated final reads.
+fn after_repeated_reads(run: &Run, plan: &Plan, at_cut: &Verdict) -> Option<Verdict> {
+    run.epilogue.accepted.as_ref()?;
+    let (Some(late), Some(limit)) = (&run.epilogue.late, plan.given_recovery_time()) else {
+        return Some(Verdict::new(true));
+    };
+    let (node, time, limit) = (&late.node, late.time as f64 / 1e9, limit.as_secs_f64());
+    let text: String = format!(
+        "Nothing is lost: {node} caught up at {time:.3} s, after the recovery time of {limit} s."
+    );
+    let reason: Reason = at_cut.reasons().first()?.clone().of_late_value();
+    Some(Verdict::new(false).because(reason.because(text, [])))
 }
 
 /// Returns a reason for the verdict of a workload that has none.
@@ -99,8 +119,8 @@ fn failed_figures(verdict: &Verdict) -> Vec<String> {
 }
 
 /// Returns the time from the first to the last operation of a reason, in ns.
-fn span(history: &History, reason: &Reason) -> (i64, i64) {
-    let cited = history.pairs().into_iter();
+fn span(run: &Run, reason: &Reason) -> (i64, i64) {
+    let cited = run.pairs().into_iter();
     let cited = cited.filter(|(invoked, _)| reason.operations().contains(&invoked.index));
     cited.fold(
         (i64::MAX, i64::MIN),

@@ -4,19 +4,15 @@ mod checkers;
 mod nodes;
 mod progress;
 mod requests;
-mod silent_nodes;
 
 use serde::{Deserialize, Serialize};
 
-use self::requests::Requests;
 use super::answers::Answers;
 use super::expectations::Expectations;
 use super::finding::{Finding, Kind};
-use super::outages::Outages;
 use super::verdicts::Verdicts;
 use crate::drivers::run::Run;
 use crate::faults::plan::Plan;
-use crate::internal::SettingExt;
 use crate::verdict::Reason;
 
 /// A check of a `Test` that failed. Only the test has its code, so a stored run keeps this result.
@@ -53,17 +49,12 @@ pub(super) fn findings(
     answers: &Answers,
 ) -> Vec<Finding> {
     let mut findings: Vec<Finding> = nodes::findings(run, plan);
-    findings.extend(checkers::findings(run, expected, checked));
+    findings.extend(checkers::findings(run, plan, expected, checked));
     // An early end leaves operations without a result, and skips the last checks.
     if run.problem.is_none() {
         findings.extend(progress::findings(run, plan));
         if answers.results < answers.operations {
-            let (outages, cast) = (Outages::of(run, expected), plan.setting.cast());
-            let requests = Requests::of(run, &cast, &outages);
-            findings.extend(silent_nodes::findings(run, plan, &outages, &requests));
-            if !plan.workload.is_own() {
-                findings.extend(requests.rejections());
-            }
+            findings.extend(requests::findings(run, plan, answers));
         }
     }
     if answers.operations == 0 {

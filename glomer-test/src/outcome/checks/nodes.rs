@@ -10,14 +10,20 @@ use crate::verdict::Reason;
 
 pub(super) fn findings(run: &Run, plan: &Plan) -> Vec<Finding> {
     let problem = run.problem.as_ref().map(|problem| early_end(run, problem));
-    let unused = run.node_errors.unused_functions.iter().map(|warning| {
-        // The node wrote the warning, with its remedy.
-        let reason = match warning.split_once("; ") {
-            Some((what, remedy)) => Reason::new(what).because(remedy, []),
-            None => Reason::new(warning),
-        };
-        Finding::new(Kind::Doubt, reason)
-    });
+    let former = run.epilogue.former_doubts.iter().flatten();
+    let unused = run
+        .node_errors
+        .unused_functions
+        .iter()
+        .chain(former)
+        .map(|warning| {
+            // The node or an earlier version wrote the warning, with its remedy.
+            let reason = match warning.split_once("; ") {
+                Some((what, remedy)) => Reason::new(what).because(remedy, []),
+                None => Reason::new(warning),
+            };
+            Finding::new(Kind::Doubt, reason)
+        });
     let options = plan.setting.choices.keys();
     let options = options.filter(|name| !run.choices.contains_key(*name));
     let options = options.map(|name| {

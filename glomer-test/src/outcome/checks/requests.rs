@@ -1,75 +1,79 @@
-//! The requests of clients with their answers, by the node that got them.
+//! Finds requests that failed for no reason, although the nodes work in the end.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use crate::drivers::run::Run;
+use crate::faults::plan::Plan;
 use crate::history::{Op, Process};
-use crate::internal::{Answer, Cast, counted};
+use crate::internal::period::periods;
+use crate::internal::{Answer, ScheduleExt, SettingExt, counted};
+use crate::outcome::answers::Answers;
 use crate::outcome::finding::{Finding, Kind};
-use crate::outcome::outages::Outages;
 use crate::verdict::Reason;
 
-/// An operation that a client sent to a node.
-pub(super) struct Request<'a> {
-    pub(super) invoked: &'a Op,
-    /// The time of its end.
-    pub(super) end: i64,
-    pub(super) answer: Answer,
-    /// Whether no fault was active during it.
-    pub(super) is_calm: bool,
-    /// Whether faults had stopped its node, or had left it without a majority.
-    pub(super) is_cut_off: bool,
-}
+/// A correct node may need this many mean latencies for an operation.
+const LATENCIES: u32 = 20;
 
-/// The requests of a run.
-pub(super) struct Requests<'a> {
-    pub(super) nodes: BTreeMap<&'a str, Vec<Request<'a>>>,
-    /// The operations of all nodes that have a result.
-    pub(super) results: Vec<&'a Op>,
-}
-
-impl<'a> Requests<'a> {
-    pub(super) fn of(run: &'a Run, cast: &'a Cast, outages: &Outages<'_>) -> Requests<'a> {
-        let mut nodes: BTreeMap<&str, Vec<Request<'_>>> = BTreeMap::new();
-        for (invoked, completed) in run.history.pairs() {
-            let answer = Answer::of(invoked, completed);
-            if let Process::Client(process) = invoked.process
-                && let Some(node) = cast.node(process)
-                && answer != Answer::NotAsked
-            {
-                nodes.entry(node).or_default().push(Request {
-                    invoked,
-                    end: completed.unwrap_or(invoked).time,
-                    answer,
-                    is_calm: answer.is_result() || !outages.overlap(invoked, completed),
-                    is_cut_off: !answer.is_result() && outages.hit(invoked, completed),
-                });
+pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding> {
+    let cast = plan.setting.cast();
+    let (calm_until, is_own) = (first_fault(run, plan), plan.workload.is_own());
+    let explained: Duration = plan.latency.mean().saturating_mul(LATENCIES);
+    // The reason of a stuck node, or of a run without any answer, says more.
+    let doubts_timeouts: bool =
+        run.epilogue.stuck.is_empty() && run.epilogue.former_doubts.is_none() && answers.has_answer;
+    let (mut timeouts, mut rejections) = (Vec::<(&Op, &str)>::new(), Vec::<(&Op, &str)>::new());
+    for (invoked, completed) in run.history.pairs() {
+        if let (Process::Client(process), Some(end)) = (invoked.process, completed)
+            && let Some(node) = cast.node(process)
+        {
+            let waited = Duration::from_nanos(end.time.abs_diff(invoked.time));
+            match Answer::of(invoked, completed) {
+                Answer::Timeout
+                    if doubts_timeouts && end.time < calm_until && waited > explained =>
+                {
+                    timeouts.push((invoked, node))
+                }
+                Answer::Rejected if !is_own && answers.succeeded.contains(&invoked.f) => {
+                    rejections.push((invoked, node))
+                }
+                _ => {}
             }
         }
-        let results = nodes.values().flatten().filter(|it| it.answer.is_result());
-        let results: Vec<&Op> = results.map(|it| it.invoked).collect();
-        Requests { nodes, results }
     }
+    let doubts = [
+        doubt(&timeouts, "timed out without a fault"),
+        doubt(&rejections, "failed as malformed or not supported"),
+    ];
+    doubts.into_iter().flatten().collect()
+}
 
-    /// Returns the finding for requests that nodes do not understand, although they understand others of
-    /// that function.
-    pub(super) fn rejections(&self) -> Option<Finding> {
-        let working: BTreeSet<&str> = self.results.iter().map(|op| &*op.f).collect();
-        let rejected = self.nodes.iter().flat_map(|(node, requests)| {
-            let rejected = requests.iter().filter(|it| it.answer == Answer::Rejected);
-            rejected.map(move |it| (it.invoked, *node))
-        });
-        let rejected: Vec<(&Op, &str)> = rejected.filter(|it| working.contains(&*it.0.f)).collect();
-        let (first, node) = rejected.iter().min_by_key(|(op, _)| op.index)?;
-        let reason = Reason::new(format!(
-            "{} failed as malformed or not supported",
-            counted(rejected.len(), "operation")
-        ));
-        let (f, time) = (&first.f, first.time as f64 / 1e9);
-        let text: String = format!("The first was the `{f}` of {time:.3} s at {node}.");
-        Some(Finding::new(
-            Kind::Doubt,
-            reason.because(text, [first.index]),
-        ))
+/// Returns the time from which a fault may explain a timeout.
+fn first_fault(run: &Run, plan: &Plan) -> i64 {
+    let mut permanent = run.impact.faults.iter().filter(|it| it.began.is_none());
+    if permanent.any(|it| it.disturbs()) || run.schedule.changes_messages() {
+        return i64::MIN;
     }
+    let is_harmless = |name: &str| {
+        run.impact
+            .faults
+            .iter()
+            .any(|it| it.name == name && !it.disturbs())
+    };
+    let faults = periods(&run.history, &plan.faults).into_iter();
+    faults
+        .filter(|it| !is_harmless(it.kind))
+        .map(|it| it.start)
+        .min()
+        .unwrap_or(i64::MAX)
+}
+
+fn doubt(requests: &[(&Op, &str)], what: &str) -> Option<Finding> {
+    let (first, node) = requests.first()?;
+    let reason = Reason::new(format!("{} {what}", counted(requests.len(), "operation")));
+    let (f, time) = (&first.f, first.time as f64 / 1e9);
+    let text: String = format!("The first was the `{f}` of {time:.3} s at {node}.");
+    Some(Finding::new(
+        Kind::Doubt,
+        reason.because(text, [first.index]),
+    ))
 }

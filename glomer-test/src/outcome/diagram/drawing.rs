@@ -351,7 +351,7 @@ impl Diagram<'_> {
 
     /// Returns the rows at which faults begin and end.
     fn fault_rows(&self, faults: &[&FaultPeriod<'_>], shown: &BTreeSet<usize>) -> Vec<Row> {
-        let history = self.tested.run.history.0.iter();
+        let history = self.tested.run.entries();
         let nemesis: Vec<&Op> = history
             .filter(|op| op.process == Process::Nemesis)
             .collect();

@@ -54,7 +54,7 @@ impl Diagram<'_> {
         // The operations of the final phase are the same in each run.
         let others = match self.is_small() {
             true => 0,
-            false => self.tested.run.history.pairs().len() - operations.len(),
+            false => self.tested.run.pairs().len() - operations.len(),
         };
         let more = [
             (others, "other operation"),

@@ -63,7 +63,7 @@ impl<'a> Diagram<'a> {
         let run = &tested.run;
         let why = tested.reasons().next();
         let cited = why.map(Reason::operations).unwrap_or_default();
-        let pairs = run.history.pairs().into_iter();
+        let pairs = run.pairs().into_iter();
         let spans: Vec<_> = pairs
             .filter(|(begun, _)| cited.contains(&begun.index))
             .map(|(begun, ended)| begun.time..=ended.map_or(i64::MAX, |it| it.time))
@@ -190,7 +190,7 @@ impl<'a> Diagram<'a> {
             (false, true) => self.tested.run.schedule.operations.len(),
             (false, false) => 0,
         };
-        let all = self.tested.run.history.pairs().into_iter().enumerate();
+        let all = self.tested.run.pairs().into_iter().enumerate();
         all.filter(|(number, (begun, _))| *number < first || cited.contains(&begun.index))
             .map(|(_, pair)| pair)
             .collect()

@@ -133,7 +133,7 @@ impl Explanation {
         let unusable = missing.into_iter().chain(malformed);
         why.reasons
             .splice(0..0, unusable.filter(|_| run.problem.is_none()));
-        let periods = period::periods(&run.history, faults);
+        let periods = period::periods_of(run.entries(), faults);
         let fields = ValueFields::new(workload.value_fields(), &run.journal);
         let wanted = RefCell::new(Vec::new());
         for reason in &why.reasons {
@@ -152,8 +152,10 @@ impl Explanation {
             *reason = reason.clone().with_messages(describe);
             reason.name_nodes(named.into_inner().iter().map(String::as_str));
             let nodes = reason.operations().iter().filter_map(|index| {
-                let place = run.history.0.binary_search_by_key(index, |op| op.index);
-                match run.history.0[place.ok()?].process {
+                let op = [&run.history.0, &run.epilogue.history.0]
+                    .into_iter()
+                    .find_map(|ops| ops.get(ops.binary_search_by_key(index, |op| op.index).ok()?));
+                match op?.process {
                     Process::Client(process) => cast.node(process),
                     Process::Nemesis => None,
                 }
@@ -192,7 +194,7 @@ impl Explanation {
     fn add_stale_read(&mut self, run: &Run, setting: &Setting) -> Option<()> {
         let first = self.reasons.first_mut()?;
         let index = *first.operations().first()?;
-        let mut pairs = run.history.pairs().into_iter();
+        let mut pairs = run.pairs().into_iter();
         let (read, end) = pairs.find(|(op, _)| op.index == index && op.f == "read")?;
         let end = end?;
         let Process::Client(process) = read.process else {

@@ -1,41 +1,59 @@
 //! The rules of the judge, as tables. No test here needs a run.
 
 use super::Kind::*;
+use super::Missing::*;
 use super::*;
 use crate::verdict::Reason;
 
 const ROLES: [Role; 3] = [Role::Alone, Role::Search, Role::Replay];
 
-/// Returns the answers of a run in which reads succeeded, and these writes did not.
-fn some(operations: u64, missing: Missing) -> Answers {
+/// Returns the answers of a run without faults and probes, in which reads succeeded. Writes ended in this way.
+fn some(operations: u64, missing: impl Into<Option<Missing>>) -> Answers {
+    let missing: Option<Missing> = missing.into();
     Answers {
         operations,
-        has_success: true,
+        has_answer: true,
         succeeded: ["read".to_owned()].into(),
-        failed: (missing != Missing::default())
-            .then(|| "write".to_owned())
-            .into_iter()
-            .collect(),
+        failed: missing.map(|_| "write".to_owned()).into_iter().collect(),
         missing,
         ..Answers::default()
     }
 }
 
-/// Returns the answers of a run in which nothing succeeded.
-fn none(operations: u64, missing: Missing) -> Answers {
+/// Returns the answers of such a run in which nothing succeeded.
+fn none(operations: u64, missing: impl Into<Option<Missing>>) -> Answers {
+    let answers: Answers = some(operations, missing);
     Answers {
-        has_success: false,
+        has_answer: answers.missing == Some(NoData),
         succeeded: [].into(),
-        ..some(operations, missing)
+        ..answers
     }
 }
 
 fn all() -> Answers {
-    some(500, Missing::default())
+    some(500, None)
 }
 
-macro_rules! missing {
-    ($($cause:ident: $count:expr),*) => { Missing { $($cause: $count,)* ..Missing::default() } };
+impl Answers {
+    fn with_faults(self) -> Answers {
+        Answers {
+            has_faults: true,
+            ..self
+        }
+    }
+
+    fn probed(self, probes: Probes) -> Answers {
+        Answers { probes, ..self }
+    }
+
+    /// Lets only the final operations fail.
+    fn in_the_end(self) -> Answers {
+        Answers {
+            lacks_final: true,
+            failed: [].into(),
+            ..self
+        }
+    }
 }
 
 fn of_role(role: Role) -> Rules {
@@ -79,49 +97,46 @@ fn each_role_gives_its_verdict() {
         (&[BrokenPromise], all(), "invalid invalid invalid"),
         (&[NoProgress], all(), "invalid invalid invalid"),
         (&[TooFewSucceeded], all(), "invalid invalid invalid"),
-        (&[FailedCheck, NoOperation], none(0, missing!()), "invalid invalid invalid"),
+        (&[FailedCheck, NoOperation], none(0, None), "invalid invalid invalid"),
         (&[IdleInvariant], all(), "unknown unknown unknown"),
-        (&[IdleInvariant, NoOperation], none(0, missing!()), "unknown unknown unknown"),
+        (&[IdleInvariant, NoOperation], none(0, None), "unknown unknown unknown"),
         (&[Unreadable], all(), "unknown unknown unknown"),
         (&[NodeError], all(), "but but but"),
-        (&[SilentNode], all(), "but but but"),
-        (&[LastRequestsTimedOut], all(), "valid valid valid"),
+        (&[Stuck], all(), "but but but"),
         (&[Doubt], all(), "but but but"),
         (&[UnusedOption], all(), "but but but"),
         // An early end explains what is missing, but no broken promise.
         (&[CutShort], all(), "cut cut cut"),
-        (&[RefusedStart, NodeError], none(0, missing!()), "cut cut cut"),
-        (&[CutShort, NeverSucceeded, TooFewSucceeded], some(9, missing!(no_data: 1)), "cut cut cut"),
-        (&[CutShort, BrokenPromise], none(1, missing!(unexplained: 1)), "cut cut cut"),
+        (&[RefusedStart, NodeError], none(0, None), "cut cut cut"),
+        (&[CutShort, NeverSucceeded, TooFewSucceeded], some(9, NoData), "cut cut cut"),
+        (&[CutShort, BrokenPromise], none(1, Failed), "cut cut cut"),
         (&[CutShort, BrokenPromise], all(), "cut+invalid cut+invalid cut+invalid"),
-        // A function never succeeded.
-        (never, some(9, missing!(rejected: 1)), "invalid invalid invalid"),
-        (never, some(9, missing!(no_data: 2)), "nothing nothing but"),
-        (never, none(2, missing!(no_data: 2)), "nothing nothing but"),
-        (never, none(2, missing!(refused: 2)), "invalid nothing but"),
-        (never, none(1, missing!(unexplained: 1)), "invalid nothing nothing"),
-        (never, none(2, missing!(unexplained: 1, no_data: 1)), "invalid nothing but"),
-        (never, none(5, missing!(unexplained: 4, no_data: 1)), "invalid nothing nothing"),
-        (never, some(9, missing!(unexplained: 3)), "invalid nothing but"),
-        (never, some(9, missing!(unexplained: 4)), "invalid nothing nothing"),
-        (never, some(40, missing!(cut_off: 20)), "nothing nothing but"),
-        (never, some(40, missing!(no_data: 7, under_faults: 3)), "nothing nothing but"),
-        (never, some(40, missing!(no_data: 7, under_faults: 4)), "invalid nothing but"),
-        (never, none(10, missing!(under_faults: 10)), "invalid nothing but"),
-        (never, none(11, missing!(cut_off: 11)), "nothing nothing nothing"),
-        (never, none(11, missing!(refused: 11)), "invalid nothing nothing"),
-        (never, none(11, missing!(no_data: 11)), "invalid nothing nothing"),
-        (never, none(507, missing!(refused: 507)), "invalid nothing nothing"),
-        (never, none(507, missing!(cut_off: 507)), "nothing nothing nothing"),
-        (never, some(51, missing!(no_data: 1)), "nothing nothing nothing"),
-        (&[BrokenPromise, NeverSucceeded], none(99, missing!(cut_off: 99)), "invalid nothing nothing"),
+        // A function never succeeded, and its probes decide.
+        (never, some(9, Rejected), "invalid invalid invalid"),
+        (never, none(507, Failed).probed(Probes::Passed), "nothing nothing but"),
+        (never, some(9, Refused).with_faults().probed(Probes::Passed), "nothing nothing but"),
+        (&[Stuck, NeverSucceeded], none(1, Refused).probed(Probes::Failed), "invalid invalid invalid"),
+        (&[Stuck, NeverSucceeded], some(99, Failed).with_faults().probed(Probes::Failed), "invalid invalid invalid"),
+        (&[Stuck, NeverSucceeded], some(9, NoData).probed(Probes::Passed), "nothing nothing but"),
+        // Without probes, only a run without faults has Maelstrom's verdict.
+        (never, some(9, NoData), "nothing nothing but"),
+        (never, none(2, NoData), "nothing nothing but"),
+        (never, none(2, Refused), "invalid nothing but"),
+        (never, none(1, Failed), "invalid nothing nothing"),
+        (never, some(9, Failed), "invalid nothing but"),
+        (never, some(40, Failed).with_faults(), "nothing nothing but"),
+        (never, none(507, Refused), "invalid nothing nothing"),
+        (never, none(507, Failed).with_faults(), "nothing nothing nothing"),
+        (never, some(51, NoData), "nothing nothing nothing"),
+        (&[BrokenPromise, NeverSucceeded], none(99, Failed).with_faults(), "invalid nothing nothing"),
         // The checker found too little.
         (&[NothingChecked], all(), "unknown nothing nothing"),
-        (&[NothingChecked], some(2, missing!()), "unknown nothing but"),
-        (&[NothingChecked], some(2, missing!(unexplained: 1, has_final: true)), "unknown nothing nothing"),
-        (&[NothingChecked], some(2, missing!(rejected: 1, has_final: true)), "unknown unknown unknown"),
-        (&[NothingChecked, NeverSucceeded], none(9, missing!(cut_off: 9)), "nothing nothing but"),
-        (&[NoOperation], none(0, missing!()), "but nothing but"),
+        (&[NothingChecked], all().probed(Probes::Passed), "unknown nothing nothing"),
+        (&[NothingChecked], some(2, None), "unknown nothing but"),
+        (&[NothingChecked], some(2, Failed).in_the_end(), "unknown nothing nothing"),
+        (&[NothingChecked], some(2, Rejected).in_the_end(), "unknown unknown unknown"),
+        (&[NothingChecked, NeverSucceeded], none(9, Failed).with_faults(), "nothing nothing but"),
+        (&[NoOperation], none(0, None), "but nothing but"),
     ];
     for (kinds, answers, expected) in table {
         let found = ROLES.map(|role| verdict(kinds, &answers, of_role(role)));
@@ -130,7 +145,7 @@ fn each_role_gives_its_verdict() {
 }
 
 #[test]
-fn rules_decide_what_errors_and_silent_nodes_mean() {
+fn rules_decide_what_errors_and_failed_probes_mean() {
     for (errors, expected) in [
         (ErrorRule::Warn, "but"),
         (ErrorRule::Fail, "invalid"),
@@ -143,30 +158,33 @@ fn rules_decide_what_errors_and_silent_nodes_mean() {
         assert_eq!(verdict(&[NodeError], &all(), rules), expected);
     }
     let rules = Rules {
-        needs_all_nodes: true,
+        tolerates_unknown: true,
         ..Rules::default()
     };
-    assert_eq!(verdict(&[SilentNode], &all(), rules), "invalid");
-    assert_eq!(verdict(&[LastRequestsTimedOut], &all(), rules), "invalid");
-    assert_eq!(verdict(&[Doubt], &all(), rules), "but");
+    let dead = none(9, Failed).probed(Probes::Failed);
+    assert_eq!(verdict(&[Stuck, NeverSucceeded], &dead, rules), "nothing");
+    assert_eq!(
+        verdict(&[NoProgress, NeverSucceeded], &dead, rules),
+        "invalid"
+    );
 }
 
 #[test]
-fn a_smallest_run_of_any_size_may_show_too_little_unless_nothing_succeeds() {
+fn a_smallest_run_of_any_size_may_show_too_little_unless_nodes_are_mute() {
     let rules = Rules {
         is_shrunk: true,
         ..of_role(Role::Replay)
     };
     let verdict = |answers: Answers| verdict(&[NeverSucceeded], &answers, rules);
-    assert_eq!(verdict(some(84, missing!(no_data: 4))), "but");
-    assert_eq!(verdict(none(40, missing!(cut_off: 40))), "but");
-    assert_eq!(verdict(none(84, missing!(cut_off: 84))), "nothing");
+    assert_eq!(verdict(some(84, NoData)), "but");
+    assert_eq!(verdict(none(40, Failed).with_faults()), "but");
+    assert_eq!(verdict(none(84, Failed)), "nothing");
 }
 
 #[test]
 fn reasons_have_their_rank_and_the_failure_is_what_decides() {
-    let by_chance = some(3, missing!(no_data: 1));
-    let mute = some(99, missing!(unexplained: 50));
+    let by_chance = some(3, NoData);
+    let mute = some(99, Failed).probed(Probes::Failed);
     let independent = Answers {
         lack: Some(Lack::Dependencies),
         ..mute.clone()
@@ -198,10 +216,10 @@ fn an_inconclusive_run_has_its_main_cause() {
     };
     #[rustfmt::skip]
     let table = [
-        (some(99, missing!(cut_off: 2, unexplained: 1)), Inconclusive::Outage),
-        (some(99, missing!(under_faults: 2, unexplained: 2)), Inconclusive::NoReply),
-        (none(99, missing!(refused: 99)), Inconclusive::Refused),
-        (some(99, missing!(no_data: 2)), Inconclusive::NoData),
+        (some(99, Failed).with_faults(), Inconclusive::Outage),
+        (some(99, Failed), Inconclusive::NoReply),
+        (none(99, Refused), Inconclusive::Refused),
+        (some(99, NoData), Inconclusive::NoData),
         (lacking(Lack::Results), Inconclusive::NoData),
         (lacking(Lack::Dependencies), Inconclusive::NoDependencies),
         (all(), Inconclusive::Undecided),

@@ -11,9 +11,11 @@ use crate::drivers::run::CrashedCheck;
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
 use crate::internal::ScheduleExt;
+use crate::outcome::finding::{Finding, Kind};
 use crate::outcome::results::Ending;
 use crate::outcome::tested::Tested;
 use crate::outcome::what_if::{self, SavingChange, silences_operations};
+use crate::workloads::Asks;
 
 /// The search for a saving message gets one of this many parts of the limits.
 const PARTS: u32 = 10;
@@ -53,8 +55,9 @@ impl Replays<'_> {
             ..limits
         };
         let failed = OnceLock::new();
+        let asks: Asks = self.least_to_ask()?;
         let attempt = |thread, schedule: &Schedule| {
-            let once = || self.failing(schedule, Purpose::VerdictOn(thread));
+            let once = || self.failing(schedule, Purpose::VerdictOn(thread), asks);
             let tried = if self.runs_differ() {
                 frequency::mostly_fails(once)
             } else {
@@ -84,7 +87,7 @@ impl Replays<'_> {
         };
         // The run keeps the options that the user set, although the search removed them from its schedule.
         found.schedule = found.schedule.with_choices_of(&found.outcome.run.schedule);
-        let for_page = || self.failing(&found.schedule, Purpose::Page);
+        let for_page = || self.failing(&found.schedule, Purpose::Page, self.asks());
         if self.runs_differ() {
             let Some((outcome, frequency)) = frequency::count(for_page)? else {
                 return Ok(Err(NotShrunk::new(&run.schedule, found.is_smallest)));
@@ -103,7 +106,7 @@ impl Replays<'_> {
         is_smallest: bool,
     ) -> io::Result<Option<Shrunk<Tested>>> {
         let began = Instant::now();
-        let (_, outcome) = self.failing(&schedule, Purpose::Page)?;
+        let (_, outcome) = self.failing(&schedule, Purpose::Page, self.asks())?;
         Ok(outcome.map(|outcome| Shrunk {
             outcome,
             schedule,
@@ -135,7 +138,7 @@ impl Replays<'_> {
                 break;
             }
             let changed = found.schedule.clone().with_message(&saving.change);
-            let Some(tried) = self.replay(changed, Purpose::Verdict)? else {
+            let Some(tried) = self.replay(changed, Purpose::Verdict, self.asks())? else {
                 continue;
             };
             if tried.ending() == Ending::Valid
@@ -148,18 +151,42 @@ impl Replays<'_> {
         Ok(None)
     }
 
+    fn asks(&self) -> Asks {
+        self.whole.plan.setting.asks
+    }
+
+    /// Returns what smaller runs must ask the nodes. They need no probes if the whole run fails without them.
+    fn least_to_ask(&self) -> io::Result<Asks> {
+        let run = &self.whole.run;
+        let is_enough: bool = self.asks() == Asks::Probes
+            && (!run.epilogue.has_probed
+                || self
+                    .failing(&run.schedule, Purpose::Verdict, Asks::Reads)?
+                    .1
+                    .is_some());
+        Ok(if is_enough { Asks::Reads } else { self.asks() })
+    }
+
     fn runs_differ(&self) -> bool {
         self.whole.run.timing.unrepeatable().is_some()
     }
 
     /// Returns the number of turns of a replay, and the replay if it fails in the same way.
-    fn failing(&self, schedule: &Schedule, purpose: Purpose) -> io::Result<(u64, Option<Tested>)> {
-        // A check of `eventually` may count the nodes, so correct nodes may fail it in a smaller cluster.
+    fn failing(
+        &self,
+        schedule: &Schedule,
+        purpose: Purpose,
+        asks: Asks,
+    ) -> io::Result<(u64, Option<Tested>)> {
+        // Correct nodes may make no progress in a smaller cluster, and a check of `eventually` may count them.
         let whole = &self.whole.run;
-        if whole.unsettled.is_some() && schedule.nodes != whole.schedule.nodes {
+        let is_of_progress = |it: &Finding| matches!(it.kind, Kind::NoProgress | Kind::Stuck);
+        let keeps_nodes: bool =
+            whole.unsettled.is_some() || self.whole.failure().is_some_and(is_of_progress);
+        if keeps_nodes && schedule.nodes != whole.schedule.nodes {
             return Ok((0, None));
         }
-        let Some(mut tested) = self.replay(schedule.clone(), purpose)? else {
+        let Some(mut tested) = self.replay(schedule.clone(), purpose, asks)? else {
             return Ok((0, None));
         };
         tested.note_shrunk_from(self.whole);
@@ -172,10 +199,16 @@ impl Replays<'_> {
 
     /// Runs a schedule. Returns `None` if it has too few nodes or clients for the workload, or if
     /// its check crashes.
-    fn replay(&self, schedule: Schedule, purpose: Purpose) -> io::Result<Option<Tested>> {
+    fn replay(
+        &self,
+        schedule: Schedule,
+        purpose: Purpose,
+        asks: Asks,
+    ) -> io::Result<Option<Tested>> {
         let Ok(mut plan) = Arc::new(schedule).plan(&self.whole.plan) else {
             return Ok(None);
         };
+        plan.setting.asks = asks;
         (plan.log_net_send, plan.log_net_recv) = (false, false);
         match (self.run)(plan, purpose) {
             Err(error) if error.get_ref().is_some_and(|it| it.is::<CrashedCheck>()) => Ok(None),

@@ -2,7 +2,6 @@
 //!
 //! [Gossip Glomers]: https://fly.io/dist-sys/
 
-mod replication;
 mod seeds;
 mod table;
 
@@ -90,6 +89,9 @@ const AFTER_HELP: &str = "\
     If none has that name, it uses the only binary of the current crate.\n\n\
     Exit codes: 0 done, 1 not done (invalid, or a target was missed), 2 unknown, 255 wrong usage \
     or a run that was cut short";
+
+/// The options with which a stuck node and a late value fail a run, also when the user repeats it.
+const DEMANDS: [&str; 3] = ["--require-progress", "--recovery-time", "10"];
 
 /// The value of the argument for all challenges.
 const ALL: &str = "all";
@@ -279,6 +281,7 @@ impl Challenge {
     ) -> io::Result<ChallengeRun> {
         let mut words = vec!["test".to_owned()];
         words.extend(self.options.split(' ').map(str::to_owned));
+        words.extend(DEMANDS.map(str::to_owned));
         let clock = args.clock.to_possible_value();
         let clock = clock.map(|clock| clock.get_name().to_owned());
         for (option, value) in [
@@ -300,9 +303,9 @@ impl Challenge {
         let options = TestOptions {
             quiet: args.quiet || args.json,
             states: true,
+            examines_replication: true,
             rules: Rules {
                 errors: ErrorRule::Fail,
-                needs_all_nodes: true,
                 ..Rules::default()
             },
             ..test::options(&words, workloads)?

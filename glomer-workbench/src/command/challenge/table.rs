@@ -1,6 +1,5 @@
 //! The challenges, with their options and targets.
 
-use super::replication::isolated_nodes;
 use crate::internal::set_full;
 use crate::outcome::tested::Tested;
 
@@ -53,7 +52,10 @@ const fn maximum(below: f64) -> ChallengeTarget {
 
 const REPLICATION: ChallengeTarget = ChallengeTarget {
     what: "nodes that replicate no write to another node",
-    figure: |tested| Some(isolated_nodes(tested) as f64),
+    figure: |tested| {
+        let epilogue = &tested.run.epilogue;
+        (epilogue.has_probed && epilogue.stuck.is_empty()).then_some(epilogue.isolated as f64)
+    },
     below: 1.0,
     unit: "",
 };

@@ -36,6 +36,8 @@ impl TestOptions {
             nemesis,
             nemesis_interval,
             recovery_time,
+            probes,
+            init_timeout,
             require_progress,
             p_loss,
             p_duplicate,
@@ -47,6 +49,7 @@ impl TestOptions {
             consistency_models,
             availability,
         } = case.settings;
+        let defaults = TestOptions::defaults();
         TestOptions {
             workload: workload.to_owned(),
             program: ProgramOptions::from(case.program),
@@ -70,7 +73,9 @@ impl TestOptions {
             traced,
             nemesis: vec![nemesis],
             nemesis_interval: seconds(nemesis_interval),
-            recovery_time: seconds(recovery_time),
+            recovery_time: recovery_time.map_or(defaults.recovery_time, seconds),
+            probes,
+            init_timeout: seconds(init_timeout),
             require_progress,
             p_loss,
             p_duplicate,
@@ -82,7 +87,7 @@ impl TestOptions {
             consistency_models,
             availability,
             arguments,
-            ..TestOptions::defaults()
+            ..defaults
         }
     }
 
@@ -110,7 +115,7 @@ mod tests {
             --nemesis-interval 1.14 --recovery-time 0.7 --require-progress --p-loss 0.1 --p-duplicate 0.25 \
             --rate 33.3 --topology line --key-count 3 --max-txn-length 7 --max-writes-per-key 9 \
             --consistency-models serializable --availability total --always check.sh \
-            --eventually agree.sh --what-if drop:n1:n2:3 -- --rate 1";
+            --probes false --init-timeout 12 --eventually agree.sh --what-if drop:n1:n2:3 -- --rate 1";
         let workloads = Workloads::default();
         let parse = |words: Vec<String>| test::options(&words, &workloads).unwrap();
         for command in [&all.replace("--bin ", "--bin="), "test -w echo --package p"] {

@@ -158,9 +158,17 @@ pub struct TestOptions {
     #[arg(help_heading = "Checks", hide_short_help = true)]
     pub availability: Option<Availability>,
 
-    /// Require that every node completes operations again after the faults, for lin-kv and transactions
-    ///
-    /// Nodes first get the --recovery-time on a calm network.
+    /// End each run on a calm network: repeat final reads that lack something, and probe each node
+    #[arg(long, value_name = "BOOL", action = ArgAction::Set, default_value_t = true)]
+    #[arg(help_heading = "Checks", hide_short_help = true)]
+    pub probes: bool,
+
+    /// Timeout for the reply to init, in seconds
+    #[arg(long, value_name = "SECONDS", default_value_t = 10.0, value_parser = not_negative)]
+    #[arg(help_heading = "Checks", hide_short_help = true)]
+    pub init_timeout: f64,
+
+    /// Fail a run in which a node is stuck: it passes no probe for 30 s
     #[arg(long, value_name = "BOOL", action = ArgAction::Set, num_args = 0..=1)]
     #[arg(default_value_t = false, default_missing_value = "true")]
     #[arg(help_heading = "Checks", hide_short_help = true)]
@@ -255,6 +263,8 @@ pub struct TestOptions {
     pub p_duplicate: Option<f64>,
 
     /// Time to recover from faults before the final operations, in seconds
+    ///
+    /// If you set it, a value that arrives later makes the run invalid.
     #[arg(long, value_name = "SECONDS", default_value_t = 10.0, value_parser = not_negative)]
     #[arg(help_heading = "Faults", hide_short_help = true)]
     pub recovery_time: f64,
@@ -380,6 +390,10 @@ pub struct TestOptions {
     /// Whether nodes are asked for their states, for the page of the run.
     #[arg(skip)]
     pub(super) states: bool,
+
+    /// Whether each node reads what the probes wrote at the others, for the target of a challenge.
+    #[arg(skip)]
+    pub(super) examines_replication: bool,
 
     /// The rules by which the runs are judged.
     #[arg(skip)]

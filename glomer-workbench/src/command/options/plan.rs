@@ -19,7 +19,7 @@ use crate::internal::limits::{MOST_CLIENTS, MOST_FILE_BYTES, MOST_NODES};
 use crate::internal::{AnyWorkload, ScheduleExt, Workloads};
 use crate::outcome::draw::{duration, fit_clients};
 use crate::report::store::SCHEDULE;
-use crate::workloads::Setting;
+use crate::workloads::{Asks, Setting};
 
 /// The option for the maximum delay before a node handles a message.
 pub(in crate::command) const TURN_LATENCY: &str = "--turn-latency";
@@ -223,6 +223,14 @@ impl TestOptions {
         setting.links = self.links;
         setting.calms_down = !self.eventually.is_empty();
         setting.requires_progress = self.require_progress;
+        setting.asks = if self.probes {
+            Asks::Probes
+        } else {
+            Asks::Nothing
+        };
+        setting.limits_recovery = self.is_given("--recovery-time");
+        setting.examines_replication = self.examines_replication;
+        setting.init_timeout = duration(self.init_timeout);
         setting.choices = self.choose.iter().cloned().collect();
         setting.draws_choices = self.is_search || self.swarm;
         setting.faults_share_time = match self.nemesis_timing {

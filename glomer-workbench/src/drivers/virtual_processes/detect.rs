@@ -21,6 +21,7 @@ use crate::drivers::stderr::last_lines;
 use crate::engine::problem::{FirstTurnFailure, Problem, ProblemKind};
 use crate::engine::wire;
 use crate::faults::plan::Plan;
+use crate::workloads::Asks;
 
 /// How the programs of a command get their time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -160,11 +161,12 @@ pub fn run_traced(
             ..control
         };
         // Starting the nodes shows their kind.
-        let start = Plan {
+        let mut start = Plan {
             time_limit: Duration::ZERO,
             recovery_time: Duration::ZERO,
             ..plan.clone()
         };
+        (start.setting.asks, start.setting.requires_progress) = (Asks::Nothing, false);
         let run = run_any(
             clock,
             start,

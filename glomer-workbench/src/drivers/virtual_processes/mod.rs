@@ -155,6 +155,7 @@ fn run_as(
         checker: always.transpose()?,
         eventually: eventually.transpose()?,
         states: states.recorded.then(|| StateRecorder::new(names)),
+        checks_states: true,
         new_state: None,
         timers: Timers::default(),
         violation: None,

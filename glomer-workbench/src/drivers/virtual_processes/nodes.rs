@@ -80,6 +80,7 @@ pub(super) struct ProcessNodes<'a> {
     /// States that nodes write to their standard error, if anybody needs them.
     pub(super) lines: Option<StateLines>,
     pub(super) checker: Option<StateChecker>,
+    pub(super) checks_states: bool,
     pub(super) eventually: Option<Eventually>,
     /// The state that a node showed in its last turn.
     pub(super) new_state: Option<String>,
@@ -224,6 +225,7 @@ impl VirtualNodes for ProcessNodes<'_> {
     }
 
     fn between_rounds(&mut self, now: Duration, engine: &mut Engine) {
+        self.checks_states = engine.checks_states();
         if engine.continue_after_recovery(now)
             && let Some(eventually) = &mut self.eventually
             && let Err(error) = eventually.check(
@@ -316,7 +318,10 @@ impl ProcessNodes<'_> {
         state: String,
     ) -> Result<(), Box<Problem>> {
         let name = &self.slots[node].name;
-        let checker = self.checker.as_mut().filter(|_| self.failure.is_none());
+        let checker = self
+            .checker
+            .as_mut()
+            .filter(|_| self.checks_states && self.failure.is_none());
         let interrupt = self.control.interrupt;
         let checked = checker.map_or(Ok(None), |it| it.check(now, name, &state, interrupt));
         if matches!(checked, Ok(Some(_))) {

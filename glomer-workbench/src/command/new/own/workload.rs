@@ -33,6 +33,11 @@ impl Workload for Tickets {
         }
     }
 
+    /// After the faults, each node must give out one more ticket.
+    fn probe(&mut self, _node: usize, done: usize) -> Option<Op> {
+        (done == 0).then_some(Op::Draw)
+    }
+
     fn check(&self, history: &TypedHistory<Op, u64>) -> Verdict {
         let mut drawn = HashMap::new();
         for draw in history {

@@ -1,0 +1,34 @@
+//! The calm network at the end of a run.
+
+use std::time::Duration;
+
+use glomer_runtime::sim::Latency;
+
+use super::{Engine, Phase};
+
+/// Maximum latency of a calm network.
+pub const CALM_LATENCY: Duration = Duration::from_millis(5);
+
+impl Engine {
+    /// Ends the loss, the copies and the long latencies that last the whole run. Returns when the network is
+    /// calm: after its last slow message.
+    pub(super) fn calm_down(&mut self, now: Duration) -> Duration {
+        let latency = self.plan.latency.mean().min(CALM_LATENCY);
+        self.network.set_latency(Latency::constant(latency));
+        self.network.set_loss(0.0);
+        self.network.set_duplicate(0.0);
+        let last = self.network.last_due();
+        last.filter(|due| *due > now + CALM_LATENCY).unwrap_or(now)
+    }
+
+    /// Makes a run that calms down wait at the end of the recovery time, until the driver has looked at the nodes.
+    pub fn wait_after_recovery(&mut self) {
+        self.waits_after_recovery = self.plan.setting.calms_down;
+    }
+
+    /// Returns whether the run waits at the end of the recovery time, and lets it continue.
+    pub fn continue_after_recovery(&mut self, now: Duration) -> bool {
+        matches!(self.phase, Phase::Recovering(until) if until <= now)
+            && std::mem::take(&mut self.waits_after_recovery)
+    }
+}

@@ -1,0 +1,298 @@
+//! The experiment after the cut, which asks the nodes whether they work.
+//!
+//! Gossip never ends, so no moment shows that nodes have settled. Instead, each step retries until a deadline,
+//! which begins anew after each success.
+
+use std::time::Duration;
+
+use glomer_runtime::Rng;
+
+use super::epilogue::{Late, Stuck};
+use super::problem::Problem;
+use super::{Engine, Phase, nanos};
+use crate::history::OpType;
+use crate::verdict::Validity;
+use crate::workloads::answer::Answer;
+use crate::workloads::{Asks, Unseen};
+
+/// Time from the last success to the deadline, apart from a recovery time that the user set.
+const PATIENCE: Duration = Duration::from_secs(30);
+
+/// The range of the mean pause before a retry. The pause doubles with each try.
+const PAUSE: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(1));
+
+/// Time between two operations of a client, and after the cut. So an event's time says on which side of the
+/// cut it is, and virtual time advances even without any latency.
+const TICK: Duration = Duration::from_millis(1);
+
+/// The steps, in their order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Step {
+    /// Clients repeat the final reads that failed or lack something. This comes first, because a write may
+    /// repair what the run lost.
+    Reread,
+    /// One client of each node performs the probes.
+    Probe,
+    /// These clients read until they see what the probes wrote.
+    ReadBack,
+}
+
+/// The state of a step.
+pub(super) struct Probing {
+    pub(super) step: Step,
+    deadline: Duration,
+    rng: Rng,
+    threads: Vec<Prober>,
+    /// Whether an operation of the step has succeeded, or has shown more than the one before it.
+    has_advanced: bool,
+}
+
+/// A thread during a step.
+#[derive(Clone, Default)]
+struct Prober {
+    /// When the thread starts its next operation; `None` during an operation, and at the end.
+    due: Option<Duration>,
+    /// Number of its probes that have passed.
+    passed: usize,
+    /// What it had not seen before its current read.
+    unseen: Option<Unseen>,
+    /// The least that it has lacked. Reads that go back and forth must not renew the deadline for ever.
+    least: Option<u64>,
+    /// Its operations since its last success.
+    tries: Vec<usize>,
+    /// Whether its current operation began after the deadline. A timeout may outlast the deadline, so an
+    /// earlier operation is never the last.
+    is_last_try: bool,
+    has_given_up: bool,
+}
+
+impl Probing {
+    /// Returns when the next operation starts.
+    pub(super) fn next_due(&self) -> Option<Duration> {
+        self.threads.iter().filter_map(|it| it.due).min()
+    }
+}
+
+impl Engine {
+    /// Returns whether the user's checks of states see the current moment.
+    pub fn checks_states(&self) -> bool {
+        self.epilogue.cut.is_none() || self.plan.setting.requires_progress
+    }
+
+    /// Checks the history, and returns the next phase. The run goes on if the nodes have something to show.
+    pub(super) fn cut(&mut self, now: Duration) -> Phase {
+        if self.plan.setting.asks == Asks::Nothing || self.lacks_a_function() {
+            return Phase::Over;
+        }
+        let verdict = self.workload.check(Vec::new());
+        self.journal.judge(verdict);
+        let mut threads = 0..self.threads.count();
+        if !threads.any(|it| self.workload.unseen(it).is_some()) && !self.needs_probes() {
+            return Phase::Over;
+        }
+        for warning in self.unused_changes() {
+            self.actions.push(super::Action::Warn(warning));
+        }
+        self.network.drop_unused_changes();
+        let time: i64 = nanos(now - self.origin.unwrap_or_default());
+        self.epilogue.cut = Some(time);
+        self.journal.cut_at(time);
+        Phase::Cut(now + TICK)
+    }
+
+    /// Returns whether nodes do not know a function. The run is then invalid, and waiting would not help.
+    fn lacks_a_function(&self) -> bool {
+        self.rejected.iter().any(|f| {
+            let mut ops = self.history.client_ops();
+            !ops.any(|op| op.kind == OpType::Ok && op.f == *f)
+        })
+    }
+
+    fn validity_at_cut(&self) -> Option<Validity> {
+        self.journal.verdict().map(|it| it.validity())
+    }
+
+    /// Returns whether a promise is broken. A checker may also reject a history only because nothing succeeded.
+    fn is_refuted(&self) -> bool {
+        let is_rejected = self.validity_at_cut() == Some(Validity::False) && self.status.ok > 0;
+        self.epilogue.refuted.is_some() || is_rejected && self.epilogue.accepted.is_none()
+    }
+
+    fn needs_probes(&self) -> bool {
+        self.plan.has_probes() && !self.is_refuted()
+    }
+
+    fn patience(&self) -> Duration {
+        PATIENCE + self.plan.given_recovery_time().unwrap_or_default()
+    }
+
+    /// Returns the phase of a step that begins now.
+    pub(super) fn begin_step(&mut self, now: Duration, step: Step) -> Phase {
+        let (threads, nodes) = (self.threads.count(), self.nodes.len());
+        let (count, wait) = match step {
+            Step::Reread => (threads, TICK),
+            Step::Probe => (threads.min(nodes), TICK),
+            Step::ReadBack => (threads.min(nodes), PAUSE.0),
+        };
+        let prober = |thread: usize| Prober {
+            due: (step == Step::Probe || self.workload.unseen(thread).is_some())
+                .then_some(now + wait),
+            ..Prober::default()
+        };
+        let threads: Vec<Prober> = (0..count).map(prober).collect();
+        self.epilogue.has_probed |= step == Step::Probe;
+        Phase::Probing(Probing {
+            step,
+            deadline: self.calm_down(now) + self.patience(),
+            rng: Rng::named(self.plan.seed, &["probes"]),
+            threads,
+            has_advanced: false,
+        })
+    }
+
+    /// Starts the operations that are due, or ends the step. Returns whether anything happened.
+    pub(super) fn probe(&mut self, now: Duration) -> bool {
+        let Phase::Probing(probing) = &mut self.phase else {
+            return false;
+        };
+        let step: Step = probing.step;
+        let is_idle: bool = probing.next_due().is_none() && self.threads.all_free();
+        let mut threads = probing.threads.iter_mut().enumerate();
+        let next = threads.find(|(thread, prober)| match prober.due {
+            Some(due) => due <= now,
+            // The read of another thread may have shown a value that this one lacks.
+            None if is_idle && step != Step::Probe && !prober.has_given_up => {
+                self.workload.unseen(*thread).is_some()
+            }
+            None => false,
+        });
+        let Some((thread, prober)) = next else {
+            if is_idle {
+                let has_advanced: bool = probing.has_advanced;
+                self.phase = self.end_step(now, step, has_advanced);
+                if self.is_refuted() {
+                    // The checker's reason says what these nodes lack.
+                    self.epilogue.stuck.retain(|it| it.lacks.is_none());
+                }
+            }
+            return is_idle;
+        };
+        prober.due = None;
+        prober.is_last_try = now >= probing.deadline;
+        let chosen = match step {
+            Step::Probe => self.workload.probe(thread, prober.passed),
+            Step::Reread | Step::ReadBack => {
+                prober.unseen = self.workload.unseen(thread);
+                self.workload.read_unseen(thread)
+            }
+        };
+        match chosen {
+            Ok(Some(op)) => self.invoke(now, thread, op),
+            Ok(None) => {}
+            Err(error) => self.stop(Problem::of_workload(error)),
+        }
+        true
+    }
+
+    /// Decides how a thread goes on after the operation with this index.
+    pub(super) fn probe_ended(
+        &mut self,
+        now: Duration,
+        thread: usize,
+        index: usize,
+        answer: Answer,
+    ) {
+        let patience: Duration = self.patience();
+        let Phase::Probing(probing) = &mut self.phase else {
+            return;
+        };
+        let (prober, epilogue) = (&mut probing.threads[thread], &mut self.epilogue);
+        let node: &String = &self.plan.setting.nodes[thread % self.nodes.len()];
+        let before: Option<Unseen> = prober.unseen.take();
+        let unseen: Option<Unseen> = before.as_ref().and_then(|_| self.workload.unseen(thread));
+        let has_advanced: bool = match &before {
+            Some(before) => {
+                let least: u64 = before.count.min(prober.least.unwrap_or(u64::MAX));
+                prober.least = unseen.as_ref().map(|_| least);
+                unseen.as_ref().is_none_or(|it| it.count < least)
+            }
+            None => answer.is_result() || answer == Answer::NotAsked,
+        };
+        prober.due = Some(now + TICK);
+        if has_advanced {
+            prober.passed += 1;
+            prober.tries.clear();
+            probing.has_advanced = true;
+            probing.deadline = probing.deadline.max(now + patience);
+            if let (Step::Reread, Some(lacked)) = (probing.step, before.and_then(|it| it.example)) {
+                let (node, time) = (node.clone(), nanos(now - self.origin.unwrap_or_default()));
+                epilogue.late = Some(Late { node, lacked, time });
+            }
+        } else if answer != Answer::NotAsked {
+            prober.tries.push(index);
+            let pause: Duration = PAUSE.0 * 2_u32.saturating_pow(prober.tries.len() as u32 - 1);
+            // With equal pauses, transactions of two nodes could conflict each time.
+            prober.due = Some(now + pause.min(PAUSE.1).mul_f64(0.5 + probing.rng.unit()));
+            if prober.is_last_try && now >= probing.deadline {
+                (prober.due, prober.has_given_up) = (None, true);
+                match unseen.filter(|_| answer.is_result()) {
+                    Some(unseen) if !unseen.is_promised => epilogue.isolated += 1,
+                    _ if epilogue.stuck.iter().any(|it| it.node == *node) => {}
+                    unseen => epilogue.stuck.push(Stuck {
+                        node: node.clone(),
+                        tries: std::mem::take(&mut prober.tries),
+                        lacks: unseen.and_then(|it| it.example),
+                    }),
+                }
+            }
+        }
+    }
+
+    /// Checks what a step added to the history, and returns the next phase. A stuck node ends the run, because
+    /// the others may depend on it.
+    fn end_step(&mut self, now: Duration, step: Step, has_advanced: bool) -> Phase {
+        if step == Step::Reread {
+            self.check_repeated_reads(has_advanced);
+        }
+        let is_stuck: bool = !self.epilogue.stuck.is_empty();
+        match step {
+            Step::Reread if is_stuck || !self.needs_probes() => Phase::Over,
+            Step::Reread => self.begin_step(now, Step::Probe),
+            Step::Probe if !is_stuck => self.begin_step(now, Step::ReadBack),
+            Step::Probe | Step::ReadBack => {
+                let can_check: bool = match self.workload.has_final_phase() {
+                    // Such a checker expects reads of everything after the last write.
+                    true => has_advanced && !is_stuck,
+                    false => !self.plan.workload.is_own() || self.plan.setting.requires_progress,
+                };
+                if can_check
+                    && (self.validity_at_cut() != Some(Validity::False)
+                        || self.epilogue.accepted.is_some())
+                {
+                    let verdict = Some(self.workload.check(Vec::new()));
+                    self.epilogue.refuted = verdict.filter(|it| it.validity() == Validity::False);
+                }
+                Phase::Over
+            }
+        }
+    }
+
+    /// Checks the history again, if the repeated reads may change its verdict.
+    fn check_repeated_reads(&mut self, has_advanced: bool) {
+        let at_cut: Option<Validity> = self.validity_at_cut();
+        let still_lacks: bool = self.epilogue.stuck.iter().any(|it| it.lacks.is_some());
+        if has_advanced && at_cut != Some(Validity::True)
+            || still_lacks && at_cut != Some(Validity::False)
+        {
+            let verdict = self.workload.check(Vec::new());
+            match verdict.validity() {
+                Validity::True => self.epilogue.accepted = Some(verdict.warnings().to_vec()),
+                Validity::False => self.epilogue.refuted = Some(verdict),
+                Validity::Unknown => {}
+            }
+        }
+        if self.is_refuted() || at_cut != Some(Validity::False) {
+            self.epilogue.late = None;
+        }
+    }
+}

@@ -1,0 +1,114 @@
+//! Keeps the operations of a run for its checker, which gives a verdict at the cut, and again after it.
+
+use glomer_checkers_core::internal::{Cast, TypedHistoryExt};
+
+use super::cast::SettingExt;
+use super::{Setting, Workload};
+use crate::checker::Onlooker;
+use crate::history::typed::{Moment, Operation, TypedHistory};
+use crate::verdict::Verdict;
+
+type Ended<W> = Operation<<W as Workload>::Op, <W as Workload>::Output>;
+
+pub(super) struct Checking<W: Workload> {
+    /// A copy of the workload that performs no operation.
+    checker: W,
+    cast: Cast,
+    /// A verdict uses up an onlooker that cannot be copied, so the probes need a second one.
+    onlookers: Vec<Box<dyn Onlooker<W::Op, W::Output>>>,
+    ended: Vec<Ended<W>>,
+    /// The number of operations of the main phase, once it is over. Onlookers see the later ones only for
+    /// a verdict, because it is not yet known which reads are the last.
+    main: Option<usize>,
+    /// The number of operations at the first verdict.
+    cut: Option<usize>,
+}
+
+impl<W: Workload> Checking<W> {
+    pub(super) fn new(workload: &W, setting: &Setting) -> Checking<W> {
+        let mut checker: W = workload.clone();
+        checker.begin(setting);
+        let mut onlookers: Vec<_> = workload.onlooker().into_iter().collect();
+        if setting.requires_progress && !checker.has_final_phase() {
+            onlookers.extend(workload.onlooker());
+        }
+        Checking {
+            checker,
+            cast: setting.cast(),
+            onlookers,
+            ended: Vec::new(),
+            main: None,
+            cut: None,
+        }
+    }
+
+    pub(super) fn begins(&mut self, op: &W::Op, at: Moment, is_main: bool) {
+        if is_main {
+            self.onlookers.iter_mut().for_each(|it| it.begins(op, at));
+        } else {
+            self.main.get_or_insert(self.ended.len());
+        }
+    }
+
+    pub(super) fn ends(&mut self, mut operation: Ended<W>) {
+        if let (None, [first, others @ ..]) = (self.main, &mut self.onlookers[..]) {
+            others
+                .iter_mut()
+                .for_each(|it| it.ends(&mut operation.clone()));
+            first.ends(&mut operation);
+        }
+        self.ended.push(operation);
+    }
+
+    /// Notes that the final reads of these processes are not their last ones, after the cut.
+    pub(super) fn supersede(&mut self, is_meant: impl Fn(u64) -> bool) {
+        let (Some(main), Some(cut)) = (self.main, self.cut) else {
+            return;
+        };
+        let is_superseded = |it: &mut Ended<W>| it.is_final && is_meant(it.process);
+        // An onlooker stands for large results, and a thread may repeat its read dozens of times.
+        if !self.onlookers.is_empty() {
+            self.ended.extract_if(cut.., is_superseded).for_each(drop);
+        }
+        for operation in &mut self.ended[main..] {
+            operation.is_final &= !is_superseded(operation);
+        }
+    }
+
+    /// Returns the verdict on all operations so far.
+    pub(super) fn verdict(&mut self, unfinished: Vec<Ended<W>>) -> Verdict {
+        let mut operations: Vec<Ended<W>> = std::mem::take(&mut self.ended);
+        operations.extend(unfinished);
+        operations.sort_by_key(|operation| operation.invoked);
+        self.cut.get_or_insert(operations.len());
+        let main: usize = *self.main.get_or_insert(operations.len());
+        let history = TypedHistory::of(operations).with_cast(self.cast.clone());
+        let copy = self.onlookers.last().and_then(|it| it.boxed_copy());
+        let verdict = match copy.or_else(|| self.onlookers.pop()) {
+            Some(mut onlooker) => {
+                show(&history.operations()[main..], &mut *onlooker);
+                onlooker.verdict(&history)
+            }
+            None => self.checker.check(&history),
+        };
+        self.ended = history.into_operations();
+        verdict
+    }
+}
+
+/// Shows an onlooker the starts and ends of these operations, in their order.
+fn show<Op: Clone, Output: Clone>(
+    operations: &[Operation<Op, Output>],
+    onlooker: &mut dyn Onlooker<Op, Output>,
+) {
+    let starts = operations.iter().map(|it| (it.invoked, it));
+    let ends = operations.iter().filter_map(|it| Some((it.completed?, it)));
+    let mut events: Vec<(Moment, &Operation<Op, Output>)> = starts.chain(ends).collect();
+    events.sort_by_key(|(at, _)| *at);
+    for (at, operation) in events {
+        match at == operation.invoked {
+            true => onlooker.begins(&operation.op, at),
+            false => onlooker.ends(&mut operation.clone()),
+        }
+    }
+}

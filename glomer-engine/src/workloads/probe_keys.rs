@@ -1,0 +1,80 @@
+//! The keys of probes: a new one for each node, and those on which the node may be stuck.
+
+use std::collections::BTreeSet;
+
+use super::Setting;
+use super::unique_numbers::UniqueNumbers;
+use crate::edn::Edn;
+
+/// Follows the operations of a run until its first probe. `F` is a kind of operation.
+#[derive(Clone, Debug)]
+pub(super) struct ProbeKeys<F> {
+    threads: usize,
+    /// For each node: the keys and kinds whose last operation there had no result.
+    failed: Vec<BTreeSet<(u64, F)>>,
+    /// The first key above all others.
+    new: u64,
+    is_probing: bool,
+    values: UniqueNumbers,
+}
+
+impl<F> Default for ProbeKeys<F> {
+    fn default() -> ProbeKeys<F> {
+        ProbeKeys {
+            threads: 0,
+            failed: Vec::new(),
+            new: 0,
+            is_probing: false,
+            values: UniqueNumbers::default(),
+        }
+    }
+}
+
+impl<F: Copy + Ord> ProbeKeys<F> {
+    pub(super) fn new(setting: &Setting) -> ProbeKeys<F> {
+        ProbeKeys {
+            threads: setting.concurrency,
+            failed: vec![BTreeSet::new(); setting.nodes.len()],
+            ..ProbeKeys::default()
+        }
+    }
+
+    /// Notes an operation that ended, with the value that it wrote.
+    pub(super) fn note(
+        &mut self,
+        process: u64,
+        access: (u64, F),
+        value: Option<&Edn>,
+        has_result: bool,
+    ) {
+        let thread = (process as usize).checked_rem(self.threads);
+        let node = thread.and_then(|it| it.checked_rem(self.failed.len()));
+        if let Some(node) = node.filter(|_| !self.is_probing) {
+            self.new = self.new.max(access.0.wrapping_add(1));
+            self.values.note(value);
+            match has_result {
+                true => self.failed[node].remove(&access),
+                false => self.failed[node].insert(access),
+            };
+        }
+    }
+
+    /// Returns the key and the kind of a node's next probe. The kinds of `first` go to its new key.
+    pub(super) fn next(&mut self, node: usize, done: usize, first: &[F]) -> Option<(u64, F)> {
+        self.is_probing = true;
+        match first.get(done) {
+            Some(f) => Some((self.new.wrapping_add(node as u64), *f)),
+            None => self
+                .failed
+                .get(node)?
+                .iter()
+                .nth(done - first.len())
+                .copied(),
+        }
+    }
+
+    /// Returns a value that no operation has written.
+    pub(super) fn new_value(&mut self) -> Edn {
+        self.values.unused()
+    }
+}

@@ -1,0 +1,67 @@
+//! The reads after the cut, which go on until each node shows the acknowledged writes.
+
+mod counters;
+mod sets;
+
+pub(super) use self::counters::CounterReads;
+pub(super) use self::sets::SetReads;
+use crate::history::typed::Operation;
+
+/// What a run asks the nodes after the cut.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Asks {
+    /// The run ends at the cut.
+    Nothing,
+    /// The run repeats final reads, which distinguishes a late value from a lost one.
+    Reads,
+    /// The run also performs the probes.
+    Probes,
+}
+
+/// The part of a run that an operation belongs to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Stage {
+    /// The time in which faults strike.
+    Main,
+    /// The final phase, or a read after the cut.
+    Final,
+    /// The probes.
+    Probe,
+}
+
+/// Follows what the final reads of each thread have shown.
+pub trait Readback<Op, Output> {
+    /// Notes an operation that ended.
+    fn note(&mut self, thread: usize, stage: Stage, operation: &Operation<Op, Output>);
+
+    /// Returns the next read of a thread and what it should show, or `None` if the thread has seen all.
+    fn unseen(&self, thread: usize) -> Option<(Op, Unseen)>;
+}
+
+/// The acknowledged writes that the reads of a thread have not shown yet.
+#[derive(Clone, Debug)]
+pub struct Unseen {
+    /// A number that falls when a read shows more.
+    pub(crate) count: u64,
+    /// One of them, such as `value 5`. `None` if no read of the thread has succeeded.
+    pub(crate) example: Option<String>,
+    /// Whether the workload promises that the thread's node shows them.
+    pub(crate) is_promised: bool,
+}
+
+impl Unseen {
+    /// What a thread lacks before its first read.
+    const ALL: Unseen = Unseen {
+        count: u64::MAX,
+        example: None,
+        is_promised: true,
+    };
+
+    pub(super) fn new(count: u64, example: String) -> Unseen {
+        Unseen {
+            count,
+            example: Some(example),
+            is_promised: true,
+        }
+    }
+}

@@ -1,0 +1,62 @@
+//! Follows whether the last read of each thread has the sum of a counter.
+
+use std::cell::OnceCell;
+
+use glomer_checkers_core::internal::counter::possible_sums;
+use glomer_checkers_core::internal::objects::AddOrRead;
+use rustc_hash::FxHashMap;
+
+use super::{Readback, Stage, Unseen};
+use crate::edn::Edn;
+use crate::history::typed::{Operation, Outcome};
+
+#[derive(Default)]
+pub(crate) struct CounterReads {
+    acknowledged: i128,
+    indeterminate: Vec<i128>,
+    /// The ranges of correct sums; `None` if they are too many.
+    possible: OnceCell<Option<Vec<(i128, i128)>>>,
+    /// Whether a node may still lack a negative addition. Otherwise, waiting repairs no sum that is too high.
+    may_fall: bool,
+    /// The last read of each thread since the last addition.
+    reads: FxHashMap<usize, Edn>,
+}
+
+impl Readback<AddOrRead, Edn> for CounterReads {
+    fn note(&mut self, thread: usize, stage: Stage, operation: &Operation<AddOrRead, Edn>) {
+        match (&operation.op, &operation.outcome) {
+            (AddOrRead::Add(Edn::Int(delta)), Outcome::Ok(_) | Outcome::Info) => {
+                match operation.output() {
+                    Some(_) => self.acknowledged += i128::from(*delta),
+                    None => self.indeterminate.push((*delta).into()),
+                }
+                self.may_fall = stage == Stage::Main && (self.may_fall || *delta < 0);
+                self.possible.take();
+                self.reads.clear();
+            }
+            (AddOrRead::Read, Outcome::Ok(sum)) if stage == Stage::Final => {
+                self.reads.insert(thread, sum.clone());
+            }
+            _ => {}
+        }
+    }
+
+    fn unseen(&self, thread: usize) -> Option<(AddOrRead, Unseen)> {
+        let Some(read) = self.reads.get(&thread) else {
+            return Some((AddOrRead::Read, Unseen::ALL));
+        };
+        let (read, sum) = (i128::from(read.as_int()?), self.acknowledged);
+        let possible = self
+            .possible
+            .get_or_init(|| possible_sums(sum, &self.indeterminate));
+        let lags: bool = match possible.as_ref()?.iter().find(|(_, most)| read <= *most) {
+            Some((least, _)) => read < *least,
+            None => self.may_fall,
+        };
+        let distance: u64 = u64::try_from(read.abs_diff(sum)).ok().filter(|_| lags)?;
+        Some((
+            AddOrRead::Read,
+            Unseen::new(distance, format!("a part of the sum {sum}")),
+        ))
+    }
+}

@@ -1,0 +1,69 @@
+//! Follows which elements of a set the last read of each thread lacks.
+
+use glomer_checkers_core::internal::Excerpt;
+use rustc_hash::FxHashMap;
+
+use super::{Readback, Stage, Unseen};
+use crate::edn::Edn;
+use crate::history::typed::{Operation, Outcome};
+
+pub(crate) struct SetReads<Op> {
+    read: Op,
+    /// Returns the element that an operation adds, or `None` for a read.
+    added: fn(&Op) -> Option<&Edn>,
+    places: FxHashMap<Edn, usize>,
+    /// Each element, and whether reads must have it: a node acknowledged or returned it.
+    elements: Vec<(Edn, bool)>,
+    /// For each thread: whether its last read has each element.
+    reads: FxHashMap<usize, Vec<bool>>,
+}
+
+impl<Op> SetReads<Op> {
+    pub(crate) fn new(read: Op, added: fn(&Op) -> Option<&Edn>) -> SetReads<Op> {
+        SetReads {
+            read,
+            added,
+            places: FxHashMap::default(),
+            elements: Vec::new(),
+            reads: FxHashMap::default(),
+        }
+    }
+}
+
+impl<Op: Clone> Readback<Op, Edn> for SetReads<Op> {
+    fn note(&mut self, thread: usize, stage: Stage, operation: &Operation<Op, Edn>) {
+        match ((self.added)(&operation.op), &operation.outcome) {
+            (Some(element), Outcome::Ok(_) | Outcome::Info) => {
+                let place: usize = *self.places.entry(element.clone()).or_insert_with(|| {
+                    self.elements.push((element.clone(), false));
+                    self.elements.len() - 1
+                });
+                self.elements[place].1 |= operation.output().is_some();
+            }
+            (None, Outcome::Ok(read)) if stage == Stage::Final => {
+                let mut has: Vec<bool> = vec![false; self.elements.len()];
+                let returned = read.as_seq().unwrap_or_default().iter();
+                for place in returned.filter_map(|it| self.places.get(it)) {
+                    (has[*place], self.elements[*place].1) = (true, true);
+                }
+                self.reads.insert(thread, has);
+            }
+            _ => {}
+        }
+    }
+
+    fn unseen(&self, thread: usize) -> Option<(Op, Unseen)> {
+        let Some(has) = self.reads.get(&thread) else {
+            return Some((self.read.clone(), Unseen::ALL));
+        };
+        let all = self.elements.iter().enumerate();
+        let mut lacking =
+            all.filter(|(place, (_, is_owed))| *is_owed && has.get(*place) != Some(&true));
+        let (_, (first, _)) = lacking.next()?;
+        let example: String = format!("value {}", Excerpt(first));
+        Some((
+            self.read.clone(),
+            Unseen::new(1 + lacking.count() as u64, example),
+        ))
+    }
+}

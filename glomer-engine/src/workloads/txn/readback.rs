@@ -1,0 +1,76 @@
+//! Follows which of the new keys of the probes each node has shown.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use glomer_checkers_core::internal::objects::Txn;
+
+use super::{FromMicroOp, MicroOp, number};
+use crate::checker::ConsistencyModel;
+use crate::history::typed::Operation;
+use crate::workloads::{Readback, Setting, Stage, Unseen};
+
+pub(super) struct TxnReads {
+    /// The new key that each thread wrote.
+    written: BTreeMap<usize, u64>,
+    /// Pairs of a thread and a key whose value it has read.
+    seen: BTreeSet<(usize, u64)>,
+    /// Whether a write must reach the other nodes. Weaker models allow reads that lag behind for ever.
+    is_strict: bool,
+    examines_replication: bool,
+    max_length: usize,
+}
+
+impl TxnReads {
+    pub(super) fn new(setting: &Setting) -> TxnReads {
+        TxnReads {
+            written: BTreeMap::new(),
+            seen: BTreeSet::new(),
+            is_strict: setting
+                .consistency_models
+                .contains(&ConsistencyModel::STRICT_SERIALIZABLE),
+            examines_replication: setting.examines_replication,
+            max_length: setting.max_txn_length,
+        }
+    }
+}
+
+impl<Mop: FromMicroOp> Readback<Txn<Mop>, Txn<Mop>> for TxnReads {
+    fn note(&mut self, thread: usize, stage: Stage, operation: &Operation<Txn<Mop>, Txn<Mop>>) {
+        match (stage, operation.output()) {
+            (Stage::Probe, Some(_)) => {
+                if let Some(key) = operation.op.0.first().and_then(|it| number(it.key())) {
+                    self.written.entry(thread).or_insert(key);
+                }
+            }
+            (Stage::Final, Some(Txn(mops))) => {
+                let found = mops.iter().filter(|it| it.has_found());
+                self.seen
+                    .extend(found.filter_map(|it| Some((thread, number(it.key())?))));
+            }
+            _ => {}
+        }
+    }
+
+    fn unseen(&self, thread: usize) -> Option<(Txn<Mop>, Unseen)> {
+        let own: u64 = *self.written.get(&thread)?;
+        let reads_others: bool = self.is_strict || self.examines_replication;
+        let others = self
+            .written
+            .values()
+            .filter(|key| reads_others && **key != own);
+        let mut keys: Vec<u64> = [own].into_iter().chain(others.copied()).collect();
+        keys.retain(|key| !self.seen.contains(&(thread, *key)));
+        let first: u64 = *keys.first()?;
+        let unseen = Unseen {
+            is_promised: self.is_strict || first == own,
+            ..Unseen::new(keys.len() as u64, format!("the write to key {first}"))
+        };
+        let reads = keys.into_iter().take(self.max_length.max(1));
+        Some((
+            Txn(reads
+                .map(|key| Mop::from_micro_op(MicroOp::Read { key }))
+                .collect()),
+            unseen,
+        ))
+    }
+}

@@ -1,0 +1,257 @@
+//! The end of a run: stuck nodes, late values, and correct nodes that are slow.
+
+use std::fs;
+
+use glomer_tests::place::Place;
+
+const UNSTEADY: &str = env!("CARGO_BIN_EXE_unsteady");
+const WRAPPER: &str = env!("CARGO_BIN_EXE_wrapper");
+const SOLUTION: &str = env!("CARGO_BIN_EXE_solution");
+
+const SETS: &str = "test -w broadcast --node-count 2 --time-limit 3 --rate 10 --no-shrink";
+const REGISTERS: &str =
+    "test -w txn-rw-register --node-count 1 --time-limit 2 --rate 100 --no-shrink";
+const GOOD: &str = "Everything looks good!";
+
+/// Runs a command with a program and its arguments. Checks the exit code and a part of the output, also that
+/// of `glomer explain`. Returns the folder and the output.
+#[track_caller]
+fn check(command: &str, program: &[&str], code: i32, part: &str) -> (Place, String) {
+    let place = Place::new();
+    let mut words: Vec<&str> = command.split(' ').collect();
+    words.extend([
+        "--clock", "virtual", "--seed", "1", "--bin", program[0], "--",
+    ]);
+    words.extend(&program[1..]);
+    let (found, text) = place.glomer(&words);
+    assert!(
+        found == Some(code) && text.contains(part),
+        "{found:?}: {text}"
+    );
+    if command.starts_with("test") && code != 255 {
+        let (found, text) = place.glomer(&["explain", "store/latest"]);
+        assert!(
+            found == Some(code) && text.contains(part),
+            "explain: {found:?}: {text}"
+        );
+    }
+    (place, text)
+}
+
+#[test]
+fn a_stuck_node_function_or_key_is_named_under_any_faults() {
+    for (workload, flaw, doubt) in [
+        ("echo", "stuck:5:node:never", "n2 is stuck."),
+        ("unique-ids", "stuck:5:node:20", "n2 is stuck."),
+        ("g-set", "stuck:5:node:11", "n2 is stuck."),
+        ("pn-counter", "stuck:5:function:11", "n2 is stuck on `"),
+        ("lin-kv", "stuck:2:function:11", "n2 is stuck on `"),
+        ("lin-kv", "stuck:2:key:11", "n2 is stuck on key "),
+        ("txn-list-append", "stuck:2:key:30", "n2 is stuck on key "),
+        ("kafka", "stuck:5:node:11", "n2 is stuck."),
+    ] {
+        let command: String = format!(
+            "test -w {workload} --node-count 3 --time-limit 8 --rate 20 --nemesis partition,skew \
+             --nemesis-interval 1 --no-shrink"
+        );
+        let program = [WRAPPER, "n2", flaw, SOLUTION, &workload.replace('-', "_")];
+        check(&command, &program, 0, &format!("Valid, but {doubt}"));
+        check(
+            &(command + " --require-progress"),
+            &program,
+            1,
+            &format!("Why: {doubt}"),
+        );
+    }
+}
+
+#[test]
+fn the_smallest_run_shows_the_first_request_that_a_stuck_node_did_not_serve() {
+    let command: &str =
+        "test -w echo --node-count 1 --concurrency 1 --time-limit 15 --require-progress";
+    let (_, text) = check(
+        command,
+        &[WRAPPER, "all", "stuck:4:node:never", SOLUTION, "echo"],
+        1,
+        "n0 is stuck",
+    );
+    assert!(text.contains("→ 3 operations, 0 faults"), "{text}");
+    assert!(text.contains(" operation 6: echo "), "{text}");
+    assert!(text.contains(" s (operation 6)."), "{text}");
+}
+
+#[test]
+fn the_results_end_at_the_cut_and_a_run_without_probes_says_so() {
+    let (probed, _) = check(SETS, &[UNSTEADY], 0, GOOD);
+    let (plain, _) = check(
+        &format!("{SETS} --probes false"),
+        &[UNSTEADY],
+        0,
+        "progress was not examined",
+    );
+    assert_eq!(probed.kept("history.edn"), plain.kept("history.edn"));
+    for key in ["stats", "net", "workload", "availability"] {
+        assert_eq!(probed.results()[key], plain.results()[key]);
+    }
+    check(
+        &format!("{SETS} --probes false --require-progress"),
+        &[UNSTEADY],
+        255,
+        "progress needs the probes",
+    );
+
+    let first: String = probed
+        .kept("probes.edn")
+        .split_inclusive('\n')
+        .take(2)
+        .collect();
+    fs::write(probed.0.path().join("store/latest/probes.edn"), first).unwrap();
+    let (code, text) = probed.glomer(&["explain", "store/latest"]);
+    assert!(
+        code == Some(255) && text.contains("probes.edn: the file is cut"),
+        "{text}"
+    );
+}
+
+#[test]
+fn a_late_value_is_not_called_lost() {
+    let late = [UNSTEADY, "gossips-late"];
+    check(SETS, &late, 0, " was late at n");
+    check(&format!("{SETS} --recovery-time 10"), &late, 1, " is late.");
+    check(
+        &format!("{SETS} --latency 60000 --delivery on-time"),
+        &[UNSTEADY],
+        0,
+        " was late at n",
+    );
+    check(
+        SETS,
+        &[UNSTEADY, "gossips-late", "keeps-9"],
+        1,
+        "Why: value 9 is lost.",
+    );
+}
+
+#[test]
+fn no_probe_repairs_a_lost_value() {
+    check(SETS, &[UNSTEADY, "gossips-after-the-run"], 1, " is lost.");
+}
+
+#[test]
+fn a_promise_also_holds_for_the_probes() {
+    let command: &str = "test -w unique-ids --node-count 1 --time-limit 2 --turn-latency 0";
+    check(
+        &format!("{command} --probes false"),
+        &[UNSTEADY, "starts-over"],
+        0,
+        GOOD,
+    );
+    check(command, &[UNSTEADY, "starts-over"], 1, "Why: ");
+}
+
+#[test]
+fn a_write_and_a_committed_offset_must_become_visible() {
+    check(
+        SETS,
+        &[UNSTEADY, "stops-gossiping"],
+        0,
+        "Valid, but n0 and n1 are stuck",
+    );
+    let weak: String =
+        format!("{REGISTERS} --consistency-models read-uncommitted --require-progress");
+    check(&weak, &[UNSTEADY, "forgets"], 1, "lacks the write to key ");
+    let logs: &str =
+        "test -w kafka --node-count 1 --time-limit 2 --rate 50 --require-progress --no-shrink";
+    check(
+        logs,
+        &[UNSTEADY, "forgets"],
+        1,
+        "lacks the committed offset 1 ",
+    );
+}
+
+#[test]
+#[ignore = "slow: .ci/full searches"]
+fn slow_a_challenge_needs_storage_and_replication() {
+    let missed: &str = "replicate no write to another node 2 (missed";
+    check(
+        "challenge 5a",
+        &[UNSTEADY, "forgets"],
+        1,
+        "lacks the committed offset",
+    );
+    check(
+        "challenge 6a",
+        &[UNSTEADY, "forgets"],
+        1,
+        "lacks the write to key ",
+    );
+    check("challenge 6a", &[UNSTEADY], 0, "is done");
+    check("challenge 6b", &[UNSTEADY], 1, missed);
+    check("challenge 6c", &[UNSTEADY, "chats"], 1, missed);
+}
+
+#[test]
+fn the_failures_of_different_probes_do_not_add_up() {
+    let (place, _) = check(
+        &format!("{REGISTERS} --require-progress"),
+        &[UNSTEADY, "conflicts-often"],
+        0,
+        GOOD,
+    );
+    assert!(place.kept("probes.edn").matches(":type :fail").count() > 10);
+}
+
+#[test]
+fn a_raft_that_cannot_elect_at_a_latency_is_not_invalid() {
+    let command: &str =
+        "test -w lin-kv --node-count 3 --time-limit 10 --latency 400 --require-progress";
+    check(
+        command,
+        &[SOLUTION, "lin_kv"],
+        2,
+        "succeeded at a latency of 400 ms",
+    );
+}
+
+#[test]
+fn final_polls_suit_a_node_that_fetches_each_message() {
+    let command: &str =
+        "test -w kafka --node-count 1 --concurrency 2 --time-limit 40 --rate 80 --turn-latency 10";
+    check(command, &[UNSTEADY], 0, GOOD);
+}
+
+#[test]
+fn a_stall_that_ends_is_a_doubt_and_the_node_is_still_read() {
+    let doubt: &str = "Valid, but 1 operation timed out without a fault.";
+    let command: &str = "test --node-count 1 --concurrency 1 --time-limit 10 -w";
+    check(
+        &format!("{command} unique-ids --nemesis skew"),
+        &[UNSTEADY, "stalls-once"],
+        0,
+        doubt,
+    );
+    let (_, text) = check(
+        &format!("{command} broadcast"),
+        &[UNSTEADY, "stalls-once"],
+        0,
+        doubt,
+    );
+    assert!(text.contains("The real Maelstrom stops reading"), "{text}");
+}
+
+#[test]
+fn an_option_sets_the_timeout_of_init() {
+    check(
+        SETS,
+        &[UNSTEADY, "starts-slowly"],
+        255,
+        "raise --init-timeout",
+    );
+    check(
+        &format!("{SETS} --init-timeout 12"),
+        &[UNSTEADY, "starts-slowly"],
+        0,
+        GOOD,
+    );
+}
