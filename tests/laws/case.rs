@@ -52,6 +52,8 @@ pub(crate) struct Case {
     pub(crate) has_invariants: bool,
     /// Whether messages, errors and assertions have other words.
     pub(crate) has_other_words: bool,
+    /// The arguments of `nodes/wrapper.rs`, if the node runs inside it.
+    pub(crate) wrapper: Vec<String>,
 }
 
 /// Returns one of these words. A word that stands twice is twice as likely.
@@ -74,6 +76,7 @@ impl Case {
             is_plain: is_witness && matches!(way, Way::Run | Way::Search) && rng.chance(0.15),
             has_invariants: way.is_test() && !node.faults().contains(&"wipe") && rng.chance(0.6),
             has_other_words: false,
+            wrapper: Vec::new(),
         };
         case.set("seed", rng.below(1_000));
         if !way.is_test() {
@@ -92,6 +95,7 @@ impl Case {
                 case.draw_load(rng);
                 case.draw_network(rng);
                 case.draw_faults(rng);
+                case.draw_end(rng);
                 case.draw_search(rng);
             }
         }
@@ -230,11 +234,7 @@ impl Case {
     }
 
     fn draw_network(&mut self, rng: &Rng) {
-        let latencies = match self.node.must_catch_up() {
-            true => "0 0.01 1 5 20 100",
-            false => "0 0.01 1 5 20 100 700 6000",
-        };
-        self.maybe(rng, 0.7, "latency", latencies);
+        self.maybe(rng, 0.7, "latency", "0 0.01 1 5 20 100 700 6000");
         if self.has("latency") {
             self.maybe(rng, 0.6, "latency-dist", "constant uniform exponential");
         }
@@ -281,23 +281,42 @@ impl Case {
         if bears_copies {
             self.maybe(rng, 0.15, "p-duplicate", "0.1 0.5 1");
         }
-        let has_probes = self.node.workload == "lin-kv" || self.node.workload.starts_with("txn-");
-        // The planted backups refuse all requests.
-        if has_probes && !self.node.name.starts_with("primary-") {
-            self.maybe(rng, 0.2, "require-progress", "true true true false");
+    }
+
+    fn draw_end(&mut self, rng: &Rng) {
+        let later = &Rng::named(self.seed, &["end"]);
+        let must_catch_up: bool = self.node.must_catch_up();
+        if !self.node.has_idle_backups() {
+            let has_keys = self.node.workload == "lin-kv" || self.node.workload.starts_with("txn-");
+            self.maybe(
+                if has_keys { rng } else { later },
+                0.2,
+                "require-progress",
+                "true true true false",
+            );
         }
-        // Probes need a client for each node.
-        if self.has("require-progress")
-            && self.get("concurrency").is_some_and(|it| !it.ends_with('n'))
-        {
-            self.set("concurrency", "1n");
-        }
-        if self.node.must_catch_up() {
+        // A recovery time is a limit, which no node can meet at any latency.
+        if must_catch_up && !matches!(self.get("latency"), Some("700" | "6000")) {
             // `Spread` and the solutions retry less often after each failure.
             match self.node.source {
-                Source::Solution | Source::Broadcast => self.set("recovery-time", 30),
+                Source::Solution | Source::Broadcast => {
+                    self.maybe(later, 0.3, "recovery-time", "30")
+                }
                 Source::Planted | Source::Witness => self.maybe(rng, 0.3, "recovery-time", "8 15"),
             }
+        }
+        if self.has("require-progress") {
+            self.give_each_node_a_client();
+        } else if !must_catch_up || self.has("recovery-time") {
+            self.maybe(later, 0.1, "probes", "true false false");
+        }
+        self.maybe(later, 0.05, "init-timeout", "15 60");
+    }
+
+    /// Raises the concurrency as `--require-progress` demands.
+    pub(crate) fn give_each_node_a_client(&mut self) {
+        if self.get("concurrency").is_some_and(|it| !it.ends_with('n')) {
+            self.set("concurrency", "1n");
         }
     }
 
@@ -372,6 +391,7 @@ impl Case {
         arguments.extend(self.has("allow-unreached").then_some("rare"));
         arguments.extend(self.has_other_words.then_some("other-words"));
         words.push("--".to_owned());
+        words.extend_from_slice(&self.wrapper);
         words.extend(arguments.into_iter().map(str::to_owned));
         let words: Vec<String> = words.iter().map(|word| quoted(word)).collect();
         words.join(" ")

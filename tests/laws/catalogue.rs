@@ -175,6 +175,11 @@ impl Node {
         )
     }
 
+    /// Returns whether all nodes but one refuse each request by design, so that they count as stuck.
+    pub(crate) fn has_idle_backups(&self) -> bool {
+        self.name.starts_with("primary-")
+    }
+
     /// Returns the path of the program.
     pub(crate) fn program(&self) -> &'static str {
         match self.source {

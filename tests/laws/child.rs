@@ -137,6 +137,8 @@ fn with_option(test: Test, case: &Case, option: &str, value: &str) -> Test {
         "recovery-time" => test.recovery_time(seconds()),
         "require-progress" if value == "true" => test.require_progress(),
         "require-progress" => test,
+        "probes" => test.probes(value == "true"),
+        "init-timeout" => test.init_timeout(seconds()),
         "topology" => test.topology(topology(value)),
         "key-count" => test.key_count(number() as usize),
         "max-txn-length" => test.max_txn_length(number() as usize),

@@ -22,7 +22,6 @@ pub(crate) struct Operation {
     pub(crate) value: Value,
     pub(crate) began: i64,
     pub(crate) ended: Option<i64>,
-    pub(crate) is_final: bool,
 }
 
 impl Operation {
@@ -60,6 +59,8 @@ pub(crate) struct Stored {
     pub(crate) schedule: Value,
     pub(crate) nodes: Vec<String>,
     pub(crate) operations: Vec<Operation>,
+    /// The operations after the cut.
+    pub(crate) probes: Vec<Operation>,
     pub(crate) events: Vec<Value>,
     /// The messages by their numbers.
     pub(crate) messages: BTreeMap<u64, Message>,
@@ -84,6 +85,8 @@ impl Stored {
             (number(&event["id"]), message)
         });
         let history = json_lines(&read(folder, "history.jsonl"));
+        let probes =
+            json_lines(&fs::read_to_string(folder.join("probes.jsonl")).unwrap_or_default());
         let smallest = folder.join("smallest");
         let has_smallest = smallest.join("run.json").exists();
         Stored {
@@ -91,6 +94,7 @@ impl Stored {
             summary: json("run.json"),
             results: json("results.json"),
             operations: operations(&history, &nodes, number(&schedule["concurrency"])),
+            probes: operations(&probes, &nodes, number(&schedule["concurrency"])),
             messages: messages.collect(),
             smallest: has_smallest.then(|| Box::new(Stored::open(&smallest))),
             schedule,
@@ -116,9 +120,20 @@ impl Stored {
         self.results["valid?"] == false
     }
 
-    /// Returns whether the checker of the workload found a broken promise.
+    /// Returns whether the checker of the workload found a broken promise, and not only a late value.
     pub(crate) fn breaks_a_promise(&self) -> bool {
         self.results["workload"]["valid?"] == false
+            && self.summary["findings"]["epilogue"]["late"].is_null()
+    }
+
+    /// Returns the names of the nodes that are stuck.
+    pub(crate) fn stuck(&self) -> Vec<String> {
+        let stuck = list(&self.summary["findings"]["epilogue"]["stuck"]).iter();
+        stuck.map(|it| text(&it["node"])).collect()
+    }
+
+    pub(crate) fn has_probes(&self) -> bool {
+        self.summary["case"]["settings"]["probes"] != "false"
     }
 
     /// Returns whether clients called a function that never succeeded.
@@ -183,7 +198,6 @@ fn operations(history: &[Value], nodes: &[String], clients: u64) -> Vec<Operatio
                 value: Value::Null,
                 began: time(entry),
                 ended: None,
-                is_final: entry["final?"] == true,
             });
         }
         let operation = &mut operations[open[&process]];

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-const LAWS: [&str; 10] = [
+const LAWS: [&str; 13] = [
     "Glomer neither crashes nor hangs, and its files have their formats.",
     "A correct node is never invalid, and each warning about it is true.",
     "The record is what happened.",
@@ -13,6 +13,9 @@ const LAWS: [&str; 10] = [
     "The claims of an explanation hold.",
     "Words decide nothing.",
     "Real and virtual time give the same verdict, and similar latencies.",
+    "A stuck node never looks good, and fails if progress is required.",
+    "A node that is only slow breaks no promise.",
+    "A fault that cannot affect a node changes no verdict and no doubt.",
 ];
 
 macro_rules! checks {
@@ -34,7 +37,7 @@ macro_rules! checks {
 
 checks! {
     0: CaseEnds;
-    1: CorrectIsNotInvalid CountsAreRight WarningIsTrue SeedRepeats;
+    1: CorrectIsNotInvalid CorrectIsNotStuck CountsAreRight WarningIsTrue SeedRepeats;
     2: InitIsFirst EventsHaveOrderOfNode DiagramHasOrderOfNode PageHasOrderOfNode;
     3: IdleFailsCommand IdleFailsChallenge IdleFailsTest IdleFailsExhaustive;
     4: CommandRepeats CommandPassesAfterFix LineRepeats LinePassesAfterFix SeedOfTestRepeats
@@ -44,6 +47,9 @@ checks! {
     7: OperationIsAsCited MessageWasSent MessageWasNotSent ChangeMakesRunValid;
     8: WordsKeepVerdict WordsKeepSmallestRun;
     9: ClocksAgreeOnVerdict VirtualTimeIsNotSlower;
+    10: StuckIsNamed StuckFailsIfRequired;
+    11: SlowBreaksNoPromise;
+    12: HarmlessFaultChangesNothing;
 }
 
 impl Check {

@@ -8,6 +8,11 @@ pub(crate) fn is_all_clear(text: &str) -> bool {
     text.contains("Everything looks good!") || text.lines().any(is_done)
 }
 
+/// Returns whether an output says that a node is stuck.
+pub(crate) fn calls_stuck(text: &str) -> bool {
+    text.contains(" is stuck") || text.contains(" are stuck")
+}
+
 /// Returns the printed commands of `glomer test`.
 pub(crate) fn commands(text: &str) -> Vec<&str> {
     let program = GLOMER.rsplit('/').next().unwrap_or_default();
@@ -69,10 +74,11 @@ pub(crate) fn diagrams(text: &str) -> Vec<Diagram<'_>> {
 /// A statement about a run that its files can refute. Times are in ns, and rounded by `ROUNDING`.
 #[derive(Debug)]
 pub(crate) enum Claim {
-    /// No operation succeeded at this node, with this function and after this time, as far as these are given.
-    NoneSucceeded(Option<String>, Option<String>, Option<i64>),
+    /// No operation of this function succeeded.
+    NoneSucceeded(String),
     NoOperation,
-    FinalReadFailed(String),
+    /// The node did not serve the operation with this index.
+    NotServed(String, u64),
     FaultNeverBegan(String),
     FaultHadNoEffect(String),
     /// The operation with this index began or ended at this time, at this node if one is given.
@@ -90,20 +96,13 @@ pub(crate) const ROUNDING: i64 = 500_001;
 
 /// Returns the claim of a warning, if this file knows its words.
 pub(crate) fn claim_of_warning(warning: &str) -> Option<Claim> {
-    if let Some([node]) =
-        fill("{} gave no result ", warning).or(fill("{} replied to no request", warning))
-    {
-        Some(Claim::NoneSucceeded(Some(node), None, None))
-    } else if let Some([node, time]) = fill("{} completed nothing after {} s", warning) {
-        // This time has one decimal.
-        let time = nanos(&time)? + 100 * ROUNDING;
-        Some(Claim::NoneSucceeded(Some(node), None, Some(time)))
-    } else if let Some([node, f]) = fill("{} completed no `{}`", warning) {
-        Some(Claim::NoneSucceeded(Some(node), Some(f), None))
+    if let Some([node, _, _, index]) = fill(
+        "that {} did not serve was the {} of {} s (operation {})",
+        warning,
+    ) {
+        Some(Claim::NotServed(node, index.parse().ok()?))
     } else if let Some([f]) = fill("no `{}` succeeded", warning) {
-        Some(Claim::NoneSucceeded(None, Some(f), None))
-    } else if let Some([node]) = fill("final read from {} failed", warning) {
-        Some(Claim::FinalReadFailed(node))
+        Some(Claim::NoneSucceeded(f))
     } else if let Some([fault]) = fill("fault `{}` never began", warning) {
         Some(Claim::FaultNeverBegan(fault))
     } else if let Some([fault]) = fill("fault `{}` had no effect", warning) {

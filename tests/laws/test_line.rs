@@ -33,6 +33,8 @@ pub(crate) fn parse(line: &str) -> Test {
         "delivery" if code == "Delivery::InTurn" => test.delivery(Delivery::InTurn),
         "links" => test.links(string(code).parse().unwrap()),
         "require_progress" => test.require_progress(),
+        "probes" => test.probes(code == "true"),
+        "init_timeout" => test.init_timeout(duration(code)),
         "p_loss" => test.p_loss(code.parse().unwrap()),
         "p_duplicate" => test.p_duplicate(code.parse().unwrap()),
         "topology" => test.topology(topology(code.strip_prefix("Topology::").expect(line))),

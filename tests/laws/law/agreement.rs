@@ -85,7 +85,11 @@ fn check_replay(trial: &Trial<'_>, run: &Stored, tally: &mut Tally) {
 }
 
 fn content(run: &Stored) -> Vec<impl PartialEq> {
-    run.operations.iter().map(Operation::content).collect()
+    run.operations
+        .iter()
+        .chain(&run.probes)
+        .map(Operation::content)
+        .collect()
 }
 
 /// Cuts the history of a stored run at a line, as a full disk or a copy may.

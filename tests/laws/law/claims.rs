@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::Trial;
 use super::printed::without_shrinking;
-use crate::stored::{Message, Operation, Stored, list, number};
+use crate::stored::{Message, Stored, list, number};
 use crate::tally::{Check, Tally};
 use crate::terminal::{self, Claim, ROUNDING};
 
@@ -45,18 +45,14 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
 
 /// Returns whether a claim holds, or `None` if the files cannot show that.
 pub(super) fn holds(claim: &Claim, run: &Stored) -> Option<bool> {
-    let mut operations = run.operations.iter();
+    let mut operations = run.operations.iter().chain(&run.probes);
     let is_near = |exact: i64, stated: &i64| (exact - stated).abs() <= ROUNDING;
     let fits = |given: &Option<String>, value: &str| given.as_ref().is_none_or(|it| it == value);
-    // Clients of `kafka` complete these without a node.
-    let has_result = |op: &Operation| op.is_ok() && !["crash", "assign"].contains(&op.f.as_str());
     Some(match claim {
-        Claim::NoneSucceeded(node, f, after) => !operations.any(|op| {
-            has_result(op) && fits(node, &op.node) && fits(f, &op.f) && op.ended > *after
-        }),
+        Claim::NoneSucceeded(f) => !run.operations.iter().any(|op| op.is_ok() && op.f == *f),
         Claim::NoOperation => run.operations.is_empty(),
-        Claim::FinalReadFailed(node) => {
-            operations.any(|op| op.is_final && op.node == *node && !op.is_ok())
+        Claim::NotServed(node, index) => {
+            operations.any(|op| op.index == *index && op.node == *node && !op.is_ok())
         }
         Claim::FaultNeverBegan(fault) => run.events("fault").all(|it| it["fault"] != *fault),
         Claim::FaultHadNoEffect(fault) => !had_effect(fault, run)?,

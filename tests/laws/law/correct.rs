@@ -35,16 +35,24 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
         tally.check(Check::SeedRepeats, repeats, || outcome.shown());
     }
     if case.node.behaviour == Behaviour::Correct {
+        if !case.node.has_idle_backups() {
+            tally.check(
+                Check::CorrectIsNotStuck,
+                !terminal::calls_stuck(&outcome.text),
+                || outcome.shown(),
+            );
+        }
         tally.check(Check::CorrectIsNotInvalid, !blames(outcome), || {
             outcome.shown()
         });
     }
 }
 
-/// Returns whether a command calls its node invalid. The reference allows one reason: as under Maelstrom, the
-/// command rejects a run in which a function never succeeded.
+/// Returns whether a command calls its node invalid. The reference allows one reason: without probes, the
+/// command has Maelstrom's rule for a function that never succeeded.
 pub(super) fn blames(outcome: &Outcome) -> bool {
-    let is_allowed = |run: &Stored| run.lacks_a_function() && !run.breaks_a_promise();
+    let is_allowed =
+        |run: &Stored| !run.has_probes() && run.lacks_a_function() && !run.breaks_a_promise();
     let is_test = outcome.verdict_of_test.is_some();
     let mut invalid = outcome.runs.iter().filter(|run| run.is_invalid());
     let is_blamed = invalid.any(|run| !is_allowed(run));

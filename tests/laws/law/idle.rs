@@ -6,9 +6,8 @@ use crate::catalogue::Behaviour;
 use crate::tally::{Check, Tally};
 use crate::terminal;
 
-/// A run may be valid with a caveat if it is too small to show anything: with at most so many operations, and
-/// so many refused ones. docs/reference/verdicts.md has these limits.
-const SMALL: (usize, usize) = (50, 10);
+/// Without probes, a replay of so many operations may pass with a doubt. docs/reference/verdicts.md has this limit.
+const SMALL: usize = 50;
 
 pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
     if trial.case.node.behaviour != Behaviour::Idle {
@@ -26,10 +25,9 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
             true => &trial.outcome.runs,
             false => &outcome.runs,
         };
-        let is_small = runs.iter().all(|run| {
-            let refused = run.operations.iter().filter(|op| op.outcome == "fail");
-            run.size()[0] <= SMALL.0 && refused.count() <= SMALL.1
-        });
+        let is_small = runs
+            .iter()
+            .all(|run| run.size()[0] <= if run.has_probes() { 0 } else { SMALL });
         let may_pass = is_small && (number > 0 || !runs.is_empty());
         let holds = !terminal::is_all_clear(&outcome.text) && (outcome.code != 0 || may_pass);
         tally.check(check, holds, || outcome.shown());

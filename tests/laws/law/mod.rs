@@ -6,6 +6,7 @@ mod clocks;
 mod correct;
 mod idle;
 mod printed;
+mod progress;
 mod record;
 mod subjects;
 mod words;
@@ -68,6 +69,7 @@ pub(crate) fn check(case: &Case, place: &Place, tally: &mut Tally) {
     printed::check(trial, tally);
     words::check(trial, tally);
     clocks::check(trial, tally);
+    progress::check(trial, tally);
     agreement::check(trial, tally);
     // This law also applies to the commands of the others.
     idle::check(trial, tally);

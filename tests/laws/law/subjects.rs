@@ -46,7 +46,7 @@ impl Subjects<'_> {
             .skip(1)
             .map(|line| terminal::without_data(line));
         let is_named = |node: &&str| prose.clone().any(|line| terminal::names(line, node));
-        let operations = run.operations.iter();
+        let operations = run.operations.iter().chain(&run.probes);
         Subjects {
             operations: operations.filter(|op| cited.contains(&op.index)).collect(),
             messages,
