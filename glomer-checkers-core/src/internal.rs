@@ -22,7 +22,7 @@ pub mod counter {
 
 pub mod entries {
     pub use crate::history::entry::{
-        CLIENT, EXPECTED_VERSION, HAD_NO_VALUE, HAD_VALUE, KEY, REFUSED, RETURNED_VERSION,
+        CLIENT, EXPECTED_VERSION, HAD_NO_VALUE, HAD_VALUE, KEY, LITERAL, REFUSED, RETURNED_VERSION,
         is_transaction,
     };
     pub use crate::history::parsers::Parsers;
@@ -53,8 +53,9 @@ pub mod objects {
     pub use crate::objects::ids::{Generate, unique_ids};
     pub use crate::objects::locks::{AcquireOrRelease, fenced_lock, mutex};
     pub use crate::objects::logs::{LogsOp, LogsOutput, logs};
-    pub use crate::objects::nothing::nothing;
+    pub use crate::objects::nothing::{nothing, requiring_reads};
     pub use crate::objects::queues::{EnqueueOrDequeue, queues};
+    pub use crate::objects::registers::integer;
     pub use crate::objects::sets::set;
     pub use crate::objects::transactions::{NotedMop, Txn};
 }

@@ -23,6 +23,10 @@ pub const EXPECTED_VERSION: &str = "expected-register-version";
 /// The name under which an entry has the version that its operation returned.
 pub const RETURNED_VERSION: &str = "returned-register-version";
 
+/// The name of the mark of a start whose value and result mean just what they say. The habits of other
+/// tools then do not apply, such as null for an unknown value, or `""` for no value.
+pub const LITERAL: &str = "literal?";
+
 /// The type of a history entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum OpType {

@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use rustc_hash::FxHashMap;
 
-use super::entry::{Op, OpType, Process};
+use super::entry::{LITERAL, Op, OpType, Process};
 
 /// A recorded history: all entries of a test run, in the order in which they happened.
 ///
@@ -54,6 +54,15 @@ impl History {
             }
         }
         pairs
+    }
+
+    /// Returns whether each start has the mark [`LITERAL`].
+    pub(crate) fn is_literal(&self) -> bool {
+        let mut starts = self
+            .client_ops()
+            .filter(|op| op.kind == OpType::Invoke)
+            .peekable();
+        starts.peek().is_some() && starts.all(|op| op.beside(LITERAL).is_some())
     }
 
     /// Returns the entries of clients, without those of the nemesis.

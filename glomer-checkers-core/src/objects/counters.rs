@@ -14,7 +14,7 @@ use crate::verdict::{Lack, Reason, Validity, Verdict};
 /// `counter` does.
 pub fn counter(history: &TypedHistory<AddOrRead, Edn>) -> Verdict {
     let has_final_reads = !history.is_foreign() || history.iter().any(|it| it.is_final);
-    let what = |operation: &Operation<AddOrRead, Edn>| what(operation, has_final_reads);
+    let what = |operation: &Operation<AddOrRead, Edn>| what(history, operation, has_final_reads);
     if let Some(wrong) = history.iter().find_map(|it| what(it).err()) {
         return Verdict::unknown(wrong);
     }
@@ -23,7 +23,7 @@ pub fn counter(history: &TypedHistory<AddOrRead, Edn>) -> Verdict {
         .any(|it| it.op == AddOrRead::Read && it.output().is_some());
     if has_final_reads || !reads {
         let verdict = checker::counter(history, |operation| what(operation).ok()?);
-        let any_read = |operation: &_| self::what(operation, false).ok()?;
+        let any_read = |operation: &_| self::what(history, operation, false).ok()?;
         let impossible = checker::counter::impossible_sum(history, any_read);
         return match impossible.filter(|_| verdict.validity() != Validity::False) {
             Some(reason) => verdict.refuted(reason),
@@ -50,6 +50,7 @@ fn adds_nothing(history: &TypedHistory<AddOrRead, Edn>) -> bool {
 /// Returns the meaning of an operation for the counter. If some reads are final, ignores the
 /// others.
 fn what(
+    history: &TypedHistory<AddOrRead, Edn>,
     operation: &Operation<AddOrRead, Edn>,
     has_final_reads: bool,
 ) -> Result<Option<CounterOp>, String> {
@@ -68,6 +69,8 @@ fn what(
                 Edn::Int(sum) => Some((*sum).into()),
                 // The sum of a node may exceed 64 bits.
                 Edn::BigInt(digits) => digits.parse().ok(),
+                // A store has no value for a counter without additions.
+                Edn::Nil if history.is_foreign() => Some(0),
                 _ => None,
             };
             let number = number.map(CounterOp::Read);

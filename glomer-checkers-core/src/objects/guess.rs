@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::independent;
 use crate::edn::Edn;
 use crate::history::{History, Op, OpType, is_transaction};
 use crate::verdict::Verdict;
@@ -35,6 +36,8 @@ pub fn advice(name: &str, history: &History, verdict: Verdict) -> Verdict {
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 pub fn guess(history: &History) -> Option<&'static str> {
+    let split = independent::split(history);
+    let history = split.as_ref().unwrap_or(history);
     let likely = likely(history);
     let first = likely.first().copied()?;
     let returns_token = |op: &Op| {
@@ -66,6 +69,8 @@ fn functions(history: &History) -> Vec<&str> {
 
 /// Returns the names of the objects that fit the operations of a history.
 pub fn likely(history: &History) -> Vec<&'static str> {
+    let split = independent::split(history);
+    let history = split.as_ref().unwrap_or(history);
     let functions = functions(history);
     let has_only = |known: &[&str]| functions.iter().all(|f| known.contains(f));
     let has = |f| functions.contains(&f);

@@ -1,4 +1,4 @@
-//! Checks one set, counter or queue for each key of a history.
+//! Checks one object for each key of a history.
 
 use std::collections::BTreeMap;
 
@@ -36,9 +36,16 @@ pub(super) fn each_key(history: &History, check: impl Fn(&History) -> Verdict) -
     if objects.len() == 1 {
         return check(history);
     }
+    let has_changes = history.client_ops().any(|op| op.f != "read");
     let verdicts = objects.into_iter().map(|(key, mut ops)| {
         ops.sort_by_key(|op| op.index);
-        (key, check(&History(ops.into_iter().cloned().collect())))
+        let is_untouched = has_changes && ops.iter().all(|op| op.f == "read");
+        let verdict = check(&History(ops.into_iter().cloned().collect()));
+        // A key that rightly stayed empty takes nothing from what the others show.
+        match is_untouched && verdict.is_inconclusive() {
+            true => (key, Verdict::new(true)),
+            false => (key, verdict),
+        }
     });
     let mut verdicts: Vec<(&Edn, Verdict)> = verdicts.collect();
     let validity = merge_validity(verdicts.iter().map(|(_, verdict)| verdict.validity()));

@@ -1,5 +1,6 @@
 //! Locks, with and without fencing tokens.
 
+use super::registers::integer;
 use crate::checker::{FencedLock, LockOp, Mutex, linearizable};
 use crate::edn::Edn;
 use crate::history::notation::{Notation, NotedOp};
@@ -47,9 +48,9 @@ pub fn fenced_lock(history: &TypedHistory<AcquireOrRelease, Edn>) -> Verdict {
     let token = |output: &Edn| {
         let field = output.get("fence").or_else(|| output.get("token"));
         match field.unwrap_or(output) {
-            // The JSON of Protocol Buffers has each large number as text.
+            // Protocol Buffers have each large number as text, and ZooKeeper pads it with zeros.
             Edn::String(digits) => digits.parse().ok(),
-            token => token.as_int(),
+            token => integer(token),
         }
     };
     let mut acquired = history.iter().filter_map(|it| match it.op {

@@ -27,6 +27,7 @@ pub(crate) mod counters;
 mod expected;
 pub(crate) mod guess;
 pub(crate) mod ids;
+mod independent;
 mod initial_values;
 mod keyed;
 pub(crate) mod locks;
@@ -34,7 +35,7 @@ pub(crate) mod logs;
 mod multi_register;
 pub(crate) mod nothing;
 pub(crate) mod queues;
-mod registers;
+pub(crate) mod registers;
 pub(crate) mod sets;
 pub(crate) mod transactions;
 
@@ -168,7 +169,7 @@ const OBJECTS: [Object; 16] = [
         about: "Transactions over registers, whose values may repeat; linearizable",
         check: |record, expected| {
             typed(record, |history| {
-                multi_register(history, &expected.initial_value)
+                multi_register::with_nulls(history, &expected.initial_value, record.is_literal())
             })
         },
         meaning: |_| None,
@@ -303,7 +304,14 @@ impl Object {
         if history.client_ops().next().is_none() {
             return nothing();
         }
-        advice(self.name, history, (self.check)(history, expected))
+        let check = |history: &History| (self.check)(history, expected);
+        // Registers read their pairs themselves.
+        let split = (self.name != "lin-kv").then(|| independent::split(history));
+        let verdict = match split.flatten() {
+            Some(split) => each_key(&split, check),
+            None => check(history),
+        };
+        advice(self.name, history, verdict)
     }
 
     /// Returns whether the check depends on [`Expected::consistency_models`].
@@ -321,9 +329,10 @@ impl Object {
         ["lin-kv", "txn-rw-register", "long-fork"].contains(&self.name)
     }
 
-    /// Returns whether a history has one such object for each key beside its values.
+    /// Returns whether a history has one such object for each key.
     pub fn has_keys(&self, history: &History) -> bool {
         match self.name {
+            name if name != "lin-kv" && independent::has_pairs(history) => true,
             "g-set" | "g-counter" | "pn-counter" | "queue" | "total-queue" => {
                 keyed::has_keys(history)
             }

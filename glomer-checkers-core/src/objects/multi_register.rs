@@ -14,11 +14,27 @@ type Registers = Txn<RegisterOp<Edn, Edn>>;
 /// Checks that transactions over registers are linearizable: each takes effect at one moment. Values
 /// may repeat, which `txn-rw-register` does not support. A read of null always holds, as in Knossos.
 pub fn multi_register(history: &TypedHistory<Registers, Registers>, initial: &Edn) -> Verdict {
-    linearizable(history, &MultiRegister(initial.clone()))
+    with_nulls(history, initial, false)
 }
 
-/// Registers that all start with this value.
-struct MultiRegister(Edn);
+/// Checks like [`multi_register`]. If `are_literal`, a read of null means that its key had no value.
+pub(super) fn with_nulls(
+    history: &TypedHistory<Registers, Registers>,
+    initial: &Edn,
+    are_literal: bool,
+) -> Verdict {
+    let model = MultiRegister {
+        initial: initial.clone(),
+        has_literal_nulls: are_literal,
+    };
+    linearizable(history, &model)
+}
+
+/// Registers that all start with the same value.
+struct MultiRegister {
+    initial: Edn,
+    has_literal_nulls: bool,
+}
 
 /// The values of the registers that were written.
 #[derive(Clone, PartialEq, Eq, Hash)]
@@ -50,8 +66,12 @@ impl Model for MultiRegister {
                 RegisterOp::Write(key, value) => {
                     values.0.insert(key.clone(), value.clone());
                 }
-                RegisterOp::Read(key, Some(read)) if output.is_some() => {
-                    if values.0.get(key).unwrap_or(&self.0) != read {
+                RegisterOp::Read(key, read)
+                    if output.is_some() && (read.is_some() || self.has_literal_nulls) =>
+                {
+                    if values.0.get(key).unwrap_or(&self.initial)
+                        != read.as_ref().unwrap_or(&Edn::Nil)
+                    {
                         return None;
                     }
                 }

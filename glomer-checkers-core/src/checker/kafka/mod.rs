@@ -72,8 +72,8 @@ const MOST_SHOWN: usize = 32;
 /// The errors that result from Kafka's design.
 const ALLOWED: [&str; 1] = ["int-send-skip"];
 
-const EMPTY: &str = "empty-transaction-graph";
-const UNSEEN: &str = "unseen";
+pub(crate) const EMPTY: &str = "empty-transaction-graph";
+pub(crate) const UNSEEN: &str = "unseen";
 const UNDELIVERED: &str = "undelivered";
 const UNCOMMITTED: &str = "uncommitted-offset";
 

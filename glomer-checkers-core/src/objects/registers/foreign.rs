@@ -5,6 +5,7 @@ use rustc_hash::FxHashSet;
 use super::check::registers_from;
 use super::model::{Registers, unknown};
 use super::operation::{Function, KeyedOp as Op, KeyedOutput};
+use super::parts::holds_in_parts;
 use super::texts::{computes, with_texts_as_written};
 use super::versions::with_versions;
 use crate::checker::{self, ConsistencyModel, sequentially_consistent};
@@ -29,6 +30,15 @@ pub(in crate::objects) fn foreign_registers(
     };
     let versioned = with_versions(history, record, &initial);
     let mut linearizable = linearizable_registers(history, &initial);
+    if linearizable.validity() == Validity::False && !record.is_literal() && holds_in_parts(history)
+    {
+        return Verdict::unknown(
+            "the values are maps with different fields. The history is not linearizable if a write \
+             replaces the whole map, but it may be if a write changes only its fields. Convert the \
+             history for `glomer check --strict`: a whole map is the value of a `write`, and fields \
+             are the keys of a `txn` for `--workload multi-register`",
+        );
+    }
     if let Some((history, model)) = &versioned
         && linearizable.validity() == Validity::True
     {

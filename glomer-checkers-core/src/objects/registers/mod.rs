@@ -5,6 +5,7 @@ mod foreign;
 mod keys;
 mod model;
 mod operation;
+mod parts;
 mod sums;
 mod texts;
 mod versions;
@@ -15,3 +16,4 @@ pub use keys::with_key;
 #[allow(deprecated)]
 pub use operation::Answer;
 pub use operation::{Function, KeyedOp, KeyedOutput};
+pub use texts::integer;

@@ -2,8 +2,8 @@
 
 use super::{keys, sums};
 use crate::edn::Edn;
-use crate::history::History;
 use crate::history::notation::{Notation, NotedOp, NotedOutput};
+use crate::history::{History, LITERAL};
 use crate::objects::guess::is_known_transaction;
 
 /// An operation of a client on a key.
@@ -80,7 +80,8 @@ impl NotedOp for KeyedOp {
     /// key next to the value.
     fn prepare(record: &History) -> Option<History> {
         let keyed = keys::with_keys(record);
-        let repeats = sums::repeat_amounts(keyed.as_ref().unwrap_or(record));
+        let repeats =
+            !record.is_literal() && sums::repeat_amounts(keyed.as_ref().unwrap_or(record));
         match repeats {
             true => Some(sums::without_sums(keyed.unwrap_or_else(|| record.clone()))),
             false => keyed,
@@ -99,6 +100,7 @@ impl NotedOp for KeyedOp {
         }
         let f = match (notation.f.as_str(), argument.as_seq()) {
             ("read", _) => Function::Read,
+            ("get", _) if notation.extra.iter().any(|(name, _)| name == LITERAL) => Function::Read,
             ("get", _) => Function::Get,
             ("append", _) => Function::Append(argument.clone()),
             ("write" | "put" | "set", _) => Function::Write(argument.clone()),

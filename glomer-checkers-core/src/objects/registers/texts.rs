@@ -57,7 +57,7 @@ pub(super) fn with_texts_as_written(
 }
 
 /// Returns an integer, also from a text such as `"1"`, or from a float such as `1.0` of a spreadsheet.
-pub(super) fn integer(value: &Edn) -> Option<i64> {
+pub fn integer(value: &Edn) -> Option<i64> {
     match value {
         Edn::String(text) => text.parse().ok().filter(|n: &i64| n.to_string() == *text),
         // A greater float may be a rounded integer.

@@ -1,0 +1,58 @@
+//! Reads the values `[key value]` of `jepsen.independent`.
+
+use crate::edn::Edn;
+use crate::history::{History, KEY, Op, OpType};
+
+fn pair(op: &Op) -> Option<(&Edn, &Edn)> {
+    match &op.value {
+        Edn::Vector(pair) | Edn::List(pair) if pair.len() == 2 => Some((&pair[0], &pair[1])),
+        _ => None,
+    }
+}
+
+/// Returns whether a value is a step of a transaction, such as `[:r 1 nil]` or `[:poll]`.
+fn is_step(value: &Edn) -> bool {
+    let f = value.as_seq().and_then(<[Edn]>::first);
+    f.is_some_and(|f| f.name().is_some())
+}
+
+/// Returns whether the pair of a start cannot be a plain value, as an element of a set could be.
+fn shows_key(start: &Op) -> bool {
+    pair(start).is_some_and(|(key, value)| match start.f.as_str() {
+        "add" | "enqueue" | "broadcast" => false,
+        // If all elements are pairs, a read of two elements has two pairs.
+        "read" | "transfer" if key.as_seq().is_none() => true,
+        "txn" | "send" | "poll" => value
+            .as_seq()
+            .is_some_and(|steps| steps.iter().all(is_step)),
+        _ => value.is_nil(),
+    })
+}
+
+/// Returns whether the value of each operation has a key.
+pub(super) fn has_pairs(history: &History) -> bool {
+    let has_pair = |op: &Op| pair(op).is_some() && op.key().is_none();
+    let starts = || history.client_ops().filter(|op| op.kind == OpType::Invoke);
+    starts().all(has_pair) && starts().any(shows_key)
+}
+
+/// Returns the operations of clients with their keys beside their values, if the values have keys.
+pub(super) fn split(history: &History) -> Option<History> {
+    if !has_pairs(history) {
+        return None;
+    }
+    let mut ops = Vec::with_capacity(history.0.len());
+    for (start, end) in history.pairs() {
+        let (key, _) = pair(start)?;
+        for op in [start].into_iter().chain(end) {
+            let mut split = op.clone();
+            if let Some((_, value)) = pair(op).filter(|(own, _)| *own == key) {
+                split.value = value.clone();
+            }
+            split.extra.push((KEY.to_owned(), key.clone()));
+            ops.push(split);
+        }
+    }
+    ops.sort_by_key(|op| op.index);
+    Some(History(ops))
+}
