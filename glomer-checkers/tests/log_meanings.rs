@@ -67,7 +67,12 @@ fn outcomes_have_many_forms() {
         VALID,
     );
     let moods = with(r#""mood": "sunny""#, r#""mood": "grim""#);
-    expect(&moods, "", REFUSED, "`--field outcome=mood`");
+    expect(
+        &moods,
+        "",
+        REFUSED,
+        "`mood` is not read, but may be the outcome",
+    );
     expect(
         &moods,
         "--field outcome=mood --word ok=sunny --word info=grim",
@@ -155,51 +160,135 @@ fn an_unread_key_may_name_the_object() {
     };
     expect_advice(&tables(1), "--field key=table --field key=key", VALID);
     expect_advice(&tables(2), "--field key=table --field key=key", INVALID);
-    let shelves = tables(2)
-        .replace("table", "shelf")
-        .replace(r#""key": "a", "#, "");
-    expect_advice(&shelves, "--field key=shelf", INVALID);
-    expect_advice(&shelves, "--field ignore=shelf", VALID);
-    let beside = |read| tables(read).replace("table", "shelf");
-    expect_advice(&beside(2), "--field key=shelf --field key=key", INVALID);
-    expect_advice(&beside(1), "--field key=shelf --field key=key", VALID);
 }
 
 #[test]
-fn only_its_name_shows_that_an_unread_key_does_not_matter() {
-    // Each get follows its put. `names` returns their values under `odd`.
-    let with = |key: &str, names: &dyn Fn(u64) -> [u64; 2]| {
-        let operations = (0..20).flat_map(|value| {
-            let [put, get] = names(value);
-            [("put", put), ("get", get)]
-                .map(|(f, name)| format!(r#"{f} {key}"odd": {name}, "value": {value}"#))
-        });
-        let operations: Vec<String> = operations.collect();
-        log(&operations.iter().map(String::as_str).collect::<Vec<&str>>())
-    };
-    for (key, advice) in [
-        ("", "--field key=odd"),
-        (r#""key": "a", "#, "--field key=odd --field key=key"),
-    ] {
-        let one_leak = with(key, &|n| [n % 3, (n + u64::from(n == 15)) % 3]);
-        expect_advice(&one_leak, advice, INVALID);
-        expect(
-            &with(key, &|n| [2 * n, 2 * n + 1]),
-            "",
-            VALID,
-            "not read: odd",
-        );
-        let (any_route, terms) = (|n| [n % 3, n / 3 % 3], |n| [n / 7, (n + 1) / 7]);
-        for harmless in [with(key, &any_route), with(key, &terms)] {
-            expect_advice(&harmless, "--field ignore=odd", VALID);
-            expect(
-                &harmless.replace("odd", "term"),
-                "",
+fn each_unread_key_is_tried_before_a_log_is_invalid() {
+    for name in ["address", "node", "term", "seq", "level", "shelf"] {
+        for (key, more) in [("", ""), (r#""key": "a", "#, " --field key=key")] {
+            let entry = |f: &str, cell: u8, value: &str| {
+                format!(r#"{f} {key}"{name}": {cell}, "value": {value}"#)
+            };
+            let with = |read| {
+                log(&[
+                    &entry("put", 8, "1"),
+                    &entry("put", 9, "2"),
+                    &entry("get", 8, read),
+                ])
+            };
+            let advice = format!("--field key={name}{more}");
+            expect_advice(&with("1"), &advice, VALID);
+            expect_advice(&with("1"), &format!("--field ignore={name}"), INVALID);
+            expect(&with("3"), "", INVALID, "read 3");
+            // The key may name the server, so the log stays valid.
+            expect(&with("2"), "", VALID, &format!("Warning: the key `{name}`"));
+            expect(&with("2"), &advice, INVALID, "read 2");
+            expect_advice(
+                &log(&[&entry("put", 8, "1"), &entry("get", 9, "null")]),
+                &advice,
                 VALID,
-                "not read: term",
             );
         }
     }
+    let result = log(&[r#"put "value": 1"#, r#"get "value": 5, "level": 1"#]);
+    expect_advice(&result, "--field result=level", VALID);
+}
+
+#[test]
+fn a_cas_that_may_have_been_refused_gets_no_wrong_verdict() {
+    for (yes, no, options) in [
+        (r#", "out": {"ok": true}"#, r#", "out": {"ok": false}"#, ""),
+        (r#", "ok": true"#, r#", "ok": false"#, "--word fail=false"),
+        (r#", "swapped": true"#, r#", "swapped": false"#, ""),
+        (
+            r#", "swapped": true"#,
+            r#", "swapped": false"#,
+            "--field outcome=swapped",
+        ),
+        (r#", "swapped": true"#, "", ""),
+        (r#", "swapped": true"#, "", "--field result=swapped"),
+        (r#", "swapped": true"#, "", "--field outcome=swapped"),
+        (r#", "rows": 1"#, r#", "rows": 0"#, ""),
+        (r#", "said": "yes""#, r#", "said": "no""#, ""),
+        (r#", "conflict": false"#, r#", "conflict": true"#, ""),
+        ("", r#", "conflict": true"#, ""),
+        (r#", "result": true"#, "", ""),
+        (r#", "status": 200"#, r#", "status": 412"#, ""),
+        ("", r#", "error": "mismatch""#, ""),
+    ] {
+        for (expected, read, wrong) in [(1, 2, INVALID), (2, 2, VALID), (2, 3, VALID)] {
+            let log = log(&[
+                r#"put "value": 1"#,
+                &format!(r#"cas "expected": 1, "value": 2{yes}"#),
+                &format!(r#"cas "expected": {expected}, "value": 3{no}"#),
+                &format!(r#"get "value": {read}"#),
+            ]);
+            let (verdict, said) = judge(&reader(options), &log);
+            assert_ne!(verdict, wrong, "{options}\n{log}{said}");
+            assert!(
+                verdict.is_some() || said.contains("check --strict"),
+                "{said}"
+            );
+            for offer in ["--field outcome", "--field ignore", "--word fail"] {
+                assert!(!said.contains(offer), "{log}{said}");
+            }
+        }
+    }
+}
+
+#[test]
+fn several_keys_may_have_results() {
+    for omitted in ["", r#", "swapped": false"#] {
+        for (read, verdict) in [(2, VALID), (1, INVALID)] {
+            let get = format!(r#"get "got": {read}{omitted}"#);
+            let log = log(&[
+                r#"put "value": 1"#,
+                r#"cas "expected": 1, "value": 2, "swapped": true"#,
+                &get,
+            ]);
+            expect(
+                &log,
+                "--field result=swapped --field result=got",
+                verdict,
+                "",
+            );
+            expect(
+                &log,
+                "--field result=got --field result=swapped",
+                verdict,
+                "",
+            );
+        }
+    }
+}
+
+#[test]
+fn a_found_empty_text_is_a_value() {
+    let (put, get) = (r#"put "value": """#, r#"get "value": "", "found": true"#);
+    expect(&log(&[put, get]), "", VALID, "");
+    expect(&log(&[put, "delete", get]), "", INVALID, r#"read """#);
+}
+
+#[test]
+fn go_omits_a_key_or_a_sum_of_zero() {
+    let (add, read) = (r#"add "value": 2"#, r#"read "value": 2"#);
+    let keys = log(&[add, r#"add "key": 1, "value": 3"#, read]);
+    expect(&keys, "", REFUSED, "the key 0");
+    expect(&log(&["read", add, read]), "", VALID, "g-counter");
+    expect(&log(&[add, read, "read"]), "", INVALID, "returned 0");
+}
+
+#[test]
+fn one_key_has_one_unit_of_dates() {
+    let table =
+        "op,value,start,end\nput,1,1766541104000,1766541105000\nget,1,1766541106,1766541107\n";
+    expect(table, "", REFUSED, "`start` has dates in different units");
+}
+
+#[test]
+fn the_reason_of_a_lock_names_its_clients() {
+    let (_, said) = judge(&reader(""), &log(&["acquire", "acquire"]));
+    assert!(said.contains("until acquire by client anna"), "{said}");
 }
 
 #[test]
@@ -211,7 +300,12 @@ fn only_two_unread_keys_together_may_explain_a_log() {
         "--field outcome=rc --word ok=0 --word info=5",
     );
     expect(table, "", REFUSED, key);
-    expect(table, key, REFUSED, "`--field outcome=rc`");
+    expect(
+        table,
+        key,
+        REFUSED,
+        "`rc` is not read, but may be the outcome",
+    );
     expect(table, &format!("{key} {outcome}"), VALID, "");
 }
 
@@ -340,9 +434,9 @@ fn advice_leaves_the_meaning_of_each_word_to_the_user() {
         &lost,
         "",
         REFUSED,
-        &format!("`{outcome}` if it is the outcome"),
+        "`result.type` is not read, but may be the outcome",
     );
-    expect(&lost, "", REFUSED, "its words value, nil");
+    assert!(!judge(&reader(""), &lost).1.contains("--field outcome"));
     for name in ["ok", "nil", "fail", "info"] {
         expect(&lost, outcome, REFUSED, &format!("`--word {name}=nil`"));
     }
@@ -759,7 +853,12 @@ fn a_read_of_a_rejected_write_is_not_valid() {
         ])
     };
     let flags = with(r#""applied": true"#, r#""applied": false"#);
-    expect(&flags, "", REFUSED, "`--field outcome=applied`");
+    expect(
+        &flags,
+        "",
+        REFUSED,
+        "`applied` is not read, but may be the outcome",
+    );
     expect(
         &flags,
         "--field outcome=applied --word fail=false",
@@ -767,7 +866,12 @@ fn a_read_of_a_rejected_write_is_not_valid() {
         "",
     );
     let aborted = with(r#""aborted": false"#, r#""aborted": true"#);
-    expect(&aborted, "", REFUSED, "`--field outcome=aborted`");
+    expect(
+        &aborted,
+        "",
+        REFUSED,
+        "`aborted` is not read, but may be the outcome",
+    );
     let words = with(r#""status": "fine""#, r#""status": "shed""#);
     let transactions = log(&[
         r#"txn "ops": [["w", "x", 2]], "status": "aborted""#,
@@ -992,24 +1096,21 @@ fn reads_and_writes_must_both_have_their_keys() {
 }
 
 #[test]
-fn a_key_may_be_a_number_in_writes_and_a_text_in_reads() {
-    let with = |read: &str| {
-        let get = format!(r#"get "key": "7", "value": {read}"#);
-        log(&[r#"put "key": 7, "value": 1"#, &get])
-    };
-    expect(&with("1"), "", VALID, r#"7 and "7" count as the same key"#);
-    expect(&with("null"), "", INVALID, "count as the same key");
-    for [written, read] in [["7", "7.0"], [r#"["t", 0]"#, r#"["t", "0"]"#]] {
-        let put = format!(r#"put "key": {written}, "value": 1"#);
-        let lost = log(&[&put, &format!(r#"get "key": {read}, "value": null"#)]);
-        expect(&lost, "", INVALID, "count as the same key");
+fn no_spelling_of_a_key_decides_a_verdict() {
+    for [one, other] in [
+        ["7", r#""7""#],
+        [r#""7""#, "7.0"],
+        ["[1, 0]", r#"[1, "0"]"#],
+    ] {
+        let put = format!(r#"put "key": {one}, "value": 1"#);
+        let delete = format!(r#"delete "key": {other}"#);
+        let get = |value: &str| format!(r#"get "key": {one}, "value": {value}"#);
+        let guess = "count as different keys";
+        expect(&log(&[&put, &delete, &get("1")]), "", REFUSED, guess);
+        expect(&log(&[&put, &delete, &get("null")]), "", REFUSED, guess);
+        expect(&log(&[&put, &get("1"), &delete]), "", VALID, guess);
+        expect(&log(&[&put, &get("null"), &delete]), "", INVALID, guess);
     }
-    let both = log(&[
-        r#"put "key": 7, "value": 1"#,
-        r#"put "key": "7", "value": 2"#,
-        r#"get "key": 7, "value": 1"#,
-    ]);
-    expect(&both, "", VALID, "count as different keys");
 }
 
 #[test]
@@ -1047,15 +1148,19 @@ fn starts_and_ends_may_be_dates_in_different_units() {
 }
 
 #[test]
-fn fencing_tokens_under_a_key_of_their_own_get_a_warning() {
+fn fencing_tokens_under_a_key_of_their_own_get_a_question() {
     let with = |second: u8| {
         let again = format!(r#"acquire "token": {second}"#);
         log(&[r#"acquire "token": 5"#, "release", &again]).replace("ben", "anna")
     };
-    let warning = "`--field result=token` if it is the fencing token";
-    expect(&with(4), "", VALID, warning);
+    expect_advice(&with(4), "--field result=token", INVALID);
+    expect(&with(6), "", VALID, "not read: token");
     let beside_result: String = with(4).replace(r#""token""#, r#""result": true, "token""#);
-    expect(&beside_result, "", VALID, warning);
+    expect_advice(
+        &beside_result,
+        "--field result=token --field result=result",
+        INVALID,
+    );
     expect(&with(4), "--field result=token", INVALID, "fenced-lock");
     expect(&with(6), "--field result=token", VALID, "fenced-lock");
 }

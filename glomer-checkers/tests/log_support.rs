@@ -41,7 +41,11 @@ pub(crate) fn judge(reader: &Reader, log: &str) -> (Option<bool>, String) {
     let (object, expected) = (Object::named(name).unwrap(), Expected::default());
     let check = |history: &History| object.check(history, &expected);
     let verdict = check(&recording.history);
-    if let Err(refusal) = recording.confirm(verdict.validity(), |other| check(other).validity()) {
+    let check_other = |other: &History| match guess(other) {
+        Some(name @ "fenced-lock") => Object::named(name).unwrap().check(other, &expected),
+        _ => check(other),
+    };
+    if let Err(refusal) = recording.confirm(verdict.validity(), |it| check_other(it).validity()) {
         return (REFUSED, refusal);
     }
     let mut said = vec![format!(

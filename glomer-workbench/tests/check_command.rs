@@ -429,44 +429,37 @@ fn only_json_has_every_case() {
     assert_eq!(aborted(&Edn::from_json(text(&output.stdout)).unwrap()), 30);
 }
 
-/// Runs the commands of the page, on the logs that it shows.
+/// Runs commands of the pages, on the logs that they show. `tests/how_to` runs the filters.
 #[test]
-fn the_page_on_logs_shows_what_happens() {
-    let page = include_str!("../../docs/how-to/check-your-log.md");
-    let block = |language: &str, number: usize| {
+fn the_pages_on_logs_show_what_happens() {
+    let block = |page: &'static str, language: &str, number: usize| {
         let fence = format!("```{language}\n");
         let rest = page.split(&*fence).nth(number).unwrap();
         rest.split("```").next().unwrap()
     };
-    let run = |command: &str, log: &str| {
-        let words: Vec<&str> = command.split_whitespace().collect();
-        let [glomer, subcommand, args @ .., _] = words.as_slice() else {
-            panic!("{command}");
-        };
-        assert_eq!([*glomer, *subcommand], ["glomer", "check"]);
-        check(&[args, &["-"]].concat(), log)
-    };
-    let shop = block("json", 1);
-    assert_eq!(shop.lines().count(), 10);
-    let output = run(block("sh", 1), shop);
-    assert_eq!(output.status.code(), Some(1), "{output:?}");
+    let page = include_str!("../../docs/how-to/check-your-log.md");
+    let output = check(&["--strict", "-"], block(page, "json", 2));
     // Only a terminal gets the closing sentence.
     assert_eq!(
         text(&output.stderr).to_owned() + "Analysis invalid!\n",
-        block("text", 1)
+        block(page, "text", 1)
     );
-    let output = run(block("sh", 3), block("json", 2));
-    assert_eq!(output.status.code(), Some(255), "{output:?}");
-    let refusal = block("text", 2).replace("orders.jsonl", "-");
-    assert!(text(&output.stderr).ends_with(&refusal), "{output:?}");
-    let output = run(block("sh", 4), block("json", 2));
-    assert_eq!(output.status.code(), Some(0), "{output:?}");
-    let output = run(block("sh", 5), block("json", 3));
-    assert_eq!(output.status.code(), Some(1), "{output:?}");
-    assert!(text(&output.stderr).contains("read 2"), "{output:?}");
-    // The clients one after the other, as `cat` leaves them.
-    let mut lines: Vec<&str> = shop.lines().collect();
-    lines.sort_by_key(|line| line.split(',').next());
-    let output = run(block("sh", 6), &lines.join("\n"));
-    assert_eq!(output.status.code(), Some(1), "{output:?}");
+
+    let page = include_str!("../../docs/reference/guesser.md");
+    let run = |command: usize, log: usize| {
+        let words: Vec<&str> = block(page, "sh", command).split_whitespace().collect();
+        let ["glomer", "check", args @ .., _] = words.as_slice() else {
+            panic!("{words:?}");
+        };
+        check(&[args, &["-"]].concat(), block(page, "json", log))
+    };
+    let (output, refusal) = (
+        run(1, 1),
+        block(page, "text", 1).replace("orders.jsonl", "-"),
+    );
+    assert!(text(&output.stderr).contains(&refusal), "{output:?}");
+    assert_eq!(
+        [output, run(2, 1), run(3, 2)].map(|it| it.status.code()),
+        [255, 0, 1].map(Some)
+    );
 }

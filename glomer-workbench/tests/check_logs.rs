@@ -194,12 +194,75 @@ fn a_cas_may_fail_every_time() {
     expect(&with(1), "", INVALID, "which returned false");
     let unanswered = log(&[r#"put "value": 1"#, r#"get "error": "timeout""#]);
     expect(&unanswered, "", UNKNOWN, "no `get` succeeded");
+}
+
+#[test]
+fn a_history_without_reads_is_unknown() {
+    let history = |f: &str, values: [&str; 2]| {
+        let entry = |kind, value| format!("{{:process 0 :type :{kind} :f :{f} :value {value}}}");
+        values
+            .map(|it| entry("invoke", it) + &entry("ok", it))
+            .concat()
+    };
+    let sent = "[[:send 1 [0 5]]]";
+    for (history, options) in [
+        (log(&[r#"put "value": 1"#, "delete"]), ""),
+        (history("write", ["1", "2"]), ""),
+        (history("add", ["1", "2"]), "-w g-counter"),
+        (history("add", ["1", "2"]), "-w g-set"),
+        (history("enqueue", ["1", "2"]), ""),
+        (history("txn", ["[[:w 1 1]]", "[[:w 1 2]]"]), ""),
+        (history("send", [sent, "[[:send 1 [1 6]]]"]), ""),
+    ] {
+        expect(&history, options, UNKNOWN, "the history has no reads");
+    }
     expect(
-        &log(&[r#"put "value": 1"#]),
+        &history("send", [sent, "[[:send 1 [0 6]]]"]),
         "",
-        VALID,
-        "the log has no reads",
+        INVALID,
+        "offset",
     );
+}
+
+#[test]
+fn the_strict_form_allows_no_other() {
+    expect(&stale(), "--strict", REFUSED, "line 1: unknown key");
+    expect("", "--strict --field f=op", REFUSED, "cannot be used with");
+    let echo = r#"{"process": 1, "f": "echo", "value": 5, "result": 5, "outcome": "ok", "start": 0, "end": 1}"#;
+    expect(echo, "--strict", VALID, "those of the strict form");
+    expect(&echo.replacen('5', "6", 1), "--strict", INVALID, "Why: ");
+}
+
+#[test]
+fn the_filter_of_a_refusal_leads_to_the_verdict() {
+    let commands = r#"{"client": 1, "args": ["GET", "a"], "start": 0, "end": 5}"#;
+    expect(commands, "", REFUSED, "process: .client");
+    expect(r#"[["GET", "a"]]"#, "", REFUSED, "the strict form");
+    for (expected, read, code) in [(1, 2, VALID), (2, 3, INVALID)] {
+        let log = log(&[
+            r#"put "key": "a", "value": 1"#,
+            r#"cas "key": "a", "expected": 1, "value": 2, "out": {"swapped": true}"#,
+            &format!(r#"cas "key": "a", "expected": {expected}, "value": 3, "out": {{}}"#),
+            &format!(r#"get "key": "a", "out": {{"value": {read}}}"#),
+            r#"put "key": "a", "value": 4, "error": "timeout""#,
+        ]);
+        let refusal = check(&["-"], &log);
+        let filter = text(&refusal.stderr).split('\'').nth(1).unwrap();
+        let filter = filter
+            .replacen("TODO", "(.out.swapped == true)", 1)
+            .replacen("TODO", r#""info""#, 1);
+        let file = tempfile::NamedTempFile::new().unwrap();
+        fs::write(&file, log).unwrap();
+        let Ok(strict) = Command::new("jq")
+            .args(["-c", &filter])
+            .arg(file.path())
+            .output()
+        else {
+            return eprintln!("skipped: jq is not installed");
+        };
+        assert!(strict.status.success(), "{strict:?}");
+        expect(text(&strict.stdout), "--strict", code, "1 unknown");
+    }
 }
 
 #[test]
@@ -245,7 +308,7 @@ fn a_log_gets_a_page_on_request() {
     let option = format!("--report {}", report.display());
     let page = || fs::read_to_string(report.join("index.html")).unwrap();
     expect(
-        &log(&[r#"put "value": 1"#]),
+        &log(&[r#"put "value": 1"#, r#"get "value": 1"#]),
         &option,
         VALID,
         "Full report: ",
@@ -315,13 +378,12 @@ fn a_function_that_never_ended_gets_a_warning() {
 #[test]
 fn a_function_whose_keys_no_other_has_gets_a_warning() {
     let put = r#"put "key": "user:1", "value": 1"#;
-    let unread: String = log(&[put, r#"get "key": "1", "value": null"#]);
-    expect(
-        &unread,
-        "",
-        VALID,
-        "no `get` has a key that another operation has",
-    );
+    let unread: String = log(&[
+        put,
+        r#"get "key": "1", "value": null"#,
+        r#"delete "key": "1""#,
+    ]);
+    expect(&unread, "", VALID, "no `get` has a key that any `put` has");
     let acquire = r#"acquire "key": "a""#;
     let unreleased: String = log(&[acquire, "release", acquire]);
     expect(&unreleased, "", INVALID, "no `release` has a key that");
@@ -337,6 +399,12 @@ fn fencing_tokens_may_be_texts() {
         r#"acquire "result": "9""#,
     ];
     let falling: String = log(&falling).replace("ben", "anna");
-    expect(&falling, "", VALID, "add `-w fenced-lock`");
-    expect(&falling, "-w fenced-lock", INVALID, "Why: ");
+    expect_advice(&falling, "-w fenced-lock", INVALID);
+    expect_advice(&falling, "-w mutex", VALID);
+    expect(&falling.replace('9', "11"), "", VALID, "");
+    let unread = falling
+        .replace("result", "token")
+        .replace(r#""10""#, "10")
+        .replace(r#""9""#, "9");
+    expect_advice(&unread, "--field result=token", INVALID);
 }

@@ -128,7 +128,7 @@ fn commands(text: &str) -> Vec<DocumentedCommand> {
 }
 
 /// Commands that this test does not check, and where or by whom they are run.
-const RUN_ELSEWHERE: [(&str, &str); 19] = [
+const RUN_ELSEWHERE: [(&str, &str); 20] = [
     ("cargo new ", "by hand; examples/latest has these crates"),
     ("cd ../", "tests/new creates such crates"),
     (
@@ -137,6 +137,7 @@ const RUN_ELSEWHERE: [(&str, &str); 19] = [
     ),
     ("cargo add ", "by hand; examples/libraries has these crates"),
     ("go build ", "tests/languages runs it"),
+    ("jq ", ".ci/full how_to"),
     ("chmod ", "makes a file executable"),
     (
         "target/debug/locks ",

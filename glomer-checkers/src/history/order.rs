@@ -19,6 +19,21 @@ pub(super) struct Whole {
 }
 
 impl Whole {
+    /// Creates an operation whose entries have their times.
+    pub(super) fn new(invocation: Op, completion: Option<Op>) -> Whole {
+        Whole {
+            start: invocation.time,
+            end: completion.as_ref().map_or(i64::MAX, |end| end.time),
+            invocation,
+            completion,
+        }
+    }
+
+    /// Returns the end, if any, and the start.
+    pub(super) fn entries(&mut self) -> impl Iterator<Item = &mut Op> {
+        self.completion.iter_mut().chain([&mut self.invocation])
+    }
+
     fn process(&self) -> u64 {
         match self.invocation.process {
             Process::Client(number) => number,

@@ -8,7 +8,7 @@ use super::entry::{Op, Process};
 use super::{History, HistoryError, free_text};
 
 /// The place of an entry in its file, from 1.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Place {
     Line(u32),
     /// The number of an entry that shares its line with the one before.
@@ -132,7 +132,13 @@ impl<'a> Terms<'a> {
             return text.to_owned();
         }
         if let Some(phrase) = phrase {
-            return self.write(phrase);
+            // The words of a model are plain text, and those of locks name processes.
+            let has_locks = self.ops.iter().any(|op| op.f == "acquire");
+            let parts = phrase.0.iter().flat_map(|part| match part {
+                Part::Text(text) if has_locks => free_text::phrase(text, |_| None).0,
+                part => vec![part.clone()],
+            });
+            return self.write(&Phrase(parts.collect()));
         }
         let entries = |index: usize| Some(self.entries(index)?.map(|it| &self.ops[it]));
         let lines = text.split('\n');

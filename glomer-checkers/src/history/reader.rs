@@ -46,12 +46,32 @@ const LOG_HEAD: usize = 10_000;
 #[derive(Clone, Debug, Default)]
 pub struct Reader {
     named: Named,
+    is_strict: bool,
 }
 
 impl Reader {
     /// Creates a reader that knows the usual names.
     pub fn new() -> Reader {
         Reader::default()
+    }
+
+    /// Creates a reader of the strict form, which has a line of JSON for each whole operation. It
+    /// refuses any other key, word or type, and takes no fields or words. The page "Check your own log"
+    /// of the manual describes the form.
+    ///
+    /// ```
+    /// use glomer_checkers::history::Reader;
+    ///
+    /// let line = r#"{"process": 1, "f": "read", "key": "a", "result": 2, "outcome": "ok", "start": 0, "end": 5}"#;
+    /// assert_eq!(Reader::strict().read(line)?.history.pairs().len(), 1);
+    /// assert!(Reader::strict().read(&line.replace("read", "GET")).is_err());
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    pub fn strict() -> Reader {
+        Reader {
+            is_strict: true,
+            ..Reader::default()
+        }
     }
 
     /// Names the key of a field, such as `f=action`. For a value in a nested map, name all keys:
@@ -105,6 +125,15 @@ impl Reader {
     /// Returns an error in the same cases as [`History::from_edn`], and if a log lacks a field that
     /// its operations need.
     pub fn read(&self, text: &str) -> Result<Recording, HistoryError> {
+        match (self.is_strict, self.named.is_empty()) {
+            (true, true) => return Recording::of_strict(text),
+            (true, false) => {
+                return Err(HistoryError::Json(
+                    "the strict form has fixed names: remove the fields and words".to_owned(),
+                ));
+            }
+            (false, _) => {}
+        }
         let source = Source::of(text);
         if self.named.is_empty() && is_jepsens_log(&source, text) {
             return jepsen_log(text);
@@ -125,7 +154,7 @@ inventory::submit! {
 
 /// Reads EDN, JSON (if the first key is a string), a table, or a log of Jepsen.
 fn parse(text: &str) -> Result<History, HistoryError> {
-    let source = Source::of(text).strict();
+    let source = Source::of(text).whole();
     match is_jepsens_log(&source, text) {
         true => Ok(jepsen_log(text)?.history),
         false => history_of(&source),
@@ -176,6 +205,12 @@ enum Entries {
 }
 
 fn read_entries(source: &Source<'_>, named: &Named) -> Result<Recording, HistoryError> {
+    if named.is_empty()
+        && source.is_json()
+        && let Ok(recording) = Recording::of_strict(source.original())
+    {
+        return Ok(recording);
+    }
     let mut entries = None;
     let left_out = source.each(&mut |place, entry| {
         if entries.is_none() && is_results(&entry) {

@@ -8,10 +8,10 @@ use rustc_hash::FxHashSet;
 use super::History;
 use super::HistoryError;
 use super::collect::Collected;
-use super::entry::{KEY, OpType, Process};
+use super::entry::{KEY, LITERAL, OpType, Process};
 use super::order::CLIENT;
 use super::origins::{Origins, Style, Terms};
-use super::own::{self, Doubt, Named, Survey};
+use super::own::{self, Log, Named, Strict, Survey};
 use super::source::{LeftOut, Source};
 use crate::edn::Edn;
 use crate::verdict::{Reason, Validity};
@@ -36,32 +36,37 @@ enum Notation {
     None,
     /// The notation of the tool with this name.
     Tool(&'static str),
-    Own(Box<OwnLog>),
-}
-
-/// What the reader understood of somebody's own log.
-#[derive(Clone, Debug, PartialEq, Eq)]
-struct OwnLog {
-    mapping: Vec<String>,
-    has_clients: bool,
-    has_unit: bool,
-    nil_words: Vec<Edn>,
-    doubts: Vec<Doubt>,
-    questions: String,
-    named: Named,
-    /// The text of the file, to read it in other ways. Empty without doubts.
-    text: String,
+    Strict(Log),
+    /// Another log, with its names and its text, to read it in other ways. The text is empty without doubts.
+    Guessed(Log, Box<Named>, String),
 }
 
 impl Recording {
-    pub(super) fn of_tool(tool: &'static str, (ops, origins, warnings): Collected) -> Recording {
+    fn new(notation: Notation, (ops, origins, warnings): Collected) -> Recording {
         Recording {
             history: History(ops),
             warnings,
-            notation: Notation::Tool(tool),
+            notation,
             origins,
             is_cut: false,
         }
+    }
+
+    pub(super) fn of_tool(tool: &'static str, collected: Collected) -> Recording {
+        Recording::new(Notation::Tool(tool), collected)
+    }
+
+    pub(super) fn of_strict(text: &str) -> Result<Recording, HistoryError> {
+        let (ops, origins, has_unit) = Strict::read(text)?;
+        let log = Log {
+            has_clients: true,
+            has_unit,
+            ..Log::default()
+        };
+        Ok(Recording::new(
+            Notation::Strict(log),
+            (ops, origins, Vec::new()),
+        ))
     }
 
     pub(super) fn of_log(
@@ -69,28 +74,14 @@ impl Recording {
         survey: &Survey,
         named: &Named,
     ) -> Result<Recording, HistoryError> {
-        let log = own::read(source, survey, named)?;
+        let (collected, log) = own::read(source, survey, named)?;
         let text = if log.doubts.is_empty() {
             ""
         } else {
             source.original()
         };
-        Ok(Recording {
-            history: History(log.ops),
-            warnings: log.warnings,
-            notation: Notation::Own(Box::new(OwnLog {
-                mapping: log.mapping,
-                has_clients: log.has_clients,
-                has_unit: log.has_unit,
-                nil_words: log.nil_words,
-                doubts: log.doubts,
-                questions: log.questions,
-                named: named.clone(),
-                text: text.to_owned(),
-            })),
-            origins: log.origins,
-            is_cut: false,
-        })
+        let notation = Notation::Guessed(log, Box::new(named.clone()), text.to_owned());
+        Ok(Recording::new(notation, collected))
     }
 
     /// Adds warnings about the lines without an entry.
@@ -110,9 +101,9 @@ impl Recording {
         }
     }
 
-    fn own(&self) -> Option<&OwnLog> {
+    fn own(&self) -> Option<&Log> {
         match &self.notation {
-            Notation::Own(log) => Some(log),
+            Notation::Strict(log) | Notation::Guessed(log, ..) => Some(log),
             Notation::None | Notation::Tool(_) => None,
         }
     }
@@ -132,7 +123,8 @@ impl Recording {
     pub fn mapping(&self) -> Vec<String> {
         let tool = match &self.notation {
             Notation::None => return Vec::new(),
-            Notation::Own(log) => return log.mapping.clone(),
+            Notation::Strict(_) => "the strict form",
+            Notation::Guessed(log, ..) => return log.mapping.clone(),
             Notation::Tool(tool) => tool,
         };
         let count = |kind| {
@@ -152,7 +144,7 @@ impl Recording {
         let others: FxHashSet<&str> = extra.map(|(name, _)| name.as_str()).collect();
         let mut others: Vec<&str> = others
             .into_iter()
-            .filter(|name| ![KEY, CLIENT].contains(name))
+            .filter(|name| ![KEY, CLIENT, LITERAL].contains(name))
             .collect();
         others.sort_unstable();
         if !others.is_empty() {
@@ -243,7 +235,8 @@ impl Recording {
     }
 
     /// Confirms that a verdict does not depend on a guess of the reader, such as the meaning of an
-    /// unknown outcome. `check` judges the history that each other reading of the file gives.
+    /// unknown outcome. `check` judges the history that each other reading of the file gives. That of
+    /// locks may have fencing tokens, so [`guess`](crate::objects::guess) its object again.
     ///
     /// ```
     /// use glomer_checkers::history::{History, Reader};
@@ -261,36 +254,34 @@ impl Recording {
     /// ```
     ///
     /// # Errors
-    /// Returns an error if another reading has another verdict. The message names the guess, and the
-    /// options that settle it.
+    /// Returns an error if another reading has another verdict. The message names the guess and the
+    /// options that settle it, and shows the way to the strict form.
     pub fn confirm(
         &self,
         validity: Validity,
         check: impl Fn(&History) -> Validity,
     ) -> Result<(), String> {
-        let Some(log) = self.own().filter(|_| validity != Validity::Unknown) else {
+        let Notation::Guessed(log, named, text) = &self.notation else {
             return Ok(());
         };
-        if log.doubts.is_empty() {
+        if log.doubts.is_empty() || validity == Validity::Unknown {
             return Ok(());
         }
         let is_invalid = validity == Validity::False;
-        let source = Source::of(&log.text);
+        let source = Source::of(text);
         let survey = OnceCell::new();
-        own::overturned(&log.doubts, &log.named, is_invalid, |named| {
+        own::overturned(&log.doubts, named, is_invalid, |named| {
             let survey = survey.get_or_init(|| Survey::of(&source)).as_ref();
             // A reading that the file contradicts is not a possible one.
-            let other = survey
-                .ok()
-                .and_then(|it| own::read(&source, it, named).ok());
-            other.is_some_and(|other| (check(&History(other.ops)) == Validity::False) != is_invalid)
+            let ((ops, ..), _) = own::read(&source, survey.ok()?, named).ok()?;
+            Some(check(&History(ops)))
         })
+        .map_err(|refusal| refusal + &log.advice)
     }
 
-    /// Returns the questions about the keys and operations of a log that the reader does not know, each
-    /// in a new line. A refusal ends with them, so that one answer can settle them all.
+    /// Returns the lines with which a refusal ends: the unknown operations, and the way to the strict form.
     #[doc(hidden)]
     pub fn questions(&self) -> &str {
-        self.own().map_or("", |log| &log.questions)
+        self.own().map_or("", |log| &log.advice)
     }
 }

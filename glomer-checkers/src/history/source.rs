@@ -21,7 +21,7 @@ pub(super) struct Source<'a> {
     first_line: u32,
     format: Format,
     /// Whether a cut line and a line of plain text are errors.
-    is_strict: bool,
+    is_whole: bool,
 }
 
 enum Format {
@@ -62,7 +62,7 @@ impl<'a> Source<'a> {
             text,
             first_line,
             format,
-            is_strict: false,
+            is_whole: false,
         }
     }
 
@@ -72,7 +72,7 @@ impl<'a> Source<'a> {
             text: text.into(),
             first_line: 1,
             format: Format::Edn,
-            is_strict: true,
+            is_whole: true,
         }
     }
 
@@ -84,9 +84,9 @@ impl<'a> Source<'a> {
     }
 
     /// Makes a source that leaves out no line.
-    pub(super) fn strict(self) -> Source<'a> {
+    pub(super) fn whole(self) -> Source<'a> {
         Source {
-            is_strict: true,
+            is_whole: true,
             ..self
         }
     }
@@ -117,7 +117,7 @@ impl<'a> Source<'a> {
             Format::Json => left_out = self.each_json(&mut cursor, visit)?,
             Format::Edn => self.each_edn(&mut cursor, visit)?,
             Format::Table(table) => {
-                let cut = table.each(&self.text, !self.is_strict, &mut |at, row| {
+                let cut = table.each(&self.text, !self.is_whole, &mut |at, row| {
                     let place = cursor.entry_at(at);
                     let row = row.map_err(|error| HistoryError::Json(format!("{place}, {error}")));
                     visit(place, row?)
@@ -157,7 +157,7 @@ impl<'a> Source<'a> {
         while !rest.is_empty() {
             let at = offset(rest);
             let first_line = || rest.lines().next().unwrap_or_default();
-            if !self.is_strict && !rest.starts_with('{') && is_plain_text(first_line()) {
+            if !self.is_whole && !rest.starts_with('{') && is_plain_text(first_line()) {
                 left_out.texts.push(cursor.line_at(at));
                 rest = rest[first_line().len()..].trim_start();
                 continue;
@@ -166,7 +166,7 @@ impl<'a> Source<'a> {
             let value = match values.next().transpose() {
                 Ok(None) => break,
                 Ok(Some(value)) => value,
-                Err(_) if !self.is_strict && cursor.entries > 0 && is_cut_line(rest) => {
+                Err(_) if !self.is_whole && cursor.entries > 0 && is_cut_line(rest) => {
                     left_out.cut = Some(cursor.line_at(at));
                     break;
                 }

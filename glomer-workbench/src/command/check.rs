@@ -1,7 +1,7 @@
 //! `glomer check`: checks a recorded history of Glomer, Maelstrom, Jepsen or another tool.
 
+mod caveats;
 pub(super) mod checker;
-mod evidence;
 mod options;
 mod page;
 mod shown;
@@ -70,7 +70,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     let Some(name) = name.or_else(|| guess(&recording.history)) else {
         print_mapping("Read", &recording.mapping());
         print_warnings(&recording.warnings);
-        return Err(refusal(no_workload(&recording)));
+        return Err(refusal(no_workload(args, &recording)));
     };
     if Object::named(name).is_ok_and(|object| object.name() == LinKv::NAME)
         && let Some(key) = key_of(&file).filter(|_| !recording.is_own_log())
@@ -84,6 +84,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         has_initial_value: args.initial_value.is_some(),
         has_bank: args.total_amount.is_some() || args.allow_negative_balances,
         is_run: run.is_some(),
+        is_guessed: args.workload.is_none() && run.is_none(),
     };
     let checker = Checker::new(name, requirements, &recording, workloads);
     let checker = checker.map_err(io::Error::other)?;
@@ -93,14 +94,6 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         print_mapping(&format!("Checking as {name}"), &mapping);
     }
     let mut warnings = [recording.warnings.as_slice(), checker.ignored_options()].concat();
-    if args.workload.is_none()
-        && name == "mutex"
-        && evidence::has_tokens_as_texts(&recording.history)
-    {
-        let text =
-            "`acquire` returns numbers as texts. If they are fencing tokens, add `-w fenced-lock`";
-        warnings.push(text.to_owned());
-    }
 
     let mut checked = checker.check(&recording.history);
     let hint = checker.confirm(&recording, &checked);
@@ -189,15 +182,20 @@ fn guess(history: &History) -> Option<&'static str> {
     objects::guess(history).or(is_empty.then_some(LinKv::NAME))
 }
 
-fn no_workload(recording: &Recording) -> String {
+fn no_workload(args: &Args, recording: &Recording) -> String {
+    let words = match args.strict {
+        true => ", and keep only its operations",
+        false => {
+            ", or the operations with `--word NAME=WORD`. `--word fault=WORD` leaves an operation out"
+        }
+    };
     let history = &recording.history;
     let mut functions = history.client_ops().map(|op| op.f.as_str());
     let unknown = functions.find(|f| !objects::is_known_function(f));
     let first = history.client_ops().next().map(|op| op.f.as_str());
     format!(
         "no workload fits the operations of the history, such as `{}`: name the workload with \
-         `--workload`, or the operations with `--word NAME=WORD`. `--word fault=WORD` leaves an \
-         operation out{}",
+         `--workload`{words}{}",
         unknown.or(first).unwrap_or_default(),
         recording.questions()
     )

@@ -10,7 +10,7 @@ use super::values::written;
 use super::words::{is_blank, is_delete, is_reader, is_write, text};
 use crate::edn::Edn;
 use crate::history::HistoryError;
-use crate::history::entry::{EXPECTED_VERSION, OpType, RETURNED_VERSION};
+use crate::history::entry::{EXPECTED_VERSION, Op, OpType, RETURNED_VERSION};
 use crate::history::order::Whole;
 use crate::history::origins::{Origins, Place};
 use crate::internal::Excerpt;
@@ -160,11 +160,10 @@ impl Conditions {
             let absent = Reading::new(Effect::None, "the key must have no value");
             readings.push(absent.word("cas", &word).word("nil", &nil));
         }
-        Some(Doubt {
-            guess: format!("the expected {word} (first in {first}) does not count as a condition"),
+        Some(Doubt::new(
+            format!("the expected {word} (first in {first}) does not count as a condition"),
             readings,
-            needs_warning: false,
-        })
+        ))
     }
 
     /// Returns a doubt if a write succeeded although nobody wrote the value that it expects.
@@ -186,19 +185,23 @@ impl Conditions {
             .filter(|end| end.kind == OpType::Ok)
             .filter_map(|end| end.value.as_seq()?.first())
             .find(|old| !is_blank(old) && !values.contains(old))?;
-        Some(Doubt {
-            guess: format!(
+        Some(Doubt::new(
+            format!(
                 "the expected {} counts as a value, although no operation wrote it",
                 Excerpt(unwritten)
             ),
-            readings: vec![
+            vec![
                 Reading::new(Effect::None, "that is right").field("expected", name),
                 Reading::new(Effect::None, "it is a version").field("version", name),
                 Reading::new(Effect::Relaxes, "it is not a condition").field("ignore", name),
             ],
-            needs_warning: false,
-        })
+        ))
     }
+}
+
+/// Returns whether an operation expects a value or a version, and so ends as a `cas` does.
+pub(super) fn is_conditional(op: &Op) -> bool {
+    op.f == "cas" || op.beside(EXPECTED_VERSION).is_some()
 }
 
 /// Returns an empty value as `--word` names it.
@@ -252,9 +255,10 @@ pub(super) fn versions(mapping: &Mapping<'_>) -> Option<Doubt> {
         let returning = Reading::new(Effect::None, "each write returns its new version");
         readings.insert(1, returning.field("version", name).field("expected", ""));
     }
-    (!names.is_empty()).then(|| Doubt {
-        guess: format!("the versions in `{}` are not read", names.join("` and `")),
-        readings,
-        needs_warning: false,
+    (!names.is_empty()).then(|| {
+        Doubt::new(
+            format!("the versions in `{}` are not read", names.join("` and `")),
+            readings,
+        )
     })
 }

@@ -1,10 +1,17 @@
 //! The guesses of the reader, each with the other readings that the file allows.
 //!
-//! A reading is a set of options. So the command can try it, and its advice is known to work.
+//! Most readings are a set of options, so their advice is known to work. The others assume what only the
+//! strict form can say.
 
 use std::fmt;
 
+use rustc_hash::FxHashMap;
+
 use super::names::Named;
+use super::words::Meaning;
+use crate::edn::Edn;
+use crate::history::origins::Place;
+use crate::verdict::Validity;
 
 /// The number of guesses that a message names.
 const SHOWN: usize = 20;
@@ -23,20 +30,39 @@ pub(super) enum Effect {
     Tightens,
     /// It is so unlikely that it only counts if it explains an invalid history.
     Explains,
+    /// It only counts if it makes an invalid history valid, because nonsense makes any history unknown.
+    Proves,
     /// It can change any verdict.
     Changes,
+}
+
+impl Effect {
+    pub(super) fn likely_if(is_likely: bool) -> Effect {
+        match is_likely {
+            true => Effect::Changes,
+            false => Effect::Explains,
+        }
+    }
+}
+
+/// The assumptions of a trial that no option states.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Assumed {
+    /// The outcomes of the operations that end at these places.
+    pub(super) endings: FxHashMap<Place, Meaning>,
+    /// Keys, each with the key that it stands for. Null stands for a missing one.
+    pub(super) keys: FxHashMap<Edn, Edn>,
 }
 
 /// One way to read a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Reading {
     effect: Effect,
-    /// The case in which the reading is right: `it means success`.
+    /// The case in which the reading is right: `it means success`. Empty if advice does not offer it.
     case: &'static str,
     fields: Vec<String>,
     words: Vec<String>,
-    /// The words of a trial. Advice leaves them out, because only the user knows their meaning.
-    assumed: Vec<String>,
+    pub(super) assumed: Assumed,
 }
 
 impl Reading {
@@ -46,7 +72,7 @@ impl Reading {
             case,
             fields: Vec::new(),
             words: Vec::new(),
-            assumed: Vec::new(),
+            assumed: Assumed::default(),
         }
     }
 
@@ -60,9 +86,11 @@ impl Reading {
         self
     }
 
-    pub(super) fn assuming(mut self, name: &str, word: &str) -> Reading {
-        self.assumed.push(format!("{name}={word}"));
-        self
+    /// Creates the reading in which the operations that end at these places have one outcome.
+    pub(super) fn assuming(effect: Effect, meaning: Meaning, places: &[Place]) -> Reading {
+        let mut reading = Reading::new(effect, "");
+        reading.assumed.endings = places.iter().map(|place| (*place, meaning)).collect();
+        reading
     }
 }
 
@@ -91,13 +119,26 @@ pub(super) fn option(name: &str, value: &str) -> String {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::history) struct Doubt {
     /// The guess, in a sentence.
-    pub(super) guess: String,
-    pub(super) readings: Vec<Reading>,
+    guess: String,
+    readings: Vec<Reading>,
     /// Whether the guess needs a warning even if the verdict does not depend on it.
     pub(super) needs_warning: bool,
 }
 
 impl Doubt {
+    pub(super) fn new(guess: String, readings: Vec<Reading>) -> Doubt {
+        Doubt {
+            guess,
+            readings,
+            needs_warning: false,
+        }
+    }
+
+    pub(super) fn with_warning(mut self) -> Doubt {
+        self.needs_warning = true;
+        self
+    }
+
     /// Returns whether another reading is worth a trial.
     pub(super) fn is_open(&self) -> bool {
         let mut readings = self.readings.iter();
@@ -107,21 +148,22 @@ impl Doubt {
 
 impl fmt::Display for Doubt {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut readings: Vec<String> = self.readings.iter().map(Reading::to_string).collect();
-        readings.dedup();
-        write!(f, "{}. Add {}", self.guess, readings.join(", or "))
+        let offers = self.readings.iter().filter(|it| !it.case.is_empty());
+        let offers: Vec<String> = offers.map(Reading::to_string).collect();
+        let add = if offers.is_empty() { "" } else { ". Add " };
+        write!(f, "{}{add}{}", self.guess, offers.join(", or "))
     }
 }
 
 /// Other readings of one or more guesses, to be tried together.
 type Trial<'a> = Vec<(&'a Doubt, &'a Reading)>;
 
-/// Returns an error if other readings overturn a verdict. `overturns` judges the log with other names.
+/// Returns an error if other readings overturn a verdict. `check` judges the log with other names.
 pub(in crate::history) fn overturned(
     doubts: &[Doubt],
     named: &Named,
     is_invalid: bool,
-    overturns: impl Fn(&Named) -> bool,
+    check: impl Fn(&Named) -> Option<Validity>,
 ) -> Result<(), String> {
     let with = |effects: &[Effect]| -> Trial<'_> {
         let all = doubts
@@ -133,7 +175,11 @@ pub(in crate::history) fn overturned(
     let (monotone, others) = match is_invalid {
         true => (
             with(&[Effect::Relaxes]),
-            with(&[Effect::Explains, Effect::Changes]),
+            [
+                with(&[Effect::Explains, Effect::Changes]),
+                with(&[Effect::Proves]),
+            ]
+            .concat(),
         ),
         false => (with(&[Effect::Tightens]), with(&[Effect::Changes])),
     };
@@ -143,12 +189,17 @@ pub(in crate::history) fn overturned(
     for trial in trials(&monotone, &others, is_invalid) {
         let mut named = named.clone();
         for (_, reading) in &trial {
-            let (mut fields, words) = (reading.fields.iter(), reading.words.iter());
+            let (mut fields, mut words) = (reading.fields.iter(), reading.words.iter());
             fields.try_for_each(|field| named.add_field(field))?;
-            let mut words = words.chain(&reading.assumed);
             words.try_for_each(|word| named.add_word(word))?;
+            named.assumed.endings.extend(&reading.assumed.endings);
+            named.assumed.keys.extend(reading.assumed.keys.clone());
         }
-        if overturns(&named) {
+        let overturns = |validity| match validity {
+            Validity::Unknown if trial.iter().any(|(_, it)| it.effect == Effect::Proves) => false,
+            validity => (validity == Validity::False) != is_invalid,
+        };
+        if check(&named).is_some_and(overturns) {
             return Err(refusal("it depends on a guess", &trial, doubts));
         }
     }
@@ -192,10 +243,7 @@ fn refusal(because: &str, trial: &Trial<'_>, doubts: &[Doubt]) -> String {
         text += &format!("\n  {doubt}.");
     }
     if let Some(more @ 1..) = doubts.len().checked_sub(SHOWN) {
-        text += &format!(
-            "\n  And {more} more. In a word for an outcome, `*` stands for any text. If a key does not \
-             matter, add `--field ignore=KEY`."
-        );
+        text += &format!("\n  And {more} more.");
     }
     text
 }

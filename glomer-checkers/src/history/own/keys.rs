@@ -1,7 +1,8 @@
 //! Makes sure that reads and writes of one object have the same key.
 
-use rustc_hash::{FxHashMap, FxHashSet};
+use rustc_hash::FxHashMap;
 
+use super::doubt::{Doubt, Effect, Reading};
 use super::mapping::Mapping;
 use super::names::Field;
 use super::words::{is_reader, is_write};
@@ -11,6 +12,7 @@ use crate::history::entry::{KEY, Op};
 use crate::history::order::Whole;
 use crate::history::origins::Origins;
 use crate::internal::Excerpt;
+use crate::internal::objects::integer;
 
 /// Returns whether a function has a role, such as reading.
 type Role = fn(&str) -> bool;
@@ -35,62 +37,58 @@ pub(super) fn require_keys(
             && starts(other).all(has_key)
         {
             let (name, f, other) = (&column.name, &lacking.f, &having.f);
-            return Err(mapping.asking(&origins.place(lacking.index).error(format!(
+            return Err(origins.place(lacking.index).error(format!(
                 "each `{other}` has the key `{name}`, but no `{f}` has it, so they never meet. Log the \
                  key of each `{f}`, or add `--field key=` if the log has a single register"
-            ))));
+            )));
         }
     }
     Ok(())
 }
 
-/// Joins keys such as 7, 7.0 and `"7"` if each function keeps to one form, because the log then only
-/// spells them in several ways. Returns a warning if the log has such keys.
-pub(super) fn join_spellings(operations: &mut [Whole]) -> Option<String> {
-    let keys = || {
-        let starts = operations.iter().map(|operation| &operation.invocation);
-        starts.filter_map(|start| Some((start.f.as_str(), start.key()?)))
-    };
-    let spellings: FxHashSet<&Edn> = keys().map(|(_, key)| key).collect();
-    let twins = spellings
-        .iter()
-        .map(|key| ((*key).clone(), with_numbers(key)));
-    let twins: FxHashMap<Edn, Edn> = twins
-        .filter(|(key, plain)| key != plain && spellings.contains(plain))
-        .collect();
-    let (key, plain) = keys().find_map(|(_, key)| twins.get_key_value(key))?;
-    let plains: FxHashSet<&Edn> = twins.values().collect();
-    let with_twins = keys().filter(|(_, key)| twins.contains_key(key));
-    let with_twins: FxHashSet<&str> = with_twins.map(|(f, _)| f).collect();
-    let both: String = format!("the keys {} and {}", Excerpt(plain), Excerpt(key));
-    if let Some((f, _)) = keys().find(|(f, key)| with_twins.contains(f) && plains.contains(key)) {
-        return Some(format!(
-            "{both} count as different keys, because `{f}` has both forms"
-        ));
-    }
-    for operation in operations {
-        let ends = operation.completion.iter_mut();
-        for (name, key) in ends
-            .chain([&mut operation.invocation])
-            .flat_map(|op| &mut op.extra)
-        {
-            if let Some(plain) = twins.get(key).filter(|_| name == KEY) {
-                key.clone_from(plain);
-            }
+/// Returns a doubt if the log has keys such as 7, 7.0 and `"7"`, which a store may keep apart or not.
+pub(super) fn spellings(operations: &[Whole]) -> Option<Doubt> {
+    let mut reading = Reading::new(Effect::Changes, "");
+    let (mut firsts, mut example) = (FxHashMap::default(), None);
+    for key in operations.iter().filter_map(|it| it.invocation.key()) {
+        let first: &Edn = firsts.entry(with_numbers(key)).or_insert(key);
+        if first != key {
+            example.get_or_insert([first, key]);
+            reading.assumed.keys.insert(key.clone(), first.clone());
         }
     }
-    Some(format!("{both} count as the same key"))
+    let [one, other] = example?.map(Excerpt);
+    let guess = format!("the keys {one} and {other} count as different keys");
+    Some(Doubt::new(guess, vec![reading]).with_warning())
+}
+
+/// Returns a doubt if only some writes have a key, because Go omits the key 0.
+pub(super) fn omitted_zero(operations: &[Whole]) -> Option<Doubt> {
+    let starts = || operations.iter().map(|operation| &operation.invocation);
+    let keyed = starts().find(|start| start.key().is_some())?;
+    starts().find(|start| start.key().is_none() && start.f == keyed.f)?;
+    let mut reading = Reading::new(Effect::Explains, "");
+    reading.assumed.keys.insert(Edn::Nil, Edn::Int(0));
+    let guess = "a missing key does not count as the key 0".to_owned();
+    Some(Doubt::new(guess, vec![reading]))
 }
 
 /// Returns a key in which each part that spells an integer is that integer.
 fn with_numbers(key: &Edn) -> Edn {
-    let digits: String = match key {
+    let number = match key {
         Edn::Vector(parts) => return Edn::vector(parts.iter().map(with_numbers)),
-        Edn::String(text) => text.strip_suffix(".0").unwrap_or(text).to_owned(),
-        Edn::Float(number) => number.to_string(),
-        _ => return key.clone(),
+        // A table keeps `7.0` as a text.
+        Edn::String(text) => integer(&text.trim_end_matches(".0").into()),
+        key => integer(key),
     };
-    let number: Option<i64> = digits.parse().ok();
-    let number = number.filter(|number| number.to_string() == digits);
     number.map_or_else(|| key.clone(), Edn::Int)
+}
+
+/// Gives the operations the keys that a trial assumes.
+pub(super) fn assume_keys(operations: &mut [Whole], keys: &FxHashMap<Edn, Edn>) {
+    for op in operations.iter_mut().flat_map(Whole::entries) {
+        if let Some(key) = keys.get(op.key().unwrap_or(&Edn::Nil)) {
+            op.extra.insert(0, (KEY.to_owned(), key.clone()));
+        }
+    }
 }

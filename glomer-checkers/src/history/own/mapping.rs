@@ -5,11 +5,12 @@
 
 use std::collections::BTreeSet;
 
+use super::advice::advice;
 use super::doubt::option;
 use super::names::{Field, Named, among, plain, unit_in, unit_name};
 use super::survey::{Column, Survey};
 use super::times::{TimeRange, any_unit, date_unit, duration_with_unit};
-use super::words::{self, FAULT, is_known, some_of};
+use super::words::{self, is_known, some_of};
 use crate::edn::Edn;
 use crate::history::HistoryError;
 
@@ -69,7 +70,7 @@ impl<'a> Mapping<'a> {
             fields: Vec::new(),
             units: Vec::new(),
         };
-        mapping.take_named()?;
+        let taken = mapping.take_named();
         mapping.find_form();
         for field in [Field::F, Field::Process, Field::Key] {
             mapping.find_one(field);
@@ -84,8 +85,10 @@ impl<'a> Mapping<'a> {
         for field in [Field::Found, Field::Result, Field::Value] {
             mapping.find_one(field);
         }
-        let complete = mapping.require_fields().and_then(|()| mapping.find_units());
-        complete.map_err(|error| mapping.asking(&error))?;
+        let complete = taken
+            .and(mapping.require_fields())
+            .and_then(|()| mapping.find_units());
+        complete.map_err(|error| mapping.advising(&error))?;
         Ok(mapping)
     }
 
@@ -210,37 +213,9 @@ impl<'a> Mapping<'a> {
         columns.find_map(|column| column.of(entry))
     }
 
-    /// Adds the questions to an error that a missing name may have caused.
-    pub(super) fn asking(&self, error: &HistoryError) -> HistoryError {
-        HistoryError::Json(format!("{error}{}", self.questions()))
-    }
-
-    /// Returns the questions about unknown keys and operations, each in a new line.
-    pub(super) fn questions(&self) -> String {
-        let mut text = String::new();
-        let unread = some_of(self.unread().iter().map(|column| &column.name));
-        if !unread.is_empty() {
-            text += &format!(
-                "\n  These keys are not read: {unread}. Name each that is a field with `--field NAME=KEY`. \
-                 NAME is one of: {}. A time may have its unit: `--field start=KEY:ms`.",
-                Field::names()
-            );
-        }
-        let is_unknown = |word: &&String| {
-            let f = self.named.function(word);
-            !word.is_empty() && f.is_none_or(|f| !is_known(&f) && f != FAULT)
-        };
-        let words = self.all(Field::F).flat_map(|column| column.words.keys());
-        let mut unknown: Vec<&String> = words.filter(is_unknown).collect();
-        unknown.sort();
-        if !unknown.is_empty() {
-            text += &format!(
-                "\n  These operations are not known: {}. Name each with `--word NAME=WORD`. NAME is an \
-                 operation such as read, write, cas or delete, or fault to leave such entries out.",
-                some_of(unknown)
-            );
-        }
-        text
+    /// Adds the way to the strict form to an error.
+    pub(super) fn advising(&self, error: &HistoryError) -> HistoryError {
+        HistoryError::Json(format!("{error}{}", advice(self)))
     }
 
     /// Returns whether a word of the field `type` marks a start. Porcupine's events have `false`.
@@ -248,9 +223,16 @@ impl<'a> Mapping<'a> {
         self.named.is_start(word) || word == "false" && self.named.given_meaning(word).is_none()
     }
 
-    /// Returns the result of an entry, without the map around it.
-    pub(super) fn result<'e>(&self, entry: &'e Edn) -> Option<&'e Edn> {
-        let column = self.column(Field::Result)?;
+    /// Returns the result of an entry with its column. Of several, a `cas` has the flag.
+    pub(super) fn result<'e>(&self, entry: &'e Edn, f: &str) -> Option<(&'a Column, &'e Edn)> {
+        let results = self
+            .all(Field::Result)
+            .filter_map(|it| Some((it, self.result_in(it, entry)?)));
+        results.min_by_key(|(_, it)| (it.as_bool().is_some() != (f == "cas"), words::is_blank(it)))
+    }
+
+    /// Returns the result in a column, without the map around it.
+    fn result_in<'e>(&self, column: &Column, entry: &'e Edn) -> Option<&'e Edn> {
         let result = column.of(entry)?;
         let Some(fields) = result.as_map() else {
             return Some(result);
@@ -275,7 +257,7 @@ impl<'a> Mapping<'a> {
             .iter()
             .filter(|(key, _)| !is_other_field(key))
             .collect();
-        let inner = match (self.inner_key(), left.as_slice()) {
+        let inner = match (self.inner_key(column), left.as_slice()) {
             (_, [(Edn::String(_), flag @ Edn::Bool(_))]) => Some(flag),
             (Some(key), _) => result.get(key),
             (None, []) => None,
@@ -286,8 +268,7 @@ impl<'a> Mapping<'a> {
     }
 
     /// Returns the key under which maps of results have their value.
-    fn inner_key(&self) -> Option<&'static str> {
-        let column = self.column(Field::Result)?;
+    pub(super) fn inner_key(&self, column: &Column) -> Option<&'static str> {
         let is_inner = |key: &&str| column.has_child(key) && !self.is_part_of_values(key);
         INNER.into_iter().find(is_inner)
     }
@@ -316,7 +297,7 @@ impl<'a> Mapping<'a> {
             let within = |(field, outer): &(Field, &Column)| {
                 column.is_within(outer)
                     && (*field != Field::Result
-                        || self.inner_key().is_none_or(|key| {
+                        || self.inner_key(outer).is_none_or(|key| {
                             column.name[outer.name.len() + 1..].split('.').next() == Some(key)
                         }))
             };
@@ -339,7 +320,7 @@ impl<'a> Mapping<'a> {
         let mut fields: Vec<&(Field, &Column)> = fields.collect();
         fields.sort_by_key(|(field, _)| *field);
         some_of(fields.into_iter().map(|(field, column)| {
-            let suffix = match (field, self.shown_unit(*field), self.inner_key()) {
+            let suffix = match (field, self.shown_unit(*field), self.inner_key(column)) {
                 (Field::Result, _, Some(key)) => format!(".{key}"),
                 (_, Some(unit), _) if column.times.has_numbers() => format!(":{unit}"),
                 _ => String::new(),
@@ -613,7 +594,7 @@ impl<'a> Mapping<'a> {
             values.is_some_and(|column| column.count > 0 && column.transactions == column.count);
         if !self.has(Field::F) && !are_transactions {
             return Err(self.survey.error(&format!(
-                "has no :f, the operation, such as read or write. Name the key that has it, \
+                "has no :f, the operation, such as read or write. If a key has just that word, add \
                  `--field f=KEY`: the keys are {keys}"
             )));
         }
@@ -674,6 +655,12 @@ impl<'a> Mapping<'a> {
         let are_dates: bool = moments.iter().all(|(_, column)| own(column).is_some());
         let mut units = Vec::new();
         for &(field, column) in &moments {
+            if let Some((least, greatest)) = column.times.mixed_dates() {
+                return Err(HistoryError::Json(format!(
+                    "`{}` has dates in different units, such as {least} and {greatest}",
+                    column.name
+                )));
+            }
             let unit = stated(field, column).or(shown);
             let unit = unit.or_else(|| own(column).filter(|_| are_dates));
             if unit.is_none() && has_stamps && column.times.has_numbers() {

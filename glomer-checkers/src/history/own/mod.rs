@@ -1,6 +1,8 @@
-//! Reads people's own logs, in two steps. The first finds a mapping from a survey of the whole file.
-//! The second applies it to each entry. What the file leaves open becomes a [`Doubt`].
+//! Reads people's own logs. [`Strict`] reads the strict form. For any other, the guesser finds a mapping
+//! from a survey of the whole file, and applies it to each entry. What the file leaves open becomes a
+//! doubt. The guesser is frozen: it learns no new word, and sends people to the strict form instead.
 
+mod advice;
 mod arguments;
 mod conditions;
 mod doubt;
@@ -10,6 +12,7 @@ mod mapping;
 mod names;
 mod operations;
 mod outcomes;
+mod strict;
 mod survey;
 mod times;
 mod unread;
@@ -19,15 +22,18 @@ mod words;
 use self::enums::Enums;
 use self::mapping::Mapping;
 use self::names::Field;
-use self::operations::{Log, Operations};
+use self::operations::Operations;
 use super::HistoryError;
+use super::collect::Collected;
 use super::entry::{Op, OpType, Process};
 use super::origins::Place;
 use super::source::Source;
 use crate::edn::Edn;
 
-pub(super) use self::doubt::{Doubt, overturned};
+pub(super) use self::doubt::overturned;
 pub(super) use self::names::Named;
+pub(super) use self::operations::Log;
+pub(super) use self::strict::Strict;
 pub(super) use self::survey::Survey;
 pub(super) use self::words::some_of;
 
@@ -36,7 +42,7 @@ pub(super) fn read(
     source: &Source<'_>,
     survey: &Survey,
     named: &Named,
-) -> Result<Log, HistoryError> {
+) -> Result<(Collected, Log), HistoryError> {
     let enums = Enums::find(survey, named);
     let each = |visit: &mut dyn FnMut(Place, &Edn) -> Result<(), HistoryError>| {
         source.each(&mut |place, entry| visit(place, &enums.flatten(entry)))
@@ -50,8 +56,9 @@ pub(super) fn read(
     let survey = if enums.is_empty() { survey } else { &flat };
     let mapping = Mapping::find(survey, &named, !source.is_json() && !source.is_edn())?;
     let mut operations = Operations::new(&mapping);
-    each(&mut |place, entry| operations.push(place, entry))?;
-    operations.finish()
+    let pushed = each(&mut |place, entry| operations.push(place, entry));
+    let read = pushed.and_then(|_| operations.finish());
+    read.map_err(|error| mapping.advising(&error))
 }
 
 /// Returns whether an entry has the end or the duration of a whole operation.

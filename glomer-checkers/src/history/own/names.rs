@@ -1,5 +1,6 @@
 //! The fields of people's own logs, their usual names, and the names that the user gives.
 
+use super::doubt::Assumed;
 use super::words::some_of;
 use crate::history::clock::SECOND;
 
@@ -129,7 +130,7 @@ impl Field {
     }
 
     /// Lists the names of all fields.
-    pub(super) fn names() -> String {
+    fn names() -> String {
         let names = FIELDS.iter().filter(|(field, ..)| *field != Field::Index);
         some_of(names.map(|(_, name, _)| name))
     }
@@ -231,6 +232,7 @@ pub(in crate::history) struct Named {
     pub(super) fields: Vec<NamedField>,
     /// The words of the file, each with the one that Glomer knows.
     pub(super) words: Vec<(String, String)>,
+    pub(super) assumed: Assumed,
 }
 
 impl Named {

@@ -1,11 +1,14 @@
 //! The second step of reading a log: applies the mapping to each entry.
 
+use std::collections::BTreeMap;
+
 use rustc_hash::FxHashMap;
 
+use super::advice::advice;
 use super::arguments::split_arguments;
-use super::conditions::{Conditions, versions};
+use super::conditions::{Conditions, is_conditional, versions};
 use super::doubt::Doubt;
-use super::keys::{join_spellings, require_keys};
+use super::keys::{assume_keys, omitted_zero, require_keys, spellings};
 use super::mapping::{Dropped, Form, Mapping, TRANSFER};
 use super::names::Field;
 use super::outcomes::Outcomes;
@@ -16,6 +19,7 @@ use super::words::{FAULT, is_known, is_write, some_of, text};
 use crate::edn::Edn;
 use crate::history::HistoryError;
 use crate::history::clock::{Time, time_text};
+use crate::history::collect::Collected;
 use crate::history::entry::{
     EXPECTED_VERSION, KEY, Op, OpType, Process, RETURNED_VERSION, is_transaction, plain_name,
 };
@@ -24,10 +28,9 @@ use crate::history::origins::{Origins, Place};
 use crate::history::pairing::{ordered_by_time, paired, sort_by_time};
 use crate::internal::Excerpt;
 
-/// The history of a log, and what the reader understood.
+/// What the reader understood of a log.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(in crate::history) struct Log {
-    pub(in crate::history) ops: Vec<Op>,
-    pub(in crate::history) origins: Origins,
     /// The description of the mapping, in lines.
     pub(in crate::history) mapping: Vec<String>,
     pub(in crate::history) has_clients: bool,
@@ -35,10 +38,9 @@ pub(in crate::history) struct Log {
     pub(in crate::history) has_unit: bool,
     /// The values that the reader took for no value.
     pub(in crate::history) nil_words: Vec<Edn>,
-    pub(in crate::history) warnings: Vec<String>,
     pub(in crate::history) doubts: Vec<Doubt>,
-    /// The questions about unknown keys and operations.
-    pub(in crate::history) questions: String,
+    /// The end of a refusal.
+    pub(in crate::history) advice: String,
 }
 
 /// A time in nanoseconds, and in the words of the file.
@@ -112,7 +114,7 @@ impl<'a> Operations<'a> {
                     true => message.to_owned(),
                     false => format!("has no :f, because the operation `{f_word}` is not known"),
                 };
-                return Err(mapping.asking(&wrong(message)));
+                return Err(wrong(message));
             }
         };
         let mut op = self.request(entry, f);
@@ -130,16 +132,9 @@ impl<'a> Operations<'a> {
                 self.outcomes.read(entry, &mut end);
                 end
             });
-            let (last, has_ended) = (completion.as_ref().unwrap_or(&op), completion.is_some());
-            self.unread
-                .iter_mut()
-                .for_each(|key| key.watch(entry, last, has_ended));
-            self.whole.push(Whole {
-                start: op.time,
-                end: completion.as_ref().map_or(i64::MAX, |end| end.time),
-                invocation: op,
-                completion,
-            });
+            let last = completion.as_ref().unwrap_or(&op).index;
+            self.unread.iter_mut().for_each(|it| it.watch(entry, last));
+            self.whole.push(Whole::new(op, completion));
             return Ok(());
         }
         let time = self.moment(Field::Time, entry).map_err(wrong)?;
@@ -157,11 +152,12 @@ impl<'a> Operations<'a> {
         }
         self.unread
             .iter_mut()
-            .for_each(|key| key.watch(entry, &op, !is_start));
-        self.halves.push((
-            op,
-            mapping.get(Field::Id, entry).cloned().unwrap_or_default(),
-        ));
+            .for_each(|it| it.watch(entry, op.index));
+        let id = mapping.get(Field::Id, entry).cloned().unwrap_or_default();
+        match mapping.form {
+            Form::Ends => self.whole.push(Whole::new(op.clone(), Some(op))),
+            _ => self.halves.push((op, id)),
+        }
         Ok(())
     }
 
@@ -326,7 +322,7 @@ impl<'a> Operations<'a> {
         }
     }
 
-    pub(super) fn finish(mut self) -> Result<Log, HistoryError> {
+    pub(super) fn finish(mut self) -> Result<(Collected, Log), HistoryError> {
         let mapping = self.mapping;
         let mut warnings = Vec::new();
         let changes = self
@@ -335,7 +331,7 @@ impl<'a> Operations<'a> {
             .filter(|pair| pair[0].0.process != pair[1].0.process);
         let is_by_client = self.clients.len() > 1 && changes.count() < self.clients.len();
         if mapping.form == Form::StartsAndEnds {
-            warnings.extend(self.pair().map_err(|error| mapping.asking(&error))?);
+            warnings.extend(self.pair()?);
         }
         let arguments = split_arguments(&mut self.whole, mapping, |end| {
             self.outcomes.has_result(end)
@@ -345,7 +341,7 @@ impl<'a> Operations<'a> {
         self.settle()?;
         require_values(&self.whole, mapping, &self.unread, &self.origins)?;
         require_keys(&self.whole, mapping, &self.origins)?;
-        warnings.extend(join_spellings(&mut self.whole));
+        assume_keys(&mut self.whole, &mapping.named.assumed.keys);
         let (mut nil_words, nil_doubts) = find_nil(&mut self.whole, mapping, &self.origins);
         let mut doubts = self.outcomes.doubts();
         doubts.extend(nil_doubts);
@@ -354,16 +350,11 @@ impl<'a> Operations<'a> {
         doubts.extend(self.conditions.doubt_of_unwritten(&self.whole, mapping));
         doubts.extend(settle_pairs(&mut self.whole, mapping));
         doubts.extend(increments(&self.whole, mapping));
-        let operations = self.whole.len() + self.halves.len();
-        let has_locks = self
-            .whole
-            .iter()
-            .any(|operation| operation.invocation.f == "acquire");
-        doubts.extend(
-            self.unread
-                .iter()
-                .filter_map(|key| key.doubt(mapping, operations, has_locks, is_by_client)),
-        );
+        doubts.extend(spellings(&self.whole));
+        doubts.extend(omitted_zero(&self.whole));
+        for key in &self.unread {
+            doubts.extend(key.doubt(mapping, &self.whole, &self.origins, is_by_client));
+        }
 
         let mut guesses = doubts.iter().filter(|doubt| doubt.needs_warning);
         warnings.extend(guesses.by_ref().take(4).map(Doubt::to_string));
@@ -373,6 +364,7 @@ impl<'a> Operations<'a> {
         doubts.retain(Doubt::is_open);
         if let [first, others @ ..] = self.whole.as_slice()
             && others.len() > 1
+            && mapping.form != Form::Ends
             && others.iter().all(|other| other.start == first.start)
         {
             warnings.push(
@@ -395,7 +387,11 @@ impl<'a> Operations<'a> {
         nil_words.extend(self.outcomes.nil_words());
 
         let mut ops = match mapping.form {
-            Form::Ends => self.halves.into_iter().map(|(op, _)| op).collect(),
+            Form::Ends => self
+                .whole
+                .into_iter()
+                .flat_map(|it| it.completion)
+                .collect(),
             Form::Whole | Form::StartsAndEnds => in_order(self.whole, Vec::new()),
         };
         name_gets(&mut ops);
@@ -406,17 +402,15 @@ impl<'a> Operations<'a> {
         }
         self.origins.unit = self.timeless.is_none().then_some(1);
         self.origins.renumber(&mut ops);
-        Ok(Log {
-            ops,
-            origins: self.origins,
+        let log = Log {
             mapping: description,
             has_clients: mapping.has(Field::Process),
             has_unit: mapping.has_unit(),
             nil_words,
-            warnings,
             doubts,
-            questions: mapping.questions(),
-        })
+            advice: advice(mapping),
+        };
+        Ok(((ops, self.origins, warnings), log))
     }
 
     /// Joins starts and ends. Returns a warning if the order is not the expected one.
@@ -445,32 +439,19 @@ impl<'a> Operations<'a> {
 
     /// Gives each end its outcome.
     fn settle(&mut self) -> Result<(), HistoryError> {
-        let ends = self
-            .whole
-            .iter()
-            .filter_map(|operation| operation.completion.as_ref());
-        ends.chain(self.halves.iter().map(|(end, _)| end))
-            .for_each(|end| self.outcomes.observe(end));
-        self.whole
-            .iter()
-            .for_each(|it| self.outcomes.observe_start(&it.invocation));
-        let (origins, dropped) = (&self.origins, &mut self.dropped);
-        for Whole {
-            invocation,
-            completion,
-            ..
-        } in &mut self.whole
-        {
-            match completion {
-                Some(end) => self
-                    .outcomes
-                    .settle(&mut invocation.value, end, origins, dropped)?,
-                None => self.outcomes.count_without_end(),
-            }
+        for operation in &self.whole {
+            self.outcomes.observe_start(&operation.invocation);
+            operation
+                .completion
+                .iter()
+                .for_each(|end| self.outcomes.observe(end));
         }
-        for (end, _) in &mut self.halves {
-            self.outcomes
-                .settle(&mut end.value.clone(), end, origins, dropped)?;
+        let (outcomes, origins, dropped) = (&mut self.outcomes, &self.origins, &mut self.dropped);
+        for operation in &mut self.whole {
+            match &mut operation.completion {
+                Some(end) => outcomes.settle(&mut operation.invocation, end, origins, dropped)?,
+                None => outcomes.count_without_end(),
+            }
         }
         Ok(())
     }
@@ -479,7 +460,7 @@ impl<'a> Operations<'a> {
     fn idle_fields(&self) -> Vec<Field> {
         let any = |test: fn(&Op) -> bool| self.whole.iter().any(|it| test(&it.invocation));
         let mut idle = vec![Field::Ignore, Field::Index];
-        if !any(|op| op.f == "cas" || op.beside(EXPECTED_VERSION).is_some()) {
+        if !any(is_conditional) {
             idle.extend([Field::Expected, Field::New]);
         }
         if !any(|op| {
@@ -493,16 +474,11 @@ impl<'a> Operations<'a> {
     }
 
     fn describe(&self, arguments: Option<String>, nil_words: &[Edn]) -> Vec<String> {
-        let starts = self.whole.iter().map(|operation| &operation.invocation);
-        let mut functions: FxHashMap<&str, usize> = FxHashMap::default();
-        for op in starts.chain(self.halves.iter().map(|(end, _)| end)) {
-            *functions.entry(&op.f).or_default() += 1;
+        let mut functions: BTreeMap<&str, usize> = BTreeMap::new();
+        for operation in &self.whole {
+            *functions.entry(&operation.invocation.f).or_default() += 1;
         }
-        let mut functions: Vec<(&str, usize)> = functions.into_iter().collect();
-        functions.sort_unstable();
-        let functions = functions
-            .into_iter()
-            .map(|(f, count)| format!("{count} {f}"));
+        let functions = functions.iter().map(|(f, count)| format!("{count} {f}"));
         let idle = self.idle_fields();
         let mut lines = vec![format!("fields: {}", self.mapping.describe(&idle))];
         lines.extend(arguments);

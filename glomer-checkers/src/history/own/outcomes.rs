@@ -2,14 +2,17 @@
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use super::conditions::is_conditional;
 use super::doubt::{Doubt, Effect, Reading, option};
 use super::mapping::{Dropped, Mapping};
-use super::names::Field;
+use super::names::{Field, plain};
 use super::survey::Column;
 use super::words::{self, Meaning, is_blank, is_delete, is_reader, text};
 use crate::edn::Edn;
 use crate::history::HistoryError;
-use crate::history::entry::{EXPECTED_VERSION, HAD_NO_VALUE, HAD_VALUE, Op, OpType, REFUSED};
+use crate::history::entry::{
+    EXPECTED_VERSION, HAD_NO_VALUE, HAD_VALUE, LITERAL, Op, OpType, REFUSED,
+};
 use crate::history::origins::{Origins, Place};
 use crate::history::pairing::repeats_request;
 use crate::internal::Excerpt;
@@ -59,6 +62,8 @@ struct Said {
     signal: Option<u32>,
     /// Whether the value of the end comes from the field for results.
     has_result: bool,
+    /// The result, if it is a flag.
+    answer: Option<bool>,
     /// The field `found`. Go omits `false`, so `found_nothing` may hold without it.
     found: Option<bool>,
     found_nothing: bool,
@@ -91,6 +96,10 @@ pub(super) struct Outcomes<'a> {
     /// The number of operations by [`Ending`].
     endings: [usize; 4],
     without_end: usize,
+    /// The ends of each `cas` whose error may be a refusal.
+    unclear: Vec<Place>,
+    /// The ends of each `cas` that counts as done or refused, by its answer.
+    answers: FxHashMap<Option<bool>, Vec<Place>>,
 }
 
 impl<'a> Outcomes<'a> {
@@ -112,6 +121,8 @@ impl<'a> Outcomes<'a> {
             has_nil_success: false,
             endings: [0; 4],
             without_end: 0,
+            unclear: Vec::new(),
+            answers: FxHashMap::default(),
         }
     }
 
@@ -122,12 +133,12 @@ impl<'a> Outcomes<'a> {
             .numbers
             .entry((key, word.to_owned()))
             .or_insert_with(|| {
-                let results = self.mapping.column(Field::Result);
+                let mut results = self.mapping.all(Field::Result);
                 self.signals.push(Signal {
                     key,
                     word: word.to_owned(),
                     meaning: meaning(),
-                    is_result: results.is_some_and(|results| std::ptr::eq(results, column)),
+                    is_result: results.any(|results| std::ptr::eq(results, column)),
                     endings: [0; 4],
                     functions: FxHashSet::default(),
                     has_value: false,
@@ -179,8 +190,8 @@ impl<'a> Outcomes<'a> {
                 }
             }
         }
-        if let (Some(column), Some(result)) = (mapping.column(Field::Result), mapping.result(entry))
-        {
+        if let Some((column, result)) = mapping.result(entry, &end.f) {
+            said.answer = result.as_bool();
             match self.result_as_outcome(column, result) {
                 Some(signal) => self.hear(&mut said, signal),
                 None => (end.value, said.has_result) = (result.clone(), true),
@@ -188,7 +199,9 @@ impl<'a> Outcomes<'a> {
         }
         if let Some(column) = mapping.column(Field::Found) {
             let omits = !column.words.contains_key("false") && is_blank(&end.value);
-            said.found = column.of(entry).map(|found| !is_blank(found));
+            said.found = mapping
+                .get(Field::Found, entry)
+                .map(|found| !is_blank(found));
             said.found_nothing = said.found.map_or(omits, |found| !found);
         }
         self.said.resize(end.index + 1, Said::default());
@@ -248,16 +261,20 @@ impl<'a> Outcomes<'a> {
         self.endings[Ending::Info as usize] += 1;
     }
 
-    /// Sets the type and the value of an end. `argument` is the value of its start.
+    /// Sets the type and the value of an end.
     pub(super) fn settle(
         &mut self,
-        argument: &mut Edn,
+        start: &mut Op,
         end: &mut Op,
         origins: &Origins,
         dropped: &mut Dropped,
     ) -> Result<(), HistoryError> {
         let mut said = self.said[end.index];
         let place = origins.place(end.index);
+        if said.found == Some(true) && end.value.name() == Some("") {
+            start.extra.push((LITERAL.to_owned(), true.into()));
+        }
+        let argument = &mut start.value;
         if is_reader(&end.f) && !said.has_result && self.with_results.contains(&end.f) {
             let signal = said.signal.map(|signal| &self.signals[signal as usize]);
             if let Some(Signal { key, .. }) =
@@ -270,9 +287,7 @@ impl<'a> Outcomes<'a> {
             }
             end.value = Edn::Nil;
         }
-        // A write that expects a version ends as a `cas` does.
-        let is_versioned = end.beside(EXPECTED_VERSION).is_some();
-        let f = &if is_versioned { "cas" } else { &end.f }.to_owned();
+        let f = &if is_conditional(end) { "cas" } else { &end.f }.to_owned();
         let is_argument_unused =
             is_delete(f) || is_reader(f) && said.has_result && end.value != *argument;
         if is_argument_unused && !is_blank(argument) && argument.as_seq().is_none() {
@@ -297,7 +312,11 @@ impl<'a> Outcomes<'a> {
                 false => end.value.clone_from(argument),
             }
         }
-        let meaning = self.meaning(said.signal);
+        if f == "cas" {
+            self.note_answer(said, place);
+        }
+        let assumed = self.mapping.named.assumed.endings.get(&place);
+        let meaning = assumed.copied().unwrap_or(self.meaning(said.signal));
         let (ending, is_guessed) = self.ending(meaning, f);
         let ending = match ending {
             Ending::Ok if said.found_nothing && is_reader(&end.f) => Ending::Nil,
@@ -340,6 +359,43 @@ impl<'a> Outcomes<'a> {
         Ok(())
     }
 
+    /// Notes whether a `cas` may have been refused, which would show that its register had another value.
+    fn note_answer(&mut self, said: Said, place: Place) {
+        let word = said.signal.map_or("", |it| &self.signals[it as usize].word);
+        let is_given = self.mapping.named.given_meaning(word).is_some();
+        match self.meaning(said.signal) {
+            Meaning::Ok | Meaning::Declined if !said.has_result => {
+                self.answers.entry(said.answer).or_default().push(place)
+            }
+            Meaning::False | Meaning::UnclearError => self.unclear.push(place),
+            Meaning::Fail if word == "false" || said.answer == Some(false) => {
+                self.unclear.push(place)
+            }
+            Meaning::Info
+                if !is_given && (word.starts_with('4') || plain(word).starts_with("fail")) =>
+            {
+                self.unclear.push(place)
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns the doubts about each `cas` that does not say whether it was refused.
+    fn doubts_of_refusals(&self) -> impl Iterator<Item = Doubt> {
+        // Go omits `false`.
+        let has = |answer| self.answers.contains_key(&Some(answer));
+        let silent = self.answers.get(&None).filter(|_| has(true) && !has(false));
+        let groups = [
+            (Some(&self.unclear), Effect::Tightens),
+            (silent, Effect::Changes),
+        ];
+        groups.into_iter().filter_map(|(places, effect)| {
+            let first = places?.first()?;
+            let guess = format!("a `cas` (first in {first}) may have been refused, because its register had another value");
+            Some(Doubt::new(guess, vec![Reading::assuming(effect, Meaning::Declined, places?)]))
+        })
+    }
+
     /// Returns whether a deletion found a value, if its entry says so.
     fn found_by_deletion(&mut self, said: Said, end: &Op, place: Place) -> Option<bool> {
         let signal = said.signal.map(|signal| &self.signals[signal as usize]);
@@ -374,11 +430,11 @@ impl<'a> Outcomes<'a> {
         if result == argument || result.name() == Some("") {
             return true;
         }
-        let is_conditional = matches!(f, "cas" | "acquire");
+        let may_decline = matches!(f, "cas" | "acquire");
         let (Some(column), Some(word), true) = (
             self.mapping.column(Field::Result),
             text(result),
-            is_conditional || repeats_request(f),
+            may_decline || repeats_request(f),
         ) else {
             return false;
         };
@@ -389,7 +445,7 @@ impl<'a> Outcomes<'a> {
         let meaning = match (given, result) {
             (Some(given), _) if given != Meaning::Nil => given,
             (_, Edn::Bool(true)) => Meaning::Ok,
-            (_, Edn::Bool(false)) if is_conditional => Meaning::Declined,
+            (_, Edn::Bool(false)) if may_decline => Meaning::Declined,
             _ if f == "cas" => Meaning::Unclear,
             // Another write may return the value that it replaced, a length or a revision.
             _ if self.written.contains(result) => match words::usual_meaning(&word) {
@@ -455,7 +511,10 @@ impl<'a> Outcomes<'a> {
             }),
             _ => None,
         });
-        doubts.chain(self.doubt_of_deletions()).collect()
+        doubts
+            .chain(self.doubts_of_refusals())
+            .chain(self.doubt_of_deletions())
+            .collect()
     }
 
     /// Returns the doubt about a word, with each meaning that it can have.
@@ -463,6 +522,7 @@ impl<'a> Outcomes<'a> {
         let any = |test: &dyn Fn(&str) -> bool| signal.functions.iter().any(|f| test(f));
         let when = |holds: bool, effect: Effect| if holds { effect } else { Effect::None };
         let writes = any(&|f| !is_reader(f) || f == "dequeue");
+        let is_of_cas = signal.functions.contains("cas");
         let may_be_nil = any(&|f| may_find_nothing(f) || is_delete(f));
         let nil = may_be_nil.then_some((when(!signal.has_value, Effect::Tightens), NIL));
         let (counts_as, readings) = match signal.meaning {
@@ -483,7 +543,10 @@ impl<'a> Outcomes<'a> {
             meaning => {
                 let is_unclear = meaning == Meaning::Unclear;
                 let (ok, info) = ((Effect::None, OK), (Effect::Relaxes, INFO));
-                let fail = (when(writes && is_unclear, Effect::Changes), FAIL);
+                let fail = (
+                    when(writes && is_unclear || is_of_cas, Effect::Changes),
+                    FAIL,
+                );
                 (
                     "success",
                     [Some(ok), Some(info), Some(fail), nil.filter(|_| is_unclear)],
@@ -491,14 +554,19 @@ impl<'a> Outcomes<'a> {
             }
         };
         let readings = readings.into_iter().flatten();
-        let readings = readings
-            .map(|(effect, (name, case))| Reading::new(effect, case).word(name, &signal.word));
+        let readings = readings.map(|(effect, (name, case))| {
+            // No option says that a `cas` was refused, and the empty word is that of all other entries, too.
+            let misleads = is_of_cas && (name == FAIL.0 || signal.word.is_empty());
+            Reading::new(effect, if misleads { "" } else { case }).word(name, &signal.word)
+        });
         let (label, (first, _)) = (signal.label(), signal.guess.as_ref()?);
-        Some(Doubt {
-            guess: format!("{label} (first in {first}) counts as {counts_as}"),
-            readings: readings.collect(),
-            needs_warning: true,
-        })
+        Some(
+            Doubt::new(
+                format!("{label} (first in {first}) counts as {counts_as}"),
+                readings.collect(),
+            )
+            .with_warning(),
+        )
     }
 
     /// Returns the doubt about results such as 1 and `true`, which may only mean success.
@@ -507,16 +575,15 @@ impl<'a> Outcomes<'a> {
             .first_deletion
             .filter(|_| self.mapping.lacks(Field::Found))?;
         let name = &self.mapping.column(Field::Result)?.name;
-        Some(Doubt {
-            guess: format!(
+        Some(Doubt::new(
+            format!(
                 "the result of a deletion (first in {first}) counts as whether the key had a value"
             ),
-            readings: vec![
+            vec![
                 Reading::new(Effect::None, "that is right").field("found", name),
                 Reading::new(Effect::Relaxes, "it says nothing about the value").field("found", ""),
             ],
-            needs_warning: false,
-        })
+        ))
     }
 
     /// Returns the words that stand for no value.

@@ -2,6 +2,7 @@
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use super::advice::FORM;
 use super::names::among;
 use super::times::TimeRange;
 use super::words::{some_of, text, usual_meaning};
@@ -23,7 +24,7 @@ const WORDS: usize = 64;
 #[derive(Debug, Default)]
 pub(super) struct Column {
     /// The key, or the keys of nested maps.
-    path: Vec<String>,
+    pub(super) path: Vec<String>,
     /// The path with dots between its keys.
     pub(super) name: String,
     children: FxHashMap<String, usize>,
@@ -177,7 +178,7 @@ impl Survey {
         };
         if entry.as_map().is_none() {
             return Err(place.error(format!(
-                "expected an operation map, found {}",
+                "expected an operation map, found {}{FORM}",
                 Excerpt(entry)
             )));
         }

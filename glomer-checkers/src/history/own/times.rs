@@ -42,6 +42,17 @@ impl TimeRange {
         }
     }
 
+    /// Returns the least and the greatest number if they are close dates, but in different units.
+    pub(super) fn mixed_dates(&self) -> Option<(f64, f64)> {
+        let date = |number: f64| {
+            let seconds = UNITS.map(|unit| number * unit as f64 / SECOND as f64);
+            seconds.into_iter().find(|seconds| DATES.contains(seconds))
+        };
+        let (least, greatest) = self.numbers?;
+        let are_close = (date(greatest)? - date(least)?).abs() < LONGEST;
+        self.numbers.filter(|_| are_close && greatest > 2.0 * least)
+    }
+
     pub(super) fn has_numbers(&self) -> bool {
         self.numbers.is_some()
     }

@@ -1,359 +1,333 @@
 //! Watches the keys that no field reads, because one of them may be a field with an unusual name.
 
-use std::hash::BuildHasher;
+use std::collections::{BTreeMap, BTreeSet};
 
-use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
+use rustc_hash::FxHashMap;
 
+use super::conditions::is_conditional;
 use super::doubt::{Doubt, Effect, Reading};
 use super::mapping::{Form, Mapping};
 use super::names::{Field, among, words};
 use super::survey::Column;
+use super::values::{reads, written};
 use super::words::{
-    Meaning, http_meaning, is_blank, is_increment, is_reader, is_write, some_of, text,
-    usual_meaning,
+    Meaning, http_meaning, is_blank, is_increment, is_reader, is_write, text, usual_meaning,
 };
 use crate::edn::Edn;
-use crate::history::entry::Op;
-
-/// The maximum number of watched keys.
-const KEYS: usize = 32;
-/// The maximum number of kept values of a key, and of words in a field for outcomes.
-const FEW: usize = 8;
-
-/// The words in the names of keys that describe how a request was served, and not what it did.
-const CIRCUMSTANCES: &str = "node server replica host endpoint peer leader region addr address attempt \
-    attempts retry retries term epoch revision rev version seq level";
+use crate::history::entry::{Op, OpType};
+use crate::history::order::Whole;
+use crate::history::origins::Origins;
 
 /// A key that no field reads.
 pub(super) struct Unread<'a> {
     pub(super) column: &'a Column,
-    /// The first functions whose entries have the key.
-    pub(super) functions: FxHashSet<String>,
-    /// The first values in the ends of reads.
-    pub(super) of_reads: Vec<Edn>,
-    /// The words of ends, each with its count and whether a read with it returned a value. Stops
-    /// growing beyond [`FEW`].
-    words: Vec<(String, usize, bool)>,
-    /// The word in the first end of each function.
-    first_words: FxHashMap<String, String>,
-    /// Whether the ends of one function differ in this key. If not, the key is part of a request.
-    varies: bool,
-    /// Whether one function has ends with and without the key.
-    is_optional: bool,
-    /// The hashes of the different values. Empty if the values cannot be names.
-    names: FxHashSet<u64>,
-    /// Whether a read that returned a value has the key.
-    is_in_success: bool,
-    /// Whether an entry with an end has the key.
-    is_in_end: bool,
+    /// By origin.
+    values: FxHashMap<usize, Edn>,
 }
 
 impl<'a> Unread<'a> {
     pub(super) fn all(mapping: &Mapping<'a>) -> Vec<Unread<'a>> {
         // The details of an error are not fields.
         let is_free = |it: &&Column| it.outer_keys().all(|key| Field::Error.rank(key).is_none());
-        let columns = mapping.unread().into_iter().filter(is_free).take(KEYS);
+        let columns = mapping.unread().into_iter().filter(is_free);
         let watched = columns.map(|column| Unread {
             column,
-            functions: FxHashSet::default(),
-            of_reads: Vec::new(),
-            words: Vec::new(),
-            first_words: FxHashMap::default(),
-            varies: false,
-            is_optional: false,
-            names: FxHashSet::default(),
-            is_in_success: false,
-            is_in_end: false,
+            values: FxHashMap::default(),
         });
         watched.collect()
     }
 
-    /// Notes an entry. The function of an end is empty if only its start has it.
-    pub(super) fn watch(&mut self, entry: &Edn, op: &Op, is_end: bool) {
-        let value = self.column.of(entry);
-        let is_read = is_end && (op.f.is_empty() || is_reader(&op.f));
-        if let Some(value) = value.filter(|value| value.name() != Some("")) {
-            if has_names(self.column) {
-                self.names.insert(FxBuildHasher.hash_one(value));
-            }
-            if self.functions.len() < KEYS && !self.functions.contains(&op.f) {
-                self.functions.insert(op.f.clone());
-            }
-            if is_read && self.of_reads.len() < FEW && !self.of_reads.contains(value) {
-                self.of_reads.push(value.clone());
-            }
-        }
-        self.is_in_end |= is_end && value.is_some_and(|value| !is_blank(value));
-        let has_returned = is_read && !is_blank(&op.value);
-        self.is_in_success |= has_returned && value.is_some_and(|value| !is_blank(value));
-        if is_end && self.words.len() <= FEW {
-            let word = value.and_then(text).unwrap_or_default();
-            match self.first_words.get(&op.f) {
-                Some(first) => {
-                    self.varies |= *first != word;
-                    self.is_optional |= first.is_empty() != word.is_empty();
-                }
-                None => _ = self.first_words.insert(op.f.clone(), word.to_string()),
-            }
-            match self.words.iter_mut().find(|(other, ..)| *other == word) {
-                Some((_, count, returned)) => {
-                    (*count, *returned) = (*count + 1, *returned || has_returned)
-                }
-                None => self.words.push((word.into_owned(), 1, has_returned)),
-            }
-        }
+    pub(super) fn watch(&mut self, entry: &Edn, origin: usize) {
+        let value = self.column.of(entry).filter(|it| it.name() != Some(""));
+        self.values.extend(value.map(|it| (origin, it.clone())));
     }
 
-    /// Returns the doubts about this key. `is_by_client` says that the log has the entries of one
+    /// Returns the value in the entry of a start or an end. That of a whole operation counts as its end.
+    fn at(&self, op: &Op) -> Option<&Edn> {
+        self.values.get(&op.index)
+    }
+
+    fn of(&self, operation: &Whole) -> Option<&Edn> {
+        let end = || self.at(operation.completion.as_ref()?);
+        self.at(&operation.invocation).or_else(end)
+    }
+
+    fn word(&self, end: &Op) -> String {
+        self.at(end).and_then(text).unwrap_or_default().into_owned()
+    }
+
+    /// Returns the functions whose entries have the key.
+    pub(super) fn functions<'o>(&self, operations: &'o [Whole]) -> BTreeSet<&'o str> {
+        let having = operations.iter().filter(|it| self.of(it).is_some());
+        having.map(|it| it.invocation.f.as_str()).collect()
+    }
+
+    /// Returns whether only reads have the key, or they have a written value under it.
+    pub(super) fn may_be_result(&self, operations: &[Whole]) -> bool {
+        let is_of_reads = self.functions(operations).into_iter().all(is_reader);
+        let shown = |value: &Edn| text(value).map_or_else(|| value.to_string(), String::from);
+        let written: BTreeSet<String> = written(operations).map(shown).collect();
+        let values = reads(operations).filter_map(|end| self.at(end));
+        let mut values = values.map(|it| it.as_seq().and_then(<[Edn]>::first).unwrap_or(it));
+        values.any(|read| is_of_reads || written.contains(&shown(read)))
+    }
+
+    /// Returns the doubt about this key. `is_by_client` says that the log has the entries of one
     /// client after those of another.
     pub(super) fn doubt(
         &self,
         mapping: &Mapping<'_>,
-        operations: usize,
-        has_locks: bool,
+        operations: &[Whole],
+        origins: &Origins,
         is_by_client: bool,
     ) -> Option<Doubt> {
         let name = &self.column.name;
-        let entries = mapping.survey.entries();
-        let mut guess = format!("the key `{name}` is not read");
-        let mut readings = self.as_outcome();
-        let unknown = self.words.iter().map(|(word, ..)| word);
-        let unknown = unknown.filter(|word| mapping.named.outcome(word) == Meaning::Unclear);
-        let unknown = some_of(unknown.filter(|word| !word.is_empty()));
-        if !readings.is_empty() && !unknown.is_empty() {
-            guess += &format!(
-                ". As the outcome, each of its words {unknown} needs one of `--word ok=WORD`, \
-                 `--word nil=WORD`, `--word fail=WORD` and `--word info=WORD`"
-            );
+        let ends: Vec<&Op> = operations.iter().flat_map(|it| &it.completion).collect();
+        if self.is_of_cas(&ends) {
+            let guess = format!("the key `{name}` may say whether a `cas` found its value");
+            return Some(Doubt::new(guess, self.as_answer(&ends, origins)));
         }
-        if self.may_be_error() {
-            readings.push(Reading::new(Effect::Explains, "it is the error").field("error", name));
-        }
-        let adding = |field: Field, effect, case| {
-            let keys = mapping.names_with(field, self.column).into_iter();
-            keys.fold(Reading::new(effect, case), |reading, key| {
-                reading.field(field.name(), key)
-            })
+        let mut readings = self.as_outcome(&ends, origins);
+        let may_be_outcome = !readings.is_empty();
+        let more = if may_be_outcome {
+            ", but may be the outcome"
+        } else {
+            ""
         };
-        if let Some(effect) = self.as_object(mapping, operations, has_locks) {
-            let object = "it names the object of an operation";
-            readings.push(adding(Field::Key, effect, object));
-        }
-        if self.may_be_amount() {
-            readings.push(adding(Field::Value, Effect::Changes, "it is the amount"));
-        }
-        readings.extend(self.as_end(mapping));
-        // Tokens change the workload, so no trial with the same checker shows their effect.
-        let may_be_token: bool =
-            mapping.named.field(Field::Result).is_none() && self.may_be_token();
-        if may_be_token {
-            let token = Reading::new(Effect::None, "it is the fencing token");
-            readings.push(token.field("result", name));
-        }
-        if mapping.lacks(Field::Expected) && self.may_be_condition() {
-            let condition = Reading::new(Effect::Changes, "it is the value that a write expects");
-            readings.push(condition.field("expected", name));
-        }
-        if mapping.lacks(Field::Process) && self.may_be_name(entries, has_locks) {
-            // Only the holder may release a lock.
-            let effect = if has_locks {
-                Effect::Changes
-            } else {
-                Effect::Explains
-            };
-            readings.push(Reading::new(effect, "it names the client").field("process", name));
-        }
-        let is_time = self.column.times.count == entries
-            && (self.column.has_more_words || 2 * self.column.words.len() > entries);
-        if mapping.form == Form::StartsAndEnds
-            && mapping.lacks(Field::Time)
-            && is_by_client
-            && is_time
-        {
-            readings.push(Reading::new(Effect::Changes, "it is the time").field("time", name));
-        }
-        if readings.is_empty() {
-            return None;
-        }
+        readings.extend(self.as_fields(mapping, operations, is_by_client));
         readings.push(Reading::new(Effect::None, "it does not matter").field("ignore", name));
-        Some(Doubt {
-            guess,
-            readings,
-            needs_warning: may_be_token,
-        })
+        let mut doubt = Doubt::new(format!("the key `{name}` is not read{more}"), readings);
+        // No trial tells the name of an object from that of a server: either splits a valid log into
+        // invalid ones. Identifiers of requests and measurements rarely repeat.
+        let names: BTreeSet<&Edn> = self.values.values().collect();
+        doubt.needs_warning = may_be_outcome || 3 * names.len() <= 2 * self.values.len();
+        Some(doubt).filter(Doubt::is_open)
     }
 
-    /// Returns the effect of the reading in which this key names the object, if it may.
-    fn as_object(
+    fn is_filled(&self, end: &Op) -> bool {
+        self.at(end).is_some_and(|value| !is_blank(value))
+    }
+
+    /// Returns whether the key belongs to the ends of `cas`. Go writes `false` into all other results.
+    fn is_of_cas(&self, ends: &[&Op]) -> bool {
+        let having = ends.iter().filter(|end| self.at(end).is_some());
+        let (own, others): (Vec<&Op>, Vec<&Op>) = having.partition(|end| is_conditional(end));
+        let [is_used, is_shared] = [&own, &others].map(|it| it.iter().any(|it| self.is_filled(it)));
+        let is_in_result = (self.column.outer_keys()).any(|it| Field::Result.rank(it).is_some());
+        let is_flag = is_used && self.column.booleans() > 0;
+        !own.is_empty() && !is_shared && (is_flag || is_in_result || others.is_empty())
+    }
+
+    /// Returns the readings in which this key is a field that an option can name.
+    fn as_fields(
         &self,
         mapping: &Mapping<'_>,
-        operations: usize,
-        has_locks: bool,
-    ) -> Option<Effect> {
-        let has_key = mapping.has(Field::Key);
-        if !has_key && !mapping.lacks(Field::Key) {
-            return None;
+        operations: &[Whole],
+        is_by_client: bool,
+    ) -> Vec<Reading> {
+        let (column, mut readings) = (self.column, Vec::new());
+        let (functions, entries) = (self.functions(operations), mapping.survey.entries());
+        let ends = || operations.iter().flat_map(|it| &it.completion);
+        let filled = || ends().filter(|end| self.is_filled(end));
+        let mut offer = |field: Field, effect, case| {
+            let keys = mapping.names_with(field, column).into_iter();
+            readings.push(keys.fold(Reading::new(effect, case), |it, key| {
+                it.field(field.name(), key)
+            }));
+        };
+        let has_numbers = column.times.count == column.count;
+        let is_of_all = operations.iter().all(|it| self.of(it).is_some());
+        let is_certain = |it: &&Whole| it.completion.iter().any(|end| end.kind != OpType::Info);
+        let differs = varies(operations.iter().filter(is_certain).map(|it| {
+            let group = if is_of_all { "" } else { &it.invocation.f };
+            (group, self.of(it))
+        }));
+        let is_open = mapping.has(Field::Key) || mapping.lacks(Field::Key);
+        if differs && is_open && (self.names_object() || !self.isolates_reads(operations)) {
+            let effect = Effect::likely_if(self.names_object());
+            offer(Field::Key, effect, "it names the object of an operation");
         }
-        if self.names_object() {
-            return Some(Effect::Changes);
+        let is_token = words(column.key())
+            .iter()
+            .any(|it| among(it, "token fence fencing"));
+        if is_token && has_numbers && functions.contains("acquire") {
+            offer(Field::Result, Effect::Changes, "it is the fencing token");
+        } else if column.transactions > 0
+            || column.booleans() == 0 && self.may_be_result(operations)
+        {
+            offer(Field::Result, Effect::Proves, "it is the result");
         }
-        if !self.may_be_name(mapping.survey.entries(), has_locks) {
-            return None;
+        if has_numbers && !functions.is_empty() && functions.iter().all(|f| is_increment(f)) {
+            offer(Field::Value, Effect::Changes, "it is the amount");
         }
-        // Identifiers of requests and measurements rarely repeat, and would split any valid log.
-        let is_shared = 3 * self.names.len() <= 2 * operations;
-        let is_of_all = self.column.count >= operations;
-        match is_shared && is_of_all {
-            true => Some(Effect::Changes),
-            false => (!has_key).then_some(Effect::Explains),
+        let is_of_writes =
+            functions.iter().any(|f| is_write(f)) && !filled().any(|end| has_returned(end));
+        if is_of_writes
+            && mapping.lacks(Field::Expected)
+            && Field::Expected.rank(column.key()).is_some()
+        {
+            offer(
+                Field::Expected,
+                Effect::Changes,
+                "it is the value that a write expects",
+            );
         }
+        let repeats = column.has_more_words || column.words.len() < column.count;
+        // Only the holder may release a lock.
+        let is_holder = functions.contains("release")
+            && !column.times.has_fractions
+            && column.booleans() == 0
+            && Field::Duration
+                .rank(column.key())
+                .or(Field::Time.rank(column.key()))
+                .is_none();
+        if differs && mapping.lacks(Field::Process) && (repeats || is_holder) {
+            offer(
+                Field::Process,
+                Effect::likely_if(is_holder),
+                "it names the client",
+            );
+        }
+        let is_time = column.times.count == entries
+            && (column.has_more_words || 2 * column.words.len() > entries);
+        if is_time
+            && is_by_client
+            && mapping.form == Form::StartsAndEnds
+            && mapping.lacks(Field::Time)
+        {
+            offer(Field::Time, Effect::Changes, "it is the time");
+        }
+        // Only entries that lack their end have these times.
+        if let (Some(start), Some(end)) = (mapping.column(Field::Start), mapping.column(Field::End))
+            && has_numbers
+            && filled().next().is_none()
+        {
+            match Field::Duration.rank(column.key()) {
+                None => offer(Field::End, Effect::Changes, "it is an end, too"),
+                Some(_) => readings.push(
+                    Reading::new(Effect::Changes, "it is the duration")
+                        .field("start", &start.name)
+                        .field("end", &end.name)
+                        .field("duration", &column.name),
+                ),
+            }
+        }
+        readings
+    }
+
+    /// Returns whether the key has many values, and most reads of a value share theirs with no write, as
+    /// with identifiers of requests. As the key, it explains nothing, and its trial takes quadratic time.
+    fn isolates_reads<'o>(&self, operations: &'o [Whole]) -> bool {
+        let object = |it: &'o Whole| (self.of(it), it.invocation.key());
+        let writes = operations.iter().filter(|it| !is_reader(&it.invocation.f));
+        let written: BTreeSet<_> = writes.map(object).collect();
+        let reads = || {
+            operations
+                .iter()
+                .filter(|it| it.completion.iter().any(has_returned))
+        };
+        let alone = reads().filter(|it| !written.contains(&object(it)));
+        self.column.has_more_words && 2 * alone.count() > reads().count()
     }
 
     /// Returns whether the name of the key suggests an object, as `queue_id` does, and its values differ.
     fn names_object(&self) -> bool {
         let objects = "queue lock table bucket collection namespace object resource";
-        let column = self.column;
-        let mut words = words(column.key());
+        let mut words = words(self.column.key());
         words.retain(|word| !among(word, "id name key"));
         let is_object = matches!(words.as_slice(), [word] if among(word, objects));
-        is_object && has_names(column) && column.words.len() > 1
+        is_object && self.column.booleans() == 0 && self.column.words.len() > 1
     }
 
-    /// Returns whether the key has numbers, and only in increments.
-    fn may_be_amount(&self) -> bool {
-        self.column.times.count == self.column.count
-            && !self.functions.is_empty()
-            && self.functions.iter().all(|f| is_increment(f))
-    }
-
-    /// Returns the reading in which the key ends operations, if it has times, and only in entries that
-    /// lack their end.
-    fn as_end(&self, mapping: &Mapping<'_>) -> Option<Reading> {
-        let column = self.column;
-        let (start, end) = (mapping.column(Field::Start)?, mapping.column(Field::End)?);
-        if self.is_in_end || column.times.count < column.count {
-            return None;
+    /// Returns the readings in which this key says whether a `cas` was refused.
+    fn as_answer(&self, ends: &[&Op], origins: &Origins) -> Vec<Reading> {
+        let mut words: BTreeMap<String, Vec<_>> = BTreeMap::new();
+        for end in ends
+            .iter()
+            .filter(|end| is_conditional(end) && end.kind != OpType::Info)
+        {
+            words
+                .entry(self.word(end))
+                .or_default()
+                .push(origins.place(end.index));
         }
-        Some(match Field::Duration.rank(column.key()) {
-            Some(_) => Reading::new(Effect::Changes, "it is the duration")
-                .field("start", &start.name)
-                .field("end", &end.name)
-                .field("duration", &column.name),
-            None => (mapping.names_with(Field::End, column).into_iter()).fold(
-                Reading::new(Effect::Changes, "it is an end, too"),
-                |reading, key| reading.field("end", key),
-            ),
-        })
-    }
-
-    /// Returns whether the key has numbers in acquisitions of locks, and the name of a fencing token.
-    fn may_be_token(&self) -> bool {
-        let is_token = |word: &String| among(word, "token fence fencing");
-        words(self.column.key()).iter().any(is_token)
-            && self.column.times.count == self.column.count
-            && self.functions.contains("acquire")
-    }
-
-    /// Returns whether only writes have the key, and its name is that of the old value of a `cas`.
-    fn may_be_condition(&self) -> bool {
-        let has_writes = self.functions.iter().any(|f| is_write(f));
-        has_writes && !self.is_in_success && Field::Expected.rank(self.column.key()).is_some()
-    }
-
-    /// Returns whether the name of the key is a known one for something that does not matter.
-    fn is_circumstance(&self) -> bool {
-        let key = self.column.key();
-        words(key).iter().any(|word| among(word, CIRCUMSTANCES))
-            || Field::Duration
-                .rank(key)
-                .or(Field::Time.rank(key))
-                .is_some()
-    }
-
-    /// Returns whether the key has texts in some ends of a function, and in no read that succeeded.
-    fn may_be_error(&self) -> bool {
-        let column = self.column;
-        let has_texts = column.booleans() == 0 && column.times.count < column.count;
-        let is_omitted = self.words.iter().any(|(word, ..)| word.is_empty());
-        has_texts && is_omitted && self.varies && !self.is_in_success && !self.is_circumstance()
-    }
-
-    /// Returns whether the values may be the names of objects or clients.
-    fn may_be_name(&self, entries: usize, has_locks: bool) -> bool {
-        let column = self.column;
-        // Only locks are worth checking with one operation each.
-        let repeats = has_locks || column.has_more_words || column.words.len() < column.count;
-        let varies = column.words.len() > 1 || column.count < entries;
-        has_names(column)
-            && !self.is_circumstance()
-            && repeats
-            && varies
-            && 4 * column.count > entries
-    }
-
-    /// Returns whether the name or the words of the key suggest an outcome.
-    fn is_telling(&self) -> bool {
-        let column = self.column;
-        let is_code = |word: &String| among(word, "code rc errno status err error exit");
-        let is_name = |word: &str| !word.starts_with(char::is_numeric);
-        column.booleans() == column.count
-            || words(column.key()).iter().any(is_code)
-            || column.count_words(|word| meaning(word).is_some()) == column.count
-            || column.count_words(|word| is_name(word) && meaning(word).is_some()) > 0
+        let refusals = words.iter().filter(|(word, _)| match word.as_str() {
+            "false" | "0" => true,
+            "true" => false,
+            "" => self.column.booleans() > 0,
+            word => {
+                words.len() == 2
+                    && word.parse::<f64>().is_err()
+                    && meaning(word) != Some(Meaning::Ok)
+            }
+        });
+        let refusals = refusals
+            .map(|(_, places)| Reading::assuming(Effect::Changes, Meaning::Declined, places));
+        let all: Vec<_> = words.values().flatten().copied().collect();
+        refusals
+            .chain([Reading::assuming(Effect::Explains, Meaning::Info, &all)])
+            .collect()
     }
 
     /// Returns the readings in which some words of this key mark errors, or failures.
-    fn as_outcome(&self) -> Vec<Reading> {
+    fn as_outcome(&self, ends: &[&Op], origins: &Origins) -> Vec<Reading> {
         let column = self.column;
-        // A flag that only some functions have, such as `cached`, says nothing about the others.
-        let is_of_some = !self.is_optional && column.words.contains_key("true");
-        let words = self.words.iter();
-        let words: Vec<&(String, usize, bool)> = words
-            .filter(|(word, ..)| !(is_of_some && word.is_empty()))
-            .collect();
-        if !column.is_plain() || !(2..=FEW).contains(&words.len()) {
-            return Vec::new();
-        }
-        // Unknown words count, too, if one of them is in all reads that returned a value, and in more.
-        // A key that such reads omit can only be an error.
-        let mut returned = words.iter().filter(|(.., returned)| *returned);
-        let has_one_success = matches!(
-            (returned.next(), returned.next()),
-            (Some((word, 2.., _)), None) if !word.is_empty() || self.is_optional && self.may_be_error()
-        );
-        if !(self.is_telling() || has_one_success && self.varies && !self.is_circumstance()) {
-            return Vec::new();
-        }
         // A read that returned a value succeeded. Any other word may mean an error or a failure.
-        let is_success = |(word, _, returned): &&(String, usize, bool)| {
-            *returned || meaning(word) == Some(Meaning::Ok)
-        };
-        if words.iter().all(is_success) {
+        let returned = ends.iter().filter(|end| has_returned(end));
+        let successes: BTreeSet<String> = returned.map(|end| self.word(end)).collect();
+        let is_success =
+            |word: &str| successes.contains(word) || meaning(word) == Some(Meaning::Ok);
+        let differs = varies(ends.iter().map(|end| (end.f.as_str(), self.at(end))));
+        let is_code = |word: &String| among(word, "code rc errno status err error exit");
+        let is_name = |word: &str| !word.starts_with(char::is_numeric);
+        let is_telling = column.booleans() == column.count
+            || words(column.key()).iter().any(is_code)
+            || column.count_words(|word| meaning(word).is_some()) == column.count
+            || column.count_words(|word| is_name(word) && meaning(word).is_some()) > 0;
+        // A flag that only some functions have, such as `cached`, says nothing about the others.
+        let having = ends.iter().filter(|end| self.at(end).is_some());
+        let having = having.filter(|end| end.kind != OpType::Info);
+        let having: BTreeSet<&String> = having.map(|end| &end.f).collect();
+        let ends = || ends.iter().filter(|end| having.contains(&end.f));
+        let suspects = ends().filter(|end| !is_success(&self.word(end)));
+        let suspects: Vec<_> = suspects.map(|end| origins.place(end.index)).collect();
+        let has_one_success = successes.len() <= 1
+            && (ends().count() > suspects.len() + 1
+                || ends().any(|end| end.kind == OpType::Ok && self.at(end).is_none()));
+        let is_constant_flag =
+            column.words.len() == 1 && column.words.contains_key("true") && !differs;
+        if suspects.is_empty() || is_constant_flag || !(is_telling || differs && has_one_success) {
             return Vec::new();
         }
-        let reading = |effect, other| {
-            let reading = Reading::new(effect, "it is the outcome").field("outcome", &column.name);
-            words.iter().fold(reading, |reading, it| {
-                match (is_success(it), meaning(&it.0)) {
-                    (true, _) => reading.assuming("ok", &it.0),
-                    (false, None) => reading.assuming(other, &it.0),
-                    (false, Some(_)) => reading,
-                }
-            })
-        };
-        let failures = self.varies.then(|| reading(Effect::Changes, "fail"));
-        [reading(Effect::Explains, "info")]
+        let failures = (is_telling && differs && column.words.len() <= 8).then(|| {
+            let mut reading = Reading::assuming(Effect::Changes, Meaning::Fail, &suspects);
+            let known = ends()
+                .filter_map(|end| Some((origins.place(end.index), meaning(&self.word(end))?)));
+            reading
+                .assumed
+                .endings
+                .extend(known.filter(|(_, meaning)| *meaning != Meaning::Ok));
+            reading
+        });
+        failures
             .into_iter()
-            .chain(failures)
+            .chain([Reading::assuming(
+                Effect::Explains,
+                Meaning::Info,
+                &suspects,
+            )])
             .collect()
     }
 }
 
-/// Returns whether the values of a column are of a kind that names have.
-fn has_names(column: &Column) -> bool {
-    let times = &column.times;
-    let has_flags = column.booleans() == column.count;
-    column.is_plain() && !has_flags && !times.has_fractions && !times.has_stamps
+/// Returns whether the values of one group differ.
+fn varies<'v>(mut values: impl Iterator<Item = (&'v str, Option<&'v Edn>)>) -> bool {
+    let mut firsts = FxHashMap::default();
+    values.any(|(group, value)| *firsts.entry(group).or_insert(value) != value)
+}
+
+fn has_returned(end: &Op) -> bool {
+    is_reader(&end.f) && !is_blank(&end.value)
 }
 
 fn meaning(word: &str) -> Option<Meaning> {

@@ -18,7 +18,7 @@ use crate::history::origins::Origins;
 use crate::internal::Excerpt;
 
 /// Returns the ends of the reads that succeeded.
-fn reads(operations: &[Whole]) -> impl Iterator<Item = &Op> {
+pub(super) fn reads(operations: &[Whole]) -> impl Iterator<Item = &Op> {
     let ends = operations
         .iter()
         .filter_map(|operation| operation.completion.as_ref());
@@ -57,12 +57,12 @@ pub(super) fn require_values(
         };
         let keys = mapping.survey.keys();
         let message = format!("{what}. Name the key that has it, `{options}`: the keys are {keys}");
-        Err(mapping.asking(&origins.place(op.index).error(message)))
+        Err(origins.place(op.index).error(message))
     };
     let having = |f: &str| {
         unread
             .iter()
-            .filter(|key| key.functions.contains(f))
+            .filter(|key| key.functions(operations).contains(f))
             .collect::<Vec<_>>()
     };
 
@@ -93,15 +93,7 @@ pub(super) fn require_values(
 
     let is_named = mapping.named.field(Field::Result).is_some();
     for end in first_without(reads(operations), |value| !is_blank(value)) {
-        let may_be_result = |key: &&Unread<'_>| {
-            let is_written = |read: &Edn| {
-                let read = read.as_seq().and_then(<[Edn]>::first).unwrap_or(read);
-                written(operations)
-                    .any(|value| value == read || text(read).is_some() && text(value) == text(read))
-            };
-            let is_of_reads = key.functions.iter().all(|f| f.is_empty() || is_reader(f));
-            !key.of_reads.is_empty() && (is_of_reads || key.of_reads.iter().any(is_written))
-        };
+        let may_be_result = |key: &&Unread<'_>| key.may_be_result(operations);
         let likely: Vec<&Unread<'_>> = unread.iter().filter(may_be_result).collect();
         if !likely.is_empty() && !is_named || end.f == "generate" && end.value.is_nil() {
             return refuse(
@@ -197,11 +189,10 @@ pub(super) fn find_nil(
         readings
             .push(Reading::new(Effect::None, "only null stands for no value").word("nil", "null"));
         let (value, place) = (Excerpt(&end.value), origins.place(end.index));
-        Some(Doubt {
-            guess: format!("{value} in {place} counts as a value, although no operation wrote it"),
+        Some(Doubt::new(
+            format!("{value} in {place} counts as a value, although no operation wrote it"),
             readings,
-            needs_warning: false,
-        })
+        ))
     });
     let doubts: Vec<Doubt> = doubts.take(4).collect();
 
@@ -219,26 +210,19 @@ pub(super) fn find_nil(
             }
         }
     };
-    for Whole {
-        invocation,
-        completion,
-        ..
-    } in operations
-    {
-        for op in completion.iter_mut().chain([invocation]) {
-            let is_txn = is_transaction(&op.value);
-            match (&mut op.value, op.f.as_str()) {
-                (Edn::Vector(pair), "cas") => pair.iter_mut().for_each(&mut clear),
-                (Edn::Vector(mops), _) if is_txn => {
-                    for mop in mops {
-                        if let Edn::Vector(parts) = mop {
-                            parts.iter_mut().skip(2).for_each(&mut clear);
-                        }
+    for op in operations.iter_mut().flat_map(Whole::entries) {
+        let is_txn = is_transaction(&op.value);
+        match (&mut op.value, op.f.as_str()) {
+            (Edn::Vector(pair), "cas") => pair.iter_mut().for_each(&mut clear),
+            (Edn::Vector(mops), _) if is_txn => {
+                for mop in mops {
+                    if let Edn::Vector(parts) = mop {
+                        parts.iter_mut().skip(2).for_each(&mut clear);
                     }
                 }
-                (value, f) if is_reader(f) || is_write(f) => clear(value),
-                _ => {}
             }
+            (value, f) if is_reader(f) || is_write(f) => clear(value),
+            _ => {}
         }
     }
     (words, doubts)
@@ -253,16 +237,15 @@ pub(super) fn increments(operations: &[Whole], mapping: &Mapping<'_>) -> Option<
         && !starts().any(|start| needs_argument(&start.f));
     let first =
         starts().find(|start| is_open && is_increment(&start.f) && !start.value.is_nil())?;
-    Some(Doubt {
-        guess: format!("`{name}` counts as the amount of each `{}`", first.f),
-        readings: vec![
+    Some(Doubt::new(
+        format!("`{name}` counts as the amount of each `{}`", first.f),
+        vec![
             Reading::new(Effect::None, "that is right").field("value", name),
             Reading::new(Effect::Explains, "it is the result")
                 .field("result", name)
                 .field("value", ""),
         ],
-        needs_warning: false,
-    })
+    ))
 }
 
 /// Decides whether the pairs that a log without keys writes are values, or `[key value]` as in
@@ -282,15 +265,8 @@ pub(super) fn settle_pairs(operations: &mut [Whole], mapping: &Mapping<'_>) -> O
         return None;
     }
     if mapping.named.field(Field::Key).is_some() || !writes().all(|start| is_pair(&start.value)) {
-        for Whole {
-            invocation,
-            completion,
-            ..
-        } in operations
-        {
-            for op in completion.iter_mut().chain([invocation]) {
-                op.extra.push((KEY.to_owned(), Edn::Nil));
-            }
+        for op in operations.iter_mut().flat_map(Whole::entries) {
+            op.extra.push((KEY.to_owned(), Edn::Nil));
         }
         return None;
     }
@@ -302,12 +278,14 @@ pub(super) fn settle_pairs(operations: &mut [Whole], mapping: &Mapping<'_>) -> O
             _ => false,
         };
     let name = &mapping.column(Field::Value)?.name;
-    (!operations.iter().any(shows_key)).then(|| Doubt {
-        guess: format!("each pair in `{name}` counts as a key and its value"),
-        readings: vec![
-            Reading::new(Effect::None, "that is right").field("key", name),
-            Reading::new(Effect::Changes, "one register holds the pairs").field("key", ""),
-        ],
-        needs_warning: true,
+    (!operations.iter().any(shows_key)).then(|| {
+        Doubt::new(
+            format!("each pair in `{name}` counts as a key and its value"),
+            vec![
+                Reading::new(Effect::None, "that is right").field("key", name),
+                Reading::new(Effect::Changes, "one register holds the pairs").field("key", ""),
+            ],
+        )
+        .with_warning()
     })
 }

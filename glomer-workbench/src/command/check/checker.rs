@@ -3,11 +3,12 @@
 use std::io;
 use std::path::Path;
 
-use super::evidence::stats_of_log;
+use super::caveats::stats_of_log;
 use super::page::explanation;
 use crate::checker::Availability;
 use crate::edn::Edn;
-use crate::history::{History, Reader, Recording};
+use crate::history::{History, Op, Reader, Recording};
+use crate::internal::objects::requiring_reads;
 use crate::internal::{AnyWorkload, Workloads};
 use crate::objects::{Expected, Object};
 use crate::outcome::explanation::Explanation;
@@ -28,6 +29,8 @@ pub(super) struct Requirements {
     pub(super) has_bank: bool,
     /// Whether the history is that of a run, whose verdict must stay the same.
     pub(super) is_run: bool,
+    /// Whether the operations chose the workload, so that another reading may choose another one.
+    pub(super) is_guessed: bool,
 }
 
 /// A workload of the command, or else an object. The name of either may be that of both.
@@ -184,10 +187,33 @@ impl<'a> Checker<'a> {
                 check_history(workload, &setting, history, *availability)
             }
         };
+        let is_own_workload =
+            matches!(self.subject, Subject::Both(workload, _) if workload.is_own());
+        if self.object().is_some() && !is_own_workload && !self.requirements.is_run {
+            checked.workload = requiring_reads(history, checked.workload);
+        }
         if self.is_own_log {
             checked.stats = stats_of_log(&checked.stats, history);
         }
         checked
+    }
+
+    /// Returns whether a history that counts as one of plain locks is wrong if its results are tokens.
+    fn has_falling_tokens(&self, history: &History) -> bool {
+        // A result that repeats the request is the name of the lock.
+        let has_result =
+            |(start, end): (&Op, Option<&Op>)| end.is_some_and(|end| end.value != start.value);
+        let is_wrong = |locks: Object| {
+            locks.check(history, &Expected::default()).validity() == Validity::False
+        };
+        self.requirements.is_guessed
+            && self.object().is_some_and(|object| object.name() == "mutex")
+            && history
+                .pairs()
+                .into_iter()
+                .filter(|(start, _)| start.f == "acquire")
+                .any(has_result)
+            && Object::named("fenced-lock").is_ok_and(is_wrong)
     }
 
     /// Confirms that the verdict depends neither on a guess of the reader nor on the assumption that
@@ -202,8 +228,20 @@ impl<'a> Checker<'a> {
         checked: &Verdicts,
     ) -> Result<Option<String>, String> {
         let (given, history) = (&self.requirements, &recording.history);
-        let validity = checked.workload.validity();
-        recording.confirm(validity, |other| self.check(other).workload.validity())?;
+        let (validity, advice) = (checked.workload.validity(), recording.questions());
+        if validity == Validity::True && self.has_falling_tokens(history) {
+            return Err(format!("{GUESS}\n  {TOKENS}{advice}"));
+        }
+        // Another reading may show more.
+        let so_far = if checked.workload.is_inconclusive() {
+            Validity::True
+        } else {
+            validity
+        };
+        recording.confirm(so_far, |other| match self.has_falling_tokens(other) {
+            true => Validity::False,
+            false => self.check(other).workload.validity(),
+        })?;
         // The checker of transactions only warns of a value that nobody wrote.
         let is_suspect = validity == Validity::False || !checked.workload.warnings().is_empty();
         let object = self.object().filter(|_| is_suspect && !given.is_run);
@@ -228,10 +266,10 @@ impl<'a> Checker<'a> {
             )),
             (Validity::False, Validity::True) => Err(format!(
                 "{GUESS}\n  reads of {keys} keys returned values that no operation wrote to them. Add \
-                 {NOT_EMPTY} if the store was not empty at the start, or `--initial-value null` if it was."
+                 {NOT_EMPTY} if the store was not empty at the start, or `--initial-value null` if it was.{advice}"
             )),
             (Validity::True, Validity::False) => Err(format!(
-                "{GUESS}\n  {UNWRITTEN}. Add {NOT_EMPTY}, because the store was not empty at the start."
+                "{GUESS}\n  {UNWRITTEN}. Add {NOT_EMPTY}, because the store was not empty at the start.{advice}"
             )),
             // Only both guesses together may explain the history.
             (Validity::False, Validity::False) => {
@@ -243,6 +281,8 @@ impl<'a> Checker<'a> {
 }
 
 const GUESS: &str = "no verdict, because it depends on a guess:";
+const TOKENS: &str = "`acquire` returns numbers that do not grow. Add `-w fenced-lock` if they are fencing \
+    tokens, or `-w mutex` if not.";
 const UNWRITTEN: &str = "a read returned a value that no operation wrote";
 const NOT_EMPTY: &str = "`--unknown-initial-values` or `--initial-value VALUE`";
 const CUT_WRITE: &str = "no verdict, because the cut line may have written a value that a read returned. \

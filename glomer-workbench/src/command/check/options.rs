@@ -53,6 +53,10 @@ pub struct Args {
     #[arg(long, conflicts_with = "initial_value")]
     pub unknown_initial_values: bool,
 
+    /// Read only the strict form, a line of JSON for each whole operation, and guess nothing
+    #[arg(long, conflicts_with_all = ["field", "word"])]
+    pub(super) strict: bool,
+
     /// Key of a field in the entries of the file, such as f=action or value=request.body
     #[arg(long, value_name = "NAME=KEY")]
     pub field: Vec<String>,
@@ -118,6 +122,7 @@ impl Args {
             || self.allow_negative_balances
             || self.initial_value.is_some()
             || self.unknown_initial_values
+            || self.strict
             || !self.field.is_empty()
             || !self.word.is_empty()
             || self.report.is_some()
@@ -167,6 +172,9 @@ impl Args {
     }
 
     pub(super) fn reader(&self) -> Result<Reader, String> {
+        if self.strict {
+            return Ok(Reader::strict());
+        }
         let mut fields = self.field.iter();
         let reader = fields.try_fold(Reader::new(), |reader, field| reader.field(field));
         let mut words = self.word.iter();

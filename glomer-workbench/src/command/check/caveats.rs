@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::edn::Edn;
-use crate::history::{History, Op, OpType};
+use crate::history::{History, OpType};
 use crate::verdict::{Reason, Validity, Verdict};
 
 /// Returns the verdict on the counts of somebody's own log. Unlike a workload, such a log does not
@@ -29,21 +29,12 @@ pub(super) fn stats_of_log(stats: &Verdict, history: &History) -> Verdict {
     for f in without_ends(history) {
         verdict = verdict.warn(format!("no `{f}` has an end"));
     }
-    for f in without_shared_keys(history) {
-        verdict = verdict.warn(format!("no `{f}` has a key that another operation has"));
+    for (f, base) in without_shared_keys(history) {
+        verdict = verdict.warn(format!("no `{f}` has a key that any `{base}` has"));
     }
-    let only_writes = || {
-        let mut functions = history.client_ops().map(|op| op.f.as_str());
-        functions.all(|f| ["write", "put", "set", "append", "delete", "del"].contains(&f))
-    };
-    match shows_nothing {
-        true if stats.reasons().is_empty() => {
-            verdict.because(Reason::new("no read or other result is in the log"))
-        }
-        false if only_writes() => {
-            verdict.warn("the log has no reads, so it shows nothing about the values")
-        }
-        _ => verdict,
+    match shows_nothing && stats.reasons().is_empty() {
+        true => verdict.because(Reason::new("no read or other result is in the log")),
+        false => verdict,
     }
 }
 
@@ -57,30 +48,25 @@ fn without_ends(history: &History) -> Vec<&str> {
     has_end.into_keys().collect()
 }
 
-/// Returns the functions of registers or locks that share no key with another function.
-fn without_shared_keys(history: &History) -> Vec<&str> {
+/// Returns the functions of registers or locks that meet no write, each with a function that writes.
+fn without_shared_keys(history: &History) -> Vec<(&str, &str)> {
     let mut keys: BTreeMap<&str, BTreeSet<Option<&Edn>>> = BTreeMap::new();
     for op in history.client_ops().filter(|op| op.kind == OpType::Invoke) {
         keys.entry(&op.f).or_default().insert(op.key());
     }
-    // A write that nobody reads is usual. So is a read of a whole set or queue, without a key.
+    // Logs often have writes that no operation reads, so writes get no warning. Sets and queues get none
+    // either, because their reads may lack a key.
     let is_base = |f: &str| ["write", "put", "set", "acquire"].contains(&f);
-    if !keys.keys().any(|f| is_base(f)) {
+    let Some(base) = keys.keys().copied().find(|f| is_base(f)) else {
         return Vec::new();
-    }
-    let is_alone = |f: &&str| {
-        let mut others = keys.iter().filter(|(other, _)| *other != f);
-        !is_base(f) && others.all(|(_, theirs)| theirs.is_disjoint(&keys[f]))
     };
-    keys.keys().copied().filter(is_alone).collect()
-}
-
-/// Returns whether acquisitions of locks return numbers as texts. These may be fencing tokens, or
-/// names of leases.
-pub(super) fn has_tokens_as_texts(history: &History) -> bool {
-    let is_number = |value: &Edn| matches!(value, Edn::String(it) if it.parse::<i64>().is_ok());
-    history.pairs().into_iter().any(|(start, end)| {
-        let returns_token = |end: &Op| is_number(&end.value) && end.value != start.value;
-        start.f == "acquire" && end.is_some_and(returns_token)
-    })
+    let gives_value = |f: &str| !["read", "get", "delete", "del", "remove", "release"].contains(&f);
+    let is_alone = |f: &&str| {
+        let mut partners = keys
+            .iter()
+            .filter(|(other, _)| *other != f && (gives_value(f) || gives_value(other)));
+        !is_base(f) && partners.all(|(_, theirs)| theirs.is_disjoint(&keys[f]))
+    };
+    let alone = keys.keys().copied().filter(is_alone);
+    alone.map(|f| (f, base)).collect()
 }

@@ -1,0 +1,149 @@
+//! Writes the end of each refusal: the strict form, and a first filter of jq that leads to it.
+
+use std::collections::BTreeMap;
+
+use serde_json::json;
+
+use super::mapping::Mapping;
+use super::names::Field;
+use super::strict::functions::{FUNCTIONS, Kind};
+use super::survey::Column;
+use super::words::{FAULT, Meaning, is_delete, is_known, is_reader, is_write, some_of};
+
+pub(super) const FORM: &str = r#"
+Convert the log to the strict form, which needs no guess. It has a line of JSON for each whole operation:
+  {"process": 1, "f": "cas", "key": "a", "expected": 1, "value": 2, "result": false, "outcome": "ok", "start": 0, "end": 5}
+The outcome is "ok" after a reply, "fail" if the operation had no effect, and "info" if that is unknown.
+The page "Check your own log" has all operations, and filters for several shapes of logs."#;
+
+/// Stands for all that only the user knows. jq refuses to run a filter with this word.
+const TODO: &str = "TODO";
+
+/// Returns the advice for a log without a verdict. It begins with a new line.
+pub(super) fn advice(mapping: &Mapping<'_>) -> String {
+    let mut text = String::new();
+    let words = mapping.all(Field::F).flat_map(|column| column.words.keys());
+    let words = words.map(|word| (word, mapping.named.function(word).unwrap_or_default()));
+    let functions: BTreeMap<&String, String> = words.collect();
+    let unknown = functions
+        .iter()
+        .filter(|(_, f)| !is_known(f) && *f != FAULT);
+    let unknown = some_of(unknown.map(|(word, _)| word).filter(|it| !it.is_empty()));
+    if !unknown.is_empty() {
+        text += &format!(
+            "\n  These operations are not known: {unknown}. Name each with `--word NAME=WORD`. NAME is an \
+             operation such as read, write, cas or delete, or fault to leave such entries out."
+        );
+    }
+    let filter = filter(mapping, &functions).replace('\'', r"'\''");
+    text += &format!(
+        "{FORM}\nBegin with this filter. Replace each {TODO} by a key such as .name, by a constant, or by null:\n  \
+         jq -c '{filter}' FILE | glomer check --strict -\n"
+    );
+    let unread = some_of(mapping.unread().iter().map(|column| &column.name));
+    if !unread.is_empty() {
+        text += &format!("These keys are not read: {unread}. Add those that matter. ");
+    }
+    text + "For integers above 2^53, use jaq, because jq 1.6 rounds them."
+}
+
+fn filter(mapping: &Mapping<'_>, functions: &BTreeMap<&String, String>) -> String {
+    let of = |field| mapping.column(field).map_or(TODO.to_owned(), path);
+    let or_value = |field| {
+        of(if mapping.has(field) {
+            field
+        } else {
+            Field::Value
+        })
+    };
+    let inner = mapping
+        .column(Field::Result)
+        .and_then(|it| mapping.inner_key(it));
+    let read = or_value(Field::Result) + &inner.map_or(String::new(), |key| format!(".{key}"));
+    let [mut names, mut values, mut expected, mut results] = [const { BTreeMap::new() }; 4];
+    for (word, f) in functions {
+        let row = FUNCTIONS.iter().find(|(name, _)| match *name {
+            "read" => f == "read" || f == "get",
+            "write" => is_write(f),
+            "delete" => is_delete(f),
+            name => f == name,
+        });
+        names.insert(word.as_str(), quoted(row.map(|(name, _)| *name)));
+        let Some(&(f, [_, value, result])) = row else {
+            continue;
+        };
+        if f == "cas" {
+            expected.insert(f, of(Field::Expected));
+            values.insert(f, or_value(Field::New));
+        } else if value != Kind::Null {
+            values.insert(f, of(Field::Value));
+        }
+        if result != Kind::Null {
+            results.insert(f, if is_reader(f) { &read } else { TODO }.to_owned());
+        }
+    }
+    let keys: Vec<String> = mapping.all(Field::Key).map(path).collect();
+    let key = if keys.len() > 1 {
+        format!("[{}]", keys.join(", "))
+    } else {
+        of(Field::Key)
+    };
+    let f = lookup(&names, &format!("{} | tostring", of(Field::F)));
+    let [process, start, end] = [Field::Process, Field::Start, Field::End].map(of);
+    let (value, result) = (lookup(&values, "$f"), lookup(&results, "$f"));
+    let expected = match expected.is_empty() {
+        true if !mapping.has(Field::Expected) => String::new(),
+        _ => format!(" expected: {},", lookup(&expected, "$f")),
+    };
+    format!(
+        "{f} as $f | {{process: {process}, f: $f, key: {key},{expected} value: {value}, result: {result}, \
+         outcome: {}, start: {start}, end: {end}}} | if .outcome == \"ok\" then . else del(.result) end",
+        outcome(mapping)
+    )
+}
+
+/// Returns the filter of the outcome. Of the words of the log, it translates only those for success.
+fn outcome(mapping: &Mapping<'_>) -> String {
+    let outcomes = mapping.all(Field::Outcome).chain(mapping.all(Field::Error));
+    match outcomes.collect::<Vec<&Column>>()[..] {
+        [] if mapping.unread().is_empty() => quoted(Some("ok")),
+        [column] if column.is_plain() && column.words.len() <= 8 => {
+            let is_error = mapping.has(Field::Error);
+            let is_ok = |word| !is_error && mapping.named.outcome(word) == Meaning::Ok;
+            let words = column.words.keys().map(String::as_str);
+            let words = words.map(|word| (word, quoted(is_ok(word).then_some("ok"))));
+            let is_omitted = column.count < mapping.survey.entries();
+            let omitted = is_omitted.then(|| ("null", quoted(is_error.then_some("ok"))));
+            lookup(
+                &words.chain(omitted).collect(),
+                &format!("{} | tostring", path(column)),
+            )
+        }
+        _ => TODO.to_owned(),
+    }
+}
+
+fn quoted(word: Option<&str>) -> String {
+    word.map_or(TODO.to_owned(), |word| json!(word).to_string())
+}
+
+fn lookup(table: &BTreeMap<&str, String>, index: &str) -> String {
+    let rows = table
+        .iter()
+        .map(|(key, it)| format!("{}: {it}", json!(key)));
+    match table.is_empty() {
+        true => TODO.to_owned(),
+        false => format!("{{{}}}[{index}]", rows.collect::<Vec<String>>().join(", ")),
+    }
+}
+
+/// Returns the filter of a column. The file does not have the names of flattened enums.
+fn path(column: &Column) -> String {
+    let is_plain = |key: &str| key.chars().all(|c| c.is_ascii_alphabetic() || c == '_');
+    let keys = column.path.iter().map(|key| match key {
+        _ if column.has_variants || key.contains('.') => TODO.to_owned(),
+        key if is_plain(key) => format!(".{key}"),
+        key => format!(".{}", json!(key)),
+    });
+    keys.collect()
+}
