@@ -207,6 +207,13 @@ fn a_history_without_reads_is_unknown() {
     let sent = "[[:send 1 [0 5]]]";
     for (history, options) in [
         (log(&[r#"put "value": 1"#, "delete"]), ""),
+        (
+            log(&[
+                r#"put "value": 1"#,
+                r#"cas "value": [1, 2], "status": "fail""#,
+            ]),
+            "",
+        ),
         (history("write", ["1", "2"]), ""),
         (history("add", ["1", "2"]), "-w g-counter"),
         (history("add", ["1", "2"]), "-w g-set"),

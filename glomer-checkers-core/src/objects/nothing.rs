@@ -40,6 +40,8 @@ fn reads(start: &Op, end: &Op) -> bool {
     };
     match start.f.as_str() {
         _ if end.kind == OpType::Info => false,
+        // Only the error of a failure can show something, such as a missing key.
+        f if end.kind == OpType::Fail && (f == "txn" || end.error.is_none()) => false,
         _ if start
             .beside(EXPECTED_VERSION)
             .or(start.beside(RETURNED_VERSION))

@@ -160,8 +160,7 @@ impl<'a> Unread<'a> {
         if has_numbers && !functions.is_empty() && functions.iter().all(|f| is_increment(f)) {
             offer(Field::Value, Effect::Changes, "it is the amount");
         }
-        let is_of_writes =
-            functions.iter().any(|f| is_write(f)) && !filled().any(|end| has_returned(end));
+        let is_of_writes = functions.iter().any(|f| is_write(f)) && !filled().any(has_returned);
         if is_of_writes
             && mapping.lacks(Field::Expected)
             && Field::Expected.rank(column.key()).is_some()
