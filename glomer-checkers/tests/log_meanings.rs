@@ -4,9 +4,17 @@ use crate::log_support::{
     INVALID, REFUSED, VALID, expect, expect_advice, judge, log, reader, stale,
 };
 
+/// Asserts that a refusal asks for the key of a field, and that these options give the verdict.
+#[track_caller]
+fn expect_field(log: &str, options: &str, verdict: Option<bool>) {
+    let (field, _) = options.split_once('=').unwrap();
+    expect(log, "", REFUSED, &format!("`{field}="));
+    expect(log, options, verdict, "");
+}
+
 #[test]
 fn values_under_an_unknown_key_are_refused() {
-    expect_advice(
+    expect_field(
         &stale().replace("value", "blob"),
         "--field value=blob",
         INVALID,
@@ -18,9 +26,9 @@ fn values_under_an_unknown_key_are_refused() {
         "no entry has the key `Value`",
     );
     let results = log(&[r#"put "value": 1"#, r#"get "seen": 1"#]);
-    expect_advice(&results, "--field result=seen", VALID);
+    expect_field(&results, "--field result=seen", VALID);
     let ids = log(&[r#"generate "id": 4"#, r#"generate "id": 5"#]);
-    expect_advice(&ids, "--field result=id", VALID);
+    expect_field(&ids, "--field result=id", VALID);
 }
 
 #[test]
@@ -181,7 +189,12 @@ fn each_unread_key_is_tried_before_a_log_is_invalid() {
             expect_advice(&with("1"), &format!("--field ignore={name}"), INVALID);
             expect(&with("3"), "", INVALID, "read 3");
             // The key may name the server, so the log stays valid.
-            expect(&with("2"), "", VALID, &format!("Warning: the key `{name}`"));
+            expect(
+                &with("2"),
+                "",
+                VALID,
+                &format!("may hide an anomaly: {name}"),
+            );
             expect(&with("2"), &advice, INVALID, "read 2");
             expect_advice(
                 &log(&[&entry("put", 8, "1"), &entry("get", 9, "null")]),
@@ -899,8 +912,8 @@ fn an_increment_may_have_its_amount_under_any_key() {
     let with = |add: &str, read: u64| log(&[add, &format!(r#"read "value": {read}"#)]);
     let both = "--field value=by --field value=value";
     for add in [r#"incr "by": 5"#, r#"add "by": 5"#] {
-        expect_advice(&with(add, 5), both, VALID);
-        expect_advice(&with(add, 1), both, INVALID);
+        expect_field(&with(add, 5), both, VALID);
+        expect_field(&with(add, 1), both, INVALID);
     }
     let results = log(&[
         r#"incr "value": 1"#,
@@ -975,7 +988,7 @@ fn only_the_user_knows_whether_an_empty_expectation_is_a_condition() {
         assert!(!said.contains("Warning"), "{said}");
     }
     let created = with(r#""""#, 1).replace(r#"2, "expected": """#, r#"2, "expected": 1"#);
-    expect_advice(&created, r#"--word 'cas=""' --word nil="#, VALID);
+    expect(&created, r#"--word 'cas=""' --word nil="#, VALID, "");
     // A write without the key shows that the others mean it.
     let late = log(&[r#"put "value": 1"#, r#"put "value": 2, "expected": null"#]);
     expect(&late, "", INVALID, "cas nil to 2");
@@ -1169,4 +1182,22 @@ fn fencing_tokens_under_a_key_of_their_own_get_a_question() {
 fn a_sum_that_is_too_low_names_the_least_one() {
     let log: String = log(&[r#"add "value": 3"#, r#"read "value": 1"#]);
     expect(&log, "", INVALID, "returned 1, but the sum was at least 3");
+}
+
+#[test]
+fn a_flag_of_a_cas_that_returned_true_is_not_a_failure() {
+    let retried = log(&[
+        r#"put "value": 1, "retried": true"#,
+        r#"cas "expected": 1, "value": 2, "result": true, "retried": true"#,
+        r#"cas "expected": 2, "value": 3, "result": true, "retried": false"#,
+        r#"get "value": 3, "retried": false"#,
+    ]);
+    expect(&retried, "", VALID, "not read: retried");
+    let unread = log(&[
+        r#"put "value": 1, "retried": true"#,
+        r#"put "value": 2, "retried": true"#,
+        r#"cas "expected": 2, "value": 3, "result": true, "retried": false"#,
+        r#"put "value": 4, "retried": false"#,
+    ]);
+    expect(&unread, "", VALID, "not read: retried");
 }

@@ -222,6 +222,14 @@ fn values_mean_just_what_they_say() {
             json!([one, {"f": "delete", "outcome": "info", "end": null}, read(Value::Null)]),
             true,
         ),
+        ("lin-kv", json!([one, read(json!("1"))]), false),
+        ("lin-kv", json!([one, read(json!(1.0))]), true),
+        (
+            "lin-kv",
+            json!([{"f": "write", "value": "1"}, read(json!(1))]),
+            false,
+        ),
+        ("lin-kv", json!([incr(1), read(json!("1"))]), false),
         ("lin-kv", json!([incr(1), incr(2)]), true),
         ("lin-kv", json!([incr(1), incr(1)]), false),
         (
@@ -294,4 +302,14 @@ fn anything_else_is_refused_with_its_line() {
         assert!(refusal(&(log(&json!([first])) + "\n" + line)).starts_with("line 3: "));
     }
     assert!(Reader::strict().word("read=GET").unwrap().read("").is_err());
+}
+
+#[test]
+fn a_bank_without_accounts_shows_nothing() {
+    let log = log(&json!([{"f": "read", "key": null, "result": {}}]));
+    let history = Reader::strict().read(&log).unwrap().history;
+    let verdict = Object::named("bank")
+        .unwrap()
+        .check(&history, &Expected::default());
+    assert_eq!(verdict.validity(), Validity::Unknown);
 }

@@ -259,7 +259,8 @@ fn the_filter_of_a_refusal_leads_to_the_verdict() {
             .replacen("TODO", "(.out.swapped == true)", 1)
             .replacen("TODO", r#""info""#, 1);
         let file = tempfile::NamedTempFile::new().unwrap();
-        fs::write(&file, log).unwrap();
+        // The filter fails on the last line.
+        fs::write(&file, log + "7\n").unwrap();
         let Ok(strict) = Command::new("jq")
             .args(["-c", &filter])
             .arg(file.path())
@@ -268,7 +269,9 @@ fn the_filter_of_a_refusal_leads_to_the_verdict() {
             return eprintln!("skipped: jq is not installed");
         };
         assert!(strict.status.success(), "{strict:?}");
-        expect(text(&strict.stdout), "--strict", code, "1 unknown");
+        expect(text(&strict.stdout), "--strict", REFUSED, "line 6");
+        let (converted, _) = text(&strict.stdout).trim_end().rsplit_once('\n').unwrap();
+        expect(converted, "--strict", code, "1 unknown");
     }
 }
 
@@ -306,6 +309,20 @@ fn a_terminal_gets_sentences_in_the_terms_of_the_file() {
         valid.ends_with("not read: nothing\nEverything looks good!\n"),
         "{valid}"
     );
+    let shelves = log(&[
+        r#"put "shelf": "a", "value": 1"#,
+        r#"get "shelf": "b", "value": 1"#,
+    ]);
+    // The ends have another unit than the starts.
+    let overlapping = r#"
+        {"process": 1, "f": "write", "key": 0, "value": 1, "outcome": "ok", "start": 1, "end": 2000}
+        {"process": 2, "f": "write", "key": 0, "value": 2, "outcome": "ok", "start": 3, "end": 4000}
+        {"process": 3, "f": "read", "key": 0, "result": 1, "outcome": "ok", "start": 5, "end": 6000}"#;
+    for (log, caveat) in [(shelves.as_str(), "shelf"), (overlapping, "no order")] {
+        let shown = shown(log);
+        let closing = shown.split_once("\nValid, but ");
+        assert!(closing.is_some_and(|it| it.1.contains(caveat)), "{shown}");
+    }
 }
 
 #[test]
@@ -414,4 +431,13 @@ fn fencing_tokens_may_be_texts() {
         .replace(r#""10""#, "10")
         .replace(r#""9""#, "9");
     expect_advice(&unread, "--field result=token", INVALID);
+}
+
+#[test]
+fn reads_of_null_fit_a_set_and_a_counter() {
+    let (add, read) = (r#"add "value": 2"#, r#"read "value": null"#);
+    let zero = log(&[add, r#"add "value": -2"#, read]);
+    expect_advice(&zero, "-w pn-counter", VALID);
+    expect_advice(&zero, "-w g-set", INVALID);
+    expect(&log(&[add, read]), "", INVALID, "Why: ");
 }

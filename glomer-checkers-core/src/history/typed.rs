@@ -132,6 +132,8 @@ pub struct TypedHistory<Op, Output> {
     cast: Cast,
     /// The names of clients by process, sorted.
     clients: Vec<(u64, Edn)>,
+    /// Whether values mean just what they say, so that a text never stands for a number.
+    pub(crate) is_literal: bool,
 }
 
 /// The former name of [`TypedHistory`].
@@ -151,6 +153,7 @@ impl<Op, Output> TypedHistory<Op, Output> {
             operations,
             cast: self.cast.clone(),
             clients: self.clients.clone(),
+            is_literal: self.is_literal,
         }
     }
 

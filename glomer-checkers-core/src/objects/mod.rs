@@ -96,7 +96,10 @@ fn typed<Op: NotedOp, Output: NotedOutput>(
     check: impl Fn(&TypedHistory<Op, Output>) -> Verdict,
 ) -> Verdict {
     match TypedHistory::read(record) {
-        Ok(history) => check(&history),
+        Ok(mut history) => {
+            history.is_literal = record.is_literal();
+            check(&history)
+        }
         Err(error) => Verdict::unknown(error),
     }
 }

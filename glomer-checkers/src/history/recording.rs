@@ -57,16 +57,8 @@ impl Recording {
     }
 
     pub(super) fn of_strict(text: &str) -> Result<Recording, HistoryError> {
-        let (ops, origins, has_unit) = Strict::read(text)?;
-        let log = Log {
-            has_clients: true,
-            has_unit,
-            ..Log::default()
-        };
-        Ok(Recording::new(
-            Notation::Strict(log),
-            (ops, origins, Vec::new()),
-        ))
+        let (collected, log) = Strict::read(text)?;
+        Ok(Recording::new(Notation::Strict(log), collected))
     }
 
     pub(super) fn of_log(
@@ -111,6 +103,12 @@ impl Recording {
     /// Returns whether the file has a notation of its own, and not that of Jepsen or etcd.
     pub fn is_own_log(&self) -> bool {
         self.own().is_some()
+    }
+
+    /// Returns the first of the warnings that say why a valid history may still hide an anomaly.
+    #[doc(hidden)]
+    pub fn caveat(&self) -> Option<&str> {
+        self.own()?.caveats.first().map(String::as_str)
     }
 
     /// Returns whether the reader left out a last line that was cut.

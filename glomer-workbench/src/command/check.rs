@@ -173,7 +173,7 @@ fn print_answer(
         return Ok(());
     }
     let caveat: Option<&str> = checked.stats.warnings().first().map(String::as_str);
-    print(&Paint::of_stdout().verdict(ending, caveat))
+    print(&Paint::of_stdout().verdict(ending, caveat.or(recording.caveat())))
 }
 
 /// Returns the workload that fits the operations. Any workload fits a history without operations.

@@ -40,6 +40,7 @@ impl<Op, Output> TypedHistoryExt<Op, Output> for TypedHistory<Op, Output> {
             operations,
             cast: Cast::default(),
             clients: Vec::new(),
+            is_literal: false,
         }
     }
 

@@ -22,6 +22,8 @@ pub(super) struct Registers {
     only_grows: bool,
     /// Whether values may be sums or joined texts, so that no write shows whether 6 or "6" is meant.
     computes: bool,
+    /// Whether 6 and "6" differ even then.
+    is_literal: bool,
     /// What failed operations show; `None` to ignore it, like Knossos.
     errors: Option<Errors>,
 }
@@ -94,6 +96,7 @@ impl Registers {
                     || had_value(&operation.op, operation.output()).is_some()
             }),
             computes: computes(history),
+            is_literal: history.is_literal,
             errors: None,
         }
     }
@@ -126,7 +129,9 @@ impl Registers {
     }
 
     fn are_same(&self, one: &Edn, other: &Edn) -> bool {
-        one == other || self.computes && integer(one).is_some_and(|n| integer(other) == Some(n))
+        let number =
+            |value: &Edn| integer(value).filter(|_| !self.is_literal || value.name().is_none());
+        one == other || self.computes && number(one).is_some_and(|n| number(other) == Some(n))
     }
 
     /// Returns whether a `cas` failed because the register had another value.

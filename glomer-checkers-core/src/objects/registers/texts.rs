@@ -28,8 +28,10 @@ pub(super) fn with_texts_as_written(
             Function::Read | Function::Get | Function::Append(_) => {}
         }
     }
-    let by_text: FxHashMap<String, &Edn> =
-        written.iter().map(|value| (text(value), *value)).collect();
+    // JSON has one type of numbers, so 1.0 is 1 even in a literal history.
+    let may_convert = |value: &Edn| !history.is_literal || value.name().is_none();
+    let convertible = written.iter().filter(|value| may_convert(value));
+    let by_text: FxHashMap<String, &Edn> = convertible.map(|value| (text(value), *value)).collect();
     let as_written = |read: &Edn| {
         let number = integer(read).map(Edn::Int);
         let same = by_text.get(&text(number.as_ref().unwrap_or(read)));
@@ -42,6 +44,7 @@ pub(super) fn with_texts_as_written(
         if let Outcome::Ok(output) = &mut operation.outcome
             && matches!(operation.op.f, Function::Read | Function::Get)
             && !output.value.is_nil()
+            && may_convert(&output.value)
             && !written.contains(&output.value)
             && let Some(same) = as_written(&output.value)
         {

@@ -36,9 +36,10 @@ pub(super) fn advice(mapping: &Mapping<'_>) -> String {
         );
     }
     let filter = filter(mapping, &functions).replace('\'', r"'\''");
+    // jq skips a line on which a filter fails. `catch` prints a text instead, which the strict form refuses.
     text += &format!(
         "{FORM}\nBegin with this filter. Replace each {TODO} by a key such as .name, by a constant, or by null:\n  \
-         jq -c '{filter}' FILE | glomer check --strict -\n"
+         jq -c 'try ({filter}) catch .' FILE | glomer check --strict -\n"
     );
     let unread = some_of(mapping.unread().iter().map(|column| &column.name));
     if !unread.is_empty() {

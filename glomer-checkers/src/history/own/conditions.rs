@@ -152,14 +152,10 @@ impl Conditions {
         let is_used = mapping.column(Field::Expected)?.count > 0;
         let (first, value) = self.first_empty.as_ref().filter(|_| is_used)?;
         let word = word_of(value);
-        let mut readings = vec![
+        let readings = vec![
             Reading::new(Effect::None, "such a write has none").word("write", &word),
             Reading::new(Effect::Tightens, "it is the condition").word("cas", &word),
         ];
-        if let Some(nil) = text(value).filter(|_| !value.is_nil()) {
-            let absent = Reading::new(Effect::None, "the key must have no value");
-            readings.push(absent.word("cas", &word).word("nil", &nil));
-        }
         Some(Doubt::new(
             format!("the expected {word} (first in {first}) does not count as a condition"),
             readings,

@@ -13,7 +13,7 @@ use super::mapping::{Dropped, Form, Mapping, TRANSFER};
 use super::names::Field;
 use super::outcomes::Outcomes;
 use super::times::{duration_with_unit, is_never};
-use super::unread::Unread;
+use super::unread::{Unread, unread_caveat};
 use super::values::{find_nil, increments, require_values, settle_pairs};
 use super::words::{FAULT, is_known, is_write, some_of, text};
 use crate::edn::Edn;
@@ -23,7 +23,7 @@ use crate::history::collect::Collected;
 use crate::history::entry::{
     EXPECTED_VERSION, KEY, Op, OpType, Process, RETURNED_VERSION, is_transaction, plain_name,
 };
-use crate::history::order::{CLIENT, Whole, in_order};
+use crate::history::order::{CLIENT, Whole, in_order, lack_of_order};
 use crate::history::origins::{Origins, Place};
 use crate::history::pairing::{ordered_by_time, paired, sort_by_time};
 use crate::internal::Excerpt;
@@ -39,6 +39,8 @@ pub(in crate::history) struct Log {
     /// The values that the reader took for no value.
     pub(in crate::history) nil_words: Vec<Edn>,
     pub(in crate::history) doubts: Vec<Doubt>,
+    /// The warnings that say why a valid history may still hide an anomaly.
+    pub(in crate::history) caveats: Vec<String>,
     /// The end of a refusal.
     pub(in crate::history) advice: String,
 }
@@ -353,7 +355,13 @@ impl<'a> Operations<'a> {
         doubts.extend(spellings(&self.whole));
         doubts.extend(omitted_zero(&self.whole));
         for key in &self.unread {
-            doubts.extend(key.doubt(mapping, &self.whole, &self.origins, is_by_client));
+            doubts.extend(key.doubt(
+                mapping,
+                &self.whole,
+                &self.outcomes,
+                &self.origins,
+                is_by_client,
+            ));
         }
 
         let mut guesses = doubts.iter().filter(|doubt| doubt.needs_warning);
@@ -362,15 +370,9 @@ impl<'a> Operations<'a> {
             warnings.push(format!("the reader made {more} more such guesses"));
         }
         doubts.retain(Doubt::is_open);
-        if let [first, others @ ..] = self.whole.as_slice()
-            && others.len() > 1
-            && mapping.form != Form::Ends
-            && others.iter().all(|other| other.start == first.start)
-        {
-            warnings.push(
-                "all operations start at the same time, so their times show no order".to_owned(),
-            );
-        }
+        let mut caveats = Vec::from_iter(unread_caveat(&self.unread, &self.whole));
+        caveats.extend(lack_of_order(&self.whole).filter(|_| mapping.form != Form::Ends));
+        warnings.extend_from_slice(&caveats);
         warnings.extend(self.left_out.map(|(count, first)| match count {
             1 => format!("left out {first}, which is not an operation of a client"),
             _ => format!(
@@ -408,6 +410,7 @@ impl<'a> Operations<'a> {
             has_unit: mapping.has_unit(),
             nil_words,
             doubts,
+            caveats,
             advice: advice(mapping),
         };
         Ok(((ops, self.origins, warnings), log))

@@ -256,6 +256,11 @@ impl<'a> Outcomes<'a> {
         self.said[end.index].has_result
     }
 
+    /// Returns whether an end is that of a `cas` with the result `true`.
+    pub(super) fn has_swapped(&self, end: &Op) -> bool {
+        is_conditional(end) && self.said[end.index].answer == Some(true)
+    }
+
     pub(super) fn count_without_end(&mut self) {
         self.without_end += 1;
         self.endings[Ending::Info as usize] += 1;

@@ -6,14 +6,16 @@ use rustc_hash::FxHashMap;
 
 use self::functions::{FUNCTIONS, Kind};
 use super::names::among;
+use super::operations::Log;
 use super::times::{TimeRange, any_unit};
 use crate::edn::Edn;
 use crate::history::HistoryError;
 use crate::history::clock::{Time, time_text};
+use crate::history::collect::Collected;
 use crate::history::entry::{
     CLIENT, HAD_NO_VALUE, HAD_VALUE, KEY, LITERAL, Op, OpType, Process, REFUSED,
 };
-use crate::history::order::{Whole, in_order};
+use crate::history::order::{Whole, in_order, lack_of_order};
 use crate::history::origins::{Origins, Place};
 use crate::internal::Excerpt;
 
@@ -31,8 +33,7 @@ pub(in crate::history) struct Strict {
 }
 
 impl Strict {
-    /// Returns the history, its origins, and whether its times have a unit.
-    pub(in crate::history) fn read(text: &str) -> Result<(Vec<Op>, Origins, bool), HistoryError> {
+    pub(in crate::history) fn read(text: &str) -> Result<(Collected, Log), HistoryError> {
         let mut strict = Strict::default();
         let lines = text.lines().zip((1..).map(Place::Line));
         for (line, place) in lines.filter(|(line, _)| !line.trim().is_empty()) {
@@ -52,10 +53,16 @@ impl Strict {
             }
             operations.push(operation);
         }
+        let log = Log {
+            has_clients: true,
+            has_unit: strict.range.has_stamps,
+            caveats: Vec::from_iter(lack_of_order(&operations)),
+            ..Log::default()
+        };
         let mut ops = in_order(operations, Vec::new());
         origins.unit = Some(1);
         origins.renumber(&mut ops);
-        Ok((ops, origins, strict.range.has_stamps))
+        Ok(((ops, origins, log.caveats.clone()), log))
     }
 
     fn push(&mut self, line: &str, place: Place) -> Result<(), String> {

@@ -8,10 +8,12 @@ use super::conditions::is_conditional;
 use super::doubt::{Doubt, Effect, Reading};
 use super::mapping::{Form, Mapping};
 use super::names::{Field, among, words};
+use super::outcomes::Outcomes;
 use super::survey::Column;
 use super::values::{reads, written};
 use super::words::{
-    Meaning, http_meaning, is_blank, is_increment, is_reader, is_write, text, usual_meaning,
+    Meaning, http_meaning, is_blank, is_increment, is_reader, is_write, some_of, text,
+    usual_meaning,
 };
 use crate::edn::Edn;
 use crate::history::entry::{Op, OpType};
@@ -78,6 +80,7 @@ impl<'a> Unread<'a> {
         &self,
         mapping: &Mapping<'_>,
         operations: &[Whole],
+        outcomes: &Outcomes<'_>,
         origins: &Origins,
         is_by_client: bool,
     ) -> Option<Doubt> {
@@ -87,7 +90,7 @@ impl<'a> Unread<'a> {
             let guess = format!("the key `{name}` may say whether a `cas` found its value");
             return Some(Doubt::new(guess, self.as_answer(&ends, origins)));
         }
-        let mut readings = self.as_outcome(&ends, origins);
+        let mut readings = self.as_outcome(&ends, outcomes, origins);
         let may_be_outcome = !readings.is_empty();
         let more = if may_be_outcome {
             ", but may be the outcome"
@@ -97,11 +100,18 @@ impl<'a> Unread<'a> {
         readings.extend(self.as_fields(mapping, operations, is_by_client));
         readings.push(Reading::new(Effect::None, "it does not matter").field("ignore", name));
         let mut doubt = Doubt::new(format!("the key `{name}` is not read{more}"), readings);
-        // No trial tells the name of an object from that of a server: either splits a valid log into
-        // invalid ones. Identifiers of requests and measurements rarely repeat.
-        let names: BTreeSet<&Edn> = self.values.values().collect();
-        doubt.needs_warning = may_be_outcome || 3 * names.len() <= 2 * self.values.len();
+        doubt.needs_warning = may_be_outcome;
         Some(doubt).filter(Doubt::is_open)
+    }
+
+    /// Returns whether the key has several values. If only some operations have it, compares those of one function.
+    fn differs(&self, operations: &[Whole]) -> bool {
+        let is_of_all = operations.iter().all(|it| self.of(it).is_some());
+        let is_certain = |it: &&Whole| it.completion.iter().any(|end| end.kind != OpType::Info);
+        varies(operations.iter().filter(is_certain).map(|it| {
+            let group = if is_of_all { "" } else { &it.invocation.f };
+            (group, self.of(it))
+        }))
     }
 
     fn is_filled(&self, end: &Op) -> bool {
@@ -136,12 +146,7 @@ impl<'a> Unread<'a> {
             }));
         };
         let has_numbers = column.times.count == column.count;
-        let is_of_all = operations.iter().all(|it| self.of(it).is_some());
-        let is_certain = |it: &&Whole| it.completion.iter().any(|end| end.kind != OpType::Info);
-        let differs = varies(operations.iter().filter(is_certain).map(|it| {
-            let group = if is_of_all { "" } else { &it.invocation.f };
-            (group, self.of(it))
-        }));
+        let differs = self.differs(operations);
         let is_open = mapping.has(Field::Key) || mapping.lacks(Field::Key);
         if differs && is_open && (self.names_object() || !self.isolates_reads(operations)) {
             let effect = Effect::likely_if(self.names_object());
@@ -269,11 +274,16 @@ impl<'a> Unread<'a> {
     }
 
     /// Returns the readings in which some words of this key mark errors, or failures.
-    fn as_outcome(&self, ends: &[&Op], origins: &Origins) -> Vec<Reading> {
+    fn as_outcome(&self, ends: &[&Op], outcomes: &Outcomes<'_>, origins: &Origins) -> Vec<Reading> {
         let column = self.column;
         // A read that returned a value succeeded. Any other word may mean an error or a failure.
         let returned = ends.iter().filter(|end| has_returned(end));
-        let successes: BTreeSet<String> = returned.map(|end| self.word(end)).collect();
+        let mut successes: BTreeSet<String> = returned.map(|end| self.word(end)).collect();
+        // A `cas` that returned `true` clears its word, but alone it casts no doubt on other words.
+        if !successes.is_empty() {
+            let swapped = ends.iter().filter(|end| outcomes.has_swapped(end));
+            successes.extend(swapped.map(|end| self.word(end)));
+        }
         let is_success =
             |word: &str| successes.contains(word) || meaning(word) == Some(Meaning::Ok);
         let differs = varies(ends.iter().map(|end| (end.f.as_str(), self.at(end))));
@@ -317,6 +327,15 @@ impl<'a> Unread<'a> {
             )])
             .collect()
     }
+}
+
+/// Returns a warning about the keys that may name objects. No trial tells such a name from that of a
+/// server, because either splits a valid log into invalid ones.
+pub(super) fn unread_caveat(unread: &[Unread<'_>], operations: &[Whole]) -> Option<String> {
+    let keys = unread.iter().filter(|key| key.differs(operations));
+    let keys = some_of(keys.map(|key| &key.column.name));
+    let advice = "Use the strict form if one matters, or else add `--field ignore=KEY`";
+    (!keys.is_empty()).then(|| format!("unread keys may hide an anomaly: {keys}. {advice}"))
 }
 
 /// Returns whether the values of one group differ.

@@ -2,7 +2,7 @@
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::doubt::{Doubt, Effect, Reading, option};
+use super::doubt::{Doubt, Effect, Reading};
 use super::mapping::Mapping;
 use super::names::Field;
 use super::unread::Unread;
@@ -42,66 +42,37 @@ pub(super) fn require_values(
     unread: &[Unread<'_>],
     origins: &Origins,
 ) -> Result<(), HistoryError> {
-    let refuse = |op: &Op, what: &str, field: Field, likely: Vec<&Unread<'_>>| {
-        let options = likely.iter().map(|key| {
-            let mut names = mapping.names_with(field, key.column);
-            names.truncate(if field == Field::Value { 2 } else { 1 });
-            let options = names
-                .iter()
-                .map(|key| option("field", &format!("{}={key}", field.name())));
-            options.collect::<Vec<String>>().join(" ")
-        });
-        let options = match options.collect::<Vec<String>>().join("` or `") {
-            none if none.is_empty() => format!("--field {}=KEY", field.name()),
-            options => options,
-        };
-        let keys = mapping.survey.keys();
-        let message = format!("{what}. Name the key that has it, `{options}`: the keys are {keys}");
-        Err(origins.place(op.index).error(message))
+    let refuse = |op: &Op, what: &str, field: Field| {
+        let (field, keys) = (field.name(), mapping.survey.keys());
+        let advice = format!("Name each key with one, `--field {field}=KEY`: the keys are {keys}");
+        Err(origins.place(op.index).error(format!("{what}. {advice}")))
     };
-    let having = |f: &str| {
-        unread
-            .iter()
-            .filter(|key| key.functions(operations).contains(f))
-            .collect::<Vec<_>>()
-    };
+    let has_unread = |f: &str| unread.iter().any(|it| it.functions(operations).contains(f));
 
     let writes = operations.iter().map(|operation| &operation.invocation);
     let writes = writes.filter(|start| needs_argument(&start.f));
     // Go omits a zero, so a function without values only counts if it has another key.
     let has_any = writes.clone().any(|start| !start.value.is_nil());
     let mut lacking = first_without(writes, |value| !value.is_nil()).into_iter();
-    if let Some(start) = lacking.find(|start| !has_any || !having(&start.f).is_empty()) {
+    if let Some(start) = lacking.find(|start| !has_any || has_unread(&start.f)) {
         return refuse(
             start,
             &format!("no `{}` has a value", start.f),
             Field::Value,
-            having(&start.f),
         );
     }
     let mut starts = operations.iter().map(|operation| &operation.invocation);
     if let Some(cas) =
         starts.find(|start| start.f == "cas" && !matches!(start.value.as_seq(), Some([_, _])))
     {
-        return refuse(
-            cas,
-            "this `cas` has no expected value",
-            Field::Expected,
-            having("cas"),
-        );
+        return refuse(cas, "this `cas` has no expected value", Field::Expected);
     }
 
     let is_named = mapping.named.field(Field::Result).is_some();
     for end in first_without(reads(operations), |value| !is_blank(value)) {
-        let may_be_result = |key: &&Unread<'_>| key.may_be_result(operations);
-        let likely: Vec<&Unread<'_>> = unread.iter().filter(may_be_result).collect();
-        if !likely.is_empty() && !is_named || end.f == "generate" && end.value.is_nil() {
-            return refuse(
-                end,
-                &format!("no `{}` has a result", end.f),
-                Field::Result,
-                likely,
-            );
+        let is_unread = unread.iter().any(|key| key.may_be_result(operations));
+        if is_unread && !is_named || end.f == "generate" && end.value.is_nil() {
+            return refuse(end, &format!("no `{}` has a result", end.f), Field::Result);
         }
     }
 
@@ -122,7 +93,7 @@ pub(super) fn require_values(
             "reads return maps such as {}, and not a written value",
             Excerpt(&end.value)
         );
-        return refuse(end, &what, Field::Result, Vec::new());
+        return refuse(end, &what, Field::Result);
     }
     Ok(())
 }

@@ -206,14 +206,26 @@ impl<'a> Checker<'a> {
         let is_wrong = |locks: Object| {
             locks.check(history, &Expected::default()).validity() == Validity::False
         };
-        self.requirements.is_guessed
-            && self.object().is_some_and(|object| object.name() == "mutex")
+        self.is_guessed_as("mutex")
             && history
                 .pairs()
                 .into_iter()
                 .filter(|(start, _)| start.f == "acquire")
                 .any(has_result)
             && Object::named("fenced-lock").is_ok_and(is_wrong)
+    }
+
+    /// Returns whether a history that counts as one of a set is that of a correct counter. Reads of null
+    /// fit both.
+    fn may_be_counter(&self, history: &History) -> bool {
+        let is_right = |counter: Object| {
+            counter.check(history, &Expected::default()).validity() == Validity::True
+        };
+        self.is_guessed_as("g-set") && Object::named("pn-counter").is_ok_and(is_right)
+    }
+
+    fn is_guessed_as(&self, name: &str) -> bool {
+        self.requirements.is_guessed && self.object().is_some_and(|object| object.name() == name)
     }
 
     /// Confirms that the verdict depends neither on a guess of the reader nor on the assumption that
@@ -231,6 +243,9 @@ impl<'a> Checker<'a> {
         let (validity, advice) = (checked.workload.validity(), recording.questions());
         if validity == Validity::True && self.has_falling_tokens(history) {
             return Err(format!("{GUESS}\n  {TOKENS}{advice}"));
+        }
+        if validity == Validity::False && self.may_be_counter(history) {
+            return Err(format!("{GUESS}\n  {NULLS}{advice}"));
         }
         // Another reading may show more.
         let so_far = if checked.workload.is_inconclusive() {
@@ -283,6 +298,8 @@ impl<'a> Checker<'a> {
 const GUESS: &str = "no verdict, because it depends on a guess:";
 const TOKENS: &str = "`acquire` returns numbers that do not grow. Add `-w fenced-lock` if they are fencing \
     tokens, or `-w mutex` if not.";
+const NULLS: &str =
+    "reads return only null. Add `-w pn-counter` for a counter, or `-w g-set` for a set.";
 const UNWRITTEN: &str = "a read returned a value that no operation wrote";
 const NOT_EMPTY: &str = "`--unknown-initial-values` or `--initial-value VALUE`";
 const CUT_WRITE: &str = "no verdict, because the cut line may have written a value that a read returned. \
