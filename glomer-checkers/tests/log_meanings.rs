@@ -1201,3 +1201,13 @@ fn a_flag_of_a_cas_that_returned_true_is_not_a_failure() {
     ]);
     expect(&unread, "", VALID, "not read: retried");
 }
+
+#[test]
+fn a_note_does_not_replace_the_results_of_cas() {
+    let noted = log(&[
+        r#"put "value": 1"#,
+        r#"cas "expected": 5, "value": 2, "result": false"#,
+        r#"cas "expected": 1, "value": 2, "result": true, "note": "slow""#,
+    ]);
+    expect(&noted, "", VALID, "not read: note");
+}

@@ -256,9 +256,9 @@ impl<'a> Outcomes<'a> {
         self.said[end.index].has_result
     }
 
-    /// Returns whether an end is that of a `cas` with the result `true`.
-    pub(super) fn has_swapped(&self, end: &Op) -> bool {
-        is_conditional(end) && self.said[end.index].answer == Some(true)
+    /// Returns the result of a `cas`, if that is a flag.
+    pub(super) fn answer(&self, end: &Op) -> Option<bool> {
+        self.said[end.index].answer.filter(|_| is_conditional(end))
     }
 
     pub(super) fn count_without_end(&mut self) {

@@ -86,7 +86,9 @@ impl<'a> Unread<'a> {
     ) -> Option<Doubt> {
         let name = &self.column.name;
         let ends: Vec<&Op> = operations.iter().flat_map(|it| &it.completion).collect();
-        if self.is_of_cas(&ends) {
+        // If results show the refusals, only a second flag may contradict them.
+        let has_refusals = ends.iter().any(|end| outcomes.answer(end) == Some(false));
+        if self.is_of_cas(&ends) && (!has_refusals || self.column.booleans() > 0) {
             let guess = format!("the key `{name}` may say whether a `cas` found its value");
             return Some(Doubt::new(guess, self.as_answer(&ends, origins)));
         }
@@ -281,7 +283,7 @@ impl<'a> Unread<'a> {
         let mut successes: BTreeSet<String> = returned.map(|end| self.word(end)).collect();
         // A `cas` that returned `true` clears its word, but alone it casts no doubt on other words.
         if !successes.is_empty() {
-            let swapped = ends.iter().filter(|end| outcomes.has_swapped(end));
+            let swapped = ends.iter().filter(|end| outcomes.answer(end) == Some(true));
             successes.extend(swapped.map(|end| self.word(end)));
         }
         let is_success =
