@@ -194,12 +194,85 @@ fn a_cas_may_fail_every_time() {
     expect(&with(1), "", INVALID, "which returned false");
     let unanswered = log(&[r#"put "value": 1"#, r#"get "error": "timeout""#]);
     expect(&unanswered, "", UNKNOWN, "no `get` succeeded");
+}
+
+#[test]
+fn a_history_without_reads_is_unknown() {
+    let history = |f: &str, values: [&str; 2]| {
+        let entry = |kind, value| format!("{{:process 0 :type :{kind} :f :{f} :value {value}}}");
+        values
+            .map(|it| entry("invoke", it) + &entry("ok", it))
+            .concat()
+    };
+    let sent = "[[:send 1 [0 5]]]";
+    for (history, options) in [
+        (log(&[r#"put "value": 1"#, "delete"]), ""),
+        (
+            log(&[
+                r#"put "value": 1"#,
+                r#"cas "value": [1, 2], "status": "fail""#,
+            ]),
+            "",
+        ),
+        (history("write", ["1", "2"]), ""),
+        (history("add", ["1", "2"]), "-w g-counter"),
+        (history("add", ["1", "2"]), "-w g-set"),
+        (history("enqueue", ["1", "2"]), ""),
+        (history("txn", ["[[:w 1 1]]", "[[:w 1 2]]"]), ""),
+        (history("send", [sent, "[[:send 1 [1 6]]]"]), ""),
+    ] {
+        expect(&history, options, UNKNOWN, "the history has no reads");
+    }
     expect(
-        &log(&[r#"put "value": 1"#]),
+        &history("send", [sent, "[[:send 1 [0 6]]]"]),
         "",
-        VALID,
-        "the log has no reads",
+        INVALID,
+        "offset",
     );
+}
+
+#[test]
+fn the_strict_form_allows_no_other() {
+    expect(&stale(), "--strict", REFUSED, "line 1: unknown key");
+    expect("", "--strict --field f=op", REFUSED, "cannot be used with");
+    let echo = r#"{"process": 1, "f": "echo", "value": 5, "result": 5, "outcome": "ok", "start": 0, "end": 1}"#;
+    expect(echo, "--strict", VALID, "those of the strict form");
+    expect(&echo.replacen('5', "6", 1), "--strict", INVALID, "Why: ");
+}
+
+#[test]
+fn the_filter_of_a_refusal_leads_to_the_verdict() {
+    let commands = r#"{"client": 1, "args": ["GET", "a"], "start": 0, "end": 5}"#;
+    expect(commands, "", REFUSED, "process: .client");
+    expect(r#"[["GET", "a"]]"#, "", REFUSED, "the strict form");
+    for (expected, read, code) in [(1, 2, VALID), (2, 3, INVALID)] {
+        let log = log(&[
+            r#"put "key": "a", "value": 1"#,
+            r#"cas "key": "a", "expected": 1, "value": 2, "out": {"swapped": true}"#,
+            &format!(r#"cas "key": "a", "expected": {expected}, "value": 3, "out": {{}}"#),
+            &format!(r#"get "key": "a", "out": {{"value": {read}}}"#),
+            r#"put "key": "a", "value": 4, "error": "timeout""#,
+        ]);
+        let refusal = check(&["-"], &log);
+        let filter = text(&refusal.stderr).split('\'').nth(1).unwrap();
+        let filter = filter
+            .replacen("TODO", "(.out.swapped == true)", 1)
+            .replacen("TODO", r#""info""#, 1);
+        let file = tempfile::NamedTempFile::new().unwrap();
+        // The filter fails on the last line.
+        fs::write(&file, log + "7\n").unwrap();
+        let Ok(strict) = Command::new("jq")
+            .args(["-c", &filter])
+            .arg(file.path())
+            .output()
+        else {
+            return eprintln!("skipped: jq is not installed");
+        };
+        assert!(strict.status.success(), "{strict:?}");
+        expect(text(&strict.stdout), "--strict", REFUSED, "line 6");
+        let (converted, _) = text(&strict.stdout).trim_end().rsplit_once('\n').unwrap();
+        expect(converted, "--strict", code, "1 unknown");
+    }
 }
 
 #[test]
@@ -236,6 +309,20 @@ fn a_terminal_gets_sentences_in_the_terms_of_the_file() {
         valid.ends_with("not read: nothing\nEverything looks good!\n"),
         "{valid}"
     );
+    let shelves = log(&[
+        r#"put "shelf": "a", "value": 1"#,
+        r#"get "shelf": "b", "value": 1"#,
+    ]);
+    // The ends have another unit than the starts.
+    let overlapping = r#"
+        {"process": 1, "f": "write", "key": 0, "value": 1, "outcome": "ok", "start": 1, "end": 2000}
+        {"process": 2, "f": "write", "key": 0, "value": 2, "outcome": "ok", "start": 3, "end": 4000}
+        {"process": 3, "f": "read", "key": 0, "result": 1, "outcome": "ok", "start": 5, "end": 6000}"#;
+    for (log, caveat) in [(shelves.as_str(), "shelf"), (overlapping, "no order")] {
+        let shown = shown(log);
+        let closing = shown.split_once("\nValid, but ");
+        assert!(closing.is_some_and(|it| it.1.contains(caveat)), "{shown}");
+    }
 }
 
 #[test]
@@ -245,7 +332,7 @@ fn a_log_gets_a_page_on_request() {
     let option = format!("--report {}", report.display());
     let page = || fs::read_to_string(report.join("index.html")).unwrap();
     expect(
-        &log(&[r#"put "value": 1"#]),
+        &log(&[r#"put "value": 1"#, r#"get "value": 1"#]),
         &option,
         VALID,
         "Full report: ",
@@ -315,13 +402,12 @@ fn a_function_that_never_ended_gets_a_warning() {
 #[test]
 fn a_function_whose_keys_no_other_has_gets_a_warning() {
     let put = r#"put "key": "user:1", "value": 1"#;
-    let unread: String = log(&[put, r#"get "key": "1", "value": null"#]);
-    expect(
-        &unread,
-        "",
-        VALID,
-        "no `get` has a key that another operation has",
-    );
+    let unread: String = log(&[
+        put,
+        r#"get "key": "1", "value": null"#,
+        r#"delete "key": "1""#,
+    ]);
+    expect(&unread, "", VALID, "no `get` has a key that any `put` has");
     let acquire = r#"acquire "key": "a""#;
     let unreleased: String = log(&[acquire, "release", acquire]);
     expect(&unreleased, "", INVALID, "no `release` has a key that");
@@ -337,6 +423,21 @@ fn fencing_tokens_may_be_texts() {
         r#"acquire "result": "9""#,
     ];
     let falling: String = log(&falling).replace("ben", "anna");
-    expect(&falling, "", VALID, "add `-w fenced-lock`");
-    expect(&falling, "-w fenced-lock", INVALID, "Why: ");
+    expect_advice(&falling, "-w fenced-lock", INVALID);
+    expect_advice(&falling, "-w mutex", VALID);
+    expect(&falling.replace('9', "11"), "", VALID, "");
+    let unread = falling
+        .replace("result", "token")
+        .replace(r#""10""#, "10")
+        .replace(r#""9""#, "9");
+    expect_advice(&unread, "--field result=token", INVALID);
+}
+
+#[test]
+fn reads_of_null_fit_a_set_and_a_counter() {
+    let (add, read) = (r#"add "value": 2"#, r#"read "value": null"#);
+    let zero = log(&[add, r#"add "value": -2"#, read]);
+    expect_advice(&zero, "-w pn-counter", VALID);
+    expect_advice(&zero, "-w g-set", INVALID);
+    expect(&log(&[add, read]), "", INVALID, "Why: ");
 }

@@ -19,6 +19,21 @@ pub(super) struct Whole {
 }
 
 impl Whole {
+    /// Creates an operation whose entries have their times.
+    pub(super) fn new(invocation: Op, completion: Option<Op>) -> Whole {
+        Whole {
+            start: invocation.time,
+            end: completion.as_ref().map_or(i64::MAX, |end| end.time),
+            invocation,
+            completion,
+        }
+    }
+
+    /// Returns the end, if any, and the start.
+    pub(super) fn entries(&mut self) -> impl Iterator<Item = &mut Op> {
+        self.completion.iter_mut().chain([&mut self.invocation])
+    }
+
     fn process(&self) -> u64 {
         match self.invocation.process {
             Process::Client(number) => number,
@@ -119,4 +134,12 @@ fn concurrent_clients(operations: &[Whole]) -> FxHashSet<u64> {
         *end = operation.end.max(*end);
     }
     concurrent
+}
+
+/// Returns a warning if no operation ends before another starts, because then any order is allowed.
+pub(super) fn lack_of_order(operations: &[Whole]) -> Option<String> {
+    let last_start = operations.iter().map(|it| it.start).max()?;
+    let warning = "all operations start at the same time or overlap, so their times show no order";
+    (operations.len() > 2 && operations.iter().all(|it| it.end >= last_start))
+        .then(|| warning.to_owned())
 }
