@@ -15,6 +15,8 @@ mod mock;
 mod part_names;
 mod part_panics;
 mod part_prefixes;
+mod part_seals;
+mod part_twins;
 mod parts;
 mod periodic;
 mod replies;

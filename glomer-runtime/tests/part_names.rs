@@ -45,7 +45,7 @@ impl Register {
 
     async fn read_at(this: &Shared<Self>, cx: &Context, node: &str) -> Result<u64, Error> {
         // The service has a `write` of its own.
-        cx.lin_kv().write("asked", this.read(|it| it.value)).await?;
+        cx.lin_kv().write(this.read(|it| it.value), "asked").await?;
         cx.rpc(node, Read {}).await
     }
 
@@ -175,11 +175,6 @@ fn put(_: &Owner, cx: &Context, key: String) {
     cx.disk().put(&key, &"of the owner");
 }
 
-#[handler("append")]
-fn append(_: &Owner, cx: &Context, log: String) {
-    cx.disk().append(&log, &"of the owner");
-}
-
 #[handler("clear")]
 fn clear(owner: &mut Owner, cx: &Context) {
     owner.register.clear(cx);
@@ -193,40 +188,6 @@ fn place(code: &str) -> String {
 }
 
 #[test]
-fn a_write_to_a_name_of_a_part_is_refused_with_both_places() {
-    let node = &mut start::<Owner>();
-    ask(node, "c1", json!({"type": "write", "value": 7}));
-    let clashes = [
-        (
-            json!({"type": "put", "key": "value"}),
-            ".put(\"value\", &value",
-            ".put(&key",
-        ),
-        (
-            json!({"type": "append", "log": "history"}),
-            ".append(\"history",
-            ".append(&log",
-        ),
-    ];
-    for (request, of_part, of_owner) in clashes {
-        assert_eq!(ask(node, "c1", request)["code"], Error::CRASH);
-        let log = log(node);
-        let part = format!("the part `register` writes it at {}", place(of_part));
-        let owner = format!("Owner` writes it at {}", place(of_owner));
-        assert!(log.contains(&part) && log.contains(&owner), "{log}");
-    }
-    node.disk(|disk| {
-        assert_eq!(
-            (disk.value("value"), disk.range("history")),
-            (Some("7"), 0..1)
-        )
-    });
-    // Keys and logs have separate names.
-    let reply = ask(node, "c1", json!({"type": "put", "key": "history"}));
-    assert_eq!(reply["type"], "put_ok");
-}
-
-#[test]
 fn a_write_to_a_name_that_a_part_loaded_gets_a_warning() {
     let node = &mut start::<Owner>();
     ask(node, "c1", json!({"type": "put", "key": "value"}));
@@ -234,7 +195,7 @@ fn a_write_to_a_name_that_a_part_loaded_gets_a_warning() {
     let part = format!("the part `register` reads it at {}", place(".load("));
     assert!(warning.contains(&part), "{warning}");
     let reply = ask(node, "c1", json!({"type": "write", "value": 7}));
-    assert_eq!(reply["code"], Error::CRASH);
+    assert_eq!(reply["type"], "write_ok");
 }
 
 #[test]
@@ -250,6 +211,7 @@ fn a_method_that_uses_the_context_of_its_owner_works_with_one_warning() {
     let warnings = log(node);
     assert_eq!(warnings.lines().count(), 1, "{warnings}");
     assert!(warnings.contains("with `#[handlers]`"), "{warnings}");
+    assert!(warnings.contains("`#[handlers(sealed)]`"), "{warnings}");
 }
 
 /// A part without a size, which only uses the disk.

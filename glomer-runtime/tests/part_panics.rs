@@ -63,13 +63,14 @@ fn a_node_ends_if_a_panic_undoes_or_refuses_a_write_of_a_part() {
 }
 
 #[test]
-fn a_node_continues_after_a_panic_that_spares_the_writes_of_its_parts() {
+fn without_a_seal_a_node_continues_only_after_a_panic_that_undoes_no_write() {
     let node = &mut start::<Owner>();
-    for after in ["nothing", "own write"] {
+    for (after, ends) in [("nothing", false), ("own write", true)] {
         let reply = ask(node, "c1", json!({"type": "push", "divisor": 1}));
         assert_eq!(reply["type"], "push_ok");
         let reply = ask(node, "c1", json!({"type": "fail", "after": after}));
         assert_eq!(reply["code"], Error::CRASH);
-        assert!(!node.is_over(), "{after}");
+        assert_eq!(node.is_over(), ends, "{after}");
+        assert_eq!(log(node).contains("`#[handlers(sealed)]`"), ends);
     }
 }

@@ -66,37 +66,26 @@ fn write_by(node: &mut Node<Owner>, by: &str) -> bool {
 }
 
 #[test]
-fn a_write_without_the_prefix_in_the_file_of_a_part_is_refused() {
-    let node = &mut start::<Owner>();
-    assert!(!write_by(node, "another file"));
-    let log = log(node);
-    assert!(log.contains("the part `register` uses `r.value`"), "{log}");
-    assert!(log.contains("let cx = cx.of(self);"), "{log}");
-    node.disk(|disk| assert_eq!(disk.value("value"), None));
-}
-
-#[test]
 fn a_write_that_may_lack_the_prefix_gets_one_warning() {
-    for (by, name) in [("another impl", "c.steps"), ("a copy", "c.count")] {
+    for (by, name) in [
+        ("another impl", "c.steps"),
+        ("a copy", "c.count"),
+        ("another file", "r.value"),
+        ("the owner", "c.count"),
+    ] {
         let node = &mut start::<Owner>();
         assert!(write_by(node, by) && write_by(node, by));
         let log = log(node);
         assert_eq!(log.lines().count(), 1, "{by}: {log}");
-        let part = format!("the part `counter` uses `{name}`");
-        assert!(log.contains(&part), "{log}");
+        let part = format!("` uses `{name}`");
+        assert!(log.contains(&part) && log.contains("(sealed)"), "{log}");
     }
 }
 
 #[test]
 fn an_owner_and_its_prefixed_part_may_use_the_same_names() {
     let node = &mut start::<Owner>();
-    for by in [
-        "the part",
-        "the context of the part",
-        "the owner",
-        "total",
-        "other",
-    ] {
+    for by in ["the part", "the context of the part", "total", "other"] {
         assert!(write_by(node, by));
         assert_eq!(log(node), "", "{by}");
     }

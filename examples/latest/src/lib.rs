@@ -13,7 +13,7 @@ pub struct Latest<T> {
     value: T,
 }
 
-#[handlers]
+#[handlers(sealed)]
 impl<T: Clone + Serialize + DeserializeOwned + 'static> Latest<T> {
     #[handler("init")]
     fn init(&mut self, cx: &Context) -> Result<(), Error> {
@@ -49,10 +49,10 @@ impl<T: Clone + Serialize + DeserializeOwned + 'static> Latest<T> {
         &self.value
     }
 
-    /// Changes the value. Fails if the disk cannot store it.
+    /// Changes the value. Fails if a node could not load it.
     pub fn set(&mut self, cx: &Context, value: T) -> Result<(), Error> {
         let version = (self.version.0 + 1, cx.node_id().to_owned());
-        Disk::check(&(&version, &value))?;
+        let (version, value) = Disk::reload(&(version, value))?;
         self.offer(cx, version, value);
         Ok(())
     }

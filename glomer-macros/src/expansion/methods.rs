@@ -78,8 +78,9 @@ pub(crate) fn handlers(arguments: TokenStream, item: TokenStream) -> TokenStream
         let errors = errors.into_tokens();
         return quote!(#item #errors);
     };
+    let (runtime, is_sealed) = read_options(arguments, &mut errors);
     let owner = Owner {
-        runtime: runtime(arguments, &mut errors),
+        runtime,
         ty: (*block.self_ty).clone(),
         generics: block.generics.clone(),
     };
@@ -112,7 +113,7 @@ pub(crate) fn handlers(arguments: TokenStream, item: TokenStream) -> TokenStream
     } = items;
     // After a mistake, the type is still a part, so that its owners cause no further errors.
     let rows = if errors.is_empty() { &rows[..] } else { &[] };
-    let table = can_be_part.then(|| table(&owner, rows, &messages));
+    let table = can_be_part.then(|| table(&owner, rows, &messages, is_sealed));
     let (runtime, errors) = (&owner.runtime, errors.into_tokens());
     quote! {
         #block
@@ -126,12 +127,19 @@ pub(crate) fn handlers(arguments: TokenStream, item: TokenStream) -> TokenStream
     }
 }
 
-fn runtime(arguments: TokenStream, errors: &mut Errors) -> TokenStream {
-    const ONLY: &str = "the only option of `#[handlers]` is `crate = path::of::glomer_runtime`";
+/// Returns the path of the runtime, and whether the part is sealed.
+fn read_options(arguments: TokenStream, errors: &mut Errors) -> (TokenStream, bool) {
+    const ONLY: &str =
+        "the options of `#[handlers]` are `sealed` and `crate = path::of::glomer_runtime`";
     let arguments = Arguments::split(arguments);
     let mut runtime = quote!(::glomer_runtime);
-    for other in arguments.positional {
-        errors.at(other, ONLY);
+    let mut is_sealed = false;
+    for word in arguments.positional {
+        if word.to_string() == "sealed" {
+            is_sealed = true;
+        } else {
+            errors.at(word, ONLY);
+        }
     }
     for (name, value) in arguments.named {
         if name == "crate" {
@@ -140,7 +148,7 @@ fn runtime(arguments: TokenStream, errors: &mut Errors) -> TokenStream {
             errors.at(name, ONLY);
         }
     }
-    runtime
+    (runtime, is_sealed)
 }
 
 impl Items {
@@ -216,7 +224,12 @@ impl Items {
 }
 
 /// Generates the table of a type, and registers it unless the `impl` is generic.
-fn table(owner: &Owner, rows: &[TokenStream], messages: &[TokenStream]) -> TokenStream {
+fn table(
+    owner: &Owner,
+    rows: &[TokenStream],
+    messages: &[TokenStream],
+    is_sealed: bool,
+) -> TokenStream {
     let ty = &owner.ty;
     let mut generics = owner.generics.clone();
     for name in owner.generics.type_params().map(|it| &it.ident) {
@@ -231,6 +244,7 @@ fn table(owner: &Owner, rows: &[TokenStream], messages: &[TokenStream]) -> Token
         let name = name.unwrap_or_default();
         quote!(__private::GenericType { name: #name, messages: &[#(#messages),*] })
     };
+    let seal = is_sealed.then(|| quote!(.sealed()));
     let submit = expand::submit(registration);
     quote! {
         #[allow(unused_imports)]
@@ -240,7 +254,7 @@ fn table(owner: &Owner, rows: &[TokenStream], messages: &[TokenStream]) -> Token
                 const { &__private::as_text!(Self) },
                 Self::__glomer_parts,
                 const { &[#(#rows),*] },
-            );
+            ) #seal;
         }
         #submit
     }

@@ -24,7 +24,7 @@ pub use self::retry::Backoff;
 pub use self::rpc::Rpc;
 pub use self::shared::{Shared, Until};
 pub use self::timer::{Sleep, Timer};
-use crate::core::{Core, RequestHeader, Task, WHOLE};
+use crate::core::{Actor, Core, Fatal, RequestHeader, Task, WHOLE};
 use crate::message::{Error, Message};
 use crate::rng::Rng;
 
@@ -42,14 +42,14 @@ pub struct Context {
     /// The header of the current message.
     pub(crate) request: Rc<RequestHeader>,
     /// The whole state or the part for which the context sends and writes.
-    pub(crate) place: usize,
+    pub(crate) actor: Actor,
     /// The context of another place for the same message, which [`of`](Self::of) lends.
     other: OnceCell<Box<Context>>,
 }
 
 impl Clone for Context {
     fn clone(&self) -> Self {
-        self.with_place(self.place)
+        self.with_actor(self.actor)
     }
 }
 
@@ -68,16 +68,16 @@ impl Context {
         Self {
             core,
             request: Rc::default(),
-            place: WHOLE,
+            actor: Actor::at(WHOLE),
             other: OnceCell::new(),
         }
     }
 
-    fn with_place(&self, place: usize) -> Self {
+    fn with_actor(&self, actor: Actor) -> Self {
         Self {
             core: self.core.clone(),
             request: self.request.clone(),
-            place,
+            actor,
             other: OnceCell::new(),
         }
     }
@@ -85,7 +85,7 @@ impl Context {
     /// Sets the place of the function that handles the current message.
     #[inline]
     pub(crate) fn enter(&mut self, place: usize) {
-        self.place = place;
+        self.actor = Actor::at(place);
         self.request.place.set(place);
     }
 
@@ -194,7 +194,7 @@ impl Context {
     #[track_caller]
     pub fn send<M: Message + Serialize>(&self, dest: impl AsRef<str>, message: M) {
         let dest = dest.as_ref();
-        let kind = self.core.wire_type(self.place, dest, M::TYPE);
+        let kind = self.core.wire_type(self.actor.place, dest, M::TYPE);
         if let Err(error) = self.core.send(dest, &kind, &message, None) {
             panic!("the message `{}` cannot be sent: {error}", M::TYPE);
         }
@@ -263,7 +263,9 @@ impl Context {
     /// If the message does not serialize as a struct or a map.
     #[track_caller]
     pub fn timer<M: Message + Serialize>(&self, delay: Duration, message: M) -> Timer {
-        let kind = self.core.wire_type(self.place, self.node_id(), M::TYPE);
+        let kind = self
+            .core
+            .wire_type(self.actor.place, self.node_id(), M::TYPE);
         match self.core.send_later(delay, &kind, &message) {
             Ok(key) => Timer::new(self.core.timers.released.clone(), key),
             Err(error) => panic!("the message `{}` cannot be sent: {error}", M::TYPE),
@@ -320,6 +322,17 @@ impl Context {
         self.core.life.ends_on_panic.set(true);
     }
 
+    /// Like [`end_on_panic`](Self::end_on_panic), but only for the rest of the current step: this call
+    /// of a handler, or the code of an `async` handler up to its next wait.
+    ///
+    /// A [part](macro@crate::Parts) calls it before a change of its memory that a panic must not leave
+    /// half done. A write of a part to the disk has the same effect.
+    #[track_caller]
+    pub fn end_if_step_panics(&self) {
+        let call = std::panic::Location::caller();
+        self.core.fatal.set(Some(Fatal::Asked(call)));
+    }
+
     /// Sends a request at once, and returns a future of the reply.
     ///
     /// The future returns the reply of `M`'s handler or the [`Error`] that the
@@ -356,7 +369,7 @@ impl Context {
     #[track_caller]
     pub fn rpc<M: Message + Serialize>(&self, dest: impl AsRef<str>, message: M) -> Rpc<M> {
         let dest = dest.as_ref();
-        let kind = self.core.wire_type(self.place, dest, M::TYPE);
+        let kind = self.core.wire_type(self.actor.place, dest, M::TYPE);
         match self.core.call(dest, &kind, &message, DEFAULT_TIMEOUT) {
             Ok(msg_id) => Rpc::new(self.core.clone(), msg_id, kind),
             Err(error) => panic!("the message `{}` cannot be sent: {error}", M::TYPE),

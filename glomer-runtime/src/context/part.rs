@@ -3,6 +3,7 @@
 use std::any::type_name;
 
 use super::{Context, Shared};
+use crate::core::Actor;
 
 impl Context {
     /// Returns the context of a [part](macro@crate::Parts): its messages and its names on the disk have
@@ -13,7 +14,7 @@ impl Context {
     /// `this: &Shared<Self>`, write `this.read(|this| cx.of(this))`.
     ///
     /// Returns this context if `part` is not a part of the node's state, such as in a unit test. A clone
-    /// of a part, a part that is moved out of its field, and a `Shared` are not parts.
+    /// of a part, and a part that is moved out of its field, are not parts.
     ///
     /// ```
     /// use glomer_runtime::prelude::*;
@@ -50,7 +51,9 @@ impl Context {
     ///
     /// # Panics
     ///
-    /// If two parts without a size have the same type and the same address, but different prefixes.
+    /// - If `part` only points to a part that is sealed or has a prefix, as in `cx.of(&self)` or with a
+    ///   `Shared`.
+    /// - If two parts without a size have the same type and the same address, but different prefixes.
     #[inline]
     #[track_caller]
     pub fn of<P>(&self, part: &P) -> &Context {
@@ -59,15 +62,15 @@ impl Context {
             return self;
         }
         let address = std::ptr::from_ref(part).addr();
-        self.at(places.find(address, type_name::<P>(), self.place))
+        self.at(places.find(address, type_name::<P>(), self.actor))
     }
 
-    fn at(&self, place: usize) -> &Context {
-        if self.place == place {
+    fn at(&self, actor: Actor) -> &Context {
+        if self.actor == actor {
             return self;
         }
-        let other = self.other.get_or_init(|| Box::new(self.with_place(place)));
-        other.at(place)
+        let other = self.other.get_or_init(|| Box::new(self.with_actor(actor)));
+        other.at(actor)
     }
 }
 

@@ -29,6 +29,8 @@ impl fmt::Display for NameKind {
 pub(crate) struct Access {
     /// The place of the context.
     pub(crate) place: usize,
+    /// See [`Actor`](super::Actor).
+    pub(crate) copy_of: Option<usize>,
     pub(crate) call: &'static Location<'static>,
     pub(crate) is_write: bool,
     pub(crate) is_during_init: bool,
@@ -36,7 +38,7 @@ pub(crate) struct Access {
 
 /// Two places use one name, or a write lacks the prefix of its part. The text names both places.
 pub(crate) enum Clash {
-    /// Both write the name, or the write is in a file of the part.
+    /// The name belongs to another place, or a copy of a sealed part writes it.
     Certain(String),
     /// One only reads it, or the call of the owner may be that of a method of its part.
     Possible(String),
@@ -114,16 +116,20 @@ impl Claims {
         write: Access,
     ) -> Option<Clash> {
         let Access { place, call, .. } = write;
-        if !places.has_prefixes() || self.is_used(kind, name) || places.is_own_code(place, call) {
+        if !places.has_prefixes() || self.is_used(kind, name) {
             return None;
         }
         let bare = &name[places.prefix(place).len()..];
-        let users = places.parts_of(place).filter_map(|part| {
+        let mut users = places.parts_of(place).filter_map(|part| {
             let name = [places.prefix(part), bare].concat();
             let claim = self.by_kind[kind as usize].get(&*name)?;
             (claim.by.place == part).then_some((part, name))
         });
-        let (part, prefixed) = users.min_by_key(|(part, _)| !places.is_in_file_of(*part, call))?;
+        let copied = write.copy_of.map(|part| places.0[part].type_name);
+        let (part, prefixed) = users.find(|(part, _)| match copied {
+            Some(type_name) => places.0[*part].type_name == type_name,
+            None => places.may_act_as(*part, place),
+        })?;
         let text = format!(
             "the write at {}:{} uses the {kind} `{name}`, which no `init` reads, but {} uses \
              `{prefixed}`; if the write is code of a part, call it on the field of the part, and \
@@ -133,10 +139,13 @@ impl Claims {
             places.describe(part),
             places.describe(place),
         );
-        if places.is_in_file_of(part, call) && !places.is_in_file_of(place, call) {
+        if places.0[part].is_sealed {
             return Some(Clash::Certain(text));
         }
-        Some(Clash::Possible(text))
+        Some(Clash::Possible(format!(
+            "{text}; {}",
+            places.advise_seal(part)
+        )))
     }
 
     /// Notes an access. Returns each certain clash, and the first possible one of a name.
@@ -160,16 +169,18 @@ impl Claims {
             return clash;
         };
         let old = claim.by;
-        let may_be_of = |access: Access, part: usize| {
-            places.owns(access.place, part) && !places.is_own_code(access.place, access.call)
-        };
         let is_shared = old.place != new.place && (old.is_write || new.is_write);
-        let is_borrowed = is_shared && (may_be_of(old, new.place) || may_be_of(new, old.place));
-        let explain = || explain(places, (kind, name), [old, new], is_borrowed);
-        if is_shared && old.is_write && new.is_write && !is_borrowed {
+        // A part comes after its owner.
+        let (outer, inner) = (old.place.min(new.place), old.place.max(new.place));
+        let borrower = places.may_act_as(inner, outer).then_some(inner);
+        let explain = || explain(places, (kind, name), [old, new], borrower);
+        let takes_name = |access: Access| access.is_write || places.0[access.place].is_sealed;
+        if is_shared && new.is_write && takes_name(old) && borrower.is_none() {
             return Some(Clash::Certain(explain()));
         }
-        if new.is_write && (!old.is_write || places.owns(old.place, new.place)) {
+        let is_first_owner = takes_name(new) && !takes_name(old);
+        if is_first_owner || (new.is_write && (!old.is_write || places.owns(old.place, new.place)))
+        {
             claim.by = new;
         }
         let is_new = is_shared && !std::mem::replace(&mut claim.is_reported, true);
@@ -189,7 +200,7 @@ fn explain(
     places: &Places,
     (kind, name): (NameKind, &str),
     accesses: [Access; 2],
-    is_borrowed: bool,
+    borrower: Option<usize>,
 ) -> String {
     let [old, new] = accesses.map(|access| {
         let verb = if access.is_write { "writes" } else { "reads" };
@@ -203,10 +214,11 @@ fn explain(
         "two places use the {kind} `{name}` on the disk: {old}, and {new}; rename the {kind}, or \
          write `#[part(prefix = \"…\")]` on the part"
     );
-    if is_borrowed {
+    if let Some(part) = borrower {
         text.push_str(
-            "; if both are code of the part, move its method into the `impl` with `#[handlers]`",
+            "; if both are code of the part, move its method into the `impl` with `#[handlers]`; ",
         );
+        text.push_str(&places.advise_seal(part));
     }
     text
 }

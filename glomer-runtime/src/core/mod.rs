@@ -7,6 +7,7 @@ mod cases;
 mod choices;
 mod claims;
 mod contents;
+mod fatal;
 mod held;
 mod identity;
 mod life;
@@ -15,6 +16,7 @@ mod places;
 mod records;
 mod request;
 mod rpcs;
+mod service_keys;
 mod storage;
 mod tasks;
 mod timers;
@@ -22,7 +24,6 @@ mod timers;
 use std::borrow::Cow;
 use std::cell::{Cell, OnceCell, Ref, RefCell};
 use std::fmt::Display;
-use std::panic::Location;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -34,14 +35,16 @@ pub use self::choices::{Chooser, Chosen};
 pub(crate) use self::claims::{Access, Claims, Clash, NameKind};
 use self::contents::Before;
 pub use self::contents::{Contents, Write};
+pub(crate) use self::fatal::Fatal;
 use self::held::{HeldMessages, MAX_HELD_BYTES};
 pub(crate) use self::identity::Identity;
 use self::life::Life;
 pub use self::output::{Action, Batch, Outgoing, Output, Writes};
-pub(crate) use self::places::{Place, Places, WHOLE};
+pub(crate) use self::places::{Actor, Place, Places, WHOLE};
 use self::records::Records;
 pub(crate) use self::request::RequestHeader;
 use self::rpcs::Rpcs;
+use self::service_keys::ServiceKeys;
 pub(crate) use self::storage::Storage;
 pub(crate) use self::tasks::{Task, Tasks};
 pub(crate) use self::timers::{ReleasedTimers, TimerAction, TimerKey, Timers};
@@ -74,8 +77,9 @@ pub(crate) struct Core {
     pub(crate) life: Life,
     pub(crate) places: Rc<Places>,
     pub(crate) claims: RefCell<Claims>,
-    /// A write of the current step that belongs to a part, or may belong to one.
-    write_of_part: Cell<Option<&'static Location<'static>>>,
+    pub(crate) service_keys: RefCell<ServiceKeys>,
+    /// Set if a panic in the current step ends the node.
+    pub(crate) fatal: Cell<Option<Fatal>>,
     pub(crate) storage: RefCell<Storage>,
     /// What the writes of the current step replaced, in order.
     undo: RefCell<Vec<(Box<str>, Before)>>,
@@ -108,7 +112,8 @@ impl Core {
             life: Life::default(),
             places,
             claims: RefCell::default(),
-            write_of_part: Cell::default(),
+            service_keys: RefCell::default(),
+            fatal: Cell::default(),
             storage: RefCell::default(),
             undo: RefCell::default(),
             in_step: Cell::default(),
@@ -250,7 +255,7 @@ impl Core {
     pub(crate) fn begin_step(&self) {
         self.output.borrow_mut().begin_step();
         self.in_step.set(true);
-        self.write_of_part.set(None);
+        self.fatal.set(None);
         if self.holds.get() {
             self.held.borrow_mut().begin_step();
         }
@@ -283,17 +288,11 @@ impl Core {
         }
     }
 
-    /// Ends the node if the undone step wrote for a part. The memory of the part would otherwise
-    /// have data that its disk lacks.
-    pub(crate) fn end_if_part_wrote(&self) {
-        if let Some(call) = self.write_of_part.take() {
+    /// Ends the node if it cannot go on after the undone step.
+    pub(crate) fn end_if_fatal(&self) {
+        if let Some(fatal) = self.fatal.take() {
             self.life.is_over.set(true);
-            self.log(Level::Warn, || {
-                let (file, line) = (call.file(), call.line());
-                format!(
-                    "the panic undid the write at {file}:{line}, but not the memory of its part"
-                )
-            });
+            self.log(Level::Warn, || fatal.explain(&self.places));
         }
     }
 
@@ -311,13 +310,6 @@ impl Core {
     pub(crate) fn disk_contents(&self) -> Ref<'_, Contents> {
         let disk = self.storage.borrow();
         Ref::map(disk, |disk| disk.contents().expect("the node has a disk"))
-    }
-
-    /// Notes that the current step is about to write, in a node with parts.
-    pub(crate) fn note_writer(&self, place: usize, call: &'static Location<'static>) {
-        if place != WHOLE || !self.places.is_own_code(place, call) {
-            self.write_of_part.set(Some(call));
-        }
     }
 
     pub(crate) fn write_to_disk(&self, write: &Write<'_>) {

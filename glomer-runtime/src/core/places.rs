@@ -1,8 +1,6 @@
 //! The places of a state: the whole state, and each of its parts.
 
 use std::cell::Cell;
-use std::ops::RangeInclusive;
-use std::panic::Location;
 
 /// The index of the whole state.
 pub(crate) const WHOLE: usize = 0;
@@ -20,8 +18,25 @@ pub(crate) struct Place {
     pub(crate) type_name: &'static str,
     /// Its address, once the state exists. The state never moves.
     pub(crate) address: Cell<usize>,
-    /// The files and lines of its annotated functions.
-    pub(crate) functions: Vec<(&'static str, RangeInclusive<u32>)>,
+    /// The names of the types that only point to a part of this type, such as its reference.
+    pub(crate) pointers: Vec<&'static str>,
+    /// Whether the part promises that all its code uses its own context.
+    pub(crate) is_sealed: bool,
+}
+
+/// For whom a context sends and writes.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) struct Actor {
+    pub(crate) place: usize,
+    /// Set for a value that has the type of this part but is in no field with `#[part]`, such as a clone.
+    pub(crate) copy_of: Option<usize>,
+}
+
+impl Actor {
+    pub(crate) fn at(place: usize) -> Self {
+        let copy_of = None;
+        Self { place, copy_of }
+    }
 }
 
 /// The places of a node. Each owner comes before its parts. Empty in a unit test.
@@ -46,17 +61,21 @@ impl Places {
         }
     }
 
-    /// Returns the place of the value with this address and type. Returns `current` if the value is
-    /// not a place.
+    /// Returns the actor for the value with this address and type.
     #[track_caller]
-    pub(crate) fn find(&self, address: usize, type_name: &str, current: usize) -> usize {
+    pub(crate) fn find(&self, address: usize, type_name: &str, current: Actor) -> Actor {
         let is_it = |place: &Place| place.address.get() == address && place.type_name == type_name;
-        if is_it(&self.0[current]) {
-            return current;
+        if is_it(&self.0[current.place]) {
+            return Actor::at(current.place);
         }
         let mut found = self.0.iter().enumerate().filter(|(_, place)| is_it(place));
         let Some((index, first)) = found.next() else {
-            return current;
+            self.refuse_pointer(type_name, current.place);
+            let mut parts = self.parts_of(current.place);
+            let copy_of = parts
+                .find(|part| self.0[*part].type_name == type_name)
+                .or(current.copy_of);
+            return Actor { copy_of, ..current };
         };
         if let Some((_, second)) = found.find(|(_, other)| other.prefix != first.prefix) {
             panic!(
@@ -65,7 +84,21 @@ impl Places {
                 first.path, second.path
             );
         }
-        index
+        Actor::at(index)
+    }
+
+    /// Panics if the type only points to a part, and the context of `current` is wrong for that part.
+    #[track_caller]
+    fn refuse_pointer(&self, type_name: &str, current: usize) {
+        let current = &self.0[current];
+        let is_meant = |place: &Place| place.pointers.contains(&type_name);
+        let differs = |place: &Place| place.is_sealed || place.prefix != current.prefix;
+        if !is_meant(current) && self.0.iter().any(|it| is_meant(it) && differs(it)) {
+            panic!(
+                "`cx.of` needs a reference to the part itself, but got a `&{type_name}`; write \
+                 `cx.of(self)` without `&`, or `this.read(|this| cx.of(this))` for a `Shared`"
+            );
+        }
     }
 
     /// Returns whether `part` is a part of `owner`, at any depth.
@@ -78,20 +111,17 @@ impl Places {
         (0..self.0.len()).filter(move |part| self.owns(owner, *part))
     }
 
-    /// Returns whether a call is in a file with annotated functions of `place`.
-    pub(super) fn is_in_file_of(&self, place: usize, call: &Location<'_>) -> bool {
-        let mut functions = self.0[place].functions.iter();
-        functions.any(|(file, _)| *file == call.file())
+    /// Returns whether code of `part` may run with the context of `place`.
+    pub(super) fn may_act_as(&self, part: usize, place: usize) -> bool {
+        !self.0[part].is_sealed && self.owns(place, part)
     }
 
-    /// Returns whether a call with the context of `place` is certainly the code of that place.
-    ///
-    /// Otherwise, it may be a method of a part that uses the context of its caller.
-    pub(super) fn is_own_code(&self, place: usize, call: &Location<'_>) -> bool {
-        let has_file = |place| self.is_in_file_of(place, call);
-        let mut functions = self.0[place].functions.iter();
-        functions.any(|(file, lines)| *file == call.file() && lines.contains(&call.line()))
-            || (has_file(place) && !self.parts_of(place).any(has_file))
+    /// Returns the advice for a part that may use the context of its owner.
+    pub(super) fn advise_seal(&self, part: usize) -> String {
+        format!(
+            "if all code of `{}` uses its own context, say so with `#[handlers(sealed)]`",
+            self.0[part].type_name
+        )
     }
 
     /// Names a place for people.

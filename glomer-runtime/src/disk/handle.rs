@@ -9,7 +9,7 @@ use serde::de::DeserializeOwned;
 
 use super::storable;
 use crate::context::Context;
-use crate::core::{Contents, Core, NameKind, Write};
+use crate::core::{Actor, Contents, Core, NameKind, Write};
 use crate::message::Error;
 
 impl Context {
@@ -24,7 +24,7 @@ impl Context {
         self.core.ask_for_disk();
         Disk {
             core: &self.core,
-            place: self.place,
+            actor: self.actor,
         }
     }
 }
@@ -46,8 +46,8 @@ impl Context {
 /// [`check`](Self::check). Reading does no I/O, because
 /// the node also keeps all data in memory.
 ///
-/// The keys and logs of a [part](macro@crate::Parts) begin with its prefix. A write panics if another part,
-/// or an owner, has written to the same name.
+/// The keys and logs of a [part](macro@crate::Parts) begin with its prefix. A write panics if the name
+/// belongs to another part.
 ///
 /// ```
 /// use glomer_runtime::prelude::*;
@@ -81,7 +81,7 @@ impl Context {
 pub struct Disk<'a> {
     pub(super) core: &'a Core,
     /// The whole state or the part whose names it uses.
-    pub(super) place: usize,
+    pub(super) actor: Actor,
 }
 
 impl fmt::Debug for Disk<'_> {
@@ -92,6 +92,7 @@ impl fmt::Debug for Disk<'_> {
 
 impl Disk<'_> {
     /// Checks that a disk accepts a value. Call it for data of clients, before you change the state.
+    /// Only [`reload`](Self::reload) also checks that the type of the value reads its own JSON.
     ///
     /// ```
     /// use glomer_runtime::{Disk, Error};
@@ -109,9 +110,32 @@ impl Disk<'_> {
     /// - It nests more than 127 arrays and objects.
     /// - One of its objects begins with the key `$serde_json::private::RawValue`.
     pub fn check<T: Serialize + ?Sized>(value: &T) -> Result<(), Error> {
-        let json = storable::json(value);
-        json.map(drop)
-            .map_err(|error| Error::abort(format!("the disk cannot store the value: {error}")))
+        checked_json(value).map(drop)
+    }
+
+    /// Returns a value as a node would load it after a restart, without a write.
+    ///
+    /// Serde cannot read all that it writes, such as integer keys or a `u128` inside a tagged, untagged
+    /// or flattened type. Other values come back changed:
+    ///
+    /// ```
+    /// use glomer_runtime::Disk;
+    ///
+    /// assert_eq!(Disk::reload(&Some(Some(7))), Ok(Some(Some(7))));
+    /// assert_eq!(Disk::reload(&Some(None::<u64>)), Ok(None));
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Returns error 14 abort if the value fails the [`check`](Self::check), or its JSON is not a `T`.
+    pub fn reload<T: Serialize + DeserializeOwned>(value: &T) -> Result<T, Error> {
+        serde_json::from_str(&checked_json(value)?).map_err(|error| {
+            Error::abort(format!(
+                "a node could not load the value, because `{}` does not read its own JSON: {error}; \
+                 change the type or its serde attributes",
+                std::any::type_name::<T>()
+            ))
+        })
     }
 
     /// Sets the value of a key.
@@ -267,6 +291,11 @@ impl From<RangeFull> for Cut {
     fn from(_: RangeFull) -> Self {
         Self { keep: 0..0 }
     }
+}
+
+fn checked_json<T: Serialize + ?Sized>(value: &T) -> Result<String, Error> {
+    storable::json(value)
+        .map_err(|error| Error::abort(format!("the disk cannot store the value: {error}")))
 }
 
 #[track_caller]

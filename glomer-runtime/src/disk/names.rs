@@ -4,25 +4,26 @@ use std::borrow::Cow;
 use std::panic::Location;
 
 use super::handle::Disk;
-use crate::core::{Access, Clash, NameKind, WHOLE};
+use crate::core::{Access, Clash, Fatal, NameKind, WHOLE};
 use crate::log::Level;
 
 impl Disk<'_> {
     /// Returns the name with its prefix.
     pub(super) fn name<'n>(&self, name: &'n str) -> Cow<'n, str> {
-        match self.core.places.prefix(self.place) {
+        match self.core.places.prefix(self.actor.place) {
             "" => Cow::Borrowed(name),
             prefix => Cow::Owned([prefix, name].concat()),
         }
     }
 
-    /// Returns the name with its prefix. Panics if another place has written to it.
+    /// Returns the name with its prefix. Panics if it belongs to another place.
     #[track_caller]
     pub(super) fn name_to_write<'n>(&self, kind: NameKind, name: &'n str) -> Cow<'n, str> {
         let name = self.name(name);
         if self.core.places.has_parts() {
             // A refused write counts, too: the part may have changed its memory already.
-            self.core.note_writer(self.place, Location::caller());
+            let fatal = Fatal::of_write(&self.core.places, self.actor, Location::caller());
+            self.core.fatal.update(|earlier| earlier.or(fatal));
             self.claim(kind, &name, true);
         }
         name
@@ -37,12 +38,12 @@ impl Disk<'_> {
         if core.life.is_ready.get() {
             return name;
         }
-        if self.place != WHOLE {
+        if self.actor.place != WHOLE {
             self.claim(kind, &name, false);
         }
         if core.places.has_prefixes() {
             let (mut claims, contents) = (core.claims.borrow_mut(), core.disk_contents());
-            claims.note_load(&core.places, &contents, (kind, &name), self.place);
+            claims.note_load(&core.places, &contents, (kind, &name), self.actor.place);
         }
         name
     }
@@ -51,7 +52,8 @@ impl Disk<'_> {
     fn claim(&self, kind: NameKind, name: &str, is_write: bool) {
         let core = self.core;
         let access = Access {
-            place: self.place,
+            place: self.actor.place,
+            copy_of: self.actor.copy_of,
             call: Location::caller(),
             is_write,
             is_during_init: !core.life.is_ready.get(),

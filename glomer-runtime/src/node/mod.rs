@@ -33,7 +33,7 @@ use crate::registry::{AnyShared, Part, Registry, StartError, StateType, Table};
 const MAX_POLLS: usize = 1024;
 
 /// The error of a driver that ends a node because it [is over](Node::is_over).
-pub(crate) const OVER: &str = "the node ends, as `end_on_panic` or a write of a part demands: a handler \
+pub(crate) const OVER: &str = "the node ends, as `end_on_panic` or a part demands: a handler \
                                panicked, so the state may be inconsistent";
 
 /// A node with the state type `S`, without I/O.
@@ -329,7 +329,8 @@ impl<S: 'static> Node<S> {
     }
 
     /// Returns whether the node has ended itself: a handler panicked after
-    /// [`Context::end_on_panic`], or the panic undid a write of a [part](macro@crate::Parts). The driver
+    /// [`Context::end_on_panic`] or [`Context::end_if_step_panics`], or the panic
+    /// undid a write of a [part](macro@crate::Parts). The driver
     /// does what the output says, and ends the node.
     pub fn is_over(&self) -> bool {
         self.core.life.is_over.get()

@@ -134,7 +134,11 @@ impl Registry {
                 Some(own) => format!("{}{own}.", owner.prefix),
                 None => owner.prefix.clone(),
             };
-            places.push(place(state, Some(index), path, prefix));
+            places.push(Place {
+                pointers: (field.table.pointers)(),
+                is_sealed: field.table.is_sealed,
+                ..place(state, Some(index), path, prefix)
+            });
             self.projections.push((index, field.project));
             self.add_last_place(places, state.id, Some(field.table))?;
             let reaction = field.on_change.map(|react| (index, react));
@@ -145,10 +149,6 @@ impl Registry {
         let mut own: Vec<_> = free.chain(methods).collect();
         own.sort_by_key(|it| (it.location.file, it.location.line));
         for function in own {
-            let lines = function.location.line..=function.last_line;
-            places[index]
-                .functions
-                .push((function.location.file, lines));
             self.add_function(places, function, index)?;
         }
         Ok(())
@@ -319,7 +319,8 @@ fn place(state: StateType, owner: Option<usize>, path: String, prefix: String) -
         prefix,
         type_name: state.name,
         address: Cell::default(),
-        functions: Vec::new(),
+        pointers: Vec::new(),
+        is_sealed: false,
     }
 }
 

@@ -1,12 +1,12 @@
 //! What the attributes register: single functions, and the methods and parts of a type.
 
-use std::any::{Any, TypeId};
+use std::any::{Any, TypeId, type_name};
 use std::fmt;
 
 use super::erased::{AnyEvery, AnyHandler, AnyShared, AnyShow, StateType, typed};
 use super::function::{Every, Handler, Location};
 use super::shown::Show;
-use crate::context::Context;
+use crate::context::{Context, Shared};
 
 /// One annotated function, for any state type.
 pub struct Registration {
@@ -15,7 +15,6 @@ pub struct Registration {
     pub(super) message: Option<&'static str>,
     pub(super) name: &'static str,
     pub(super) location: Location,
-    pub(super) last_line: u32,
     pub(super) state: fn() -> StateType,
 }
 
@@ -45,7 +44,6 @@ impl Registration {
             message: Some(handler.message),
             name: handler.name,
             location: handler.location,
-            last_line: handler.end.line,
             state: StateType::of::<S>,
         }
     }
@@ -67,7 +65,6 @@ impl Registration {
             message: None,
             name: every.name,
             location: every.location,
-            last_line: every.end.line,
             state: StateType::of::<S>,
         }
     }
@@ -121,6 +118,9 @@ pub struct Table {
     pub(super) show: &'static dyn AnyShow,
     pub(super) methods: &'static [Registration],
     pub(super) parts: fn() -> Vec<PartField>,
+    /// The names of the types that `cx.of` may get by mistake, instead of this type.
+    pub(super) pointers: fn() -> Vec<&'static str>,
+    pub(super) is_sealed: bool,
 }
 
 inventory::collect!(Table);
@@ -137,7 +137,24 @@ impl Table {
             show,
             methods,
             parts,
+            pointers: || {
+                vec![
+                    type_name::<&S>(),
+                    type_name::<&&S>(),
+                    type_name::<&mut S>(),
+                    type_name::<Shared<S>>(),
+                    type_name::<&Shared<S>>(),
+                ]
+            },
+            is_sealed: false,
         }
+    }
+
+    /// Notes the promise that all code of the type uses its own context.
+    #[must_use]
+    pub const fn sealed(mut self) -> Self {
+        self.is_sealed = true;
+        self
     }
 }
 

@@ -12,6 +12,7 @@ use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 
 use crate::context::{Context, Rpc};
+use crate::log::Level;
 use crate::message::{Error, Message};
 
 /// A client of a key-value store. See [`Context::seq_kv`], [`Context::lin_kv`] and
@@ -81,6 +82,12 @@ impl Context {
     }
 
     /// Returns a client of Maelstrom's last-write-wins key-value store.
+    ///
+    /// Glomer's replicas of this store converge, as Maelstrom's documentation says. Maelstrom's own do
+    /// not, because its `service.clj` drops the result of their merge. So a node that needs convergence
+    /// passes here and fails there.
+    ///
+    /// Only [`write`](Kv::write) creates a key in this store; [`cas_or_create`](Kv::cas_or_create) does not.
     pub fn lww_kv(&self) -> Kv {
         Kv::new(self, "lww-kv")
     }
@@ -152,6 +159,19 @@ impl Kv {
             .timeout(self.timeout)
     }
 
+    /// Warns if another part of the node has written this key.
+    fn note_write(&self, key: &impl Serialize) {
+        let (core, place) = (&self.context.core, self.context.actor.place);
+        if core.places.has_parts()
+            && let Ok(key) = serde_json::to_string(key)
+        {
+            let mut keys = core.service_keys.borrow_mut();
+            if let Some(warning) = keys.note(&core.places, place, self.service, &key) {
+                core.log(Level::Warn, || warning);
+            }
+        }
+    }
+
     /// Reads the value of a key.
     ///
     /// # Errors
@@ -182,6 +202,7 @@ impl Kv {
     ///
     /// The error that the store sends.
     pub fn write(&self, key: impl Serialize, value: impl Serialize) -> KvDone {
+        self.note_write(&key);
         KvDone(self.call(KvWrite { key, value }).with_reply_of())
     }
 
@@ -194,12 +215,22 @@ impl Kv {
         self.any_cas(key, from, to, false)
     }
 
-    /// Compare-and-set that creates a missing key: changes the value from `from` to `to`, or sets
-    /// `to` if the key does not exist.
+    /// Compare-and-set that creates a missing key in `lin-kv` and `seq-kv`: changes the value from `from`
+    /// to `to`, or sets `to` if the key does not exist.
+    ///
+    /// `lww-kv` does not create the key, here as in Maelstrom. Use [`write`](Self::write) there.
+    ///
+    /// ```
+    /// # use glomer_runtime::prelude::*;
+    /// # let cx = Context::mock("n1", ["n1"]);
+    /// assert_eq!(cx.run(cx.lin_kv().cas_or_create("new", 0, 1)), Ok(()));
+    /// let error = cx.run(cx.lww_kv().cas_or_create("new", 0, 1)).unwrap_err();
+    /// assert_eq!(error.code(), Error::KEY_DOES_NOT_EXIST);
+    /// ```
     ///
     /// # Errors
     ///
-    /// 22 precondition-failed if the value is not `from`.
+    /// 22 precondition-failed if the value is not `from`; 20 key-does-not-exist only from `lww-kv`.
     pub fn cas_or_create<T: Serialize>(&self, key: impl Serialize, from: T, to: T) -> KvDone {
         self.any_cas(key, from, to, true)
     }
@@ -211,6 +242,7 @@ impl Kv {
         to: T,
         create_if_not_exists: bool,
     ) -> KvDone {
+        self.note_write(&key);
         let cas = KvCas {
             key,
             from,

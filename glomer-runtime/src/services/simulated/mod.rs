@@ -206,6 +206,10 @@ impl Service for SeqKv {
 /// Each replica uses its own count of writes as timestamp. So two writes on different replicas may
 /// have the same timestamp, and either may win. `create_if_not_exists` has no effect, as in
 /// Maelstrom.
+///
+/// The replicas converge, as Maelstrom's documentation says. Maelstrom's own do not, because its
+/// `service.clj` drops the result of their merge. So a node that needs convergence passes here and fails
+/// there.
 #[derive(Debug)]
 pub struct LwwKv {
     replicas: Vec<Replica>,
