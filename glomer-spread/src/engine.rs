@@ -145,7 +145,6 @@ where
     /// Inserts a new value.
     pub(super) fn insert(&mut self, cx: &Context, value: T) -> bool {
         let now = cx.now();
-        self.storage.check(&value);
         if !self.holdings.insert(value.clone()) {
             return false;
         }

@@ -62,6 +62,7 @@
 //! - Without a disk, a node that crashes within the delay of a link after an insert loses the
 //!   value, even if a client has the answer.
 //! - All nodes must be correct, and `init` must name all of them.
+//! - [`insert`](Spread::insert) refuses a value that JSON does not keep.
 //! - The memory grows with the set.
 //!
 //! `docs/explanation/spread.md` in the repository explains the algorithm, and shows its cost for
@@ -76,10 +77,12 @@ mod order;
 mod peer;
 mod storage;
 mod timing;
+mod value;
 mod wire;
 
 use std::collections::BTreeSet;
 use std::fmt;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::time::Duration;
 
 use serde::Serialize;
@@ -95,10 +98,22 @@ use glomer_runtime::{Body, Context, Error, Message, Timer, handlers};
 ///
 /// The [crate documentation](crate) shows how to use it, and lists its guarantees.
 ///
+/// # Ways to start
+///
+/// Make the set a `#[part]`, and call [`start_on_disk`](Self::start_on_disk) in `init`. The other ways
+/// are for these cases:
+///
+/// | case | call in `init` | your handler that calls [`receive`](Self::receive) |
+/// | --- | --- | --- |
+/// | a part without a disk | none | none |
+/// | a set that cannot be a part, such as one in an `Option` | [`start`](Self::start), or `start_on_disk` | of `spread` |
+/// | a further such set | [`start_as`](Self::start_as) | of the message that you pass |
+/// | a further such set, on the disk | [`start_on_disk_as`](Self::start_on_disk_as) | of the message that you pass |
+///
 /// # Several sets in one node
 ///
 /// Each set needs its own type of message, and its own log on the disk. So give each part a prefix, or
-/// each but one. A set that is not a part uses [`start_as`](Self::start_as) instead.
+/// each but one.
 ///
 /// ```
 /// use glomer_runtime::prelude::*;
@@ -137,7 +152,7 @@ pub struct Spread<T> {
     starter: Option<Timer>,
 }
 
-#[handlers]
+#[handlers(sealed)]
 impl<T> Spread<T>
 where
     T: Ord + Clone + Serialize + DeserializeOwned,
@@ -176,8 +191,10 @@ where
     /// Like [`start`](Self::start), and stores the set on the node's [disk](Context::disk).
     ///
     /// A restarted node has its values again. Once a client has the answer to its
-    /// [`insert`](Self::insert), the value is durable on the disk of the node that answered, and
+    /// [`insert`](Self::insert), the value is durable on the disk of the node that got it first, and
     /// about a second later on the others. So it survives any crash that leaves the disks intact.
+    ///
+    /// A panic that undoes a write of the set ends the node, also if the set is not a `#[part]`.
     ///
     /// The set uses the disk's log `spread` and its key `spread version`, after the prefix of its part.
     ///
@@ -228,16 +245,27 @@ where
     ///
     /// # Panics
     ///
-    /// If the set is on the disk, and the value fails [`Disk::check`](glomer_runtime::Disk::check) or
-    /// nests more than 122 arrays and objects. The set stays unchanged.
+    /// If [`Disk::reload`](glomer_runtime::Disk::reload) fails or returns another value, or the value
+    /// nests more than 122 arrays and objects. The set stays unchanged, and the node logs the cause. To
+    /// give a client the cause, insert `Disk::reload(&value)?`.
     pub fn insert(&mut self, cx: &Context, value: T) -> bool {
-        self.started(cx).insert(cx, value)
+        value::check(&value);
+        self.change(cx, |engine| engine.insert(cx, value))
     }
 
     /// Handles news from another node. Unless the set is a `#[part]`, call this function in the
     /// handler of `spread`.
     pub fn receive(&mut self, cx: &Context, news: News<T>) {
-        self.started(cx).receive(cx, news);
+        self.change(cx, |engine| engine.receive(cx, news));
+    }
+
+    /// Ends the node if code of `T` panics within the change. The set could otherwise hold a value that
+    /// it never stores or sends.
+    fn change<R>(&mut self, cx: &Context, change: impl FnOnce(&mut Engine<T>) -> R) -> R {
+        catch_unwind(AssertUnwindSafe(|| change(self.started(cx)))).unwrap_or_else(|panic| {
+            cx.end_if_step_panics();
+            resume_unwind(panic)
+        })
     }
 
     fn started(&mut self, cx: &Context) -> &mut Engine<T> {

@@ -9,7 +9,7 @@ use serde::de::DeserializeOwned;
 
 use super::holdings::{Holdings, StreamId};
 use super::timing::STORE_DELAY;
-use glomer_runtime::{Context, Disk, Error};
+use glomer_runtime::{Context, Error};
 
 /// The default log. Each entry contains values and, if they are in a stream, their position there.
 pub(super) const LOG: &str = "spread";
@@ -74,17 +74,6 @@ impl Storage {
         self.log.is_some()
     }
 
-    /// Panics for a value that the node cannot store, before the set has it.
-    pub(super) fn check<T: Serialize>(&self, value: &T) {
-        // A message nests the value five levels deep, which is more than an entry of the log does.
-        if self.is_on_disk() && Disk::check(&[[[[[value]]]]]).is_err() {
-            match Disk::check(value) {
-                Err(error) => panic!("{}", error.text()),
-                Ok(()) => panic!("the value nests more than 122 arrays and objects; flatten it"),
-            }
-        }
-    }
-
     /// Stores a value of this node.
     pub(super) fn value<T: Serialize>(&mut self, cx: &Context, value: &T) {
         if let Some(log) = &self.log {
@@ -125,6 +114,8 @@ impl Storage {
 }
 
 fn append(cx: &Context, log: &str, entry: &impl Serialize) {
+    // A panic undoes the write, but the set keeps the values. The runtime knows that only of a part.
+    cx.end_if_step_panics();
     let disk = cx.disk();
     if disk.range(log).end == 0 {
         disk.put(&version_key(log), &VERSION);

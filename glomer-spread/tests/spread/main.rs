@@ -5,6 +5,7 @@ mod cost;
 mod disk;
 mod faults;
 mod healing;
+mod panics;
 mod part;
 mod several;
 mod support;
