@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
+use glomer_runtime::Context;
+
 use super::log::Log;
-use super::replica::{Replica, StateMachine};
 use super::snapshot::{Outgoing, Piece};
 
 /// The time without an answer after which a follower gets only empty heartbeats.
@@ -29,8 +30,6 @@ pub(super) struct Follower {
     pub(super) sent: Duration,
     pub(super) unanswered: bool,
     pub(super) snapshot: Option<Outgoing>,
-    /// Whether it needs a snapshot that no disk accepts. It then gets only heartbeats.
-    pub(super) is_stuck: bool,
 }
 
 impl Follower {
@@ -48,28 +47,21 @@ impl Follower {
         }
     }
 
-    /// Returns the next piece of a snapshot, if the node answers and needs one. `replica` has applied
-    /// the entries up to `commit`.
-    pub(super) fn piece<M: StateMachine>(
-        &mut self,
-        now: Duration,
-        log: &Log<M>,
-        replica: &Replica<M>,
-        commit: u64,
-    ) -> Option<Piece> {
+    /// Returns the next piece of a snapshot, if the node answers and needs one.
+    pub(super) fn piece(&mut self, cx: &Context, log: &Log) -> Option<Piece> {
+        let now = cx.now();
         let needs_snapshot = self.next <= log.base.index;
         let is_absent = self.heard + ABSENCE < now;
         let is_outdated = |snapshot: &mut Outgoing| snapshot.applied < log.base;
         self.snapshot
             .take_if(|it| !needs_snapshot || is_absent || is_outdated(it));
-        self.is_stuck = false;
         if !needs_snapshot || self.is_silent(now) {
             return None;
         }
-        if self.snapshot.is_none() {
-            self.snapshot = Outgoing::new(replica, log.position(commit)?);
-            self.is_stuck = self.snapshot.is_none();
-        }
-        self.snapshot.as_ref().map(Outgoing::piece)
+        Some(
+            self.snapshot
+                .get_or_insert_with(|| Log::snapshot(cx))
+                .piece(),
+        )
     }
 }

@@ -1,26 +1,23 @@
-//! The log of a node. The oldest entries are dropped after the state machine has applied them.
-//! The disk has a copy, in which the number of an entry is its index, and an older snapshot of
-//! the state machine.
+//! The log of a node. The disk has a copy, in which the number of an entry is its index. A node drops
+//! the oldest entries only after it has stored a snapshot that contains them.
 
 use std::collections::{BTreeSet, VecDeque};
 
-use glomer_runtime::{Disk, prelude::*};
+use glomer_runtime::prelude::*;
 use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
 
 use super::replica::{Command, Replica, StateMachine};
 use super::roster::Roster;
+use super::snapshot::{self, Outgoing};
 
 /// The name of the log on the disk.
 const LOG: &str = "log";
 const BASE: &str = "base";
 const MACHINE: &str = "machine";
 
-/// The number of applied entries that a node keeps for nodes that are behind. A node that is
-/// further behind gets a snapshot.
-const KEPT: u64 = 1000;
-
 /// The limit of applied entries that a leader keeps for a follower that is catching up.
-const MOST_KEPT: u64 = 100 * KEPT;
+const MOST_KEPT: u64 = 100_000;
 
 /// The maximum number of entries per message.
 const BATCH: usize = 500;
@@ -30,9 +27,24 @@ const BATCH: usize = 500;
 pub(super) const MESSAGE_BYTES: usize = 256 * 1024;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Entry<C> {
+pub(super) struct Entry {
     pub(super) term: u64,
-    pub(super) command: Command<C>,
+    pub(super) command: Command,
+}
+
+impl Entry {
+    /// Says what follows from a panic of the state machine at this entry.
+    pub(super) fn explain_panic(&self, index: u64) -> String {
+        let change = match &self.command {
+            Command::Order(order) => order.change.get(),
+            Command::Roster(_) => "of members",
+        };
+        format!(
+            "Raft ends the node, because `apply` panicked at entry {index}, the change {change:.200}; \
+             if this change always panics, it ends each node that applies it, also after a restart: \
+             fix `apply`, and restart the nodes with their disks"
+        )
+    }
 }
 
 /// The position of an entry. Like in Raft, the term is compared first.
@@ -42,30 +54,22 @@ pub(super) struct Position {
     pub(super) index: u64,
 }
 
-pub(super) struct Log<M: StateMachine> {
+#[derive(Default)]
+pub(super) struct Log {
     /// The last dropped entry. The first entry of all has index 1.
     pub(super) base: Position,
-    entries: VecDeque<Entry<M::Change>>,
+    entries: VecDeque<Entry>,
     /// The indexes of the entries with a roster.
     rosters: BTreeSet<u64>,
-    /// The base at which the disk last refused a snapshot.
+    /// The base that the last failed snapshot would have given the log.
     refused: u64,
 }
 
-impl<M: StateMachine> Default for Log<M> {
-    fn default() -> Self {
-        Self {
-            base: Position::default(),
-            entries: VecDeque::new(),
-            rosters: BTreeSet::new(),
-            refused: 0,
-        }
-    }
-}
-
-impl<M: StateMachine> Log<M> {
+impl Log {
     /// Loads the log, the snapshot, and the position of its last entry from the disk.
-    pub(super) fn load(cx: &Context) -> Result<(Self, Replica<M>, Position), Error> {
+    pub(super) fn load<M: StateMachine>(
+        cx: &Context,
+    ) -> Result<(Self, Replica<M>, Position), Error> {
         let disk = cx.disk();
         let base = disk.load(BASE)?.unwrap_or_default();
         let (replica, applied) = disk.load(MACHINE)?.unwrap_or_default();
@@ -73,7 +77,10 @@ impl<M: StateMachine> Log<M> {
             base,
             ..Self::default()
         };
-        for (_, entry) in disk.entries(LOG, ..)? {
+        for (_, entry) in disk.entries::<Entry>(LOG, ..)? {
+            if let Command::Order(order) = &entry.command {
+                order.read::<M::Change>()?;
+            }
             log.remember(entry);
         }
         log.cut_before(cx, base);
@@ -81,7 +88,7 @@ impl<M: StateMachine> Log<M> {
     }
 
     /// Replaces the log by a snapshot. `base` is its last entry.
-    pub(super) fn install(cx: &Context, base: Position, replica: &Replica<M>) -> Self {
+    pub(super) fn install(cx: &Context, base: Position, replica: &RawValue) -> Self {
         cx.disk().put(MACHINE, &(replica, base));
         cx.disk().cut(LOG, ..);
         let log = Self {
@@ -90,6 +97,13 @@ impl<M: StateMachine> Log<M> {
         };
         log.cut_before(cx, base);
         log
+    }
+
+    /// Returns the snapshot on the disk. The log has all later entries.
+    pub(super) fn snapshot(cx: &Context) -> Outgoing {
+        let stored = cx.disk().load(MACHINE).ok().flatten();
+        let (json, applied) = stored.expect("a log with dropped entries has a snapshot");
+        Outgoing::new(json, applied)
     }
 
     /// Removes the entries up to `base` from the disk.
@@ -103,12 +117,12 @@ impl<M: StateMachine> Log<M> {
         self.position(index).unwrap_or(self.base)
     }
 
-    pub(super) fn push(&mut self, cx: &Context, entry: Entry<M::Change>) {
+    pub(super) fn push(&mut self, cx: &Context, entry: Entry) {
         cx.disk().append(LOG, &entry);
         self.remember(entry);
     }
 
-    fn remember(&mut self, entry: Entry<M::Change>) {
+    fn remember(&mut self, entry: Entry) {
         if let Command::Roster(_) = entry.command {
             self.rosters.insert(self.last().index + 1);
         }
@@ -128,7 +142,7 @@ impl<M: StateMachine> Log<M> {
         Some(Position { term, index })
     }
 
-    pub(super) fn get(&self, index: u64) -> Option<&Entry<M::Change>> {
+    pub(super) fn get(&self, index: u64) -> Option<&Entry> {
         self.entries.get(self.offset(index)?)
     }
 
@@ -142,7 +156,7 @@ impl<M: StateMachine> Log<M> {
     }
 
     /// Returns the entries after this index, up to the maximum for one message.
-    pub(super) fn batch_after(&self, index: u64) -> Vec<Entry<M::Change>> {
+    pub(super) fn batch_after(&self, index: u64) -> Vec<Entry> {
         let from = self.offset(index + 1).unwrap_or(0);
         let (mut batch, mut bytes) = (Vec::new(), 0);
         for entry in self.entries.iter().skip(from).take(BATCH) {
@@ -161,7 +175,7 @@ impl<M: StateMachine> Log<M> {
         &mut self,
         cx: &Context,
         previous: Position,
-        entries: Vec<Entry<M::Change>>,
+        entries: Vec<Entry>,
     ) -> Option<u64> {
         // Entries before the base are applied, so they are the same on all nodes.
         let known = previous.index <= self.base.index;
@@ -188,19 +202,33 @@ impl<M: StateMachine> Log<M> {
         Some(index)
     }
 
-    /// Drops old entries that this state machine has applied, but keeps those after `needed` within a
-    /// limit. On the disk, drops many at a time.
-    pub(super) fn compact(
+    /// Stores a snapshot if one is due, and drops old entries. Keeps those after `needed` within a limit.
+    pub(super) fn compact<M: StateMachine>(
         &mut self,
         cx: &Context,
         replica: &Replica<M>,
         applied: u64,
         needed: u64,
     ) {
-        let base = needed.clamp(
-            applied.saturating_sub(MOST_KEPT),
-            applied.saturating_sub(KEPT),
-        );
+        let base = needed
+            .max(applied.saturating_sub(MOST_KEPT))
+            .min(applied.saturating_sub(M::SNAPSHOT_INTERVAL));
+        if base.saturating_sub(self.base.index.max(self.refused)) <= M::SNAPSHOT_INTERVAL {
+            return;
+        }
+        let json = match snapshot::take(replica) {
+            Ok(json) => json,
+            Err(error) => {
+                self.refused = base;
+                return cx.log(format_args!(
+                    "Raft keeps its whole log, because it cannot take a snapshot of `{}`: {}",
+                    std::any::type_name::<M>(),
+                    error.text()
+                ));
+            }
+        };
+        let position = self.position(applied).unwrap_or(self.base);
+        cx.disk().put(MACHINE, &(json, position));
         while let Some(oldest) = self.position(self.base.index + 1)
             && oldest.index <= base
         {
@@ -208,19 +236,6 @@ impl<M: StateMachine> Log<M> {
             self.rosters.remove(&oldest.index);
             self.base = oldest;
         }
-        if cx.disk().range(LOG).start.max(self.refused) + KEPT >= self.base.index {
-            return;
-        }
-        let snapshot = (replica, self.position(applied).unwrap_or(self.base));
-        // A panic would repeat on every node, and after every restart.
-        if let Err(error) = Disk::check(&snapshot) {
-            self.refused = self.base.index;
-            return cx.log(format_args!(
-                "Raft keeps its whole log and sends no snapshot until the state machine changes: {}",
-                error.text()
-            ));
-        }
-        cx.disk().put(MACHINE, &snapshot);
         self.cut_before(cx, self.base);
     }
 }

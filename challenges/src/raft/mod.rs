@@ -7,7 +7,7 @@
 //! | `protocol.rs` | agrees on a log with the other nodes |
 //! | `follower.rs` | what the leader knows about another node |
 //! | `waiters.rs` | the requests that wait at the leader |
-//! | `snapshot.rs` | snapshots in pieces, for a node that is far behind |
+//! | `snapshot.rs` | takes and checks snapshots, and sends them in pieces |
 //! | `log.rs` | the log, in memory and on the disk |
 //! | `replica.rs` | applies the log to the state machine, each change once |
 //! | `roster.rs` | the voting members |
@@ -30,10 +30,36 @@
 //! - Messages: `greet`, `greeted`, `request_vote`, `vote`, `append`, `install`, `appended` and `execute`.
 //! - On the disk: the keys `run`, `vote`, `members`, `formation`, `base` and `machine`, and the log `log`.
 //!
-//! # Limits
+//! The part is sealed, so the node refuses any other write to these names on the disk.
 //!
-//! A state machine that fails [`Disk::check`](glomer_runtime::Disk::check) gets no snapshot. Until it
-//! passes again, the log on the disk grows, and a node that is far behind cannot catch up.
+//! # Types that JSON does not keep
+//!
+//! Serde cannot load some values, and loads others changed; see
+//! [`Disk::reload`](glomer_runtime::Disk::reload).
+//!
+//! | value | if it does not load | if it loads changed |
+//! | --- | --- | --- |
+//! | a change | error 14 abort | Every node, also the leader, applies the loaded change. |
+//! | the state | no snapshot | no snapshot |
+//! | a query through a follower | error 14 abort | The leader answers the loaded query. |
+//! | an answer through a follower | an indefinite error; a change takes effect once | The caller gets the loaded answer. |
+//!
+//! A node loads each snapshot before it stores it, and compares the `Debug` texts of both states, in any
+//! order. So `Debug` must show all that matters, and should leave out a cache with `#[serde(skip)]`.
+//! Without a snapshot, the node logs the cause, and tries again after
+//! [`SNAPSHOT_INTERVAL`](StateMachine::SNAPSHOT_INTERVAL) entries. It loses nothing, but its log grows,
+//! in memory and on the disk.
+//!
+//! # Panics
+//!
+//! A panic in [`apply`](StateMachine::apply) ends the node, which logs the entry and its change. After a
+//! restart, the node builds its state anew from its disk, so the state has each change once.
+//!
+//! A change that always panics ends one leader after the other, also after restarts, until the cluster
+//! has no majority. Raft does not skip the change, because another node may have applied it. Fix `apply`,
+//! and restart the nodes with their disks.
+//!
+//! # Limits
 //!
 //! If a majority has no data, because its disks are lost or it never ran, data may be lost:
 //!

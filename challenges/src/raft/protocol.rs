@@ -2,6 +2,7 @@
 //! Search of an Understandable Consensus Algorithm", and Ongaro's thesis for pre-votes and reads.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::time::Duration;
 use std::{fmt, mem};
 
@@ -12,7 +13,7 @@ use super::follower::Follower;
 use super::log::{Entry, Log, Position};
 use super::replica::{Command, OpenOrders, Order, Replica, StateMachine};
 use super::roster::{Formation, Roster};
-use super::snapshot::{Incoming, Piece, Received};
+use super::snapshot::{self, Incoming, Piece, Received};
 use super::waiters::{Signal, Waiters};
 
 #[cfg(test)]
@@ -39,9 +40,9 @@ const MEMBERS: &str = "members";
 
 /// A request from a node to the leader.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) enum Request<C, Q> {
+pub(super) enum Request<Q> {
     Query(Q),
-    Order(Order<C>),
+    Order(Order),
 }
 
 /// The part of a node that replicates the state machine `M`.
@@ -67,7 +68,7 @@ pub struct Raft<M: StateMachine> {
     /// The time at which to stand for election.
     deadline: Duration,
 
-    log: Log<M>,
+    log: Log,
     /// The index up to which the log is committed and applied.
     commit: u64,
     replica: Replica<M>,
@@ -134,7 +135,7 @@ impl<M: StateMachine> Raft<M> {
     }
 
     /// Appends a command to the log if this node is the leader. Returns the signal of its entry.
-    fn propose(&mut self, cx: &Context, command: Command<M::Change>) -> Option<Signal> {
+    fn propose(&mut self, cx: &Context, command: Command) -> Option<Signal> {
         let Role::Leader(leadership) = &mut self.role else {
             return None;
         };
@@ -317,7 +318,7 @@ impl<M: StateMachine> Raft<M> {
         let (term, commit, round) = (self.term, self.commit, leadership.round);
         let last = self.log.last().index;
         for (node, follower) in &mut leadership.followers {
-            let news = (follower.next <= last && !follower.is_stuck) || follower.asked < round;
+            let news = follower.next <= last || follower.asked < round;
             let due = cx.now() >= follower.sent + HEARTBEAT;
             if !due && (follower.unanswered || !news) {
                 continue;
@@ -325,7 +326,7 @@ impl<M: StateMachine> Raft<M> {
             follower.asked = round;
             follower.sent = cx.now();
             follower.unanswered = true;
-            if let Some(piece) = follower.piece(cx.now(), &self.log, &self.replica, commit) {
+            if let Some(piece) = follower.piece(cx, &self.log) {
                 cx.send(node, Install { term, piece, round });
                 continue;
             }
@@ -336,7 +337,7 @@ impl<M: StateMachine> Raft<M> {
             };
             cx.send(
                 node,
-                Append::<M> {
+                Append {
                     term,
                     previous,
                     entries,
@@ -367,7 +368,13 @@ impl<M: StateMachine> Raft<M> {
         while self.commit < index
             && let Some(entry) = self.log.get(self.commit + 1)
         {
-            self.replica.apply(&entry.command);
+            let apply = AssertUnwindSafe(|| self.replica.apply(&entry.command));
+            if let Err(panic) = catch_unwind(apply) {
+                // The state machine may be half changed, and other nodes may have applied the entry.
+                cx.end_if_step_panics();
+                cx.log(entry.explain_panic(self.commit + 1));
+                resume_unwind(panic);
+            }
             self.commit += 1;
             if let Command::Roster(roster) = &entry.command {
                 members = Some(roster.clone());
@@ -414,7 +421,7 @@ impl<M: StateMachine> Raft<M> {
     }
 }
 
-#[handlers]
+#[handlers(sealed)]
 impl<M: StateMachine> Raft<M> {
     #[handler("init")]
     fn init(&mut self, cx: &Context) -> Result<(), Error> {
@@ -423,7 +430,6 @@ impl<M: StateMachine> Raft<M> {
         self.orders.session = cx.rng().next_u64();
         let disk = cx.disk();
         self.run = disk.load(RUN)?.unwrap_or_else(|| cx.rng().next_u64());
-        // With a write at each start, the runtime refuses an owner that uses the same key.
         disk.put(RUN, &self.run);
         self.started = cx.now();
         self.formation = Formation::load(cx)?;
@@ -442,25 +448,50 @@ impl<M: StateMachine> Raft<M> {
     fn greet_all(&mut self, cx: &Context) {
         self.greeted = Some(cx.now());
         for peer in cx.peers() {
-            cx.send(peer, Greet { run: self.run });
+            cx.send(
+                peer,
+                Greet {
+                    run: self.run,
+                    replaces: None,
+                },
+            );
         }
     }
 
+    /// Handles a greeting. The leader admits a new run only if it names the run that it `replaces`.
     #[handler("greet", from = nodes)]
-    fn greet(&mut self, cx: &Context, run: u64) {
+    fn greet(
+        &mut self,
+        cx: &Context,
+        run: u64,
+        #[serde(default, skip_serializing_if = "Option::is_none")] replaces: Option<u64>,
+    ) {
         self.formation.meet(cx, cx.sender(), run);
         let formation = self.formation.clone();
-        cx.send(cx.sender(), Greeted { formation });
-        if self.leads(self.term) && self.roster().get(cx.sender()) != Some(&run) {
+        let listed = self.roster().get(cx.sender()).copied();
+        let is_applicant = self.leads(self.term) && listed != Some(run);
+        let member = listed.filter(|_| is_applicant && replaces != listed);
+        cx.send(cx.sender(), Greeted { formation, member });
+        if is_applicant && replaces == listed {
             let mut roster = self.roster().clone();
             roster.insert(cx.sender().to_owned(), run);
             self.propose(cx, Command::Roster(roster));
         }
     }
 
-    /// Handles the answer to a greeting: what the sender knows about the formation.
+    /// Handles the answer to a greeting: what the sender knows about the formation. `member` is the run
+    /// that the greeting had to name.
     #[handler("greeted", from = nodes)]
-    fn greeted(&mut self, cx: &Context, formation: Formation) {
+    fn greeted(
+        &mut self,
+        cx: &Context,
+        formation: Formation,
+        #[serde(default, skip_serializing_if = "Option::is_none")] member: Option<u64>,
+    ) {
+        if member.is_some_and(|member| member != self.run) {
+            let (run, replaces) = (self.run, member);
+            cx.send(cx.sender(), Greet { run, replaces });
+        }
         if self.voice().is_none() {
             let is_patient = cx.now() < self.started + WAIT_FOR_ALL;
             let majority = self.nodes / 2 + 1;
@@ -555,7 +586,7 @@ impl<M: StateMachine> Raft<M> {
         cx: &Context,
         term: u64,
         previous: Position,
-        entries: Vec<Entry<M::Change>>,
+        entries: Vec<Entry>,
         commit: u64,
         round: u64,
     ) {
@@ -575,8 +606,9 @@ impl<M: StateMachine> Raft<M> {
         let applied = piece.applied;
         if self.log.extend(cx, applied, Vec::new()).is_some() {
             self.commit_to(cx, applied.index);
-        } else if let Some(replica) = self.incoming.add(piece)? {
-            self.log = Log::install(cx, applied, &replica);
+        } else if let Some(json) = self.incoming.add(piece)? {
+            let replica = snapshot::read::<M>(&json)?;
+            self.log = Log::install(cx, applied, &json);
             self.set_members(cx, replica.roster.clone());
             self.replica = replica;
             self.commit = applied.index;
@@ -656,7 +688,7 @@ impl<M: StateMachine> Raft<M> {
     pub(super) async fn execute(
         this: &Shared<Self>,
         cx: &Context,
-        request: Request<M::Change, M::Query>,
+        request: Request<M::Query>,
     ) -> Result<M::Answer, Error> {
         let no_leader = || Error::temporarily_unavailable("this node does not lead");
         match request {

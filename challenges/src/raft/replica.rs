@@ -7,7 +7,8 @@ use std::sync::{Arc, Weak};
 
 use glomer_runtime::{Disk, Error};
 use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize, Serializer};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde_json::value::{RawValue, to_raw_value};
 
 use super::roster::Roster;
 
@@ -17,16 +18,23 @@ pub trait Data: Clone + Debug + Serialize + DeserializeOwned + 'static {}
 impl<T: Clone + Debug + Serialize + DeserializeOwned + 'static> Data for T {}
 
 /// A deterministic state machine. The same changes must give the same state and answers on every node.
+///
+/// The [module](super) says what happens with types that JSON does not keep, and after a panic.
 pub trait StateMachine: Data + Default {
-    /// A request that may change the state. It gets an entry in the log.
+    /// A request that may change the state. The log holds its JSON, and each node applies what it reads
+    /// from that JSON.
     type Change: Data;
     /// A request that only reads.
     type Query: Data;
-    /// The result of a change or a query. It must pass [`Disk::check`] and fit in a message. Otherwise,
+    /// The result of a change or a query. It must pass [`Disk::reload`] and fit in a message. Otherwise,
     /// the request may take effect and end with an indefinite error.
     type Answer: Data;
 
-    /// Applies a committed change.
+    /// The number of entries between two snapshots. A node also keeps that many applied entries for
+    /// nodes that are behind. Set it low to test the snapshots of your state. Default: 1,000.
+    const SNAPSHOT_INTERVAL: u64 = 1000;
+
+    /// Applies a committed change. A panic ends the node, so refuse a wrong change with an answer.
     fn apply(&mut self, change: &Self::Change) -> Self::Answer;
 
     /// Answers a query.
@@ -35,20 +43,32 @@ pub trait StateMachine: Data + Default {
 
 /// The content of a log entry.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) enum Command<C> {
+pub(super) enum Command {
     /// A change that a client requested.
-    Order(Order<C>),
+    Order(Order),
     /// The voting members from now on. It is the first entry of every term.
     Roster(Roster),
 }
 
 /// A change that takes effect only once, even if the log contains it several times.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Order<C> {
+pub(super) struct Order {
     pub(super) id: Id,
     /// The lowest number of the session whose answer is still needed.
     oldest: u64,
-    change: C,
+    /// It stays JSON, because each further trip through its type could alter it.
+    pub(super) change: Box<RawValue>,
+}
+
+impl Order {
+    pub(super) fn read<C: Data>(&self) -> Result<C, Error> {
+        serde_json::from_str(self.change.get()).map_err(|error| {
+            let expected = std::any::type_name::<C>();
+            Error::crash(format!(
+                "a change in Raft's log is not a `{expected}`: {error}"
+            ))
+        })
+    }
 }
 
 /// The id of a request: the session of the node that received it, and a number. A session lasts
@@ -73,7 +93,7 @@ pub(super) struct OpenOrders {
 pub(super) type Open = Arc<()>;
 
 impl OpenOrders {
-    pub(super) fn begin<C>(&mut self, change: C) -> (Order<C>, Open) {
+    pub(super) fn begin(&mut self, change: Box<RawValue>) -> (Order, Open) {
         while self
             .open
             .front()
@@ -101,41 +121,62 @@ pub(super) struct Replica<M: StateMachine> {
 
 /// The answers to changes that may be repeated. Messages can be duplicated, and a node repeats a
 /// request without an answer.
-#[derive(Clone, Debug, Deserialize)]
+#[derive(Clone, Debug)]
 struct Session<A> {
     /// No node repeats changes with lower numbers.
     oldest: u64,
     answers: BTreeMap<u64, A>,
     /// The applied changes whose answers a snapshot has left out.
-    #[serde(default)]
     unstorable: BTreeSet<u64>,
 }
 
-/// Leaves out the answers that no disk accepts. The last answers of a session stay forever, so one such
-/// answer would prevent all later snapshots.
-impl<A: Serialize> Serialize for Session<A> {
+/// A session in a snapshot. A node drops the answers that it cannot write or read. The last answers
+/// of a session stay forever, so one such answer would prevent all later snapshots.
+#[derive(Serialize, Deserialize)]
+struct StoredSession {
+    oldest: u64,
+    answers: BTreeMap<u64, Box<RawValue>>,
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    unstorable: BTreeSet<u64>,
+}
+
+impl<A: Data> Serialize for Session<A> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        #[derive(Serialize)]
-        struct Stored<'a, A> {
-            oldest: u64,
-            answers: BTreeMap<u64, &'a A>,
-            #[serde(skip_serializing_if = "BTreeSet::is_empty")]
-            unstorable: BTreeSet<u64>,
-        }
-        let mut stored = Stored {
+        let mut stored = StoredSession {
             oldest: self.oldest,
             answers: BTreeMap::new(),
             unstorable: self.unstorable.range(self.oldest..).copied().collect(),
         };
         for (number, answer) in &self.answers {
             // A snapshot nests an answer five levels deep.
-            if Disk::check(&[[[[[answer]]]]]).is_ok() {
-                stored.answers.insert(*number, answer);
+            if Disk::check(&[[[[[answer]]]]]).is_ok()
+                && let Ok(json) = to_raw_value(answer)
+            {
+                stored.answers.insert(*number, json);
             } else {
                 stored.unstorable.insert(*number);
             }
         }
         stored.serialize(serializer)
+    }
+}
+
+impl<'de, A: Data> Deserialize<'de> for Session<A> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let stored = StoredSession::deserialize(deserializer)?;
+        let mut session = Self {
+            oldest: stored.oldest,
+            answers: BTreeMap::new(),
+            unstorable: stored.unstorable,
+        };
+        for (number, json) in stored.answers {
+            if let Ok(answer) = serde_json::from_str(json.get()) {
+                session.answers.insert(number, answer);
+            } else {
+                session.unstorable.insert(number);
+            }
+        }
+        Ok(session)
     }
 }
 
@@ -150,11 +191,14 @@ impl<M: StateMachine> Default for Replica<M> {
 }
 
 impl<M: StateMachine> Replica<M> {
-    pub(super) fn apply(&mut self, command: &Command<M::Change>) {
+    pub(super) fn apply(&mut self, command: &Command) {
         match command {
             Command::Roster(roster) => self.roster = roster.clone(),
             Command::Order(order) if self.answer(order.id).is_some() => {}
-            Command::Order(Order { id, oldest, change }) => {
+            Command::Order(order @ Order { id, oldest, .. }) => {
+                let change = order
+                    .read()
+                    .unwrap_or_else(|error| panic!("{}", error.text()));
                 let session = self.sessions.entry(id.session).or_insert(Session {
                     oldest: 0,
                     answers: BTreeMap::new(),
@@ -162,7 +206,7 @@ impl<M: StateMachine> Replica<M> {
                 });
                 session
                     .answers
-                    .insert(id.number, self.machine.apply(change));
+                    .insert(id.number, self.machine.apply(&change));
                 session.oldest = session.oldest.max(*oldest);
                 session.answers = session.answers.split_off(&session.oldest);
             }

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use glomer_runtime::{Disk, prelude::*};
+use serde_json::value::{RawValue, to_raw_value};
 
 use super::protocol::{Execute, Raft, Request};
 use super::replica::{Data, StateMachine};
@@ -19,7 +20,7 @@ impl<M: StateMachine> Raft<M> {
     /// # Errors
     ///
     /// - If there is no answer within `timeout`. The error is definite if no leader was known.
-    /// - Error 14 abort if a node could not load the change again: it fails [`Disk::check`], nests more
+    /// - Error 14 abort if a node could not load the change again: it fails [`Disk::reload`], nests more
     ///   than 119 arrays and objects, or has more than 15 MiB of JSON.
     pub async fn change(
         this: &Shared<Self>,
@@ -27,7 +28,7 @@ impl<M: StateMachine> Raft<M> {
         change: M::Change,
         timeout: Duration,
     ) -> Result<M::Answer, Error> {
-        check(&change)?;
+        let change = encode(&change)?;
         let (order, _open) = this.with(|raft| raft.orders.begin(change));
         Self::ask_leader(this, cx, Request::Order(order), timeout).await
     }
@@ -38,7 +39,8 @@ impl<M: StateMachine> Raft<M> {
     ///
     /// # Errors
     ///
-    /// If there is no answer within `timeout`.
+    /// - If there is no answer within `timeout`.
+    /// - Error 14 abort if another node leads, and the query fails [`Disk::reload`].
     pub async fn query(
         this: &Shared<Self>,
         cx: &Context,
@@ -52,25 +54,32 @@ impl<M: StateMachine> Raft<M> {
     async fn ask_leader(
         this: &Shared<Self>,
         cx: &Context,
-        request: Request<M::Change, M::Query>,
+        request: Request<M::Query>,
         timeout: Duration,
     ) -> Result<M::Answer, Error> {
         let cx = this.read(|raft| cx.of(raft));
         let mut error = Error::temporarily_unavailable("there is no leader");
         let attempts = async {
+            let mut earlier = String::new();
             loop {
                 if let Some(leader) = this.read(Self::leader) {
                     // From now on, the request may take effect at any time.
-                    error = Error::timeout(format!("no answer from the leader {leader}"));
+                    error = Error::timeout(format!("no answer from the leader {leader}{earlier}"));
                     let request = request.clone();
                     let answer = if leader == cx.node_id() {
                         Self::execute(this, cx, request).await
                     } else {
+                        if let Request::Query(query) = &request {
+                            Disk::reload(query)?;
+                        }
                         cx.rpc(leader, Execute::<M> { request }).await
                     };
                     match answer {
-                        Ok(answer) => return answer,
-                        Err(cause) => error = Error::timeout(format!("the leader: {cause}")),
+                        Ok(answer) => return Ok(answer),
+                        Err(cause) => {
+                            error = Error::timeout(format!("the leader: {cause}"));
+                            earlier = format!("; the attempt before: {cause}");
+                        }
                     }
                 }
                 let pause = Duration::from_millis(cx.rng().range(20..60));
@@ -78,25 +87,25 @@ impl<M: StateMachine> Raft<M> {
             }
         };
         let answer = cx.timeout(timeout, attempts).await;
-        answer.or(Err(error))
+        answer.unwrap_or(Err(error))
     }
 }
 
-/// Refuses a change that would keep a node from starting, or from reading its messages.
-fn check<C: Data>(change: &C) -> Result<(), Error> {
+/// Returns the JSON of a change, unless it would keep a node from starting or from reading its messages.
+fn encode<C: Data>(change: &C) -> Result<Box<RawValue>, Error> {
     // Entries, messages and snapshots nest the data of a change up to eight levels deeper.
     if Disk::check(&[[[[[[[[change]]]]]]]]).is_err() {
         Disk::check(change)?;
         let text = "the change nests more than 119 arrays and objects; flatten it";
         return Err(Error::abort(text));
     }
-    let json = serde_json::to_vec(change).or_abort()?;
-    if json.len() > MAX_CHANGE {
+    let json = to_raw_value(change).or_abort()?;
+    if json.get().len() > MAX_CHANGE {
         return Err(Error::abort(format!(
             "the change has {} bytes, but the limit is {MAX_CHANGE}; split it",
-            json.len()
+            json.get().len()
         )));
     }
-    let loaded = serde_json::from_slice::<C>(&json).map(drop);
+    let loaded = serde_json::from_str::<C>(json.get()).map(|_| json);
     loaded.map_err(|error| Error::abort(format!("a node could not load the change: {error}")))
 }

@@ -10,6 +10,9 @@
 //! then on, the old run has no vote. The new run gets one after a majority without this node has
 //! committed the entry.
 //!
+//! The greeting must name the run that it replaces, which the node learns from the leader. A lost disk
+//! cannot have known a later run, so its late greeting changes nothing.
+//!
 //! This is safe. By then, the node has every entry that its old run can have helped to commit. A
 //! leader that still counts the old run would need a vote from that majority, which rejects logs
 //! without the entry.

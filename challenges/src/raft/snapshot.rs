@@ -1,11 +1,65 @@
 //! Snapshots, for a node that needs entries that no longer exist. A snapshot is the JSON of a
 //! [`Replica`]. The leader sends it in pieces, each after the answer to the one before.
 
-use glomer_runtime::{Disk, Error};
+use std::fmt::{self, Debug, Write};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use glomer_runtime::{Disk, prelude::*};
 use serde::{Deserialize, Serialize};
+use serde_json::value::{RawValue, to_raw_value};
 
 use super::log::{MESSAGE_BYTES, Position};
 use super::replica::{Replica, StateMachine};
+
+/// Returns the JSON of a replica, if a node would load the same state machine from it.
+pub(super) fn take<M: StateMachine>(replica: &Replica<M>) -> Result<Box<RawValue>, Error> {
+    let attempt = AssertUnwindSafe(|| {
+        // The disk has the snapshot in a pair with its position.
+        Disk::check(&[replica])?;
+        let json = to_raw_value(replica).or_abort()?;
+        if ByteCounts::of(&read::<M>(&json)?.machine) != ByteCounts::of(&replica.machine) {
+            return Err(Error::abort(
+                "its JSON loads as a state with another `Debug` text; avoid `Some(None)` and untagged \
+                 variants with the same JSON, and store each skipped field or leave it out of `Debug`",
+            ));
+        }
+        Ok(json)
+    });
+    // A panic would repeat on every node, and after every restart.
+    catch_unwind(attempt)
+        .unwrap_or_else(|_| Err(Error::abort("its serde code or its `Debug` panicked")))
+}
+
+pub(super) fn read<M: StateMachine>(json: &RawValue) -> Result<Replica<M>, Error> {
+    serde_json::from_str(json.get()).map_err(|error| {
+        Error::crash(format!(
+            "the state machine does not read the JSON of the snapshot: {error}; change its type or \
+             its serde attributes"
+        ))
+    })
+}
+
+/// How often each byte occurs in a `Debug` text. A state machine need not be `PartialEq`, and equal hash
+/// maps print their entries in different orders.
+#[derive(PartialEq)]
+struct ByteCounts([usize; 256]);
+
+impl ByteCounts {
+    fn of(value: &impl Debug) -> Self {
+        let mut counts = Self([0; 256]);
+        write!(counts, "{value:?}").expect("`Debug` fails only if its writer does");
+        counts
+    }
+}
+
+impl Write for ByteCounts {
+    fn write_str(&mut self, text: &str) -> fmt::Result {
+        for byte in text.as_bytes() {
+            self.0[*byte as usize] += 1;
+        }
+        Ok(())
+    }
+}
 
 /// A part of the JSON of a snapshot.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -27,21 +81,18 @@ pub(super) struct Received {
 /// A snapshot that the leader sends.
 pub(super) struct Outgoing {
     pub(super) applied: Position,
-    json: String,
+    json: Box<str>,
     /// The start of the next piece.
     offset: usize,
 }
 
 impl Outgoing {
-    /// Takes a snapshot. Returns `None` if a follower could not store it.
-    pub(super) fn new<M: StateMachine>(replica: &Replica<M>, applied: Position) -> Option<Self> {
-        Disk::check(&(replica, applied)).ok()?;
-        let json = serde_json::to_string(replica).ok()?;
-        Some(Self {
+    pub(super) fn new(json: Box<RawValue>, applied: Position) -> Self {
+        Self {
             applied,
-            json,
+            json: json.into(),
             offset: 0,
-        })
+        }
     }
 
     pub(super) fn piece(&self) -> Piece {
@@ -75,11 +126,8 @@ pub(super) struct Incoming {
 }
 
 impl Incoming {
-    /// Adds a piece if it is the next one. Returns the replica after the last piece.
-    pub(super) fn add<M: StateMachine>(
-        &mut self,
-        piece: Piece,
-    ) -> Result<Option<Replica<M>>, Error> {
+    /// Adds a piece if it is the next one. Returns the snapshot after the last piece.
+    pub(super) fn add(&mut self, piece: Piece) -> Result<Option<Box<RawValue>>, Error> {
         if piece.applied > self.applied {
             (self.applied, self.json) = (piece.applied, String::new());
         }
@@ -90,8 +138,7 @@ impl Incoming {
         if !piece.is_last {
             return Ok(None);
         }
-        let replica = serde_json::from_str(&std::mem::take(&mut self.json));
-        replica
+        RawValue::from_string(std::mem::take(&mut self.json))
             .map_err(|error| Error::crash(format!("cannot read the leader's snapshot: {error}")))
             .map(Some)
     }

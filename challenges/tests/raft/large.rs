@@ -10,7 +10,7 @@ fn leave_behind(seed: u64, large: usize) -> (Cluster<State>, &'static str, [&'st
     let (mut cluster, leader, followers) = elect(builder().seed(seed));
     cluster.crash(followers[0]);
     cluster.run_for(secs(2));
-    let values = (0..1100).map(|number| "é\"".repeat(if number < large { 4000 } else { 1 }));
+    let values = (0..2100).map(|number| "é\"".repeat(if number < large { 4000 } else { 1 }));
     let calls: Vec<_> = values.map(|it| cluster.invoke(leader, added(it))).collect();
     for call in calls {
         cluster.wait(call).unwrap();
@@ -25,7 +25,7 @@ fn assert_caught_up(cluster: &mut Cluster<State>, leader: &str, [behind, other]:
     cluster.call(behind, added(7)).unwrap();
     assert_eq!(cluster.call(leader, Read { last: 1 }), Ok(vec![json!(7)]));
     let snapshot = cluster.disk(behind).value("machine").unwrap();
-    assert!(snapshot.matches(r#""é\""#).count() >= 1100);
+    assert!(snapshot.matches(r#""é\""#).count() >= 2000);
 }
 
 fn catches_up_in_pieces(large: usize) {

@@ -200,7 +200,7 @@ fn an_infinite_answer_does_not_keep_a_node_from_catching_up() {
     let _ = cluster.call("n2", Invert { value: 0.0 });
     cluster.crash("n2");
     cluster.run_for(secs(4));
-    let calls = [(); 1100].map(|()| cluster.invoke("n0", Invert { value: 1.0 }));
+    let calls = [(); 2100].map(|()| cluster.invoke("n0", Invert { value: 1.0 }));
     for call in calls {
         cluster.wait(call).unwrap();
     }
