@@ -1,34 +1,17 @@
 //! The application and Raft both have a log `log`. The application's write must be refused,
 //! in whichever file its code is.
 
-use challenges::raft::{Raft, StateMachine};
+use challenges::raft::Raft;
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Cluster, secs};
-use serde::{Deserialize, Serialize};
+
+use super::stored::Sum;
 
 mod other_file;
 
 /// The same code as `other_file::audit`.
 fn audit(cx: &Context, text: &str) {
     cx.disk().append("log", text);
-}
-
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-struct Sum(u64);
-
-impl StateMachine for Sum {
-    type Change = u64;
-    type Query = ();
-    type Answer = u64;
-
-    fn apply(&mut self, delta: &u64) -> u64 {
-        self.0 += delta;
-        self.0
-    }
-
-    fn query(&self, (): &()) -> u64 {
-        self.0
-    }
 }
 
 #[derive(Default, Parts)]

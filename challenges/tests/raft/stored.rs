@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 use super::support::NODES;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-struct Sum(u64);
+pub(super) struct Sum(u64);
 
 impl StateMachine for Sum {
     type Change = u64;
