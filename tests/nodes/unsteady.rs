@@ -16,6 +16,7 @@ struct State {
     lengths: Offsets,
     committed: Offsets,
     requests: u64,
+    busy_until: Duration,
 }
 
 fn does(what: &str) -> bool {
@@ -91,8 +92,18 @@ fn learn(state: &mut State, values: BTreeSet<u64>) {
 }
 
 #[handler("read", reply = "messages")]
-fn read(state: &State) -> BTreeSet<u64> {
-    state.values.clone()
+async fn read(state: &Shared<State>, cx: &Context) -> Result<BTreeSet<u64>, Error> {
+    if does("refuses-final-reads") && (10..25).contains(&cx.now().as_secs()) {
+        return Err(Error::temporarily_unavailable("later"));
+    }
+    if does("queues") {
+        let end: Duration = state.with(|state| {
+            state.busy_until = state.busy_until.max(cx.now()) + Duration::from_secs(1);
+            state.busy_until
+        });
+        cx.sleep(end - cx.now()).await;
+    }
+    Ok(state.with(|state| state.values.clone()))
 }
 
 #[handler("txn", reply = "txn")]
@@ -152,9 +163,12 @@ fn commit_offsets(state: &mut State, offsets: Offsets) {
 }
 
 #[handler("list_committed_offsets", reply = "offsets")]
-fn list_committed_offsets(state: &State, keys: Vec<String>) -> Offsets {
+fn list_committed_offsets(state: &State, keys: Vec<String>) -> Result<Offsets, Error> {
+    if does("cannot-list-9") && keys.iter().any(|key| key == "9") {
+        return Err(Error::temporarily_unavailable("locked"));
+    }
     let offset = |key: &String| state.committed.get(key).copied().unwrap_or(0);
-    keys.iter().map(|key| (key.clone(), offset(key))).collect()
+    Ok(keys.iter().map(|key| (key.clone(), offset(key))).collect())
 }
 
 fn main() -> ExitCode {

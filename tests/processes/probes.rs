@@ -255,3 +255,36 @@ fn an_option_sets_the_timeout_of_init() {
         GOOD,
     );
 }
+
+#[test]
+fn a_node_that_works_off_a_backlog_is_not_stuck() {
+    let command: &str = "test -w broadcast --node-count 1 --concurrency 30 --time-limit 10 --rate 50 --require-progress";
+    check(
+        command,
+        &[UNSTEADY, "queues"],
+        0,
+        " timed out without a fault.",
+    );
+}
+
+#[test]
+fn repeated_reads_do_not_show_that_nodes_agreed_within_a_recovery_time() {
+    let program = [UNSTEADY, "gossips-late", "refuses-final-reads"];
+    check(
+        &format!("{SETS} --recovery-time 10"),
+        &program,
+        2,
+        "succeeded only later",
+    );
+}
+
+#[test]
+fn a_node_must_list_the_offset_of_each_key() {
+    let command: &str = "test -w kafka --node-count 1 --time-limit 5 --rate 20";
+    check(
+        command,
+        &[UNSTEADY, "cannot-list-9"],
+        0,
+        "n0 is stuck on key \"9\"",
+    );
+}

@@ -495,7 +495,7 @@ fn a_challenge_is_not_done_with_dead_nodes() {
         (
             "3a",
             "if kind == 'broadcast' and logs: more, kind = {'code': 11}, 'error'",
-            "Why: n0 is stuck on `broadcast`",
+            "n0 did not serve was the `broadcast`",
         ),
     ] {
         let more = format!(

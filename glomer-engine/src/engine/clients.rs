@@ -83,6 +83,9 @@ pub struct Clients {
     opened: u64,
     open: FxHashMap<Address, OpenClient>,
     deadlines: BTreeSet<(Duration, Address, u64)>,
+    /// The requests that timed out before the cut. A node may still work on them.
+    backlog: FxHashSet<(Address, u64)>,
+    pub(super) is_after_cut: bool,
 }
 
 impl fmt::Debug for Clients {
@@ -246,6 +249,9 @@ impl Clients {
         self.deadlines.pop_first();
         let client = self.open.get_mut(&address)?;
         client.given_up.insert(id);
+        if !self.is_after_cut {
+            self.backlog.insert((address, id));
+        }
         client.mismatch = client.waiting.remove(&id).and_then(|request| {
             Some(Mismatch {
                 node: request.node,
@@ -255,6 +261,19 @@ impl Clients {
             })
         });
         Some((address, client.owner))
+    }
+
+    /// Returns whether a message is the first reply to a request that timed out before the cut.
+    pub(super) fn shortens_backlog(&mut self, address: Address, body: &str) -> bool {
+        let id = || {
+            Edn::from_json(body)
+                .ok()?
+                .get("in_reply_to")?
+                .as_int()?
+                .try_into()
+                .ok()
+        };
+        !self.backlog.is_empty() && id().is_some_and(|id| self.backlog.remove(&(address, id)))
     }
 
     /// Returns when the next timeout expires.

@@ -137,6 +137,7 @@ impl Engine {
     }
 
     pub(super) fn send(&mut self, now: Duration, src: Address, dest: Address, body: Arc<str>) {
+        self.wait_for_backlog(now, dest, &body);
         let id = if self.single_messages.is_empty() {
             self.network.send(now, src, dest, body.clone())
         } else {

@@ -6,6 +6,7 @@
 use std::time::Duration;
 
 use glomer_runtime::Rng;
+use glomer_runtime::sim::{Address, Role};
 
 use super::epilogue::{Late, Stuck};
 use super::problem::Problem;
@@ -96,6 +97,7 @@ impl Engine {
         self.network.drop_unused_changes();
         let time: i64 = nanos(now - self.origin.unwrap_or_default());
         self.epilogue.cut = Some(time);
+        self.clients.is_after_cut = true;
         self.journal.cut_at(time);
         Phase::Cut(now + TICK)
     }
@@ -126,6 +128,19 @@ impl Engine {
         PATIENCE + self.plan.given_recovery_time().unwrap_or_default()
     }
 
+    /// Begins the deadline anew if a message shows that a node works off the requests of the run.
+    pub(super) fn wait_for_backlog(&mut self, now: Duration, dest: Address, body: &str) {
+        if self.epilogue.cut.is_some()
+            && self.network.role(dest) == Role::Client
+            && self.clients.shortens_backlog(dest, body)
+        {
+            let deadline: Duration = now + self.patience();
+            if let Phase::Probing(probing) = &mut self.phase {
+                probing.deadline = probing.deadline.max(deadline);
+            }
+        }
+    }
+
     /// Returns the phase of a step that begins now.
     pub(super) fn begin_step(&mut self, now: Duration, step: Step) -> Phase {
         let (threads, nodes) = (self.threads.count(), self.nodes.len());
@@ -135,8 +150,12 @@ impl Engine {
             Step::ReadBack => (threads.min(nodes), PAUSE.0),
         };
         let prober = |thread: usize| Prober {
-            due: (step == Step::Probe || self.workload.unseen(thread).is_some())
-                .then_some(now + wait),
+            due: (thread < nodes
+                && (step == Step::Probe
+                    || (thread..count)
+                        .step_by(nodes)
+                        .any(|it| self.workload.unseen(it).is_some())))
+            .then_some(now + wait),
             ..Prober::default()
         };
         let threads: Vec<Prober> = (0..count).map(prober).collect();
@@ -188,7 +207,13 @@ impl Engine {
         };
         match chosen {
             Ok(Some(op)) => self.invoke(now, thread, op),
-            Ok(None) => {}
+            // The threads of a node take turns, because their retries together could overload it.
+            Ok(None) => {
+                let next = probing.threads.get_mut(thread + self.nodes.len());
+                if let Some(next) = next.filter(|it| !it.has_given_up) {
+                    next.due = Some(now);
+                }
+            }
             Err(error) => self.stop(Problem::of_workload(error)),
         }
         true
@@ -207,6 +232,9 @@ impl Engine {
             return;
         };
         let (prober, epilogue) = (&mut probing.threads[thread], &mut self.epilogue);
+        if prober.has_given_up {
+            return;
+        }
         let node: &String = &self.plan.setting.nodes[thread % self.nodes.len()];
         let before: Option<Unseen> = prober.unseen.take();
         let unseen: Option<Unseen> = before.as_ref().and_then(|_| self.workload.unseen(thread));
@@ -234,7 +262,10 @@ impl Engine {
             // With equal pauses, transactions of two nodes could conflict each time.
             prober.due = Some(now + pause.min(PAUSE.1).mul_f64(0.5 + probing.rng.unit()));
             if prober.is_last_try && now >= probing.deadline {
-                (prober.due, prober.has_given_up) = (None, true);
+                // One try of the next probe shows whether the node is stuck on other functions, too.
+                let tries_next: bool = probing.step == Step::Probe && !self.plan.workload.is_own();
+                (prober.due, prober.has_given_up) = (tries_next.then_some(now + TICK), true);
+                prober.passed += 1;
                 match unseen.filter(|_| answer.is_result()) {
                     Some(unseen) if !unseen.is_promised => epilogue.isolated += 1,
                     _ if epilogue.stuck.iter().any(|it| it.node == *node) => {}
@@ -243,6 +274,12 @@ impl Engine {
                         tries: std::mem::take(&mut prober.tries),
                         lacks: unseen.and_then(|it| it.example),
                     }),
+                }
+                if !answer.is_result() {
+                    let of_node = probing.threads[thread..]
+                        .iter_mut()
+                        .step_by(self.nodes.len());
+                    of_node.for_each(|it| it.has_given_up = true);
                 }
             }
         }

@@ -77,6 +77,13 @@ const BATCH_INTERVAL: Duration = Duration::from_millis(1);
 /// The highest offset of each key.
 type Offsets = BTreeMap<u64, i64>;
 
+/// The kinds of probes. The final polls have already asked for each key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Access {
+    ListOffset,
+    Send,
+}
+
 /// Sends and polls, half and half, with an `assign` or a crash now and then.
 #[derive(Clone, Debug, Default)]
 pub struct Kafka {
@@ -95,7 +102,7 @@ pub struct Kafka {
     assigned_at: Vec<Duration>,
     unseen: Unseen,
     finale: Option<FinalPolls>,
-    probes: ProbeKeys<()>,
+    probes: ProbeKeys<Access>,
     concurrency: usize,
     nodes: usize,
     latency: Duration,
@@ -196,10 +203,14 @@ impl Workload for Kafka {
     }
 
     fn completed(&mut self, operation: &Operation<Op, Output>) {
+        let (process, has_result) = (operation.process, operation.output().is_some());
         if let Some((key, message)) = sent(&operation.op) {
-            let has_result: bool = operation.output().is_some();
             self.probes
-                .note(operation.process, (key, ()), Some(message), has_result);
+                .note(process, (key, Access::Send), Some(message), has_result);
+        }
+        for key in listed(&operation.op).iter().filter_map(key_of) {
+            self.probes
+                .note(process, (key, Access::ListOffset), None, has_result);
         }
         let thread = operation.process as usize % self.concurrency.max(1);
         let (Outcome::Ok(Output { value, .. }), Op::Send(_) | Op::Poll(_)) =
@@ -239,8 +250,11 @@ impl Workload for Kafka {
 
     /// The new key gets two messages, because a node without committed offsets may return 0.
     fn probe(&mut self, node: usize, done: usize) -> Option<Op> {
-        let (key, ()) = self.probes.next(node, done, &[(); 2])?;
-        Some(send_op(key, self.probes.new_value()))
+        let first = [Access::Send, Access::ListOffset, Access::Send];
+        Some(match self.probes.next(node, done, &first)? {
+            (key, Access::Send) => send_op(key, self.probes.new_value()),
+            (key, Access::ListOffset) => assign([key]),
+        })
     }
 
     fn readback(setting: &Setting) -> Option<Box<dyn Readback<Op, Output>>> {
@@ -248,7 +262,7 @@ impl Workload for Kafka {
     }
 
     fn keys_of(op: &Op) -> Vec<Edn> {
-        Vec::from_iter(sent(op).map(|(key, _)| name(key)))
+        sent(op).map_or_else(|| listed(op).to_vec(), |(key, _)| vec![name(key)])
     }
 
     fn errors(op: &Op) -> Errors {
@@ -514,6 +528,18 @@ fn sent(op: &Op) -> Option<(u64, &Edn)> {
     match micro_op(value)? {
         [_, key, message] => Some((key_of(key)?, message)),
         _ => None,
+    }
+}
+
+/// Returns the keys for whose committed offsets an operation asks.
+fn listed(op: &Op) -> &[Edn] {
+    match op {
+        Op::Assign {
+            keys,
+            from_beginning: false,
+            ..
+        } => keys.as_seq().unwrap_or_default(),
+        _ => &[],
     }
 }
 

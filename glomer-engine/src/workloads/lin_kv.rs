@@ -215,13 +215,14 @@ impl Workload for LinKv {
         Ok(KeyedOutput { key, value })
     }
 
-    /// The `cas` keeps the value, so on the new key it must succeed also when it is repeated.
+    /// The first `cas` keeps the value, so it must succeed also when it is repeated.
     fn probe(&mut self, node: usize, done: usize) -> Option<Op> {
-        let first = [Access::Write, Access::Cas, Access::Read];
+        let first = [Access::Write, Access::Cas, Access::Cas, Access::Read];
         let (key, access) = self.probes.next(node, done, &first)?;
         let f = match access {
             Access::Read => Function::Read,
-            Access::Cas => Function::Cas(Edn::Int(1), Edn::Int(1)),
+            Access::Cas if done == 1 => Function::Cas(Edn::Int(1), Edn::Int(1)),
+            Access::Cas => Function::Cas(Edn::Int(1), Edn::Int(2)),
             Access::Write => Function::Write(Edn::Int(1)),
         };
         Some(Op { key: key.into(), f })

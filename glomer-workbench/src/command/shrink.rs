@@ -70,7 +70,8 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     let schedule = Arc::new(stored_options::schedule(dir)?.schedule);
     if summary.verdict.as_deref() == Some("valid") {
         return Err(io::Error::other(format!(
-            "{}: this run was valid, so there is nothing to shrink",
+            "{}: this run was valid, so there is nothing to shrink. If a node is stuck, repeat the run with \
+             --require-progress",
             dir.display()
         )));
     }

@@ -146,3 +146,12 @@ fn a_second_workload_without_operations_gets_a_warning() {
     let warnings = compacting(100).run::<Store>().warnings().join("\n");
     assert!(!warnings.contains("had no operation"), "{warnings}");
 }
+
+#[test]
+fn a_workload_without_probes_says_so_and_cannot_require_progress() {
+    let test = Test::new(Compactions(100)).nodes(1).time_limit(secs(1));
+    let evidence: String = test.clone().seeds([0]).run::<Store>().evidence();
+    assert!(evidence.contains("progress was not examined"), "{evidence}");
+    let text = failure(test.require_progress().run::<Store>());
+    assert!(text.contains("implement `Workload::probe`"), "{text}");
+}

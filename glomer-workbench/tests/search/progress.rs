@@ -114,7 +114,7 @@ fn a_node_that_stays_unavailable_fails_only_if_progress_is_required() {
         "0 operations, 1 fault"
     );
     let text = failure(tests);
-    assert!(text.contains("Why: n1 is stuck."), "{text}");
+    assert!(text.contains("Why: n1 is stuck on `read`."), "{text}");
     assert!(
         text.contains("On a calm network, its client tried "),
         "{text}"

@@ -189,5 +189,6 @@ Why: the sum of n1 is 2 too low.
   n1 returned 21 at 15.023 s (operation 63).
   10 additions were acknowledged. Their sum is 23.
   The loss of the addition of 2 by n0 at 4.477 s (operation 56) would fit. Other additions may fit, too.
+  Nothing is lost: n1 caught up at 16.722 s, after the recovery time of 10 s.
   seq-kv returned an old value to n1 at 15.012 s: 21 for key \"sum\", which had 23 by then. seq-kv allows stale reads; a node that first writes a new value to any key reads the latest state.");
 }

@@ -87,14 +87,23 @@ impl Readback<Op, Output> for LogReads {
 
     fn unseen(&self, thread: usize) -> Option<(Op, Unseen)> {
         let reader: &Reader = &self.threads[thread];
-        let lacking: Vec<(u64, i64, i64)> = self.lacking(reader);
+        let mut lacking: Vec<(u64, i64, i64)> = self.lacking(reader);
+        let must_list = |reader: &Reader| reader.probed.is_some() && !reader.has_listed;
+        let counts = lacking
+            .iter()
+            .map(|(_, polled, last)| last.abs_diff(*polled));
+        let count: u64 = counts.fold(must_list(reader).into(), u64::saturating_add);
+        // The commit of another thread would hide that a node forgot the one of its own client.
+        if self.threads.iter().any(must_list) {
+            lacking.retain(|(key, ..)| reader.probed.is_some_and(|(own, _)| own == *key));
+        }
         let Some((key, _, last)) = lacking.first() else {
             let (key, offset) = reader.probed.filter(|_| !reader.has_listed)?;
             let example = format!(
                 "the committed offset {offset} of key {}, in `list_committed_offsets_ok`",
                 name(key)
             );
-            return Some((assign([key]), Unseen::new(0, example)));
+            return Some((assign([key]), Unseen::new(count, example)));
         };
         let is_assigned: bool = reader.assigned.contains(key);
         // The first thread of a node reads for those that lost their clients.
@@ -113,13 +122,7 @@ impl Readback<Op, Output> for LogReads {
                     .collect(),
             ),
         };
-        let counts = lacking
-            .iter()
-            .map(|(_, polled, last)| last.abs_diff(*polled));
         let example: String = format!("offset {last} of key {}", name(*key));
-        Some((
-            op,
-            Unseen::new(counts.fold(0, u64::saturating_add), example),
-        ))
+        Some((op, Unseen::new(count, example)))
     }
 }

@@ -78,8 +78,14 @@ pub(super) fn findings(
 /// Returns the verdict that replaces that of the cut, if the checker accepts the repeated final reads.
 fn after_repeated_reads(run: &Run, plan: &Plan, at_cut: &Verdict) -> Option<Verdict> {
     run.epilogue.accepted.as_ref()?;
-    let (Some(late), Some(limit)) = (&run.epilogue.late, plan.given_recovery_time()) else {
+    let Some(limit) = plan.given_recovery_time() else {
         return Some(Verdict::new(true));
+    };
+    // The repeated reads do not show when the nodes agreed.
+    let Some(late) = &run.epilogue.late else {
+        return Some(Verdict::inconclusive(
+            "final reads failed at the end of the recovery time, and succeeded only later",
+        ));
     };
     let (node, time, limit) = (&late.node, late.time as f64 / 1e9, limit.as_secs_f64());
     let text: String = format!(

@@ -107,7 +107,7 @@ impl<'a> Symptom<'a> {
                 format!("The {} at {node} lacks {lacks}.", cited(begun)),
                 format!("{tried} The {} still lacks it.", cited(last)),
             ];
-            let scope: String = " without an acknowledged write".to_owned();
+            let scope: String = " on a write that never shows".to_owned();
             return Some(Symptom {
                 node,
                 scope,
@@ -154,7 +154,7 @@ impl<'a> Symptom<'a> {
             Some(error) if Answer::of(last, end.completed) != Answer::Timeout => {
                 format!("ended with {}", Excerpt(error))
             }
-            _ => "got no reply".to_owned(),
+            _ => "got no reply in time".to_owned(),
         };
         let lines = [
             format!(
