@@ -62,7 +62,7 @@
 //! - Without a disk, a node that crashes within the delay of a link after an insert loses the
 //!   value, even if a client has the answer.
 //! - All nodes must be correct, and `init` must name all of them.
-//! - [`insert`](Spread::insert) refuses a value that JSON does not keep.
+//! - The set holds each value as it loads from its JSON; see [`insert`](Spread::insert).
 //! - The memory grows with the set.
 //!
 //! `docs/explanation/spread.md` in the repository explains the algorithm, and shows its cost for
@@ -92,7 +92,7 @@ use self::engine::Engine;
 pub use self::news::News;
 use self::storage::LOG;
 pub use self::timing::STRETCH;
-use glomer_runtime::{Body, Context, Error, Message, Timer, handlers};
+use glomer_runtime::{Body, Context, Disk, Error, Message, Timer, handlers};
 
 /// A grow-only set that every node of the cluster eventually holds.
 ///
@@ -150,6 +150,8 @@ pub struct Spread<T> {
     engine: Option<Engine<T>>,
     /// The message that starts a part, unless something else starts it first.
     starter: Option<Timer>,
+    /// Whether `insert` has replaced a value by the one that its JSON loads.
+    has_altered: bool,
 }
 
 #[handlers(sealed)]
@@ -243,13 +245,25 @@ where
     /// Inserts a value and sends it to the other nodes. Returns whether the value is new on this
     /// node.
     ///
+    /// Some values load changed from their JSON, such as `Some(None)` or one with a skipped field. Then all
+    /// nodes hold the loaded value, also this node, which logs the first such case.
+    ///
     /// # Panics
     ///
-    /// If [`Disk::reload`](glomer_runtime::Disk::reload) fails or returns another value, or the value
-    /// nests more than 122 arrays and objects. The set stays unchanged, and the node logs the cause. To
-    /// give a client the cause, insert `Disk::reload(&value)?`.
+    /// If [`Disk::reload`] fails or changes the value each time, or the value nests more than 122 arrays
+    /// and objects. The set stays unchanged, and the node logs the cause. To give a client the cause,
+    /// insert `Disk::reload(&value)?`.
     pub fn insert(&mut self, cx: &Context, value: T) -> bool {
-        value::check(&value);
+        let altered = value::altered(&value);
+        if altered.is_some() && !std::mem::replace(&mut self.has_altered, true) {
+            cx.log(format_args!(
+                "the JSON of a `{}` loads as another value, which the set holds instead; if the \
+                 difference matters, avoid `Some(None)`, skipped fields, and untagged variants with the \
+                 same JSON",
+                std::any::type_name::<T>()
+            ));
+        }
+        let value = altered.unwrap_or(value);
         self.change(cx, |engine| engine.insert(cx, value))
     }
 
@@ -286,9 +300,12 @@ where
         self.as_set().iter()
     }
 
-    /// Returns whether this node holds a value.
+    /// Returns whether this node holds a value. If [`insert`](Self::insert) has altered a value since the
+    /// start of the node, it also looks for the value that the JSON loads.
     pub fn contains(&self, value: &T) -> bool {
-        self.as_set().contains(value)
+        let set = self.as_set();
+        set.contains(value)
+            || (self.has_altered && Disk::reload(value).is_ok_and(|it| set.contains(&it)))
     }
 
     /// Returns the number of values on this node.
@@ -307,6 +324,7 @@ impl<T> Default for Spread<T> {
         Self {
             engine: None,
             starter: None,
+            has_altered: false,
         }
     }
 }

@@ -5,6 +5,7 @@ mod cost;
 mod disk;
 mod faults;
 mod healing;
+mod inexact;
 mod panics;
 mod part;
 mod several;

@@ -62,3 +62,39 @@ fn control_spread_as_a_part() {
 fn spread_in_a_plain_field() {
     an_acknowledged_value_is_durable::<Plain>(|state| &state.0);
 }
+
+#[derive(Debug, Default, Parts)]
+struct InMemory(#[part] Spread<u64>);
+
+#[handler("add", message = AddInMemory)]
+fn add_in_memory(state: &mut InMemory, cx: &Context, value: u64, fails: bool) {
+    state.0.insert(cx, value);
+    assert!(!fails, "a mistake of the application");
+}
+
+#[test]
+fn without_a_disk_the_node_goes_on_and_spreads_the_value() {
+    let mut cluster = Cluster::<InMemory>::new(3)
+        .seed(1)
+        .tolerate_panics()
+        .start();
+    for (value, node) in (0..6).zip(["n0", "n1", "n2"].into_iter().cycle()) {
+        cluster.call(node, Add { value, fails: true }).unwrap_err();
+        cluster
+            .call(
+                node,
+                Add {
+                    value,
+                    fails: false,
+                },
+            )
+            .unwrap();
+        cluster.run_for(secs(10));
+        for other in ["n0", "n1", "n2"] {
+            assert!(
+                cluster.state(other, |it| it.0.contains(&value)),
+                "{other} lacks {value}"
+            );
+        }
+    }
+}

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use glomer_runtime::prelude::*;
 use glomer_runtime::sim::check;
+use glomer_runtime::{Disk, prelude::*};
 use glomer_spread::{News, Spread};
 
 use super::values::{Awkward, Id, burn_fuse};
@@ -15,8 +15,7 @@ type Item = (Id, Awkward);
 struct Sets {
     #[part(prefix = "part")]
     part: Spread<Item>,
-    /// Another type than that of the part, so that the runtime cannot take it for a copy.
-    plain: Spread<Box<Item>>,
+    plain: Spread<Item>,
 }
 
 #[handler("init")]
@@ -26,7 +25,7 @@ fn init(sets: &mut Sets, cx: &Context) -> Result<(), Error> {
 }
 
 #[handler("spread", from = nodes)]
-fn hear(sets: &mut Sets, cx: &Context, Body(news): Body<News<Box<Item>>>) {
+fn hear(sets: &mut Sets, cx: &Context, Body(news): Body<News<Item>>) {
     sets.plain.receive(cx, news);
 }
 
@@ -36,14 +35,13 @@ fn insert(sets: &mut Sets, cx: &Context, id: u64, number: u64) {
     if id.is_multiple_of(2) {
         sets.part.insert(cx, item);
     } else {
-        sets.plain.insert(cx, Box::new(item));
+        sets.plain.insert(cx, item);
     }
     burn_fuse();
 }
 
 fn items(sets: &Sets) -> BTreeSet<Item> {
-    let plain = sets.plain.iter().map(|it| &**it);
-    sets.part.iter().chain(plain).cloned().collect()
+    sets.part.iter().chain(sets.plain.iter()).cloned().collect()
 }
 
 fn loses_nothing(seed: u64) {
@@ -67,7 +65,7 @@ fn loses_nothing(seed: u64) {
     assert!(!acknowledged.is_empty());
     for item in &acknowledged {
         let found: Vec<_> = items.iter().filter(|it| it.0 == item.0).collect();
-        assert_eq!(found, [item]);
+        assert_eq!(found, [&Disk::reload(item).unwrap()]);
     }
 }
 
