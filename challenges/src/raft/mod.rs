@@ -8,6 +8,7 @@
 //! | `follower.rs` | what the leader knows about another node |
 //! | `waiters.rs` | the requests that wait at the leader |
 //! | `snapshot.rs` | takes and checks snapshots, and sends them in pieces |
+//! | `fingerprint.rs` | compares a state with the one that its snapshot loads |
 //! | `log.rs` | the log, in memory and on the disk |
 //! | `replica.rs` | applies the log to the state machine, each change once |
 //! | `roster.rs` | the voting members |
@@ -44,8 +45,10 @@
 //! | a query through a follower | error 14 abort | The leader answers the loaded query. |
 //! | an answer through a follower | an indefinite error; a change takes effect once | The caller gets the loaded answer. |
 //!
-//! A node loads each snapshot before it stores it, and compares the `Debug` texts of both states, in any
-//! order. So `Debug` must show all that matters, and should leave out a cache with `#[serde(skip)]`.
+//! A node loads each snapshot before it stores it. It compares what both states give to serde, and their
+//! `Debug` texts, each in any order. Only `Debug` reveals a field with `#[serde(skip)]` or the name of an
+//! untagged variant. So `Debug` must show these if they matter, and should leave out a cache.
+//!
 //! Without a snapshot, the node logs the cause, and tries again after
 //! [`SNAPSHOT_INTERVAL`](StateMachine::SNAPSHOT_INTERVAL) entries. It loses nothing, but its log grows,
 //! in memory and on the disk.
@@ -67,6 +70,7 @@
 //! - If no other node answers for five seconds, the majority begins a new cluster. It cannot know that
 //!   there was another one.
 
+mod fingerprint;
 mod follower;
 mod log;
 mod protocol;

@@ -1,13 +1,13 @@
 //! Snapshots, for a node that needs entries that no longer exist. A snapshot is the JSON of a
 //! [`Replica`]. The leader sends it in pieces, each after the answer to the one before.
 
-use std::fmt::{self, Debug, Write};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use glomer_runtime::{Disk, prelude::*};
 use serde::{Deserialize, Serialize};
 use serde_json::value::{RawValue, to_raw_value};
 
+use super::fingerprint::Fingerprint;
 use super::log::{MESSAGE_BYTES, Position};
 use super::replica::{Replica, StateMachine};
 
@@ -17,10 +17,20 @@ pub(super) fn take<M: StateMachine>(replica: &Replica<M>) -> Result<Box<RawValue
         // The disk has the snapshot in a pair with its position.
         Disk::check(&[replica])?;
         let json = to_raw_value(replica).or_abort()?;
-        if ByteCounts::of(&read::<M>(&json)?.machine) != ByteCounts::of(&replica.machine) {
+        let (original, loaded) = (&replica.machine, &read::<M>(&json)?.machine);
+        if Fingerprint::of_data(loaded).or_abort()? != Fingerprint::of_data(original).or_abort()? {
             return Err(Error::abort(
-                "its JSON loads as a state with another `Debug` text; avoid `Some(None)` and untagged \
-                 variants with the same JSON, and store each skipped field or leave it out of `Debug`",
+                "its JSON loads as a state with other data; avoid `Some(None)`, untagged variants with \
+                 the same JSON, and fields that serde writes but does not read",
+            ));
+        }
+        if Fingerprint::of_debug(loaded).or_abort()?
+            != Fingerprint::of_debug(original).or_abort()?
+        {
+            return Err(Error::abort(
+                "its JSON loads as a state with another `Debug` text; store each skipped field, and avoid \
+                 untagged variants with the same JSON; if the difference does not matter, such as a \
+                 cache or a sample of a hash map, leave it out of `Debug`",
             ));
         }
         Ok(json)
@@ -37,28 +47,6 @@ pub(super) fn read<M: StateMachine>(json: &RawValue) -> Result<Replica<M>, Error
              its serde attributes"
         ))
     })
-}
-
-/// How often each byte occurs in a `Debug` text. A state machine need not be `PartialEq`, and equal hash
-/// maps print their entries in different orders.
-#[derive(PartialEq)]
-struct ByteCounts([usize; 256]);
-
-impl ByteCounts {
-    fn of(value: &impl Debug) -> Self {
-        let mut counts = Self([0; 256]);
-        write!(counts, "{value:?}").expect("`Debug` fails only if its writer does");
-        counts
-    }
-}
-
-impl Write for ByteCounts {
-    fn write_str(&mut self, text: &str) -> fmt::Result {
-        for byte in text.as_bytes() {
-            self.0[*byte as usize] += 1;
-        }
-        Ok(())
-    }
 }
 
 /// A part of the JSON of a snapshot.

@@ -3,6 +3,7 @@
 mod awkward;
 mod large;
 mod late_greet;
+mod lossy_states;
 mod owner;
 mod panics;
 mod requests;
