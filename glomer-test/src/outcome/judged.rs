@@ -116,7 +116,7 @@ impl Judged {
         let ended = ended.filter(|_| self.rules.errors == ErrorRule::Tolerate);
         let ended = ended.map(|node| {
             format!(
-                "{node} ended after a panic, as `end_on_panic` or a write of a part demands; it stays down \
+                "{node} ended after a panic, as `end_on_panic` or a part demands; it stays down \
                  unless a fault restarts it, and checks of states skip it"
             )
         });
