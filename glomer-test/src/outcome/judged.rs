@@ -145,8 +145,8 @@ impl Judged {
         let ended = ended.filter(|_| self.rules.errors == ErrorRule::Tolerate);
         let ended = ended.map(|node| {
             format!(
-                "{node} ended after a panic, as `end_on_panic`, `end_if_step_panics` or a write of a part \
-                 demands; it stays down unless a fault restarts it, and checks of states skip it"
+                "{node} ended after a panic, as `end_on_panic` or a part demands; it stays down \
+                 unless a fault restarts it, and checks of states skip it"
             )
         });
         ended.chain(caveats).collect()
