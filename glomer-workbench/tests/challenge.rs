@@ -67,8 +67,9 @@ fn completed_challenges_are_marked_in_the_list() {
     assert!(printed.contains("3a is valid.\n"), "{printed}");
     assert!(printed.ends_with("Challenge 3a is done.\n"), "{printed}");
     assert!(
-        printed
-            .contains("glomer test -w broadcast --node-count 1 --time-limit 20 --rate 10 --bin "),
+        printed.contains(
+            "glomer test -w broadcast --node-count 1 --time-limit 20 --rate 10 --require-progress "
+        ),
         "{printed}"
     );
 
@@ -152,7 +153,7 @@ fn a_challenge_without_targets_prints_its_messages_per_operation() {
 #[test]
 fn an_invalid_challenge_is_explained() {
     let place = tempfile::tempdir().unwrap();
-    let node = node(place.path(), "value == 105");
+    let node = node(place.path(), "value == 109");
     let args = [
         "3b",
         "--clock",
@@ -168,7 +169,7 @@ fn an_invalid_challenge_is_explained() {
     assert_eq!(ran.status.code(), Some(1), "{}", stderr(&ran));
     let printed = stdout(&ran);
     assert!(printed.contains("3b is invalid.\n"), "{printed}");
-    // Only the second run has so many values.
+    // Only the second run has so many values, also with those of the probes.
     let runs = "1 of 2 runs passed; the last one failed";
     assert!(printed.contains(runs), "{printed}");
     assert!(printed.contains(" is lost"), "{printed}");

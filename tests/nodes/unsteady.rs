@@ -156,10 +156,24 @@ async fn poll(
 }
 
 #[handler("commit_offsets")]
-fn commit_offsets(state: &mut State, offsets: Offsets) {
-    if !does("forgets") {
-        state.committed.extend(offsets);
+fn commit_offsets(state: &mut State, cx: &Context, offsets: Offsets) {
+    if does("forgets") || does("forgets-at-n1") && cx.node_id() == "n1" {
+        return;
     }
+    state.committed.extend(offsets.clone());
+    for peer in cx.peers() {
+        cx.send(
+            peer,
+            Committed {
+                offsets: offsets.clone(),
+            },
+        );
+    }
+}
+
+#[handler("committed")]
+fn committed(state: &mut State, offsets: Offsets) {
+    state.committed.extend(offsets);
 }
 
 #[handler("list_committed_offsets", reply = "offsets")]

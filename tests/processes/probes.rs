@@ -288,3 +288,15 @@ fn a_node_must_list_the_offset_of_each_key() {
         "n0 is stuck on key \"9\"",
     );
 }
+
+#[test]
+fn the_commits_of_other_nodes_do_not_hide_a_forgotten_one() {
+    let command: &str =
+        "test -w kafka --node-count 2 --time-limit 1 --rate 0 --require-progress --no-shrink";
+    check(
+        command,
+        &[UNSTEADY, "forgets-at-n1"],
+        1,
+        "Why: n1 is stuck on a write",
+    );
+}

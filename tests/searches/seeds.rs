@@ -316,7 +316,8 @@ fn a_run_that_could_ask_nothing_ends_no_search_in_real_time() {
         "operations": [{"thread": 0, "at": 0.1, "f": "generate", "value": "nil"}],
         "faults": [{"fault": "kill", "value": ":all", "begin": 0.0, "effects": [{"kill": "n0"}]}]}"#;
     fs::write(place.0.path().join("down.json"), schedule).unwrap();
-    let options = "test -w unique-ids --schedule down.json --runs 2 --until-failure --bin";
+    let options =
+        "test -w unique-ids --schedule down.json --probes false --runs 2 --until-failure --bin";
     let args: Vec<&str> = options.split(' ').chain([BROADCAST]).collect();
     let (code, printed) = place.glomer(&args);
     assert_eq!(code, Some(2), "{printed}");

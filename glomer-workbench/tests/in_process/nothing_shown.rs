@@ -368,3 +368,29 @@ fn a_fault_that_struck_nothing_excuses_no_timeout() {
     let warnings: String = tests.warnings().concat();
     assert!(warnings.contains("n1 is stuck;"), "{warnings}");
 }
+
+#[test]
+fn a_probe_of_cas_changes_the_value() {
+    #[derive(Default)]
+    struct Unchanging;
+
+    #[handler("read", reply = "value", message = UnchangingRead)]
+    fn read(_: &Unchanging) -> u64 {
+        1
+    }
+
+    #[handler("write", message = UnchangingWrite)]
+    fn write(_: &Unchanging) {}
+
+    #[handler("cas", message = UnchangingCas)]
+    fn cas(_: &Unchanging, from: u64, to: u64) -> Result<(), Error> {
+        match from == to {
+            true => Ok(()),
+            false => Err(Error::temporarily_unavailable("locked")),
+        }
+    }
+
+    let test = Test::new(LinKv::default()).nodes(1).rate(0.0).seeds([0]);
+    let text = failure(test.require_progress().run::<Unchanging>());
+    assert!(text.contains("\nWhy: n0 is stuck on `cas`"), "{text}");
+}

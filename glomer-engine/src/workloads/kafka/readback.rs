@@ -53,6 +53,7 @@ impl Readback<Op, Output> for LogReads {
                 merge(&mut self.highest, &sent);
                 if stage == Stage::Probe {
                     reader.assigned.clear();
+                    reader.has_listed = false;
                     let is_new = |it: &(u64, i64)| reader.probed.is_none_or(|(key, _)| key == it.0);
                     reader.probed = sent.into_iter().find(is_new).or(reader.probed);
                 }
