@@ -22,7 +22,7 @@
 //! A node stores its term, its vote, the log and the state machine on its disk. So a killed node
 //! is a voting member again as soon as it runs. A node that has lost its disk, or has none, has
 //! lost its votes. The other members must admit it again before it can vote. So the cluster
-//! survives any number of such losses, one after the other.
+//! survives any number of such losses, one after the other, once all nodes are members.
 //!
 //! # Names
 //!
@@ -69,6 +69,8 @@
 //! - While another node answers, the cluster stops, and all nodes must start again with empty disks.
 //! - If no other node answers for five seconds, the majority begins a new cluster. It cannot know that
 //!   there was another one.
+//!
+//! Until a new cluster has admitted all its nodes, one lost disk may stop it in the same way.
 
 mod fingerprint;
 mod follower;
