@@ -177,7 +177,7 @@ impl Node {
 
     /// Returns whether all nodes but one refuse each request by design, so that they count as stuck.
     pub(crate) fn has_idle_backups(&self) -> bool {
-        self.name.starts_with("primary-")
+        self.name.starts_with("primary-") || self.name == "raft-acknowledges-early"
     }
 
     /// Returns the path of the program.

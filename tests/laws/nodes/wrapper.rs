@@ -96,6 +96,10 @@ impl Flaw<'_> {
 fn main() -> io::Result<()> {
     let args: Vec<String> = env::args().skip(1).collect();
     eprintln!("wrapped");
+    // Glomer waits only for the end of a killed wrapper, whose child may still have locked the disk.
+    if let Some(Ok(disk)) = env::var_os("GLOMER_DISK").map(std::fs::File::open) {
+        disk.lock()?;
+    }
     let mut child = Command::new(&args[2])
         .args(&args[3..])
         .stdin(Stdio::piped())
