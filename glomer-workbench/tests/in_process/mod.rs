@@ -292,6 +292,9 @@ fn a_run_without_replies_fails_and_is_unknown_without_probes() {
     assert_eq!(tests.refused().unwrap().validity(), Validity::False);
     let tests = echo_test().tolerate_unknown().run::<Mute>();
     assert_eq!(tests.count(Validity::Unknown), 4);
+    // The node without a client may be a leader.
+    let tests = echo_test().nodes(2).concurrency(1).run::<Mute>();
+    assert_eq!(tests.count(Validity::Unknown), 4);
 
     let echo_test = || echo_test().probes(false);
     let tests = echo_test().run::<Mute>();
