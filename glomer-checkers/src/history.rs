@@ -9,6 +9,7 @@ mod collect;
 mod entry;
 mod etcd;
 mod free_text;
+mod lines;
 mod log;
 mod order;
 mod origins;
@@ -24,5 +25,7 @@ pub use glomer_checkers_core::history::{History, HistoryError, Op, OpType, Proce
 #[doc(inline)]
 pub use glomer_checkers_core::history::{notation, typed};
 
+#[doc(hidden)]
+pub use self::lines::read_lines;
 pub use self::reader::Reader;
 pub use self::recording::Recording;

@@ -14,6 +14,7 @@ pub use crate::workloads::answer::Answer;
 pub use crate::workloads::cast::SettingExt;
 pub use crate::workloads::erased::AnyWorkload;
 pub use crate::workloads::known::Workloads;
+pub use crate::workloads::recheck::Recheck;
 
 pub mod limits {
     pub use crate::faults::limits::*;

@@ -217,49 +217,60 @@ impl<Op: NotedOp, Output: NotedOutput> TypedHistory<Op, Output> {
     pub fn read(record: &history::History) -> Result<Self, String> {
         let prepared = Op::prepare(record);
         let record = prepared.as_ref().unwrap_or(record);
-        let moment = |op: &Entry| Moment {
-            index: op.index,
-            time: Duration::from_nanos(op.time.max(0).unsigned_abs()),
-        };
         let mut operations = Vec::new();
         let pairs = record.pairs();
         let clients = clients(&pairs);
         for (invocation, completion) in pairs {
-            let wrong = |error| format!("{error}, in {}", invocation.to_edn());
-            let Process::Client(process) = invocation.process else {
-                continue;
-            };
-            let op = Op::read(&Notation {
-                f: invocation.f.clone(),
-                value: invocation.value.clone(),
-                extra: invocation.extra.clone(),
-            })
-            .map_err(wrong)?;
-            let output = match completion {
-                Some(completion) => Output::told(completion)
-                    .map_err(|error| format!("{error}, in {}", completion.to_edn()))?,
-                None => None,
-            };
-            let (outcome, partial) = match (completion.map(|completion| completion.kind), output) {
-                (Some(OpType::Ok), Some(output)) => (Outcome::Ok(output), None),
-                (Some(OpType::Fail), output) => (Outcome::Fail, output),
-                (_, output) => (Outcome::Info, output),
-            };
-            operations.push(Operation {
-                process,
-                op,
-                invoked: moment(invocation),
-                completed: completion.map(moment),
-                outcome,
-                error: completion.and_then(|op| op.error.clone()),
-                partial,
-                is_final: invocation.is_final,
-            });
+            operations.extend(Operation::of_entries(invocation, completion)?);
         }
         Ok(Self {
             clients,
             ..Self::of(operations)
         })
+    }
+}
+
+impl<Op: NotedOp, Output: NotedOutput> Operation<Op, Output> {
+    /// Reads an operation from its entries. Returns `None` for one of the nemesis.
+    #[doc(hidden)]
+    pub fn of_entries(
+        invocation: &Entry,
+        completion: Option<&Entry>,
+    ) -> Result<Option<Self>, String> {
+        let moment = |op: &Entry| Moment {
+            index: op.index,
+            time: Duration::from_nanos(op.time.max(0).unsigned_abs()),
+        };
+        let wrong = |error| format!("{error}, in {}", invocation.to_edn());
+        let Process::Client(process) = invocation.process else {
+            return Ok(None);
+        };
+        let op = Op::read(&Notation {
+            f: invocation.f.clone(),
+            value: invocation.value.clone(),
+            extra: invocation.extra.clone(),
+        })
+        .map_err(wrong)?;
+        let output = match completion {
+            Some(completion) => Output::told(completion)
+                .map_err(|error| format!("{error}, in {}", completion.to_edn()))?,
+            None => None,
+        };
+        let (outcome, partial) = match (completion.map(|completion| completion.kind), output) {
+            (Some(OpType::Ok), Some(output)) => (Outcome::Ok(output), None),
+            (Some(OpType::Fail), output) => (Outcome::Fail, output),
+            (_, output) => (Outcome::Info, output),
+        };
+        Ok(Some(Operation {
+            process,
+            op,
+            invoked: moment(invocation),
+            completed: completion.map(moment),
+            outcome,
+            error: completion.and_then(|op| op.error.clone()),
+            partial,
+            is_final: invocation.is_final,
+        }))
     }
 }
 

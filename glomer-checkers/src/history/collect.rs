@@ -84,6 +84,11 @@ impl Collector {
         Ok(())
     }
 
+    /// Returns the last entry.
+    pub(super) fn last_mut(&mut self) -> Option<&mut Op> {
+        self.ops.last_mut()
+    }
+
     /// Returns whether there are no entries.
     pub(super) fn is_empty(&self) -> bool {
         self.ops.is_empty()

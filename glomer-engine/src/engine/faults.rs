@@ -4,9 +4,10 @@ use std::time::Duration;
 
 use glomer_runtime::sim::{Handling, Health, Host, Latency};
 
-use super::{Action, Engine, NodeState, Phase};
+use super::{Action, Engine, NodeState, Phase, nanos};
 use crate::edn::Edn;
 use crate::faults::effect::noted_value;
+use crate::faults::period::{Change, Condition, FaultPeriod, stop_active};
 use crate::faults::plan::Plan;
 use crate::faults::{Effect, NemesisOp};
 use crate::history::{Op, OpType, Process};
@@ -83,27 +84,61 @@ impl Engine {
         } else if !strike.effects.is_empty() && !self.faults.contains(&name) {
             self.faults.push(name.clone());
         }
-        let mut states = Vec::new();
+        let mut conditions: Vec<(usize, Condition)> = Vec::new();
+        let mut changes: Vec<Change> = Vec::new();
         for effect in strike.effects {
             let before = self.hits;
-            let changed = self.apply_effect(now, &name, effect.clone());
-            self.count_effect(now, fault, effect, before);
-            if let Some((node, state)) = changed {
-                let name = Edn::from(&*self.names[node]);
-                // The last effect on a node determines its state in the history.
-                states.retain(|(other, _)| *other != name);
-                states.push((name, Edn::kw(state)));
+            match self.apply_effect(now, &name, effect.clone()) {
+                Some((node, condition)) => {
+                    // The last effect on a node determines its condition.
+                    conditions.retain(|(other, _)| *other != node);
+                    conditions.push((node, condition));
+                }
+                None => changes.extend(Change::of(&effect, &self.plan.setting.nodes)),
             }
+            self.count_effect(now, fault, effect, before);
         }
-        let completion = Op {
-            value: done.unwrap_or(Edn::Map(states)),
-            ..op
+        let conditions = conditions
+            .iter()
+            .map(|(node, it)| (&*self.names[*node], it));
+        changes.extend(
+            conditions
+                .clone()
+                .filter_map(|(node, it)| it.change_of(node)),
+        );
+        let noted = conditions.map(|(node, it)| (node.into(), Edn::kw(it.name())));
+        let value: Edn = done.unwrap_or_else(|| Edn::Map(noted.collect()));
+
+        let time: i64 = nanos(now.saturating_sub(self.origin.unwrap_or_default()));
+        let periods = self.journal.faults_mut();
+        // A second beginning replaces the active period.
+        let ended = stop_active(periods, &name, time).filter(|_| !begins);
+        if let Some(place) = ended {
+            periods[place].repair = Some((time, changes));
+        } else if begins {
+            periods.push(FaultPeriod {
+                kind: name,
+                start: time,
+                changes,
+                detail: Some(value.clone()).filter(|it| !it.is_nil()),
+                ..FaultPeriod::default()
+            });
+        }
+        self.nemesis_completion = Some((Op { value, ..op }, ended));
+        self.complete_strike(now);
+    }
+
+    /// Completes the operation of the nemesis, unless nodes still start. Returns whether it did.
+    pub(super) fn complete_strike(&mut self, now: Duration) -> bool {
+        let Some((op, ended)) = self.nemesis_completion.take_if(|_| self.unready.is_empty()) else {
+            return false;
         };
-        if self.unready.is_empty() {
-            self.push(now, completion);
-        } else {
-            self.nemesis_completion = Some(completion);
+        if let Some(place) = ended {
+            let time: i64 = nanos(now.saturating_sub(self.origin.unwrap_or_default()));
+            self.journal.faults_mut()[place].stop = Some(time);
         }
+        self.push(now, op);
+        true
     }
 
     /// Notes that a node stopped because its disk failed.
@@ -142,7 +177,7 @@ impl Engine {
         now: Duration,
         fault: &str,
         effect: Effect,
-    ) -> Option<(usize, &'static str)> {
+    ) -> Option<(usize, Condition)> {
         match effect {
             Effect::Partition(grudge) => {
                 for (node, others) in &grudge {
@@ -162,10 +197,10 @@ impl Engine {
             }
             Effect::Kill(node) => {
                 if self.nodes[node] == NodeState::Down {
-                    return Some((node, "already-dead"));
+                    return Some((node, Condition::AlreadyDead));
                 }
                 self.kill(now, node);
-                return Some((node, "killed"));
+                return Some((node, Condition::Killed));
             }
             Effect::Wipe(node) => {
                 if self.nodes[node] != NodeState::Down {
@@ -173,32 +208,32 @@ impl Engine {
                 }
                 self.actions.push(Action::Wipe(node));
                 self.hits.wiped += 1;
-                return Some((node, "wiped"));
+                return Some((node, Condition::Wiped));
             }
             Effect::Start(node) => {
                 if self.nodes[node] != NodeState::Down {
-                    return Some((node, "already-running"));
+                    return Some((node, Condition::AlreadyRunning));
                 }
                 self.start_node(now, node);
-                return Some((node, "started"));
+                return Some((node, Condition::Started));
             }
             Effect::Pause(node) => {
                 if self.nodes[node] == NodeState::Down {
-                    return Some((node, "already-dead"));
+                    return Some((node, Condition::AlreadyDead));
                 }
                 self.nodes[node] = NodeState::Paused;
                 self.actions.push(Action::Pause(node));
                 self.hits.paused += 1;
-                return Some((node, "paused"));
+                return Some((node, Condition::Paused));
             }
             Effect::Resume(node) => {
                 if self.nodes[node] != NodeState::Paused {
-                    return Some((node, "not-paused"));
+                    return Some((node, Condition::NotPaused));
                 }
                 self.nodes[node] = NodeState::Up;
                 self.actions.push(Action::Resume(node));
                 self.inboxes.resume(node);
-                return Some((node, "resumed"));
+                return Some((node, Condition::Resumed));
             }
             Effect::Hold(grudge) => {
                 self.network.release_links(now);
@@ -225,9 +260,9 @@ impl Engine {
             Effect::DiskHealth(node, health) => {
                 self.actions.push(Action::DiskHealth(node, health));
                 let state = match health {
-                    Health::Failing => "failing",
-                    Health::Lying => "lying",
-                    _ => return Some((node, "well")),
+                    Health::Failing => Condition::Failing,
+                    Health::Lying => Condition::Lying,
+                    _ => return Some((node, Condition::Well)),
                 };
                 self.hits.disks += 1;
                 return Some((node, state));

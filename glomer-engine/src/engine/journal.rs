@@ -1,11 +1,11 @@
-//! The journal of a run: the events of its network, and their number.
+//! The journal of a run: the events of its network with their causes, its faults, and the number of messages.
 //!
 //! The first events stay in memory. The driver may store the others elsewhere.
 //! Without that, or when the store is full, the journal only counts later events. Long bodies are
 //! whole until their total size reaches [`Journal::WHOLE_BYTES`].
 
 use std::borrow::Cow;
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::fmt::Debug;
 use std::io;
 use std::panic::{RefUnwindSafe, UnwindSafe};
@@ -15,6 +15,7 @@ use glomer_runtime::driver::is_client;
 use glomer_runtime::sim::Dropped;
 use serde::{Deserialize, Serialize};
 
+use crate::faults::period::FaultPeriod;
 use crate::verdict::Verdict;
 
 /// What happened to a message.
@@ -140,6 +141,12 @@ pub struct Journal {
     missing_replies: Vec<MissingReply>,
     verdict: Option<Verdict>,
     timers: Vec<TimerEvent>,
+    faults: Vec<FaultPeriod>,
+    /// The numbers of the requests of operations in ascending order, each with the index of its invocation.
+    requests: Vec<(u64, usize)>,
+    /// The messages that a broken connection lost. Programs may match all variants of [`Dropped`], so the
+    /// events of these messages have [`Dropped::Loss`].
+    disconnected: BTreeSet<u64>,
 }
 
 impl Journal {
@@ -164,6 +171,9 @@ impl Journal {
             events: self.events.clone(),
             figures: self.figures,
             total: self.total,
+            faults: self.faults.clone(),
+            requests: self.requests.clone(),
+            disconnected: self.disconnected.clone(),
             ..Journal::default()
         }
     }
@@ -267,6 +277,44 @@ impl Journal {
         }
     }
 
+    /// Returns the faults, in the order in which they began.
+    #[doc(hidden)]
+    pub fn faults(&self) -> &[FaultPeriod] {
+        &self.faults
+    }
+
+    /// Returns the faults, for the one who records them.
+    #[doc(hidden)]
+    pub fn faults_mut(&mut self) -> &mut Vec<FaultPeriod> {
+        &mut self.faults
+    }
+
+    /// Returns the index of the invocation whose client sent the message with this number.
+    pub fn operation_of(&self, message: u64) -> Option<usize> {
+        let place = self.requests.binary_search_by_key(&message, |(id, _)| *id);
+        Some(self.requests[place.ok()?].1)
+    }
+
+    /// Notes that a message is a request of the invocation with this index.
+    #[doc(hidden)]
+    pub fn add_request(&mut self, message: u64, operation: usize) {
+        let place = self.requests.partition_point(|(id, _)| *id < message);
+        self.requests.insert(place, (message, operation));
+    }
+
+    /// Returns whether the message with this number was lost because its connection had broken.
+    pub fn is_disconnected(&self, message: u64) -> bool {
+        self.disconnected.contains(&message)
+    }
+
+    /// Notes that a broken connection lost a message.
+    #[doc(hidden)]
+    pub fn add_disconnected(&mut self, message: u64) {
+        if !self.is_full {
+            self.disconnected.insert(message);
+        }
+    }
+
     /// Returns the first request of each type to which a node wrote something other than a reply.
     pub fn missing_replies(&self) -> &[MissingReply] {
         &self.missing_replies
@@ -290,7 +338,8 @@ impl Journal {
     }
 
     /// Stores the verdict of the workload's checker.
-    pub(super) fn judge(&mut self, verdict: Verdict) {
+    #[doc(hidden)]
+    pub fn judge(&mut self, verdict: Verdict) {
         self.verdict = Some(verdict);
     }
 

@@ -100,7 +100,7 @@ struct FinalPhase {
 }
 
 /// Returns the approximate size of a value in memory.
-fn bytes(value: &Edn) -> usize {
+pub fn bytes(value: &Edn) -> usize {
     let within = match value {
         Edn::List(items) | Edn::Vector(items) | Edn::Set(items) => items.iter().map(bytes).sum(),
         Edn::Map(entries) => (entries.iter())
@@ -114,7 +114,7 @@ fn bytes(value: &Edn) -> usize {
 }
 
 /// Cuts off a long result.
-fn shorten(op: &mut Op) {
+pub fn shorten(op: &mut Op) {
     if op.kind != crate::history::OpType::Invoke && bytes(&op.value) > EXCERPT_BYTES {
         let shown = excerpt(op.value.to_string().as_bytes());
         op.value = Edn::Tagged("glomer/cut".to_owned(), Box::new(shown.into()));
@@ -183,8 +183,9 @@ pub struct Engine {
     waits_after_recovery: bool,
 
     nemesis: Nemesis,
-    /// The completion of the nemesis's operation, while it waits for nodes to start.
-    nemesis_completion: Option<Op>,
+    /// The completion of the nemesis's operation, while it waits for nodes to start, and the place of the
+    /// period that it ends.
+    nemesis_completion: Option<(Op, Option<usize>)>,
     /// Time of the nemesis's last operation in the main phase.
     last_strike: Duration,
     /// Names of the active faults, in the order in which they began.
@@ -379,6 +380,11 @@ impl Engine {
         (std::mem::take(&mut self.schedule), self.main_entries)
     }
 
+    /// Returns the plan of the run.
+    pub fn plan(&self) -> &Plan {
+        &self.plan
+    }
+
     /// Returns the history so far.
     pub fn recorded(&self) -> &[Op] {
         &self.history.0
@@ -567,6 +573,9 @@ impl Engine {
     pub(crate) fn perform_due(&mut self, now: Duration, with_timeouts: bool) {
         while !self.is_over() {
             while let Some(event) = self.network.poll(now) {
+                if self.network.was_disconnected() {
+                    self.journal.add_disconnected(event.id);
+                }
                 self.arrived(now, event);
             }
             while with_timeouts && let Some((address, owner)) = self.clients.expired(now) {

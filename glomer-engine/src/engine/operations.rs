@@ -80,6 +80,9 @@ impl Engine {
                 let address = client.expect("the thread has a client").address;
                 let timeout = self.workload.timeout();
                 for request in requests {
+                    if let Some(InvokedOp { invoked, .. }) = &self.invoked[thread] {
+                        self.journal.add_request(self.network.sent(), invoked.index);
+                    }
                     self.request(now, address, request, timeout);
                 }
             }

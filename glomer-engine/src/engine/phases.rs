@@ -13,10 +13,7 @@ use crate::workloads::{FinalContext, Notation};
 impl Engine {
     /// Continues the current phase, or starts the next one. Returns whether anything happened.
     pub(super) fn advance(&mut self, now: Duration) -> bool {
-        if self.unready.is_empty()
-            && let Some(op) = self.nemesis_completion.take()
-        {
-            self.push(now, op);
+        if self.complete_strike(now) {
             return true;
         }
         let next = match &mut self.phase {

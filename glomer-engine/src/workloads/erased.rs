@@ -8,6 +8,7 @@ use glomer_checkers_core::internal::{TypedHistoryExt, objects};
 
 use super::answer::Answer;
 use super::cast::SettingExt;
+use super::recheck::{Recheck, TypedRecheck};
 use super::run::{TypedRun, WorkloadRun};
 use super::{Notation, NotedOp, Setting, Workload};
 use crate::checker::Availability;
@@ -30,6 +31,7 @@ trait Erased: Any + Send + Sync {
     fn can_run(&self, setting: &Setting) -> Result<(), String>;
     fn start(&self, setting: &Setting) -> Box<dyn WorkloadRun>;
     fn check(&self, setting: &Setting, record: &History) -> Verdict;
+    fn recheck(&self, setting: &Setting) -> Box<dyn Recheck>;
     fn meaning(&self, name: &str) -> Option<&'static str>;
     fn depends_on(&self, setting: &Setting) -> Vec<(&'static str, String)>;
     fn value_fields(&self) -> &'static [&'static str];
@@ -109,6 +111,11 @@ impl AnyWorkload {
     /// the verdict is unknown and has an `:error`.
     pub fn check(&self, setting: &Setting, record: &History) -> Verdict {
         self.0.check(setting, record)
+    }
+
+    /// Returns a checker for the entries that a run of this workload wrote.
+    pub fn recheck(&self, setting: &Setting) -> Box<dyn Recheck> {
+        self.0.recheck(setting)
     }
 
     /// Explains a figure or an anomaly of its verdicts.
@@ -228,6 +235,10 @@ impl<W: Workload> Erased for W {
             Err(error) => Verdict::unknown(error),
         };
         objects::advice(W::NAME, record, verdict)
+    }
+
+    fn recheck(&self, setting: &Setting) -> Box<dyn Recheck> {
+        Box::new(TypedRecheck::new(self, setting))
     }
 
     fn meaning(&self, name: &str) -> Option<&'static str> {

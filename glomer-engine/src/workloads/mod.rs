@@ -111,6 +111,7 @@ pub(crate) mod link_kind;
 mod probe_keys;
 mod readback;
 pub(crate) mod received;
+pub(crate) mod recheck;
 mod reply_form;
 pub(crate) mod request_error;
 pub(crate) mod run;

@@ -24,6 +24,7 @@ pub type MessageId = u64;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Dropped {
     /// The link lost it ([`Network::set_loss`](super::Network::set_loss)). The network decides this when the message is sent.
+    /// A broken [connection](super::Network::use_connections) loses messages, too.
     Loss,
     /// The receiver did not accept messages from the sender when this one arrived
     /// ([`Network::block`](super::Network::block), [`Network::partition`](super::Network::partition)).

@@ -114,6 +114,9 @@ fn with_circumstances(mut reason: Reason, run: &Run, incident: &Incident) -> Rea
     }
     for event in last.iter().rev() {
         let fate = match event.kind {
+            EventKind::Drop(_) if run.journal.is_disconnected(event.id) => {
+                ", lost with its connection"
+            }
             EventKind::Drop(Dropped::Loss) => ", lost",
             EventKind::Drop(Dropped::Partition) => ", dropped by a partition",
             EventKind::Drop(Dropped::Down) => ", while the node was down",
@@ -148,6 +151,8 @@ pub fn without_backtraces(errors: &str) -> String {
 
 /// Returns the turn that the first reason of a run is about, if the reason is about a turn.
 pub(crate) fn explained_by(run: &Run, first: &Reason) -> Option<Incident> {
-    let error = || first_error(run).filter(|_| of_errors(run).headline() == first.headline());
+    let mut lines = first.lines_with_subjects().into_iter();
+    let is_about_turn = lines.any(|(_, subjects)| subjects.contains(&Subject::FailedTurn));
+    let error = || first_error(run).filter(|_| is_about_turn);
     run.violation.clone().or_else(error)
 }

@@ -27,6 +27,7 @@ pub mod incident;
 pub mod journal_body;
 pub mod judge;
 mod judged;
+pub mod recalled;
 pub mod results;
 pub mod rules;
 pub mod search;

@@ -6,7 +6,6 @@ use std::panic::AssertUnwindSafe;
 use super::answers::Lack;
 use super::checks::FailedCheck;
 use super::evidence::Evidence;
-use super::explanation::Explanation;
 use super::finding::{Finding, Kind};
 use super::judged::Judged;
 use super::results::{self, Ending, Expectations, Results};
@@ -18,7 +17,7 @@ use crate::edn::Edn;
 use crate::engine::problem::Problem;
 use crate::faults::plan::Plan;
 use crate::internal::counted;
-use crate::verdict::{Reason, Validity, Verdict};
+use crate::verdict::{Reason, Validity};
 
 /// Width of the results in an explanation.
 pub(crate) const WIDTH: usize = 100;
@@ -101,26 +100,6 @@ impl Tested {
     pub(crate) fn with_role(self, role: Role) -> Tested {
         let (findings, rules) = (self.judged.findings.clone(), self.rules());
         self.judged_again(findings, Rules { role, ..rules })
-    }
-
-    /// Judges the run again with a verdict as its only finding, for a run that the checks cannot examine:
-    /// one that has not ended, or whose workload is not known.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_given_verdict(self, verdict: &Verdict) -> Tested {
-        let given = match verdict.validity() {
-            Validity::True => None,
-            Validity::Unknown => Some(Kind::Unreadable),
-            Validity::False => Some(Kind::FailedCheck),
-        };
-        let given = given.map(|kind| Finding::new(kind, Reason::new("the stored verdict")));
-        let ends = self.judged.findings.iter();
-        let ends = ends.filter(|finding| finding.kind.ends_the_run()).cloned();
-        let (findings, rules) = (ends.chain(given).collect(), self.rules());
-        let mut tested = self.judged_again(findings, rules);
-        tested.results.why = Explanation::of_history([("workload", verdict)]);
-        tested.results.update_map();
-        tested
     }
 
     fn judged_again(self, findings: Vec<Finding>, rules: Rules) -> Tested {

@@ -13,9 +13,6 @@ use crate::engine::foreign_kind;
 use crate::engine::journal::{EventKind, NetEvent, involves_client};
 use crate::faults::ChangedFate;
 use crate::faults::plan::Plan;
-use crate::history::{OpType, Process};
-use crate::internal::SettingExt;
-use crate::workloads::Setting;
 
 /// A message counts as a consequence of one that its sender received within this time before, in ns. The
 /// node may have waited for its disk.
@@ -50,6 +47,8 @@ pub(super) struct Message<'a> {
     /// The index of the operation whose client sent or got the message.
     pub(super) operation: Option<usize>,
     pub(super) is_late: bool,
+    /// Whether a broken connection lost the message.
+    pub(super) is_disconnected: bool,
     /// The place of the message that this one replies to.
     pub(super) request: Option<usize>,
     /// The places of the messages that made the sender send this one.
@@ -93,7 +92,7 @@ pub(super) struct Traffic<'a> {
 impl<'a> Traffic<'a> {
     /// Reads the messages of a run whose sending `keep` selects.
     pub(super) fn of(run: &'a Run, plan: &Plan, keep: impl Fn(&NetEvent) -> bool) -> Self {
-        let mut traffic = Traffic::read(run, &plan.setting, keep);
+        let mut traffic = Traffic::read(run, keep);
         traffic.find_late_messages(run, plan);
         traffic
     }
@@ -101,7 +100,6 @@ impl<'a> Traffic<'a> {
     /// Returns the numbers of the requests and replies of these operations, by the index of each.
     pub(super) fn numbers_by_operation(
         run: &Run,
-        setting: &Setting,
         indices: &BTreeSet<usize>,
     ) -> HashMap<usize, Vec<u64>> {
         let mut numbers: HashMap<usize, Vec<u64>> = HashMap::new();
@@ -109,25 +107,16 @@ impl<'a> Traffic<'a> {
             return numbers;
         }
         let pairs = run.pairs().into_iter();
-        let spans: HashMap<usize, _> = pairs
+        let spans: Vec<_> = pairs
             .filter(|(begun, _)| indices.contains(&begun.index))
-            .map(|(begun, ended)| {
-                (
-                    begun.index,
-                    begun.time..=ended.map_or(i64::MAX, |it| it.time),
-                )
-            })
+            .map(|(begun, ended)| begun.time..=ended.map_or(i64::MAX, |it| it.time))
             .collect();
         let keep = |event: &NetEvent| {
             involves_client(&event.src, &event.dest)
-                && spans.values().any(|span| span.contains(&event.time))
+                && spans.iter().any(|span| span.contains(&event.time))
         };
-        for message in Traffic::read(run, setting, keep).messages {
-            if let Some(index) = message.operation
-                && spans
-                    .get(&index)
-                    .is_some_and(|it| it.contains(&message.sent.time))
-            {
+        for message in Traffic::read(run, keep).messages {
+            if let Some(index) = message.operation.filter(|it| indices.contains(it)) {
                 numbers.entry(index).or_default().push(message.sent.id);
             }
         }
@@ -135,7 +124,7 @@ impl<'a> Traffic<'a> {
     }
 
     /// Like [`of`](Traffic::of), but no message counts as late.
-    fn read(run: &'a Run, setting: &Setting, keep: impl Fn(&NetEvent) -> bool) -> Self {
+    fn read(run: &'a Run, keep: impl Fn(&NetEvent) -> bool) -> Self {
         let mut traffic = Traffic {
             messages: Vec::new(),
             places: HashMap::new(),
@@ -144,6 +133,8 @@ impl<'a> Traffic<'a> {
         // The messages of the last turn of each node, and its time.
         let mut turns: HashMap<Arc<str>, (i64, Vec<usize>)> = HashMap::new();
         let mut requests: HashMap<(Arc<str>, Edn), usize> = HashMap::new();
+        // The last operation of each client, for a message to it that names no request.
+        let mut current: HashMap<Arc<str>, usize> = HashMap::new();
         for (order, event) in run.journal.all().enumerate() {
             while let Some(timer) = timers.next_if(|timer| timer.time <= event.time) {
                 turns.retain(|node, (time, _)| **node != timer.node || *time >= timer.time);
@@ -177,22 +168,28 @@ impl<'a> Traffic<'a> {
                 if let Some(id) = body.field("msg_id") {
                     requests.insert((event.src.clone(), id.clone()), place);
                 }
+                let own = run.journal.operation_of(event.id);
+                current.extend(own.map(|index| (event.src.clone(), index)));
+                let operation = own.or_else(|| match request {
+                    Some(request) => traffic.messages[request].operation,
+                    None => current.get(&event.dest).copied(),
+                });
                 traffic.places.insert(event.id, place);
                 let kind = foreign_kind(&event.body).unwrap_or_else(|| body.kind.clone());
                 traffic.messages.push(Message {
                     kind: kind.replace(char::is_control, " "),
+                    is_disconnected: run.journal.is_disconnected(event.id),
                     sent: event,
                     order,
                     body,
                     ends: Vec::new(),
-                    operation: None,
+                    operation,
                     is_late: false,
                     request,
                     causes,
                 });
             }
         }
-        traffic.find_operations(run, setting);
         traffic
     }
 
@@ -227,50 +224,6 @@ impl<'a> Traffic<'a> {
             Some((change.to_string(), change.fate, self.place(sent.id)?))
         });
         found.collect()
-    }
-
-    /// Gives the messages of clients their operations. The journal does not name them, but an operation sends
-    /// its first request at the time of its invocation, and a client belongs to one thread.
-    ///
-    /// The search goes backwards, since the set-up of nodes may have the time of the first operation.
-    fn find_operations(&mut self, run: &Run, setting: &Setting) {
-        let cast = setting.cast();
-        let mut threads: HashMap<Arc<str>, u64> = HashMap::new();
-        // The first request of each operation.
-        let mut firsts: HashMap<usize, usize> = HashMap::new();
-        let mut later = self.messages.len();
-        for op in run.entries().rev() {
-            let (OpType::Invoke, Process::Client(process)) = (op.kind, op.process) else {
-                continue;
-            };
-            let thread = process % setting.concurrency.max(1) as u64;
-            let end = self.messages[..later].partition_point(|it| it.sent.time <= op.time);
-            let at_once = (0..end).rev();
-            let mut at_once = at_once.take_while(|it| self.messages[*it].sent.time == op.time);
-            let Some(last) = at_once.find(|place| {
-                let Message { sent, kind, .. } = &self.messages[*place];
-                is_client(&sent.src)
-                    && kind != "init"
-                    && Some(&*sent.dest) == cast.node(process)
-                    && threads.get(&sent.src).is_none_or(|it| *it == thread)
-            }) else {
-                continue;
-            };
-            // An operation may start with several requests.
-            let client = &self.messages[last].sent.src;
-            let together = self.messages[..last].iter().rev();
-            let together =
-                together.take_while(|it| it.sent.src == *client && it.sent.time == op.time);
-            later = last - together.count();
-            threads.insert(client.clone(), thread);
-            firsts.insert(later, op.index);
-        }
-        let mut current: HashMap<Arc<str>, usize> = HashMap::new();
-        for (place, message) in self.messages.iter_mut().enumerate() {
-            let NetEvent { src, dest, .. } = &*message.sent;
-            current.extend(firsts.get(&place).map(|index| (src.clone(), *index)));
-            message.operation = current.get(src).or(current.get(dest)).copied();
-        }
     }
 
     /// Returns the place of the message with this number.

@@ -6,6 +6,7 @@ use super::results::Results;
 use super::tested::Tested;
 use super::traffic::{Message, Traffic};
 use crate::drivers::run::Run;
+use crate::faults::plan::Plan;
 use crate::faults::{ChangedFate, MessageChange};
 use crate::history::OpType;
 use crate::internal::{Subject, quoted};
@@ -44,9 +45,9 @@ impl SavingChange {
     }
 
     /// Returns the change with this text, which an earlier search found for a stored run.
-    pub fn named(tested: &Tested, text: &str) -> Option<SavingChange> {
-        let traffic = Traffic::of(&tested.run, &tested.plan, |_| true);
-        let all = changes(&tested.run, &traffic, 0..traffic.messages.len());
+    pub fn named(run: &Run, plan: &Plan, text: &str) -> Option<SavingChange> {
+        let traffic = Traffic::of(run, plan, |_| true);
+        let all = changes(run, &traffic, 0..traffic.messages.len());
         all.into_iter().find(|it| it.change.to_string() == text)
     }
 

@@ -1,7 +1,7 @@
 //! `events.jsonl.gz`: the messages, timers, faults, logs and states of a run, one line of JSON for each event.
 //!
-//! `docs/formats.md` describes the lines. The file has the messages in their order, then the timers
-//! and the faults, then the log and the states of one node after the other. So a reader holds only one
+//! `docs/formats.md` describes the lines. The file has the faults, the messages in their order, the
+//! timers, and then the log and the states of one node after the other. So a reader holds only one
 //! node in memory.
 
 use std::borrow::Cow;
@@ -25,21 +25,25 @@ use super::journal_loader::JournalLoader;
 use super::node_output::NodeOutput;
 use crate::edn::Edn;
 use crate::engine::journal::{EventKind, Journal, NetEvent, TimerEvent};
-use crate::internal::period::FaultPeriod;
+use crate::internal::period::{Change, FaultPeriod};
 
 /// Name of the file.
 pub const FILE: &str = "events.jsonl.gz";
 /// Version of its format, which the first line states.
-const VERSION: u64 = 1;
+const VERSION: u64 = 2;
 
 /// Maximum size of a line, and of all lines that a reader holds in memory, in bytes.
 const MOST_BYTES: usize = 512 << 20;
 
+/// The cause of a loss on a broken connection.
+const CONNECTION: &str = "connection";
+
 /// The names of network events, with the cause of a drop.
-const KINDS: [(EventKind, &str, Option<&str>); 5] = [
+const KINDS: [(EventKind, &str, Option<&str>); 6] = [
     (EventKind::Send, "send", None),
     (EventKind::Recv, "receive", None),
     (EventKind::Drop(Dropped::Loss), "drop", Some("loss")),
+    (EventKind::Drop(Dropped::Loss), "drop", Some(CONNECTION)),
     (
         EventKind::Drop(Dropped::Partition),
         "drop",
@@ -56,6 +60,8 @@ struct Line<'a> {
     time: Option<i64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     id: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    operation: Option<usize>,
     #[serde(borrow, skip_serializing_if = "Option::is_none")]
     cause: Option<&'a str>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -69,6 +75,10 @@ struct Line<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     until: Option<i64>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    changes: Option<Vec<Change>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    repair: Option<(i64, Vec<Change>)>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     node: Option<Cow<'a, str>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     replaces: Option<(usize, usize)>,
@@ -80,45 +90,34 @@ struct Line<'a> {
 /// its end has only its number.
 type InFlight = HashMap<u64, [Arc<str>; 3]>;
 
-/// A [`FaultPeriod`] that owns its data.
-#[derive(Debug)]
-pub struct StoredFault {
-    kind: String,
-    start: i64,
-    stop: Option<i64>,
-    detail: Option<Edn>,
-}
-
-impl StoredFault {
-    /// Returns the period of the fault.
-    pub fn period(&self) -> FaultPeriod<'_> {
-        FaultPeriod {
-            kind: &self.kind,
-            start: self.start,
-            stop: self.stop,
-            detail: self.detail.as_ref(),
-        }
-    }
-}
-
 /// Writes the file to `dir`. `logs` is the folder with the logs and states of the nodes.
 ///
 /// # Errors
 /// If the file cannot be written, or the messages or logs cannot be read.
-pub fn write(
-    dir: &Path,
-    journal: &Journal,
-    faults: &[FaultPeriod<'_>],
-    nodes: &[String],
-    logs: &Path,
-) -> io::Result<()> {
+pub fn write(dir: &Path, journal: &Journal, nodes: &[String], logs: &Path) -> io::Result<()> {
     let nodes = NodeName::of_test(nodes).map_err(|(_, error)| io::Error::other(error))?;
     folder::write_with(&dir.join(FILE), |file| {
         let mut out = BufWriter::new(GzEncoder::new(file, Compression::fast()));
         writeln!(out, r#"{{"version":{VERSION}}}"#)?;
+        for fault in journal.faults() {
+            let line = Line {
+                event: "fault",
+                time: Some(fault.start),
+                fault: Some(fault.kind.as_str().into()),
+                until: fault.stop,
+                text: fault
+                    .detail
+                    .as_ref()
+                    .map(|detail| detail.to_string().into()),
+                changes: Some(fault.changes.clone()),
+                repair: fault.repair.clone(),
+                ..Line::default()
+            };
+            write_line(&mut out, &line)?;
+        }
         let mut in_flight = InFlight::new();
         for event in journal.all() {
-            write_line(&mut out, &network_line(&event, &mut in_flight))?;
+            write_line(&mut out, &network_line(journal, &event, &mut in_flight))?;
         }
         journal.readable()?;
         for timer in journal.timers() {
@@ -127,17 +126,6 @@ pub fn write(
                 time: Some(timer.time),
                 node: Some(timer.node.as_str().into()),
                 text: Some(timer.what.as_str().into()),
-                ..Line::default()
-            };
-            write_line(&mut out, &line)?;
-        }
-        for fault in faults {
-            let line = Line {
-                event: "fault",
-                time: Some(fault.start),
-                fault: Some(fault.kind.into()),
-                until: fault.stop,
-                text: fault.detail.map(|detail| detail.to_string().into()),
                 ..Line::default()
             };
             write_line(&mut out, &line)?;
@@ -155,14 +143,20 @@ fn write_line(out: &mut impl Write, line: &Line<'_>) -> io::Result<()> {
     out.write_all(b"\n")
 }
 
-fn network_line<'a>(event: &'a NetEvent, in_flight: &mut InFlight) -> Line<'a> {
+fn network_line<'a>(journal: &Journal, event: &'a NetEvent, in_flight: &mut InFlight) -> Line<'a> {
     let kind = KINDS.iter().find(|(kind, ..)| *kind == event.kind);
     let (_, name, cause) = *kind.expect("all kinds have a name");
     let line = Line {
         event: name,
         time: Some(event.time),
         id: Some(event.id),
-        cause,
+        operation: journal
+            .operation_of(event.id)
+            .filter(|_| event.kind == EventKind::Send),
+        cause: match event.kind {
+            EventKind::Drop(Dropped::Loss) if journal.is_disconnected(event.id) => Some(CONNECTION),
+            _ => cause,
+        },
         ..Line::default()
     };
     let message = [&event.src, &event.dest, &event.body].map(Arc::clone);
@@ -208,20 +202,28 @@ fn write_node(out: &mut impl Write, node: &NodeName, output: &NodeOutput) -> io:
     }
 }
 
-/// Reads the messages and the faults of the run in `dir`. Writes the logs and states of its nodes to
-/// the folder `logs`.
+/// The content of the file, apart from logs and states.
+#[derive(Debug)]
+pub struct Events {
+    /// The messages, timers and faults.
+    pub journal: Journal,
+    /// Whether faults have their changes, and requests their operations. In version 1, they do not.
+    pub has_causes: bool,
+}
+
+/// Reads the events of the run in `dir`. Writes the logs and states of its nodes to the folder `logs`.
+/// Without that folder, writes nothing, and reads only the faults at the start.
 ///
 /// # Errors
 /// If the file is missing, cut, damaged or of a newer version. The error names the file.
-pub fn read(dir: &Path, logs: &Path) -> io::Result<(Journal, Vec<StoredFault>)> {
+pub fn read(dir: &Path, logs: Option<&Path>) -> io::Result<Events> {
     if !folder::has_file(dir, FILE)? {
         return Err(folder::missing(dir, FILE));
     }
     let path = dir.join(FILE);
     let reader = Reader {
-        journal: JournalLoader::new(logs),
+        loader: JournalLoader::new(logs),
         in_flight: InFlight::new(),
-        faults: Vec::new(),
         node: None,
         held: 0,
         logs,
@@ -231,51 +233,62 @@ pub fn read(dir: &Path, logs: &Path) -> io::Result<(Journal, Vec<StoredFault>)> 
 }
 
 struct Reader<'a> {
-    journal: JournalLoader,
+    loader: JournalLoader,
     in_flight: InFlight,
-    faults: Vec<StoredFault>,
     /// The node whose lines are being read.
     node: Option<(NodeName, NodeOutput)>,
-    /// Approximate size of the three fields above in bytes.
+    /// Approximate size of all data in memory apart from network events, in bytes.
     held: usize,
-    logs: &'a Path,
+    logs: Option<&'a Path>,
 }
 
 impl Reader<'_> {
-    fn read(mut self, mut input: impl BufRead) -> io::Result<(Journal, Vec<StoredFault>)> {
-        let mut text = String::new();
+    fn read(mut self, mut input: impl BufRead) -> io::Result<Events> {
+        let (mut text, mut has_causes) = (String::new(), false);
         for number in 1_u64.. {
             text.clear();
             // gzip notices a file that is cut off.
             let read = input.by_ref().take(MOST_BYTES as u64).read_line(&mut text);
             let damaged = |error| io::Error::other(format!("the file is cut or damaged: {error}"));
-            let added = match (number, read.map_err(damaged)?) {
-                (1, _) => version::check(&text, VERSION).map_err(io::Error::other),
+            let in_line = |it: io::Error| io::Error::new(it.kind(), format!("line {number}: {it}"));
+            match (number, read.map_err(damaged)?) {
+                (1, _) => has_causes = version_in(&text).map_err(in_line)? > 1,
                 (_, 0) => break,
-                _ => self.add(&text),
-            };
-            added.map_err(|it| io::Error::new(it.kind(), format!("line {number}: {it}")))?;
+                _ => {
+                    let line: Line<'_> =
+                        serde_json::from_str(&text).map_err(|it| in_line(it.into()))?;
+                    if self.logs.is_none() && line.event != "fault" {
+                        break;
+                    }
+                    self.add(line, text.len()).map_err(in_line)?;
+                }
+            }
         }
         self.finish_node()?;
-        Ok((self.journal.finish()?, self.faults))
+        let journal: Journal = self.loader.finish()?;
+        Ok(Events {
+            journal,
+            has_causes,
+        })
     }
 
-    fn add(&mut self, text: &str) -> io::Result<()> {
-        let line: Line<'_> = serde_json::from_str(text)?;
+    fn add(&mut self, line: Line<'_>, bytes: usize) -> io::Result<()> {
         match line.event {
             "fault" => {
-                self.held += text.len();
+                self.held += bytes;
                 let detail = line.text.map(|text| Edn::parse(&text)).transpose();
-                self.faults.push(StoredFault {
+                self.loader.journal.faults_mut().push(FaultPeriod {
                     kind: needed(line.fault, "fault")?.into_owned(),
                     start: needed(line.time, "time")?,
                     stop: line.until,
+                    changes: line.changes.unwrap_or_default(),
+                    repair: line.repair,
                     detail: detail.map_err(|error| io::Error::other(error.to_string()))?,
                 });
             }
             "timer" => {
-                self.held += text.len();
-                self.journal.add_timer(TimerEvent {
+                self.held += bytes;
+                self.loader.journal.add_timer(TimerEvent {
                     time: needed(line.time, "time")?,
                     node: needed(line.node, "node")?.into_owned(),
                     what: needed(line.text, "text")?.into_owned(),
@@ -310,7 +323,15 @@ impl Reader<'_> {
         }
         let [src, dest, body] = message;
         let time = needed(line.time, "time")?;
-        self.journal.add(&NetEvent {
+        if let Some(operation) = line.operation {
+            self.held += 16;
+            self.loader.journal.add_request(id, operation);
+        }
+        if line.cause == Some(CONNECTION) {
+            self.held += 16;
+            self.loader.journal.add_disconnected(id);
+        }
+        self.loader.add(&NetEvent {
             time,
             kind,
             id,
@@ -350,14 +371,21 @@ impl Reader<'_> {
     }
 
     fn finish_node(&mut self) -> io::Result<()> {
-        let Some((node, output)) = self.node.take() else {
+        let (Some((node, output)), Some(logs)) = (self.node.take(), self.logs) else {
             return Ok(());
         };
         let lines = output.lines.iter().map(|(_, text)| text);
         let texts = lines.chain(output.states.iter().map(|(.., text)| text));
         self.held -= texts.map(|text| 64 + text.len()).sum::<usize>();
-        output.write(self.logs, &node)
+        output.write(logs, &node)
     }
+}
+
+/// Reads the first line.
+fn version_in(text: &str) -> io::Result<u64> {
+    version::check(text, VERSION)?;
+    let head: serde_json::Value = serde_json::from_str(text)?;
+    Ok(head["version"].as_u64().unwrap_or(1))
 }
 
 fn needed<T>(field: Option<T>, name: &str) -> io::Result<T> {

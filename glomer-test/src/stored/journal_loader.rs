@@ -4,7 +4,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use super::journal_file::JournalFile;
-use crate::engine::journal::{Journal, NetEvent, TimerEvent};
+use crate::engine::journal::{Journal, NetEvent};
 use crate::faults::plan::JournalLimits;
 
 /// Size of the events that go to the file at once, in bytes.
@@ -13,19 +13,19 @@ const BATCH: usize = 4 << 20;
 /// A journal that is being filled. As during a run, the events that exceed the memory go to a file.
 #[derive(Debug)]
 pub(crate) struct JournalLoader {
-    journal: Journal,
-    folder: PathBuf,
+    pub(super) journal: Journal,
+    folder: Option<PathBuf>,
     file: Option<JournalFile>,
 }
 
 impl JournalLoader {
     /// Creates an empty journal. Its file, if it needs one, is in this folder and has no name.
-    pub(crate) fn new(folder: &Path) -> JournalLoader {
+    pub(crate) fn new(folder: Option<&Path>) -> JournalLoader {
         let mut journal = Journal::default();
         journal.store_after(JournalLimits::default().memory);
         JournalLoader {
             journal,
-            folder: folder.to_owned(),
+            folder: folder.map(Path::to_owned),
             file: None,
         }
     }
@@ -46,11 +46,6 @@ impl JournalLoader {
         Ok(())
     }
 
-    /// Adds a timer.
-    pub(crate) fn add_timer(&mut self, timer: TimerEvent) {
-        self.journal.add_timer(timer);
-    }
-
     /// Returns the journal.
     ///
     /// # Errors
@@ -66,9 +61,10 @@ impl JournalLoader {
     }
 
     fn write(&mut self) -> io::Result<()> {
+        let folder = self.folder.as_ref().ok_or(io::ErrorKind::OutOfMemory)?;
         let file = match &mut self.file {
             Some(file) => file,
-            None => self.file.insert(JournalFile::create(&self.folder)?),
+            None => self.file.insert(JournalFile::create(folder)?),
         };
         // A run stops storing with the batch that exceeds the limit.
         if file.bytes > JournalLimits::default().file + Journal::BYTES as u64 {

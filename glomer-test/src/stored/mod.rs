@@ -1,7 +1,6 @@
 //! The files of a stored run, for the command and for [`Test`](crate::Test). `docs/formats.md` describes them.
 
 pub mod events;
-pub mod exports;
 pub mod folder;
 pub mod journal_file;
 mod journal_loader;
@@ -9,6 +8,7 @@ pub mod logs;
 pub mod node_output;
 pub mod observations;
 pub mod page_input;
+pub mod save;
 pub mod schedule;
 pub mod stand_in;
 pub mod summary;

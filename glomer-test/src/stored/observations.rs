@@ -13,7 +13,8 @@ use crate::outcome::tested::Tested;
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Observations {
-    rules: Rules,
+    /// The rules by which the run was judged.
+    pub rules: Rules,
     /// Earlier versions had no such experiment.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub epilogue: Option<StoredEpilogue>,
@@ -73,8 +74,8 @@ impl Observations {
         }
     }
 
-    /// Puts the observations back into a run that was read, and returns its rules.
-    pub fn restore(self, run: &mut Run) -> Rules {
+    /// Puts the observations back into a run that was read.
+    pub fn restore(self, run: &mut Run) {
         run.epilogue = self.epilogue.map(|it| it.found).unwrap_or_default();
         if let Some(time) = run.epilogue.cut {
             run.journal.cut_at(time);
@@ -85,7 +86,8 @@ impl Observations {
         run.doubts = self.doubts;
         run.violation = self.violation;
         run.first_error = self.first_error;
-        run.node_errors.causes = self.errors;
-        self.rules
+        if !self.errors.is_empty() {
+            run.node_errors.causes = self.errors;
+        }
     }
 }

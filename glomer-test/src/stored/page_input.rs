@@ -5,22 +5,19 @@ use std::path::Path;
 
 use glomer_runtime::driver::NodeName;
 
-use super::exports;
 use super::folder::NODE_LOGS;
 use crate::drivers::node_errors::NodeErrors;
-use crate::drivers::run::Incident;
+use crate::drivers::run::{Incident, Run, Timing};
 use crate::engine::journal::Journal;
-use crate::faults::Faults;
 use crate::history::History;
 use crate::internal::AnyWorkload;
-use crate::internal::period::{FaultPeriod, periods_of};
 use crate::outcome::incident;
 use crate::outcome::results::{Ending, Results};
 use crate::outcome::tested::Tested;
 use crate::stored::logs::LOG;
 
-/// The input of a report.
-#[derive(Clone, Copy, Debug)]
+/// What the files and the page of a run show.
+#[derive(Clone, Debug)]
 pub struct ReportInput<'a> {
     /// The workload, which explains its figures.
     pub workload: &'a AnyWorkload,
@@ -32,12 +29,12 @@ pub struct ReportInput<'a> {
     /// The whole command that repeats the run.
     pub replay: &'a str,
     /// The problem that ended the run early, if any, in several lines.
-    pub problem: Option<&'a str>,
+    pub problem: Option<String>,
     /// Operations of clients and of the nemesis.
     pub history: &'a History,
-    /// Faults of the run. Their periods follow from the operations of the nemesis.
-    pub nemesis: &'a Faults,
-    /// Messages on the network.
+    /// The entries after the cut.
+    pub probes: &'a History,
+    /// Messages and faults.
     pub journal: &'a Journal,
     /// Results of the run, with the explanation of the verdict.
     pub results: &'a Results,
@@ -47,11 +44,14 @@ pub struct ReportInput<'a> {
     pub unrepeatable: Option<&'a str>,
     /// How the run ended.
     pub ending: Ending,
-    /// Names of the nodes, each with the path of its log within the report's directory: `("n0",
-    /// "node-logs/n0.log")`.
-    pub logs: &'a [(String, String)],
-    /// Paths of further files within the report's directory: `results.edn`, `history.edn`, …
-    pub files: &'a [String],
+    /// Whether the run has not ended yet.
+    pub is_running: bool,
+    /// Whether the run had virtual time, in which a replay gives each message the same name.
+    pub is_virtual: bool,
+    /// Names of the nodes.
+    pub nodes: &'a [String],
+    /// The turn at which the page opens.
+    pub failed: Option<FailedTurn>,
 }
 
 /// The turn of a node that the first reason of a verdict is about.
@@ -63,21 +63,11 @@ pub struct FailedTurn {
     pub breaks_invariant: bool,
 }
 
-/// A function that writes a page to a folder. The page opens at the failed turn, if the run has one.
-/// The history has the entries after the cut.
-pub type WritePage = fn(
-    &Path,
-    &ReportInput<'_>,
-    &History,
-    &[FaultPeriod<'_>],
-    Option<&FailedTurn>,
-) -> io::Result<()>;
-
 /// The functions that write pages. `glomer-workbench` registers them.
 #[derive(Debug)]
 pub struct PageWriter {
     /// Writes the page of a run.
-    pub write: WritePage,
+    pub write: fn(&Path, &ReportInput<'_>) -> io::Result<()>,
     /// Links the page in a folder with that of its smallest run, which has this size.
     pub link_smallest: fn(&Path, &str) -> io::Result<()>,
 }
@@ -91,76 +81,61 @@ impl PageWriter {
     }
 }
 
-/// Returns the names of nodes, each with the path of its log.
-pub(crate) fn logs_of(nodes: &[String]) -> io::Result<Vec<(String, String)>> {
-    let nodes = NodeName::of_test(nodes).map_err(|(_, error)| io::Error::other(error))?;
-    let folder = Path::new(NODE_LOGS);
-    let log = |node: &NodeName| {
-        (
-            node.to_string(),
-            node.file(folder, LOG).display().to_string(),
-        )
-    };
-    Ok(nodes.iter().map(log).collect())
-}
-
-impl Tested {
-    /// Returns the periods of the run's faults.
-    #[doc(hidden)]
-    pub fn fault_periods(&self) -> Vec<FaultPeriod<'_>> {
-        periods_of(self.run.entries(), &self.plan.faults)
+impl<'a> ReportInput<'a> {
+    /// Returns the input for a run without a plan. It has no nodes, options or seed yet.
+    pub fn new(workload: &'a AnyWorkload, run: &'a Run, results: &'a Results) -> ReportInput<'a> {
+        let first = results.why.reasons().first();
+        let incident = first.and_then(|it| incident::explained_by(run, it));
+        ReportInput {
+            workload,
+            options: &[],
+            seed: 0,
+            replay: "",
+            problem: None,
+            history: &run.history,
+            probes: &run.epilogue.history,
+            journal: &run.journal,
+            results,
+            node_errors: &run.node_errors,
+            unrepeatable: run.timing.unrepeatable(),
+            ending: Ending::of(None, results.validity),
+            is_running: false,
+            is_virtual: matches!(run.timing, Timing::Virtual { .. }),
+            nodes: &[],
+            failed: incident.map(|incident| FailedTurn {
+                incident,
+                breaks_invariant: run.violation.is_some(),
+            }),
+        }
     }
 
-    /// Writes the report to `dir`, which has the logs.
+    /// Returns the input for a judged run, with the options for its page and the command that repeats it.
+    pub fn of(
+        tested: &'a Tested,
+        options: &'a [(String, String)],
+        replay: &'a str,
+    ) -> ReportInput<'a> {
+        ReportInput {
+            options,
+            seed: tested.seed,
+            replay,
+            problem: tested.problems(),
+            ending: tested.ending(),
+            nodes: &tested.plan.setting.nodes,
+            ..ReportInput::new(&tested.plan.workload, &tested.run, &tested.results)
+        }
+    }
+
+    /// Returns the names of the nodes, each with the path of its log: `("n0", "node-logs/n0.log")`.
     ///
     /// # Errors
-    /// If a file cannot be written, or a log cannot be read.
-    #[doc(hidden)]
-    pub fn write_report(
-        &self,
-        write: WritePage,
-        dir: &Path,
-        faults: &[FaultPeriod<'_>],
-        options: &[(String, String)],
-        replay: &str,
-    ) -> io::Result<()> {
-        let Tested {
-            plan,
-            expected,
-            run,
-            results,
-            ..
-        } = self;
-        let problem = self.problems();
-        let incident = self
-            .reasons()
-            .next()
-            .and_then(|it| incident::explained_by(run, it));
-        let failed = incident.map(|incident| FailedTurn {
-            incident,
-            breaks_invariant: run.violation.is_some(),
-        });
-        write(
-            dir,
-            &ReportInput {
-                workload: &expected.workload,
-                options,
-                seed: expected.seed,
-                replay,
-                problem: problem.as_deref(),
-                history: &run.history,
-                nemesis: &plan.faults,
-                journal: &run.journal,
-                results,
-                node_errors: &run.node_errors,
-                unrepeatable: run.timing.unrepeatable(),
-                ending: self.ending(),
-                logs: &logs_of(&plan.setting.nodes)?,
-                files: &exports::files_in(dir),
-            },
-            &run.epilogue.history,
-            faults,
-            failed.as_ref(),
-        )
+    /// If a file cannot have such a name.
+    pub fn logs(&self) -> io::Result<Vec<(String, String)>> {
+        let nodes = NodeName::of_test(self.nodes).map_err(|(_, error)| io::Error::other(error))?;
+        let log = |node: &NodeName| node.file(Path::new(NODE_LOGS), LOG).display().to_string();
+        Ok(nodes
+            .iter()
+            .map(|node| (node.to_string(), log(node)))
+            .collect())
     }
 }

@@ -9,7 +9,7 @@ use crate::edn::Edn;
 use crate::history::typed::TypedHistory;
 use crate::internal::AnyWorkload;
 use crate::verdict::Verdict;
-use crate::workloads::{Client, Notation, NotedOp, OpContext, Workload};
+use crate::workloads::{Client, Notation, NotedOp, NotedOutput, OpContext, Workload};
 
 /// Returns a workload with this name that has no operations, and this verdict on every history.
 pub fn workload(name: &str, verdict: Verdict) -> AnyWorkload {
@@ -25,6 +25,7 @@ pub fn workload(name: &str, verdict: Verdict) -> AnyWorkload {
 #[derive(Clone)]
 struct StandIn(Verdict);
 
+/// An operation or a result, of which nothing stays in memory.
 #[derive(Clone, Debug)]
 struct AnyOp;
 
@@ -38,22 +39,32 @@ impl NotedOp for AnyOp {
     }
 }
 
+impl NotedOutput for AnyOp {
+    fn note(&self) -> Result<Edn, String> {
+        Ok(Edn::Nil)
+    }
+
+    fn read(_: &Edn) -> Result<AnyOp, String> {
+        Ok(AnyOp)
+    }
+}
+
 impl Workload for StandIn {
     const NAME: &'static str = "unknown";
     const ABOUT: &'static str = "The workload of a stored run";
     type Op = AnyOp;
-    type Output = Edn;
+    type Output = AnyOp;
     type Session = ();
 
     fn next(&mut self, _: &mut OpContext<'_, Self>) -> Option<AnyOp> {
         None
     }
 
-    async fn perform(_: &mut (), _: &Client, _: &AnyOp) -> Result<Edn, Error> {
-        Ok(Edn::Nil)
+    async fn perform(_: &mut (), _: &Client, _: &AnyOp) -> Result<AnyOp, Error> {
+        Ok(AnyOp)
     }
 
-    fn check(&self, _: &TypedHistory<AnyOp, Edn>) -> Verdict {
+    fn check(&self, _: &TypedHistory<AnyOp, AnyOp>) -> Verdict {
         self.0.clone()
     }
 }

@@ -77,6 +77,9 @@ pub struct RunSummary {
     /// checked again, such as that of a `Cluster`.
     #[serde(default)]
     pub case: Option<Case>,
+    /// Whether the run has not ended yet.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_running: bool,
     /// Names of the nodes.
     #[serde(default)]
     pub node_names: Vec<String>,
@@ -146,14 +149,7 @@ impl RunSummary {
             warnings: results.warnings.clone(),
             marked: reasons.iter().map(|it| it.messages().to_vec()).collect(),
             subjects: subjects.collect(),
-            ..RunSummary::of_history(workload, history, results.validity)
-        }
-    }
-
-    /// Returns the summary of a history.
-    pub(crate) fn of_history(workload: &str, history: &History, validity: Validity) -> RunSummary {
-        RunSummary {
-            verdict: Some(validity.to_string()),
+            verdict: Some(results.validity.to_string()),
             seconds: Some(history.0.last().map_or(0, |op| op.time) as f64 / 1e9),
             glomer: Some(env!("CARGO_PKG_VERSION").to_owned()),
             workload: Some(workload.to_owned()),
@@ -170,24 +166,33 @@ impl RunSummary {
         }
     }
 
+    /// Returns the options for the page of a run without a schedule.
+    pub fn described(&self) -> Vec<(String, String)> {
+        let nodes = self
+            .nodes
+            .map(|count| ("nodes".to_owned(), count.to_string()));
+        let clock = self.clock.clone().map(|clock| ("clock".to_owned(), clock));
+        nodes
+            .into_iter()
+            .chain(clock)
+            .chain(self.options.clone())
+            .collect()
+    }
+
     /// Returns whether a command with these workloads has the one of the run, whose name this is.
     pub fn has_workload(&self, name: &str, workloads: &Workloads) -> bool {
         let found = workloads.get(name);
         found.is_ok_and(|workload| !self.own_workload || workload.is_own())
     }
 
-    /// Writes the summary to the directory of the run, which is then [whole](folder::mark_unfinished).
-    ///
-    /// # Errors
-    /// If the file cannot be written.
-    pub fn write(&self, dir: &Path) -> io::Result<()> {
+    /// Writes the summary to the directory of the run.
+    pub(super) fn write(&self, dir: &Path) -> io::Result<()> {
         let versioned = Versioned {
             version: Self::VERSION,
             object: self,
         };
         let json = serde_json::to_string_pretty(&versioned).map_err(io::Error::other)?;
-        folder::write(&dir.join(Self::FILE), &json)?;
-        folder::mark_finished(dir)
+        folder::write(&dir.join(Self::FILE), &json)
     }
 
     /// Reads `run.json` in `dir`. Returns `None` if it does not exist.

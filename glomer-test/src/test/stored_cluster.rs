@@ -1,5 +1,6 @@
 //! Stores the run of a [`Cluster`](glomer_runtime::sim::Cluster) whose test fails.
 
+use std::collections::HashMap;
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
@@ -13,25 +14,23 @@ use serde_json::value::RawValue;
 
 use super::stored_run;
 use crate::checker::Availability;
-use crate::drivers::node_errors::NodeErrors;
 use crate::drivers::node_records::NodeRecords;
 use crate::drivers::run::{Incident, Run};
 use crate::edn::Edn;
 use crate::engine::journal::{EventKind, Journal, TimerEvent};
 use crate::engine::problem::{Problem, ProblemKind};
-use crate::faults::Faults;
 use crate::history::{History, Op, OpType, Process};
-use crate::internal::period::FaultPeriod;
+use crate::internal::period::{Change, Condition, FaultPeriod};
 use crate::outcome::explanation::Explanation;
 use crate::outcome::incident;
-use crate::outcome::results::{Ending, Results};
+use crate::outcome::results::Results;
 use crate::outcome::verdicts::{WARNINGS, WHY, with_verdict};
 use crate::stored::folder::NODE_LOGS;
 use crate::stored::logs::write_records;
 use crate::stored::observations::Observations;
-use crate::stored::page_input::{FailedTurn, PageWriter, ReportInput, logs_of};
+use crate::stored::page_input::ReportInput;
 use crate::stored::summary::RunSummary;
-use crate::stored::{events, exports, stand_in};
+use crate::stored::{save, stand_in};
 use crate::verdict::{Reason, Validity, Verdict};
 
 inventory::submit! { FailureReport(|failed| Some(stored_run::store(|dir| write(dir, failed)))) }
@@ -49,11 +48,11 @@ struct Line<'a> {
 }
 
 fn write(dir: &Path, failed: &FailedCluster<'_>) -> io::Result<()> {
-    let logs = logs_of(failed.nodes)?;
     if let Some(records) = records(failed) {
         write_records(&records, &dir.join(NODE_LOGS), Duration::ZERO)?;
     }
     let mut run = Run::recorded(history(failed), journal(failed));
+    add_requests(&mut run, failed.operations);
     run.violation = failed.violation.map(|violation| Incident {
         time: nanos(failed.now),
         node: violation.node.clone(),
@@ -62,13 +61,6 @@ fn write(dir: &Path, failed: &FailedCluster<'_>) -> io::Result<()> {
         explains_itself: false,
     });
     let verdict = Verdict::new(false).because(reason(failed, &run));
-    let seconds = run.end() as f64 / 1e9;
-    let Run {
-        history,
-        journal,
-        violation,
-        ..
-    } = run;
     // Without the first messages, a command for another fate would have the wrong number.
     let (replay, warnings) = match failed.journal.forgotten() {
         0 => (command_for(failed.seed), Vec::new()),
@@ -79,7 +71,7 @@ fn write(dir: &Path, failed: &FailedCluster<'_>) -> io::Result<()> {
             )],
         ),
     };
-    let checked = with_verdict(verdict, &history, None::<Availability>);
+    let checked = with_verdict(verdict, &run.history, None::<Availability>);
     let why = Explanation::of_history([("workload", &checked.workload)]);
     let mut map = Edn::map([(WHY, why.to_edn().into()), ("valid?", false.into())]);
     if !warnings.is_empty() {
@@ -95,66 +87,41 @@ fn write(dir: &Path, failed: &FailedCluster<'_>) -> io::Result<()> {
         delivery: None,
         messages_per_operation: None,
     };
-    let details: Vec<(&str, Edn)> = failed
-        .outages
-        .iter()
-        .map(|outage| described(&outage.kind, failed.nodes))
-        .collect();
-    let faults = failed
-        .outages
-        .iter()
-        .zip(&details)
-        .map(|(outage, (kind, detail))| FaultPeriod {
-            kind,
-            start: nanos(outage.start),
-            stop: outage.stop.map(nanos),
-            detail: Some(detail),
-        });
-    let faults: Vec<FaultPeriod<'_>> = faults.collect();
-    exports::write_results(dir, &results.map, Ending::Invalid)?;
-    exports::write_history(dir, &history)?;
-    events::write(dir, &journal, &faults, failed.nodes, &dir.join(NODE_LOGS))?;
     let summary = RunSummary {
         clock: Some("virtual".to_owned()),
         seed: Some(failed.seed),
-        seconds: Some(seconds),
+        seconds: Some(run.end() as f64 / 1e9),
         test_command: Some(replay.clone()),
-        findings: Some(Observations::of_turn(violation.clone())),
-        ..RunSummary::of_results(WORKLOAD, failed.nodes, &history, &results)
+        findings: Some(Observations::of_turn(run.violation.clone())),
+        ..RunSummary::of_results(WORKLOAD, failed.nodes, &run.history, &results)
     };
-    summary.write(dir)?;
-    let Some(pages) = PageWriter::registered() else {
-        return Ok(());
+    let workload = stand_in::workload(WORKLOAD, Verdict::new(false));
+    let input = ReportInput {
+        options: &summary.described(),
+        seed: failed.seed,
+        replay: &replay,
+        is_virtual: true,
+        nodes: failed.nodes,
+        ..ReportInput::new(&workload, &run, &results)
     };
-    let failed_turn = violation.map(|incident| FailedTurn {
-        incident,
-        breaks_invariant: true,
-    });
-    (pages.write)(
-        dir,
-        &ReportInput {
-            workload: &stand_in::workload(WORKLOAD, Verdict::new(false)),
-            options: &[
-                ("nodes".to_owned(), failed.nodes.len().to_string()),
-                ("clock".to_owned(), "virtual".to_owned()),
-            ],
-            seed: failed.seed,
-            replay: &replay,
-            problem: None,
-            history: &history,
-            nemesis: &Faults::none(),
-            journal: &journal,
-            results: &results,
-            node_errors: &NodeErrors::default(),
-            unrepeatable: None,
-            ending: Ending::Invalid,
-            logs: &logs,
-            files: &exports::files_in(dir),
-        },
-        &History::default(),
-        &faults,
-        failed_turn.as_ref(),
-    )
+    save::run(dir, &input, &summary)
+}
+
+/// Notes which message is the request of each operation. Its `msg_id` makes it unique for its client.
+fn add_requests(run: &mut Run, operations: &[Operation]) {
+    let invocations = run.history.0.iter().filter(|op| op.kind == OpType::Invoke);
+    let requests = operations.iter().map(|it| (&*it.client, &*it.request));
+    let indices: HashMap<(&str, &str), usize> =
+        requests.zip(invocations.map(|op| op.index)).collect();
+    let sent = run
+        .journal
+        .events()
+        .iter()
+        .filter(|it| it.kind == EventKind::Send);
+    let found = sent.filter_map(|it| Some((it.id, *indices.get(&(&*it.src, &*it.body))?)));
+    for (message, operation) in found.collect::<Vec<(u64, usize)>>() {
+        run.journal.add_request(message, operation);
+    }
 }
 
 /// Returns why the test failed: its broken invariant, or its panic.
@@ -172,25 +139,36 @@ fn reason(failed: &FailedCluster<'_>, run: &Run) -> Reason {
     })
 }
 
-/// Returns the name and the value that the same fault has in a run of the command.
-fn described(outage: &OutageKind, nodes: &[String]) -> (&'static str, Edn) {
-    let node =
-        |node: &usize, state: &str| Edn::Map(vec![(nodes[*node].as_str().into(), Edn::kw(state))]);
-    let cut = |from: &[String], to: &[String]| -> Vec<(Edn, Edn)> {
-        let from = Edn::vector(from.iter().map(String::as_str));
-        to.iter()
-            .map(|dest| (dest.as_str().into(), from.clone()))
-            .collect()
+/// Returns the name, the changes and the value that the same fault has in a run of the command.
+fn described(outage: &OutageKind, nodes: &[String]) -> (&'static str, Vec<Change>, Edn) {
+    let node = |kind, index: usize, condition: Condition| {
+        let value = Edn::Map(vec![(
+            nodes[index].as_str().into(),
+            Edn::kw(condition.name()),
+        )]);
+        (
+            kind,
+            vec![Change::Node(nodes[index].clone(), condition)],
+            value,
+        )
     };
-    let isolated = |cut| Edn::vector([Edn::kw("isolated"), Edn::Map(cut)]);
+    let cut = |kind, ways: &[(&[String], &[String])]| {
+        let links = ways
+            .iter()
+            .flat_map(|(from, to)| to.iter().map(|dest| (dest.clone(), from.to_vec())));
+        let map = links.clone().map(|(dest, from)| (dest.into(), from.into()));
+        let value = Edn::vector([Edn::kw("isolated"), Edn::Map(map.collect())]);
+        (
+            kind,
+            links.map(|(dest, from)| Change::Cut(dest, from)).collect(),
+            value,
+        )
+    };
     match outage {
-        OutageKind::OneWay([from, to]) => ("one-way-partition", isolated(cut(from, to))),
-        OutageKind::Partition([one, other]) => (
-            "partition",
-            isolated([cut(other, one), cut(one, other)].concat()),
-        ),
-        OutageKind::Down(index) => ("kill", node(index, "killed")),
-        OutageKind::Paused(index) => ("pause", node(index, "paused")),
+        OutageKind::OneWay([from, to]) => cut("one-way-partition", &[(from, to)]),
+        OutageKind::Partition([one, other]) => cut("partition", &[(other, one), (one, other)]),
+        OutageKind::Down(index) => node("kill", *index, Condition::Killed),
+        OutageKind::Paused(index) => node("pause", *index, Condition::Paused),
     }
 }
 
@@ -237,6 +215,17 @@ fn journal(failed: &FailedCluster<'_>) -> Journal {
             time: nanos(*at),
             node: failed.nodes[*node].clone(),
             what: what.clone(),
+        });
+    }
+    for outage in &failed.outages {
+        let (kind, changes, detail) = described(&outage.kind, failed.nodes);
+        journal.faults_mut().push(FaultPeriod {
+            kind: kind.to_owned(),
+            start: nanos(outage.start),
+            stop: outage.stop.map(nanos),
+            changes,
+            repair: None,
+            detail: Some(detail),
         });
     }
     journal

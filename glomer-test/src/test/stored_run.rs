@@ -10,9 +10,9 @@ use super::Tested;
 use super::search_cache::place_of_test;
 use crate::outcome::shrink::Shrunk;
 use crate::stored::folder::{self, NODE_LOGS, SMALLEST};
-use crate::stored::logs;
-use crate::stored::page_input::PageWriter;
+use crate::stored::page_input::{PageWriter, ReportInput};
 use crate::stored::summary::RunSummary;
+use crate::stored::{logs, save};
 
 const FOLDER: &str = "glomer-reports";
 
@@ -81,15 +81,16 @@ fn write_run(
     }
     let (case, plan) = (tested.case(), &tested.plan);
     let options = case.described(plan);
-    tested.export(dir, &case.arguments(&plan.workload), is_shrunk)?;
+    save::schedule(
+        dir,
+        &tested.run.schedule,
+        &case.arguments(&plan.workload),
+        is_shrunk,
+    )?;
     let summary = RunSummary {
         test_command: replay.clone(),
         ..RunSummary::of(tested, options.clone())
     };
-    summary.write(dir)?;
-    let Some(pages) = PageWriter::registered() else {
-        return Ok(());
-    };
     let command = replay.as_deref().unwrap_or_default();
-    tested.write_report(pages.write, dir, &tested.fault_periods(), &options, command)
+    save::run(dir, &ReportInput::of(tested, &options, command), &summary)
 }

@@ -8,7 +8,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
-use super::live_page;
 use super::options::TestOptions;
 use super::this_program::shell_command;
 use crate::drivers::disks::Disks;
@@ -171,15 +170,7 @@ impl RunSetup<'_> {
         logs: &Path,
         mut progress: Option<&mut Progress>,
     ) -> io::Result<CheckedRun> {
-        let dir = live_page::run_dir(logs).filter(|_| !options.is_virtual());
-        if let (Some(progress), Some(dir)) = (&mut progress, &dir) {
-            progress.set_follower(Some(live_page::begin(&plan, options.availability, dir)?));
-        }
         let run = self.run(&options, plan.clone(), logs, progress.as_deref_mut())?;
-        if let (Some(progress), Some(dir)) = (&mut progress, &dir) {
-            progress.set_follower(None);
-            live_page::end(dir)?;
-        }
         if let Some(progress) = &progress {
             progress.set_activity("checking the history");
         }

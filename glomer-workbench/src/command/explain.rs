@@ -9,8 +9,8 @@ use std::process::ExitCode;
 use super::attempt::CheckedRun;
 use super::brief::{Paint, brief};
 use super::layout::{self, print, print_error};
-use super::stored_page::{PageOf, has_related};
-use super::stored_run::{self, StoredRun, is_run};
+use super::stored::page::PageOf;
+use super::stored::{self, StoredRun, has_related, is_run};
 use super::this_program::{shell_command, this_program};
 use crate::drivers::terminal;
 use crate::internal::Workloads;
@@ -146,7 +146,7 @@ fn read(
             Ok((run, Some(page)))
         }
         Err(error) if is_refused_write(&error) => {
-            let run = stored_run::read(dir, workload, workloads, None)?;
+            let run = stored::load(dir, workload, workloads, None)?;
             print_error(&format!(
                 "The run gets no report, and its reasons lack its messages: {error}. Set TMPDIR to a \
                  folder with free space."

@@ -10,8 +10,9 @@ use jiff::Zoned;
 use super::attempt::{CheckedRun, Original, RunSetup};
 use super::options::{ClockKind, GivenArguments, TURN_LATENCY, TestOptions};
 use super::smallest::Smallest;
+use super::stored::page_cache;
 use super::this_program::{shell_command, this_program};
-use super::{consent, explain, page_cache};
+use super::{consent, explain};
 use crate::drivers::disks::Disks;
 use crate::drivers::logs::{LOG, TIMES};
 use crate::drivers::{NodeKind, node_names, spool, states};
@@ -20,7 +21,7 @@ use crate::internal::ScheduleExt;
 use crate::outcome::shrink::NotShrunk;
 use crate::report::store::{self, RunDir, SCHEDULE, SMALLEST};
 use crate::report::summary::RunSummary;
-use crate::report::{self, compare};
+use crate::report::{self, ReportInput, compare, save};
 
 impl RunSetup<'_> {
     /// Returns whether the command replays the smallest run of an earlier command.
@@ -343,15 +344,14 @@ impl CheckedRun {
             arguments.names().any(|given| given.starts_with(&flag))
         });
         let arguments = self.stored_arguments(arguments);
-        self.export(dir.path(), &arguments, self.options.is_smallest)?;
-        self.summary(given).write(dir.path())?;
-        self.write_report(
-            report::write_with_faults,
+        save::schedule(
             dir.path(),
-            &self.fault_periods(),
-            &options,
-            replay,
+            &self.run.schedule,
+            &arguments,
+            self.options.is_smallest,
         )?;
+        let input = ReportInput::of(self, &options, replay);
+        save::run(dir.path(), &input, &self.summary(given))?;
         page_cache::keep(dir.path());
         let original = self.original.as_ref();
         original

@@ -25,10 +25,9 @@ use self::pages::Pages;
 use self::rerun::{Rerun, WHAT_IF, WhatIfForm};
 use self::responses::{failed, html_page, redirect, refused};
 use super::explain::EXPLAINED;
-use super::{live_page, stored_run};
+use super::stored::{self, live};
 use crate::drivers::terminal::print;
 use crate::internal::Workloads;
-use crate::outcome::ending::{Ending, Reader};
 use crate::report::address;
 use crate::report::compare::{self, ComparedRun};
 use crate::report::summary::RunSummary;
@@ -177,7 +176,7 @@ impl Site<'_> {
         let found = ends.find_map(|end| {
             let dir = self.in_store(&path[..end]).ok()?;
             // The folder of `glomer explain` has links to the files of its run.
-            let is_run = stored_run::is_run(&dir) && !dir.ends_with(EXPLAINED);
+            let is_run = stored::is_run(&dir) && !dir.ends_with(EXPLAINED);
             is_run.then(|| (dir, &path[end + 1..]))
         });
         let text = "no run has this file. The server builds pages from the data of runs, and shows no \
@@ -214,18 +213,18 @@ impl Site<'_> {
             return Ok(None);
         };
         let (run, is_live) = match run.rsplit_once('/') {
-            Some((run, live_page::LIVE)) => (run, true),
+            Some((run, live::LIVE)) => (run, true),
             _ => (run, false),
         };
         let Ok(dir) = self.in_store(run) else {
             return Ok(None);
         };
-        if !live_page::is_running(&dir) {
+        if !live::is_running(&dir) {
             // The final page is beside the folder of the live one.
             return Ok(is_live.then(|| redirect(302, &format!("{run}/index.html"))));
         }
-        let live = format!("{run}/{}", live_page::LIVE);
-        if live_page::watch(&dir)? && !is_live {
+        let live = format!("{run}/{}", live::LIVE);
+        if live::watch(&dir)? && !is_live {
             return Ok(Some(redirect(302, &format!("{live}/index.html"))));
         }
         // While new data replaces the last, there is none.
@@ -233,10 +232,7 @@ impl Site<'_> {
             .in_store(&live)
             .and_then(|dir| self.pages.file(&dir, "index.html"))
         {
-            Ok(page) => String::from_utf8_lossy(&page).replace(
-                &Ending::Unknown.closing(None, Reader::Person),
-                "This run has not ended yet.",
-            ),
+            Ok(page) => String::from_utf8_lossy(&page).into_owned(),
             Err(_) => responses::document(
                 "Running",
                 &html! { p { "Waiting for the messages of the run." } },

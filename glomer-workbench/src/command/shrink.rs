@@ -10,7 +10,7 @@ use super::layout::print;
 use super::options::{ClockKind, TestOptions};
 use super::program::{self, ProgramOptions};
 use super::scratch::Scratch;
-use super::{consent, stored_options, stored_run, test};
+use super::{consent, stored, stored_options, test};
 use crate::drivers::NodeKind;
 use crate::drivers::process::{Launch, cores};
 use crate::drivers::progress::Progress;
@@ -60,7 +60,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     let dir = &without_links(&args.dir);
     store::require_finished(dir)?;
     let summary = RunSummary::read(dir);
-    if stored_run::is_run(dir) && summary.case.is_none() && !dir.join(SCHEDULE).exists() {
+    if stored::is_run(dir) && summary.case.is_none() && !dir.join(SCHEDULE).exists() {
         return Err(io::Error::other(format!(
             "{}: this run has no {SCHEDULE}, so it cannot be repeated. Only `glomer test` and `Test` \
              record one; a `Cluster`, `glomer check` and other tools do not",
@@ -112,7 +112,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     let stored = match summary.verdict {
         Some(_) => {
             let logs = Scratch::new()?;
-            Some(stored_run::read(dir, None, workloads, Some(logs.path()))?.attempt)
+            Some(stored::load(dir, None, workloads, Some(logs.path()))?.attempt)
         }
         None => None,
     };

@@ -13,7 +13,7 @@ use crate::faults::schedule::Schedule;
 use crate::internal::stored::schedule::StoredSchedule;
 use crate::internal::{ScheduleExt, Workloads};
 use crate::outcome::case::{Case, Settings};
-use crate::report::exports::JEPSEN_LOG;
+use crate::report::save::JEPSEN_LOG;
 use crate::report::store::{self, SCHEDULE};
 use crate::report::summary::RunSummary;
 

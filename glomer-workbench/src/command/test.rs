@@ -16,6 +16,7 @@ use super::options::{GivenArguments, Ignored, TestOptions, with_names};
 use super::program;
 use super::search;
 use super::seeds::Seeds;
+use super::stored::live;
 use crate::drivers::process::{Launch, cores};
 use crate::drivers::progress::Progress;
 use crate::drivers::run::Timing;
@@ -358,7 +359,12 @@ pub(super) fn run_and_save(
         job.options.workload,
         dir.path().display()
     )));
+    if !job.options.is_virtual() {
+        progress.set_follower(Some(live::begin(job.options.availability, dir.path())?));
+    }
     let attempt = job.attempt(seed, &dir.logs(), Some(progress))?;
+    progress.set_follower(None);
+    live::end(dir.path())?;
     progress.clear();
     let is_explained: bool = show(&attempt, progress)?;
     save(job, attempt, dir, progress, is_explained)

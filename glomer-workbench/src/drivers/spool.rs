@@ -4,8 +4,8 @@ use std::fs::File;
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 
-pub use glomer_test::internal::stored::exports::HISTORIES as FILES;
 use glomer_test::internal::stored::journal_file::JournalFile;
+pub use glomer_test::internal::stored::save::HISTORIES as FILES;
 
 use crate::engine::Engine;
 use crate::engine::problem::Problem;

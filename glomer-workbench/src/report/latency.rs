@@ -20,7 +20,7 @@ const PAUSE: f64 = 0.06;
 const GRID: (f64, f64) = (430.0, 75.0);
 
 /// Returns the plot of `operations` up to `until` seconds.
-pub(super) fn svg(operations: &[Pair<'_>], faults: &[FaultPeriod<'_>], until: f64) -> String {
+pub(super) fn svg(operations: &[Pair<'_>], faults: &[FaultPeriod], until: f64) -> String {
     let latencies: Vec<f64> = operations.iter().filter_map(latency_ms).collect();
     let (low, high) = scale(&latencies);
     let mut functions = functions(operations);

@@ -24,14 +24,12 @@ use std::path::Path;
 pub(crate) use glomer_test::internal::stored::page_input::FailedTurn;
 use glomer_test::internal::stored::page_input::PageWriter;
 pub use glomer_test::internal::stored::page_input::ReportInput;
-pub(crate) use glomer_test::internal::stored::{events, exports, node_output, stand_in, summary};
+pub(crate) use glomer_test::internal::stored::{events, node_output, save, stand_in, summary};
 
 pub(crate) use self::text::address;
-use crate::history::History;
-use crate::internal::period;
 
 // A failing test of a program that has this module also gets its page.
-inventory::submit! { PageWriter { write: write_with_faults, link_smallest } }
+inventory::submit! { PageWriter { write, link_smallest } }
 
 /// Styles of all pages.
 pub(crate) const STYLE: &str = include_str!("page.css");
@@ -58,39 +56,10 @@ pub fn write(dir: &Path, run: &ReportInput<'_>) -> io::Result<()> {
 /// # Errors
 /// If a file cannot be written, or an existing log cannot be read.
 pub fn write_within(most_messages: u64, dir: &Path, run: &ReportInput<'_>) -> io::Result<()> {
-    write_files(
-        most_messages,
-        dir,
-        run,
-        &History::default(),
-        &period::periods(run.history, run.nemesis),
-        None,
-    )
-}
-
-/// Writes the report of a run whose faults do not follow from its history. The page opens at the
-/// turn `failed`, if the run has one. `probes` has the entries after the cut.
-pub(crate) fn write_with_faults(
-    dir: &Path,
-    run: &ReportInput<'_>,
-    probes: &History,
-    faults: &[period::FaultPeriod<'_>],
-    failed: Option<&FailedTurn>,
-) -> io::Result<()> {
-    write_files(lamport::MOST_BYTES, dir, run, probes, faults, failed)
-}
-
-fn write_files(
-    most_messages: u64,
-    dir: &Path,
-    run: &ReportInput<'_>,
-    probes: &History,
-    faults: &[period::FaultPeriod<'_>],
-    failed: Option<&FailedTurn>,
-) -> io::Result<()> {
+    let (faults, failed) = (run.journal.faults(), run.failed.as_ref());
     let mut operations = operations::operations(run.history);
     let cut: usize = operations.len();
-    operations.extend(operations::operations(probes));
+    operations.extend(operations::operations(run.probes));
     // The plots end a little after the last operation.
     let end = run.history.0.last().map_or(0, |op| op.time);
     let until = (plot::seconds(end) * 1.01).max(1.0);
@@ -117,7 +86,7 @@ fn write_files(
     store::write(&dir.join("latency.svg"), &latency)?;
     store::write(&dir.join("rate.svg"), &rate)?;
     let opening = playback::Opening::of(run, &diagram);
-    let clients = clients::ClientNames::of([run.history, probes], run.journal);
+    let clients = clients::ClientNames::of(&operations, run.journal);
     let scene = playback::scene(dir, run, &operations, &clients, faults, &diagram, &opening)?;
     let shown = page::PageParts {
         scene: &scene,
@@ -129,7 +98,8 @@ fn write_files(
         diagram: &diagram,
         latency: &latency,
         rate: &rate,
-        logs: &page::tails(dir, run.logs)?,
+        logs: &page::tails(dir, &run.logs()?)?,
+        files: &save::files_in(dir),
     };
     store::write(&dir.join("index.html"), &screen::html(run, &shown))
 }

@@ -36,13 +36,15 @@ pub(super) struct PageParts<'a> {
     /// Number of the operations before the cut.
     pub(super) cut: usize,
     pub(super) clients: &'a ClientNames,
-    pub(super) faults: &'a [FaultPeriod<'a>],
+    pub(super) faults: &'a [FaultPeriod],
     pub(super) diagram: &'a Diagram,
     pub(super) latency: &'a str,
     pub(super) rate: &'a str,
     pub(super) scene: &'a Markup,
     pub(super) opening: &'a Opening<'a>,
     pub(super) logs: &'a [LogTail],
+    /// Names of the files beside the page.
+    pub(super) files: &'a [String],
 }
 
 /// The log of a node.
@@ -127,9 +129,9 @@ pub(super) fn overview(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
             }
             @if !run.replay.is_empty() { div { dt { "seed" } dd { (run.seed) } } }
         }
-        @if !run.files.is_empty() {
+        @if !shown.files.is_empty() {
             h2 { "Files" }
-            p.files { @for file in run.files { a href=(file) { (file) } " " } }
+            p.files { @for file in shown.files { a href=(file) { (file) } " " } }
         }
     }
 }
@@ -241,7 +243,7 @@ pub(super) fn faults(shown: &PageParts<'_>) -> Markup {
                                 } @else { (moment(fault.start)) }
                             }
                             td.figure { (fault.stop.map_or("the end".to_string(), moment)) }
-                            td.value { (cell(fault.detail)) }
+                            td.value { (cell(fault.detail.as_ref())) }
                         }
                     }
                 }

@@ -73,7 +73,7 @@ pub(super) struct Frame<'a> {
     pub(super) scale: Scale,
     /// The panels.
     pub(super) functions: &'a [&'a str],
-    pub(super) faults: &'a [FaultPeriod<'a>],
+    pub(super) faults: &'a [FaultPeriod],
     /// The texts of the legend, each with its symbol around the origin.
     pub(super) legend: &'a [(&'a str, Markup)],
 }
@@ -169,8 +169,8 @@ impl Frame<'_> {
     fn kinds(&self) -> Vec<&str> {
         let mut kinds = Vec::new();
         for fault in self.faults {
-            if !kinds.contains(&fault.kind) {
-                kinds.push(fault.kind);
+            if !kinds.contains(&fault.kind.as_str()) {
+                kinds.push(fault.kind.as_str());
             }
         }
         kinds

@@ -14,7 +14,7 @@ const STEPS: [f64; 13] = [
 const WINDOWS: f64 = 45.0;
 
 /// Returns the plot of `operations` up to `until` seconds.
-pub(super) fn svg(operations: &[Pair<'_>], faults: &[FaultPeriod<'_>], until: f64) -> String {
+pub(super) fn svg(operations: &[Pair<'_>], faults: &[FaultPeriod], until: f64) -> String {
     let step = (STEPS.into_iter().find(|step| until / step <= WINDOWS)).unwrap_or(until / WINDOWS);
     let functions = functions(operations);
     let rates_of = |function: &str| rates(operations, function, step, until);

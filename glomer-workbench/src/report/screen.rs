@@ -47,7 +47,10 @@ pub(super) fn html(run: &ReportInput<'_>, shown: &PageParts<'_>) -> String {
                 header class=(verdict) {
                     p.brand { "glomer" }
                     h1 { (run.workload) " " span.badge { (verdict) } }
-                    p.closing { (run.ending.closing(None, Reader::Person)) }
+                    p.closing {
+                        @if run.is_running { "This run has not ended yet." }
+                        @else { (run.ending.closing(None, Reader::Person)) }
+                    }
                     (keys())
                 }
                 main {

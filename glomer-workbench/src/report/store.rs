@@ -94,6 +94,20 @@ impl RunDir {
     }
 }
 
+/// Returns whether a folder has the same run as `dir`.
+pub(crate) fn is_copy(folder: &Path, dir: &Path) -> bool {
+    let results = |dir: &Path| read(dir, "results.edn").ok();
+    let schedule = |dir: &Path| read(dir, SCHEDULE).ok();
+    results(folder) == results(dir) && schedule(folder) == schedule(dir)
+}
+
+/// Returns whether a folder has the name of a link, or was moved away from that name.
+pub(crate) fn has_name_of_link(folder: &Path) -> bool {
+    folder
+        .file_stem()
+        .is_some_and(|name| name == "latest" || name == "current")
+}
+
 /// Creates a symbolic link, or replaces an existing one.
 fn replace_link(link: &Path, target: &Path) -> io::Result<()> {
     // Renaming replaces the old link at once, so that a link always exists.
@@ -101,6 +115,12 @@ fn replace_link(link: &Path, target: &Path) -> io::Result<()> {
     match fs::remove_file(&new) {
         Err(error) if error.kind() != ErrorKind::NotFound => return Err(error),
         _ => {}
+    }
+    // A copy that follows links, such as an artifact of GitHub, has a folder here. It may be the only copy of its run.
+    if link.symlink_metadata().is_ok_and(|it| it.is_dir()) {
+        let mut names = (1_u64..).map(|number| link.with_extension(format!("copy-{number}")));
+        let free = names.find(|name| name.symlink_metadata().is_err());
+        fs::rename(link, free.expect("the numbers have no end"))?;
     }
     symlink(target, &new)?;
     fs::rename(&new, link)

@@ -1,5 +1,5 @@
-//! Reads the data in pages, in every version of their format. Runs without a file of
-//! events have their messages nowhere else.
+//! Reads the data in pages, in every version of their format. A comparison shows the data of two
+//! pages, and old runs have their messages nowhere else.
 
 use std::collections::{BTreeMap, HashSet};
 use std::io;
@@ -11,7 +11,7 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 
 use super::{lamport, store};
-use crate::engine::journal::{EventKind, Journal, NetEvent};
+use crate::engine::journal::{EventKind, NetEvent};
 
 /// The start of the messages on a page.
 #[derive(Deserialize)]
@@ -69,52 +69,27 @@ enum PartTexts {
 }
 
 /// Returns the data with this name from a page. It is JSON without markup.
-pub(super) fn data<'a>(page: &'a str, name: &str) -> Option<&'a str> {
+pub(crate) fn data<'a>(page: &'a str, name: &str) -> Option<&'a str> {
     let begin = format!("<script id=\"{name}\" type=\"application/json\">");
     let (_, rest) = page.split_once(&begin)?;
     Some(rest.split_once("</script>")?.0)
 }
 
-/// Returns whether `dir` has a page of Glomer with messages.
-pub(crate) fn has_messages(dir: &Path) -> bool {
-    read(dir, "index.html").is_ok_and(|page| data(&page, "messages-head").is_some())
+/// The network events of a stored run.
+pub(crate) struct StoredEvents {
+    /// Number of steps in the diagram of the run.
+    pub(crate) steps: usize,
+    /// The steps that are not network events, such as timers.
+    pub(crate) of_nodes: HashSet<usize>,
+    /// The events that the page has, by their steps.
+    pub(crate) events: BTreeMap<usize, NetEvent>,
 }
 
-/// Reads the messages of the run in `dir` from its page and the files beside it. The page leaves out
-/// `init` and its reply.
+/// Reads the network events from the page in `dir` and the files beside it.
 ///
 /// # Errors
 /// If a file is missing or damaged, or a newer version of Glomer wrote it. The error names the file.
-pub fn journal(dir: &Path) -> io::Result<Journal> {
-    let mut journal = Journal::default();
-    for event in events(dir)?.events.into_values() {
-        journal.record(
-            event.time,
-            event.kind,
-            event.id,
-            &event.src,
-            &event.dest,
-            &event.body,
-        );
-    }
-    Ok(journal)
-}
-
-/// The network events of a stored run.
-pub(super) struct StoredEvents {
-    /// Number of steps in the diagram of the run.
-    pub(super) steps: usize,
-    /// The steps that are not network events, such as timers.
-    pub(super) of_nodes: HashSet<usize>,
-    /// The events that the page has, by their steps.
-    pub(super) events: BTreeMap<usize, NetEvent>,
-}
-
-/// Reads the network events of a run like [`journal`].
-///
-/// # Errors
-/// As [`journal`].
-pub(super) fn events(dir: &Path) -> io::Result<StoredEvents> {
+pub(crate) fn events(dir: &Path) -> io::Result<StoredEvents> {
     let file = dir.join("index.html");
     let page = read(dir, "index.html")?;
     let damaged = |file: &Path, why: &str| {
@@ -150,35 +125,8 @@ pub(super) fn events(dir: &Path) -> io::Result<StoredEvents> {
     })
 }
 
-/// The data of the playback, as far as the logs of nodes are concerned.
-#[derive(Default, Deserialize)]
-struct Scene {
-    #[serde(default)]
-    logs: Vec<SceneLog>,
-}
-
-#[derive(Deserialize)]
-struct SceneLog {
-    node: String,
-    lines: Vec<(i64, String)>,
-}
-
-/// Returns the times of the last lines of each node's log, in ns, as the page in `dir` has them.
-///
-/// # Errors
-/// If the page cannot be read.
-pub fn log_times(dir: &Path) -> io::Result<Vec<(String, Vec<i64>)>> {
-    let page = read(dir, "index.html")?;
-    let scene = data(&page, "scene").and_then(|scene| serde_json::from_str(scene).ok());
-    let Scene { logs } = scene.unwrap_or_default();
-    let logs = logs.into_iter().map(|log| {
-        let times = log.lines.into_iter().map(|(time, _)| time);
-        (log.node, times.collect())
-    });
-    Ok(logs.collect())
-}
-
-fn read(dir: &Path, name: &str) -> io::Result<String> {
+/// Reads a file that the run in `dir` must have.
+pub(crate) fn read(dir: &Path, name: &str) -> io::Result<String> {
     store::read(dir, name)?.ok_or_else(|| store::missing(dir, name))
 }
 

@@ -40,7 +40,7 @@ pub(super) fn view(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
         reasons.push(reason_view(reason, shown, remedy));
     }
     html! {
-        @if let Some(problem) = run.problem {
+        @if let Some(problem) = &run.problem {
             div.problem { h2 { "Problem" } pre { (printable(problem)) } }
         }
         @if results.validity != Validity::True && !(doubts.is_empty() && why.is_empty()) {

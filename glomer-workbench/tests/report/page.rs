@@ -7,7 +7,6 @@ use std::time::Duration;
 use glomer_runtime::Rng;
 use glomer_workbench::faults::plan::Plan;
 use glomer_workbench::faults::{Fault, Kill, Strike};
-use glomer_workbench::history::History;
 use glomer_workbench::internal::drivers::{Run, Timing};
 use glomer_workbench::internal::outcome::explanation::Explanation;
 use glomer_workbench::internal::outcome::verdicts::check_history;
@@ -109,9 +108,10 @@ pub(crate) fn why_seven_is_lost(parts: &mut Parts) {
             turns: 0,
             unrepeatable: None,
         },
-        ..Run::recorded(
-            History::from_edn(&parts.history).unwrap(),
+        ..super::sample::recorded(
+            &parts.history,
             std::mem::take(&mut parts.journal),
+            &parts.nemesis,
         )
     };
     let checked = check_history(&parts.workload, &setting, &run.history, None);

@@ -230,7 +230,7 @@ fn a_button_copies_the_command_that_repeats_the_run() {
 fn a_message_shows_the_commands_that_change_its_delivery() {
     let report = Report::with(|parts| {
         why_seven_is_lost(parts);
-        parts.options.push(("clock".into(), "virtual".into()));
+        parts.is_virtual = true;
     });
     let script = "await until(() => /event 8/.test(find('.now').value));
         return all('.changes .replay').map((it) => it.textContent)";
@@ -252,7 +252,7 @@ fn a_message_shows_the_commands_that_change_its_delivery() {
 #[test]
 fn the_page_of_a_failed_test_has_commands_for_cargo_test() {
     let report = Report::with(|parts| {
-        parts.options.push(("clock".into(), "virtual".into()));
+        parts.is_virtual = true;
         parts.replay = "GLOMER_WHAT_IF=drop:n1:n0:1 GLOMER_SEED=7 cargo test loses_seven";
     });
     let script = "await until(() => /event 8/.test(find('.now').value));
@@ -269,7 +269,7 @@ fn the_page_of_a_failed_test_has_commands_for_cargo_test() {
 #[test]
 fn a_page_of_the_server_has_a_button_that_runs_the_change() {
     let report = Report::with(|parts| {
-        parts.options.push(("clock".into(), "virtual".into()));
+        parts.is_virtual = true;
     });
     let file = report.0.path().join("index.html");
     let secret = "<head><meta name=\"glomer-serve\" content=\"secret\">";

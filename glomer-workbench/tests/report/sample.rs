@@ -4,11 +4,13 @@ use std::fs;
 use std::sync::Arc;
 
 use glomer_runtime::sim::Dropped;
+use glomer_workbench::Run;
 use glomer_workbench::checker::Validity;
 use glomer_workbench::edn::Edn;
 use glomer_workbench::faults::Faults;
 use glomer_workbench::history::History;
 use glomer_workbench::internal::AnyWorkload;
+use glomer_workbench::internal::command::stored::upgrade;
 use glomer_workbench::internal::drivers::node_errors::NodeErrors;
 use glomer_workbench::internal::engine::journal::{EventKind, Journal};
 use glomer_workbench::internal::outcome::explanation::Explanation;
@@ -16,7 +18,7 @@ use glomer_workbench::internal::outcome::results::{Ending, Results};
 use glomer_workbench::internal::outcome::verdicts::Verdicts;
 use glomer_workbench::internal::report::{self, ReportInput};
 use glomer_workbench::verdict::Verdict;
-use glomer_workbench::workloads::Broadcast;
+use glomer_workbench::workloads::{Broadcast, Setting};
 use tempfile::TempDir;
 
 /// Ten seconds: a partition from 2 s to 6 s, an operation of each outcome.
@@ -91,6 +93,15 @@ pub(crate) fn journal() -> Journal {
     net.0
 }
 
+/// Returns a run whose faults and requests follow from its history, like those of another tool.
+pub(crate) fn recorded(history: &str, journal: Journal, nemesis: &Faults) -> Run {
+    let mut run = Run::recorded(History::from_edn(history).unwrap(), journal);
+    let mut setting = Setting::new(1);
+    setting.concurrency = 0;
+    upgrade::add_causes(&mut run, nemesis, &setting);
+    run
+}
+
 /// A report in a temporary directory.
 pub(crate) struct Report(pub(crate) TempDir);
 
@@ -118,6 +129,7 @@ impl Report {
             warnings: Vec::new(),
             node_errors: NodeErrors::default(),
             unrepeatable: None,
+            is_virtual: false,
             problem: None,
             log_times: String::new(),
             states: String::new(),
@@ -150,16 +162,13 @@ impl Report {
             messages_per_operation: parts.messages_per_operation,
             map,
         };
+        fs::write(dir.path().join("results.edn"), &parts.results).unwrap();
+        let recorded = recorded(&parts.history, parts.journal, &parts.nemesis);
         let run = ReportInput {
-            workload: &parts.workload,
             options: &parts.options,
             seed: 4711,
             replay: parts.replay,
-            problem: parts.problem.as_deref(),
-            history: &History::from_edn(&parts.history).unwrap(),
-            nemesis: &parts.nemesis,
-            journal: &parts.journal,
-            results: &results,
+            problem: parts.problem.clone(),
             node_errors: &parts.node_errors,
             unrepeatable: parts.unrepeatable,
             ending: if parts.problem.is_some() {
@@ -167,11 +176,9 @@ impl Report {
             } else {
                 Ending::of(None, results.validity)
             },
-            logs: &[
-                ("n0".into(), "node-logs/n0.log".into()),
-                ("n1".into(), "node-logs/never-started.log".into()),
-            ],
-            files: &["results.edn".into()],
+            nodes: &["n0".into(), "n1".into()],
+            is_virtual: parts.is_virtual,
+            ..ReportInput::new(&parts.workload, &recorded, &results)
         };
         match parts.most_messages {
             Some(most) => report::write_within(most, dir.path(), &run).unwrap(),
@@ -199,6 +206,7 @@ pub(crate) struct Parts {
     pub(crate) results: String,
     pub(crate) journal: Journal,
     pub(crate) nemesis: Faults,
+    pub(crate) is_virtual: bool,
     pub(crate) why: Explanation,
     /// The results of the workload's checker.
     pub(crate) verdict: Verdict,

@@ -2,8 +2,8 @@
 
 use std::fs;
 
+use glomer_workbench::internal::command::stored::upgrade;
 use glomer_workbench::internal::engine::journal::{EventKind, Journal, NetEvent};
-use glomer_workbench::internal::report::stored;
 
 use super::sample::{HOSTILE, Net, Report};
 
@@ -14,7 +14,7 @@ fn events(journal: &Journal) -> Vec<NetEvent> {
 }
 
 fn stored_events(report: &Report) -> Vec<NetEvent> {
-    events(&stored::journal(report.0.path()).unwrap())
+    events(&upgrade::page::journal(report.0.path()).unwrap())
 }
 
 #[test]
@@ -72,12 +72,16 @@ fn damaged_files_are_named() {
         ("part(1,[]".to_owned(), "does not call `part`"),
     ] {
         fs::write(&file, text).unwrap();
-        let found = stored::journal(report.0.path()).unwrap_err().to_string();
+        let found = upgrade::page::journal(report.0.path())
+            .unwrap_err()
+            .to_string();
         assert!(found.contains("messages/1.js"), "{found}");
         assert!(found.contains(error), "{found}");
     }
     fs::remove_file(&file).unwrap();
-    let found = stored::journal(report.0.path()).unwrap_err().to_string();
+    let found = upgrade::page::journal(report.0.path())
+        .unwrap_err()
+        .to_string();
     assert!(found.contains("messages/1.js"), "{found}");
 }
 

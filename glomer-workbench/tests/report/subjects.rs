@@ -1,7 +1,5 @@
 //! The page opens at the subject of a sentence of *Why*, and a click on a sentence selects its subject.
 
-use glomer_workbench::history::History;
-use glomer_workbench::internal::drivers::run::Run;
 use glomer_workbench::internal::outcome::explanation::Explanation;
 use glomer_workbench::internal::outcome::verdicts::check_history;
 use glomer_workbench::workloads::Setting;
@@ -27,7 +25,7 @@ fn lost_value(nodes: usize, spread: impl FnOnce(&mut Net)) -> Report {
     );
     Report::with(|parts| {
         let setting = Setting::new(nodes);
-        let run = Run::recorded(History::from_edn(&history).unwrap(), net.0);
+        let run = super::sample::recorded(&history, net.0, &parts.nemesis);
         let checked = check_history(&parts.workload, &setting, &run.history, None);
         let verdicts = checked.by_importance();
         parts.why = Explanation::of_run(verdicts, &run, &parts.workload, &setting, &parts.nemesis);

@@ -97,17 +97,12 @@ fn had_effect(fault: &str, run: &Stored) -> Option<bool> {
     let is_changed = list(&run.schedule["faults"])
         .iter()
         .any(|it| it["fault"] == "message");
-    // A connection that another fault has broken loses messages, too.
-    let has_connections: bool = !run.summary["case"]["settings"]["links"].is_null();
-    let breaks: bool = run.events("drop").any(|it| it["cause"] != "loss")
-        || began(&["kill", "wipe", "failing-disk", "aimed"]);
-    let is_ambiguous: bool = is_changed || has_connections && breaks;
     match fault {
         "partition" | "one-way-partition" => {
             let others = ["partition", "one-way-partition", "isolate-holder"];
             (!began(&others)).then(|| dropped("partition"))
         }
-        "loss" | "p-loss" if !is_ambiguous => Some(dropped("loss")),
+        "loss" | "p-loss" if !is_changed => Some(dropped("loss")),
         "duplicate" | "p-duplicate" if !began(&["late-copy"]) => {
             let mut seen = BTreeSet::new();
             Some(

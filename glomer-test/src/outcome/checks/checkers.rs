@@ -3,7 +3,7 @@
 use crate::drivers::run::Run;
 use crate::edn::Edn;
 use crate::faults::plan::Plan;
-use crate::internal::period::{FaultPeriod, periods};
+use crate::internal::period::FaultPeriod;
 use crate::internal::{ReasonExt, VerdictExt, without_numbers};
 use crate::outcome::expectations::Expectations;
 use crate::outcome::finding::{Finding, Kind};
@@ -39,7 +39,7 @@ pub(super) fn findings(
         _ if is_unreadable => Kind::Unreadable,
         _ => Kind::NothingChecked,
     };
-    let faults = periods(&run.history, &expected.faults);
+    let faults = run.journal.faults();
     let mut findings: Vec<Finding> = Vec::new();
     for (part, verdict, kind) in [
         ("workload", workload, of_workload),
@@ -52,7 +52,7 @@ pub(super) fn findings(
             (_, "") => part.to_owned(),
             _ => format!("{part}: {text}"),
         };
-        let all_dead = |span: (i64, i64)| all_dead(&faults, &expected.setting.nodes, span);
+        let all_dead = |span: (i64, i64)| all_dead(faults, &expected.setting.nodes, span);
         match verdict.reasons() {
             _ if verdict.validity() == Validity::True => {}
             [] => findings.push(Finding {
@@ -138,7 +138,7 @@ fn span(run: &Run, reason: &Reason) -> (i64, i64) {
 }
 
 /// Returns whether all nodes were dead at some moment of this time.
-fn all_dead(faults: &[FaultPeriod<'_>], nodes: &[String], (from, until): (i64, i64)) -> bool {
+fn all_dead(faults: &[FaultPeriod], nodes: &[String], (from, until): (i64, i64)) -> bool {
     let moments = faults.iter().map(|fault| fault.start);
     let mut moments = moments.filter(|time| (from..=until).contains(time));
     moments.any(|time| {

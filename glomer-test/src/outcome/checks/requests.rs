@@ -5,7 +5,6 @@ use std::time::Duration;
 use crate::drivers::run::Run;
 use crate::faults::plan::Plan;
 use crate::history::{Op, Process};
-use crate::internal::period::periods;
 use crate::internal::{Answer, ScheduleExt, SettingExt, counted};
 use crate::outcome::answers::Answers;
 use crate::outcome::finding::{Finding, Kind};
@@ -16,7 +15,7 @@ const LATENCIES: u32 = 20;
 
 pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding> {
     let cast = plan.setting.cast();
-    let (calm_until, is_own) = (first_fault(run, plan), plan.workload.is_own());
+    let (calm_until, is_own) = (first_fault(run), plan.workload.is_own());
     let explained: Duration = plan.latency.mean().saturating_mul(LATENCIES);
     // The reason of a stuck node, or of a run without any answer, says more.
     let doubts_timeouts: bool =
@@ -48,7 +47,7 @@ pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding
 }
 
 /// Returns the time from which a fault may explain a timeout.
-fn first_fault(run: &Run, plan: &Plan) -> i64 {
+fn first_fault(run: &Run) -> i64 {
     let mut permanent = run.impact.faults.iter().filter(|it| it.began.is_none());
     if permanent.any(|it| it.disturbs()) || run.schedule.changes_messages() {
         return i64::MIN;
@@ -59,9 +58,9 @@ fn first_fault(run: &Run, plan: &Plan) -> i64 {
             .iter()
             .any(|it| it.name == name && !it.disturbs())
     };
-    let faults = periods(&run.history, &plan.faults).into_iter();
+    let faults = run.journal.faults().iter();
     faults
-        .filter(|it| !is_harmless(it.kind))
+        .filter(|it| !is_harmless(&it.kind))
         .map(|it| it.start)
         .min()
         .unwrap_or(i64::MAX)

@@ -8,10 +8,8 @@ use glomer_runtime::internal::{Lanes, Mark};
 
 use super::listing::seconds;
 use super::{Diagram, selection, words};
-use crate::edn::Edn;
 use crate::engine::journal::EventKind;
-use crate::history::{Op, Process};
-use crate::internal::period::FaultPeriod;
+use crate::internal::period::{Change, FaultPeriod};
 use crate::internal::{ReasonExt, Subject};
 use crate::outcome::incident::first_error;
 use crate::outcome::traffic::{End, Message, SOON};
@@ -50,7 +48,7 @@ enum What {
 
 impl Diagram<'_> {
     /// Draws these messages and faults. Returns no text if there is nothing to draw.
-    pub(super) fn drawing(&self, shown: &BTreeSet<usize>, faults: &[&FaultPeriod<'_>]) -> String {
+    pub(super) fn drawing(&self, shown: &BTreeSet<usize>, faults: &[&FaultPeriod]) -> String {
         let mut rows = self.other_rows(shown);
         for place in shown {
             let message = &self.traffic.messages[*place];
@@ -242,7 +240,7 @@ impl Diagram<'_> {
                 let mut fate = String::new();
                 if let Some(EventKind::Drop(why)) = end.map(|end| end.kind) {
                     cells = cells.replace(['►', '◄'], &DROPPED.to_string());
-                    let _ = write!(fate, ": {}", words::dropped(why));
+                    let _ = write!(fate, ": {}", words::dropped(why, message));
                 }
                 if let Some(end) =
                     end.filter(|it| message.is_dropped() && self.cites_time(message, it))
@@ -264,7 +262,9 @@ impl Diagram<'_> {
                 let message = &messages[*place];
                 let (src, dest) = (&*message.sent.src, &*message.sent.dest);
                 let (mark, fate) = match end.kind {
-                    EventKind::Drop(why) => (Mark::Sign(dest, DROPPED), words::dropped(why)),
+                    EventKind::Drop(why) => {
+                        (Mark::Sign(dest, DROPPED), words::dropped(why, message))
+                    }
                     _ => (Mark::Delivered(src, dest), "delivered"),
                 };
                 let delay = (end.time - message.sent.time) as f64 / 1e9;
@@ -350,11 +350,7 @@ impl Diagram<'_> {
     }
 
     /// Returns the rows at which faults begin and end.
-    fn fault_rows(&self, faults: &[&FaultPeriod<'_>], shown: &BTreeSet<usize>) -> Vec<Row> {
-        let history = self.tested.run.entries();
-        let nemesis: Vec<&Op> = history
-            .filter(|op| op.process == Process::Nemesis)
-            .collect();
+    fn fault_rows(&self, faults: &[&FaultPeriod], shown: &BTreeSet<usize>) -> Vec<Row> {
         let row = |time, text: String| Row {
             time,
             order: 0,
@@ -362,34 +358,21 @@ impl Diagram<'_> {
         };
         let mut rows = Vec::new();
         for fault in faults {
-            // The listing has the links of a partition.
-            let of_nodes = |value: Option<&Edn>| {
-                let effect = value.filter(|it| it.as_map().is_some()).map(words::effect);
-                let effect = effect.filter(|it| !it.is_empty());
-                effect
-                    .map(|it| format!(": {}", self.cut(&it, BODY)))
-                    .unwrap_or_default()
+            let note = |verb: &str, effect: Option<String>| match effect {
+                Some(effect) => format!("{} {verb}: {}", fault.kind, self.cut(&effect, BODY)),
+                None => format!("{} {verb}", fault.kind),
             };
-            rows.push(row(
-                fault.start,
-                format!("{} begins{}", fault.kind, of_nodes(fault.detail)),
-            ));
-            let Some(stop) = fault.stop else { continue };
+            // The listing has the changes to the network.
+            let is_of_node = |it: &Change| matches!(it, Change::Node(..) | Change::Speed(_));
+            let effect = words::effect(fault).filter(|_| fault.changes.iter().any(is_of_node));
+            rows.push(row(fault.start, note("begins", effect)));
             // A period lasts until its nodes have started again, and they send messages before that.
-            let known = self
-                .tested
-                .plan
-                .faults
-                .iter()
-                .find(|it| it.name() == fault.kind);
-            let ending = known.map(|it| it.functions().1);
-            let pairs = nemesis.chunks_exact(2);
-            let mut ends = pairs
-                .filter(|it| it[1].time == stop && ending.as_ref().is_some_and(|f| it[1].f == *f));
-            let (time, value) = ends
-                .next()
-                .map_or((stop, None), |it| (it[0].time, Some(&it[1].value)));
-            let end = row(time, format!("{} ends{}", fault.kind, of_nodes(value)));
+            let (time, effect) = match (&fault.repair, fault.stop) {
+                (Some((time, changes)), _) => (*time, words::changes(changes)),
+                (None, Some(stop)) => (stop, None),
+                (None, None) => continue,
+            };
+            let end = row(time, note("ends", effect));
             // The fault may have dropped a message in its last moment.
             let ends = shown.iter().flat_map(|it| &self.traffic.messages[*it].ends);
             let drops = ends.filter(|it| it.time == time && it.kind != EventKind::Recv);

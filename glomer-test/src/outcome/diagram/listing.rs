@@ -17,14 +17,14 @@ const EFFECT: usize = 160;
 
 impl Diagram<'_> {
     /// Returns a line for each operation and for each of these faults, in the order of their start.
-    pub(super) fn listing(&self, faults: &[&FaultPeriod<'_>]) -> String {
+    pub(super) fn listing(&self, faults: &[&FaultPeriod]) -> String {
         let operations = self.operations();
         let of_operations = operations.iter();
         let of_operations =
             of_operations.map(|(begun, ended)| (begun.time, self.operation(begun, *ended)));
         let of_faults = faults.iter().map(|fault| {
             let until = fault.stop.map(|stop| format!(" until {}", seconds(stop)));
-            let effect = fault.detail.map(|it| format!(": {}", words::effect(it)));
+            let effect = words::effect(fault).map(|it| format!(": {it}"));
             let effect = self.cut(&effect.unwrap_or_default(), EFFECT);
             let text = format!("{}{}{effect}", fault.kind, until.unwrap_or_default());
             (fault.start, text)

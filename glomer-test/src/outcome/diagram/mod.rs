@@ -33,7 +33,7 @@ pub struct Diagram<'a> {
     tested: &'a Tested,
     traffic: Traffic<'a>,
     /// The faults that changed something.
-    faults: Vec<FaultPeriod<'a>>,
+    faults: Vec<&'a FaultPeriod>,
     /// Number of columns of the terminal.
     width: usize,
     is_whole: bool,
@@ -76,8 +76,8 @@ impl<'a> Diagram<'a> {
                 || involves_client(&event.src, &event.dest)
                     && spans.iter().any(|span| span.contains(&event.time))
         };
-        let mut faults = tested.fault_periods();
-        faults.retain(words::has_effect);
+        let faults = run.journal.faults().iter();
+        let faults = faults.filter(|it| !it.changes.is_empty()).collect();
         Diagram {
             tested,
             traffic: Traffic::of(run, &tested.plan, keep),
@@ -154,8 +154,8 @@ impl<'a> Diagram<'a> {
     }
 
     /// Returns the faults, or those nearest to these messages if the run has many.
-    fn faults_near(&self, shown: &BTreeSet<usize>) -> Vec<&FaultPeriod<'a>> {
-        let mut faults: Vec<&FaultPeriod<'a>> = self.faults.iter().collect();
+    fn faults_near(&self, shown: &BTreeSet<usize>) -> Vec<&FaultPeriod> {
+        let mut faults: Vec<&FaultPeriod> = self.faults.clone();
         if !self.is_whole {
             faults.sort_by_cached_key(|fault| {
                 let times = shown

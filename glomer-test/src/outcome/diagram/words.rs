@@ -7,14 +7,11 @@ use glomer_runtime::sim::Dropped;
 use crate::edn::Edn;
 use crate::engine::readable;
 use crate::internal::listed;
-use crate::internal::period::FaultPeriod;
+use crate::internal::period::{Change, FaultPeriod};
 use crate::outcome::traffic::{Message, Traffic};
 
 /// The fields that only connect a reply with its request.
 const IDS: [&str; 2] = ["msg_id", "in_reply_to"];
-
-/// The results of a fault for nodes that it left as they were.
-const UNCHANGED: [&str; 3] = ["already-running", "already-dead", "not-paused"];
 
 /// Returns the type of a message and its fields, without its ids: `decide tx=7 commit=true`.
 pub(super) fn content(message: &Message<'_>) -> String {
@@ -51,44 +48,44 @@ fn fields(message: &Message<'_>, is_shown: impl Fn(&str) -> bool) -> String {
     fields.collect::<String>().replace(char::is_control, " ")
 }
 
-pub(super) fn dropped(why: Dropped) -> &'static str {
+pub(super) fn dropped(why: Dropped, message: &Message<'_>) -> &'static str {
     match why {
+        Dropped::Loss if message.is_disconnected => "lost with its connection",
         Dropped::Loss => "lost",
         Dropped::Partition => "dropped by a partition",
         Dropped::Down => "dropped, its receiver is down",
     }
 }
 
-/// Returns whether a fault changed something. A kill of a dead node does not.
-pub(super) fn has_effect(fault: &FaultPeriod<'_>) -> bool {
-    fault.detail.is_none_or(|detail| !effect(detail).is_empty())
+/// Describes what a fault did: `n0 drops messages from n1`, `n2 killed`, `factor 10`.
+pub(super) fn effect(fault: &FaultPeriod) -> Option<String> {
+    changes(&fault.changes).or_else(|| fault.detail.as_ref().map(amount))
 }
 
-/// Describes the value of a fault in a history: `n0 drops messages from n1`, `n2 killed`.
-pub(super) fn effect(value: &Edn) -> String {
-    let entries = match (value, value.as_seq()) {
-        (Edn::Map(entries), _) | (_, Some([_, Edn::Map(entries)])) => entries,
-        (Edn::Float(_), _) => return format!("each message with probability {value}"),
-        _ => return plain(value),
-    };
-    let is_held = value.as_seq().and_then(|it| it.first()?.name()) == Some("held");
-    let verb = if is_held { "waits for" } else { "drops" };
-    let is_unchanged = |state: &Edn| match state.as_seq() {
-        Some(others) => others.is_empty(),
-        None => state.name().is_some_and(|name| UNCHANGED.contains(&name)),
-    };
-    let changed = entries.iter().filter(|(_, state)| !is_unchanged(state));
-    let parts = changed.map(|(node, state)| {
-        let node = node.name().unwrap_or_default();
-        match state.as_seq() {
-            Some(others) => {
-                let others: Vec<&str> = others.iter().filter_map(Edn::name).collect();
-                format!("{node} {verb} messages from {}", listed(&others))
-            }
-            None => format!("{node} {}", plain(state)),
-        }
+/// Describes the changes to links and to the conditions of nodes, if there are any.
+pub(super) fn changes(changes: &[Change]) -> Option<String> {
+    let all = |names: &[String]| listed(&names.iter().map(String::as_str).collect::<Vec<_>>());
+    let parts = changes.iter().filter_map(|change| match change {
+        Change::Cut(node, from) => Some(format!("{node} drops messages from {}", all(from))),
+        Change::Hold(node, from) => Some(format!("{node} waits for messages from {}", all(from))),
+        Change::Node(node, condition) => Some(format!("{node} {}", condition.name())),
+        Change::Speed(_) | Change::Loss | Change::Network => None,
     });
-    parts.collect::<Vec<_>>().join("; ")
+    parts.reduce(|text, part| format!("{text}; {part}"))
+}
+
+/// Describes the value of a fault in a history.
+fn amount(value: &Edn) -> String {
+    match value {
+        Edn::Map(entries) => {
+            let parts = entries
+                .iter()
+                .map(|(name, it)| format!("{} {}", plain(name), plain(it)));
+            parts.collect::<Vec<String>>().join("; ")
+        }
+        Edn::Float(_) => format!("each message with probability {value}"),
+        _ => plain(value),
+    }
 }
 
 /// Returns a name without its colon or quotes, and any other value as EDN.
@@ -102,7 +99,7 @@ mod tests {
 
     #[test]
     fn a_fault_is_described_with_its_number() {
-        assert_eq!(effect(&Edn::map([("factor", 10.into())])), "factor 10");
-        assert_eq!(effect(&0.5.into()), "each message with probability 0.5");
+        assert_eq!(amount(&Edn::map([("factor", 10.into())])), "factor 10");
+        assert_eq!(amount(&0.5.into()), "each message with probability 0.5");
     }
 }

@@ -12,7 +12,7 @@ use super::fields::ValueFields;
 use super::neighbours::NeighbourGraph;
 use crate::edn::Edn;
 use crate::engine::journal::{EventKind, Journal, NetEvent, involves_client};
-use crate::internal::period::FaultPeriod;
+use crate::internal::period::{Change, FaultPeriod};
 use crate::internal::{Sentence, Subject, capital, counted, listed};
 use crate::outcome::journal_body::JournalBody;
 use crate::verdict::Carried;
@@ -25,7 +25,7 @@ const MOST_MARKED: usize = 1_000;
 pub(super) struct Messages<'a> {
     journal: &'a Journal,
     fields: &'a ValueFields,
-    faults: &'a [FaultPeriod<'a>],
+    faults: &'a [FaultPeriod],
     /// The topology, if clients sent one to the nodes.
     neighbours: Option<NeighbourGraph>,
     /// The time of the last event in the journal, if later ones are missing.
@@ -123,7 +123,7 @@ impl<'a> Messages<'a> {
     pub(super) fn new(
         journal: &'a Journal,
         fields: &'a ValueFields,
-        faults: &'a [FaultPeriod<'a>],
+        faults: &'a [FaultPeriod],
         wanted: Vec<Carried>,
     ) -> Self {
         let mut topologies = (journal.events().iter())
@@ -557,23 +557,23 @@ impl<'a> Messages<'a> {
             return (usize::MAX, text);
         };
         let src = &*message.sent.src;
-        let active_fault = |of: &dyn Fn(&FaultPeriod<'_>) -> bool, when: i64| {
+        let active_fault = |of: &dyn Fn(&FaultPeriod) -> bool, when: i64| {
             let periods = self.faults.iter();
             periods
                 .enumerate()
                 .find(|(_, fault)| fault.covers(when) && of(fault))
         };
-        // A hold names links, too, but drops nothing.
-        let is_cut = |fault: &FaultPeriod<'_>| {
-            let how = fault.detail.and_then(|it| it.as_seq()?.first()?.name());
-            how != Some("held") && fault.cuts(src, node)
-        };
+        let is_cut = |fault: &FaultPeriod| fault.cuts(src, node);
+        let loses = |fault: &FaultPeriod| fault.changes.contains(&Change::Loss);
         match why {
             Dropped::Partition => match active_fault(&is_cut, *time) {
                 Some((place, fault)) => (place, format!("{} dropped {{}}", fault.words())),
                 None => (usize::MAX - 3, "a partition dropped {}".to_owned()),
             },
-            Dropped::Loss => match active_fault(&|fault| fault.kind == "loss", message.sent.time) {
+            Dropped::Loss if self.journal.is_disconnected(message.sent.id) => {
+                (usize::MAX - 4, "a broken connection lost {}".to_owned())
+            }
+            Dropped::Loss => match active_fault(&loses, message.sent.time) {
                 Some((place, fault)) => (
                     place,
                     format!("the network lost {{}} during {}", fault.words()),
@@ -665,14 +665,10 @@ fn seconds(ns: i64) -> String {
 
 #[cfg(test)]
 mod tests {
-    // It reads the histories.
-    use glomer_checkers as _;
-
     use std::time::Duration;
 
     use super::*;
-    use crate::faults::Faults;
-    use crate::internal::period;
+    use crate::internal::period::Condition;
 
     /// A journal under construction, with times in milliseconds.
     #[derive(Default)]
@@ -708,15 +704,18 @@ mod tests {
             net
         }
 
-        /// Returns the text about 7 on its way to n1 until 1 s.
-        fn explained(&self, history: &str) -> Option<String> {
-            self.sentence(history).map(|(text, _)| text)
+        /// Returns the text about 7 on its way to n1 until 1 s. A fault kills these nodes at 0.4 s.
+        fn explained(&self, killed: &[&str]) -> Option<String> {
+            self.sentence(killed).map(|(text, _)| text)
         }
 
-        fn sentence(&self, history: &str) -> Option<Sentence> {
-            let history: crate::history::History = history.parse().unwrap();
-            let faults = Faults::built_in();
-            let periods = period::periods(&history, &faults);
+        fn sentence(&self, killed: &[&str]) -> Option<Sentence> {
+            let kill = |node: &&str| FaultPeriod {
+                start: 400_000_000,
+                changes: vec![Change::Node((*node).to_owned(), Condition::Killed)],
+                ..FaultPeriod::default()
+            };
+            let periods: Vec<FaultPeriod> = killed.iter().map(kill).collect();
             let what = Carried {
                 value: 7.into(),
                 node: "n1".to_owned(),
@@ -731,9 +730,17 @@ mod tests {
 
     const SPREAD: &str = r#"{"type":"spread","seq":9,"values":[3,7]}"#;
     const TO_N1: (&str, &str) = ("n0", "n1");
-    const KILLED: &str = r#"
-        {:time 400000000, :type :info, :process :nemesis, :f :kill, :value :one}
-        {:time 400000000, :type :info, :process :nemesis, :f :kill, :value {"n1" :killed}}"#;
+    const KILLED: &[&str] = &["n1"];
+
+    #[test]
+    fn a_loss_on_a_broken_connection_is_explained() {
+        let mut net = Net::adding();
+        let spread = r#"{"type":"spread","values":[7]}"#;
+        net.message(20, TO_N1, spread, (30, EventKind::Drop(Dropped::Loss)));
+        net.0.add_disconnected(net.1);
+        let text: String = net.explained(&[]).unwrap();
+        assert!(text.contains("a broken connection lost"), "{text}");
+    }
 
     #[test]
     fn a_message_in_flight_is_explained() {
@@ -742,7 +749,7 @@ mod tests {
         net.message(11, ("c5", "n0"), other, (11, EventKind::Recv));
         net.message(900, TO_N1, SPREAD, (1_100, EventKind::Recv));
         assert_eq!(
-            net.explained("").as_deref(),
+            net.explained(&[]).as_deref(),
             Some(
                 "n0 sent it to n1 at 0.900 s, but the message had not arrived by 1.000 s. Nobody \
                  sent it to n1 again."
@@ -756,14 +763,14 @@ mod tests {
         let late = "only at 1.001 s, after the read had begun.";
         let mut net = Net::adding();
         net.message(1_001, TO_N1, spread, (1_002, EventKind::Recv));
-        assert_eq!(net.explained(""), Some(format!("n0 sent it to n1 {late}")));
+        assert_eq!(net.explained(&[]), Some(format!("n0 sent it to n1 {late}")));
         let mut net = Net::adding();
         net.message(20, TO_N1, spread, (30, EventKind::Drop(Dropped::Loss)));
         net.message(1_001, TO_N1, spread, (1_002, EventKind::Recv));
         net.message(1_500, TO_N1, spread, (1_502, EventKind::Recv));
         let lost = "n0 sent it to n1 at 0.020 s, but the network lost the message.";
         assert_eq!(
-            net.explained(""),
+            net.explained(&[]),
             Some(format!("{lost} n0 sent it to n1 again {late}"))
         );
     }
@@ -796,7 +803,7 @@ mod tests {
         let spread = r#"{"type":"spread","values":{"7":true}}"#;
         net.message(20, ("n0", "n2"), spread, (30, EventKind::Recv));
         assert_eq!(
-            net.explained("").as_deref(),
+            net.explained(&[]).as_deref(),
             Some("n2 got it; nobody sent it to n1.")
         );
     }
@@ -817,13 +824,13 @@ mod tests {
         );
         let lost = "n0 sent it to n2 at 0.020 s, but the network lost the message.";
         assert_eq!(
-            net.explained("").unwrap(),
+            net.explained(&[]).unwrap(),
             format!("{lost} So n2 could not pass it on to n1.")
         );
         // A neighbour that has the value and does not send it explains more.
         net.message(40, ("n0", "n3"), spread, (50, EventKind::Recv));
         assert_eq!(
-            net.explained("").unwrap(),
+            net.explained(&[]).unwrap(),
             "n3 got it; nobody sent it to n1."
         );
     }
@@ -837,7 +844,7 @@ mod tests {
         let counted = r#"{"type":"ping","seq":7}"#;
         net.message(30, TO_N1, counted, (31, EventKind::Recv));
         assert_eq!(
-            net.explained("").as_deref(),
+            net.explained(&[]).as_deref(),
             Some("No message between nodes shows it in plain form. n0 then sent 2 messages to n1.")
         );
     }
@@ -850,7 +857,7 @@ mod tests {
         let digest = r#"{"type":"digest","lengths":{"n0":7},"log":{"ends":{"n1":7}}}"#;
         net.message(40, TO_N1, digest, (50, EventKind::Recv));
         assert_eq!(
-            net.explained("").unwrap(),
+            net.explained(&[]).unwrap(),
             "n0 sent it to n1 at 0.020 s, but the network lost the message. Nobody sent it to n1 again."
         );
     }
@@ -858,11 +865,11 @@ mod tests {
     #[test]
     fn a_dropped_message_may_have_the_value_in_another_form() {
         let mut net = Net::adding();
-        assert_eq!(net.explained("").unwrap(), "n0 sent it to no other node.");
+        assert_eq!(net.explained(&[]).unwrap(), "n0 sent it to no other node.");
         let bits = r#"{"type":"spread","values":"0x80"}"#;
         net.message(20, TO_N1, bits, (30, EventKind::Drop(Dropped::Partition)));
         assert_eq!(
-            net.explained("").unwrap(),
+            net.explained(&[]).unwrap(),
             "No message between nodes shows it in plain form. n0 then sent 1 message to n1, which \
              was dropped."
         );
@@ -874,7 +881,7 @@ mod tests {
         let spread = r#"{"type":"spread","values":[7]}"#;
         net.message(20, TO_N1, spread, (30, EventKind::Recv));
         assert_eq!(
-            net.explained("").as_deref(),
+            net.explained(&[]).as_deref(),
             Some("n1 received it from n0 at 0.030 s, but does not have it.")
         );
     }
@@ -909,19 +916,19 @@ mod tests {
 
     #[test]
     fn a_sentence_is_about_the_message_that_it_names_first() {
-        let subject = |net: &Net, history: &str| net.sentence(history).unwrap().1[0];
+        let subject = |net: &Net, killed: &[&str]| net.sentence(killed).unwrap().1[0];
         let spread = r#"{"type":"spread","values":[7]}"#;
         let lost = EventKind::Drop(Dropped::Loss);
         let mut net = Net::adding();
-        assert_eq!(subject(&net, ""), Subject::Ended(1, 10_000_000));
+        assert_eq!(subject(&net, &[]), Subject::Ended(1, 10_000_000));
         net.message(20, ("n0", "n2"), spread, (30, EventKind::Recv));
-        assert_eq!(subject(&net, ""), Subject::Ended(2, 30_000_000));
+        assert_eq!(subject(&net, &[]), Subject::Ended(2, 30_000_000));
         net.message(40, TO_N1, spread, (50, lost));
         net.message(60, ("n2", "n0"), spread, (70, lost));
-        assert_eq!(subject(&net, ""), Subject::Sent(3));
+        assert_eq!(subject(&net, &[]), Subject::Sent(3));
         net.message(80, TO_N1, spread, (90, EventKind::Recv));
         net.event(95, EventKind::Recv, TO_N1, spread);
-        assert_eq!(subject(&net, ""), Subject::Ended(5, 95_000_000));
+        assert_eq!(subject(&net, &[]), Subject::Ended(5, 95_000_000));
         assert_eq!(subject(&net, KILLED), Subject::Ended(5, 90_000_000));
     }
 
@@ -933,7 +940,7 @@ mod tests {
         net.message(20, ("n0", "n2"), spread, (30, EventKind::Recv));
         let read = r#"{"type":"read_ok","messages":[7],"in_reply_to":8}"#;
         net.message(40, ("n2", "c9"), read, (40, EventKind::Recv));
-        assert_eq!(net.explained(""), None);
+        assert_eq!(net.explained(&[]), None);
     }
 
     #[test]
@@ -947,7 +954,7 @@ mod tests {
         let spread = r#"{"type":"spread","values":[17,7]}"#;
         net.message(20, TO_N1, spread, (30, EventKind::Drop(Dropped::Loss)));
         assert_eq!(
-            net.explained("").as_deref(),
+            net.explained(&[]).as_deref(),
             Some(
                 "n0 sent it to n1 at 0.020 s, but the network lost the message. Nobody sent it to \
                  n1 again."
@@ -970,7 +977,7 @@ mod tests {
         net.message(20, TO_N1, spread, (30, EventKind::Drop(Dropped::Loss)));
         fill(&mut net);
         assert_eq!(
-            net.explained("").as_deref(),
+            net.explained(&[]).as_deref(),
             Some(
                 "n0 sent it to n1 at 0.020 s, but the network lost the message. Up to 0.500 s, as \
                  far as messages are kept, nobody sent it to n1 again."
@@ -980,7 +987,7 @@ mod tests {
         fill(&mut late);
         let kept = late.0.events().len();
         assert_eq!(
-            late.explained(""),
+            late.explained(&[]),
             Some(format!(
                 "Its fate is unknown: the journal has only the first {kept} events of the network, up \
                  to 0.500 s."

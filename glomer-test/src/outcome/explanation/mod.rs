@@ -27,7 +27,7 @@ use crate::drivers::run::Run;
 use crate::edn::Edn;
 use crate::faults::{Faults, MessageChange};
 use crate::history::Process;
-use crate::internal::{AnyWorkload, Cast, ReasonExt, SettingExt, Subject, period};
+use crate::internal::{AnyWorkload, Cast, ReasonExt, SettingExt, Subject};
 use crate::verdict::{Reason, Validity, Verdict};
 use crate::workloads::Setting;
 
@@ -86,14 +86,14 @@ impl Explanation {
         run: &Run,
         workload: &AnyWorkload,
         setting: &Setting,
-        faults: &Faults,
+        _: &Faults,
     ) -> Explanation {
         let verdicts: Vec<(&str, &Verdict)> = verdicts.into_iter().collect();
         let is_unavailable = verdicts
             .iter()
             .any(|(name, verdict)| *name == "availability" && verdict.validity() != Validity::True);
         let why = Explanation::of_history(verdicts);
-        why.with_messages(run, workload, setting, faults, is_unavailable)
+        why.with_messages(run, workload, setting, is_unavailable)
     }
 
     /// Explains the findings of the checkers in a run, and adds what happened to messages.
@@ -110,7 +110,7 @@ impl Explanation {
         };
         let is_unavailable = findings.iter().any(|it| it.kind == Kind::TooFewSucceeded);
         let (workload, setting) = (&expected.workload, &expected.setting);
-        why.with_messages(run, workload, setting, &expected.faults, is_unavailable)
+        why.with_messages(run, workload, setting, is_unavailable)
     }
 
     /// `is_unavailable` says whether too few operations succeeded.
@@ -119,7 +119,6 @@ impl Explanation {
         run: &Run,
         workload: &AnyWorkload,
         setting: &Setting,
-        faults: &Faults,
         is_unavailable: bool,
     ) -> Explanation {
         let mut why = self;
@@ -133,7 +132,6 @@ impl Explanation {
         let unusable = missing.into_iter().chain(malformed);
         why.reasons
             .splice(0..0, unusable.filter(|_| run.problem.is_none()));
-        let periods = period::periods_of(run.entries(), faults);
         let fields = ValueFields::new(workload.value_fields(), &run.journal);
         let wanted = RefCell::new(Vec::new());
         for reason in &why.reasons {
@@ -143,9 +141,14 @@ impl Explanation {
             });
         }
         // One search for all values reads a long journal once.
-        let messages = Messages::new(&run.journal, &fields, &periods, wanted.into_inner());
+        let messages = Messages::new(
+            &run.journal,
+            &fields,
+            run.journal.faults(),
+            wanted.into_inner(),
+        );
         let cited = why.reasons.iter().flat_map(Reason::operations);
-        let numbers = Traffic::numbers_by_operation(run, setting, &cited.copied().collect());
+        let numbers = Traffic::numbers_by_operation(run, &cited.copied().collect());
         for reason in &mut why.reasons {
             let named = RefCell::new(Vec::new());
             let describe = |what: &_| messages.describe(what, &mut named.borrow_mut());
@@ -190,19 +193,19 @@ impl Explanation {
         self.reasons.iter_mut().for_each(Reason::forget_maelstrom);
     }
 
-    /// Names an old value that `seq-kv` returned during the read that the first reason is about.
+    /// Names an old value that `seq-kv` returned during the operation that the first reason is about.
     fn add_stale_read(&mut self, run: &Run, setting: &Setting) -> Option<()> {
         let first = self.reasons.first_mut()?;
         let index = *first.operations().first()?;
         let mut pairs = run.pairs().into_iter();
-        let (read, end) = pairs.find(|(op, _)| op.index == index && op.f == "read")?;
+        let (begun, end) = pairs.find(|(op, _)| op.index == index)?;
         let end = end?;
-        let Process::Client(process) = read.process else {
+        let Process::Client(process) = begun.process else {
             return None;
         };
         let cast = setting.cast();
         let node = cast.node(process)?;
-        let stale = StaleRead::find(&run.journal, node, read.time..=end.time)?;
+        let stale = StaleRead::find(&run.journal, node, begun.time..=end.time)?;
         first.mark([stale.message]);
         self.explain(&stale.describe(node), Some(Subject::Sent(stale.message)));
         Some(())

@@ -4,19 +4,21 @@ use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
-use crate::drivers::node_errors::NodeErrors;
+use crate::command::stored::upgrade;
+use crate::drivers::run::Run;
 use crate::engine::journal::Journal;
 use crate::faults::Faults;
 use crate::history::Recording;
 use crate::internal::{VerdictExt, capital};
 use crate::objects::Object;
 use crate::outcome::explanation::Explanation;
-use crate::outcome::results::{Ending, Results};
+use crate::outcome::results::Results;
 use crate::outcome::verdicts::Verdicts;
 use crate::report::store;
 use crate::report::summary::RunSummary;
-use crate::report::{self, ReportInput, events, exports, stand_in};
+use crate::report::{ReportInput, save, stand_in};
 use crate::verdict::{Reason, Verdict};
+use crate::workloads::Setting;
 
 /// The option in `run.json` that names the checked file. Only reports of `glomer check` have it.
 const CHECKED: &str = "checked file";
@@ -73,35 +75,21 @@ impl Page<'_> {
         let (history, note) = recording.into_timed_history();
         results.warnings.extend(note);
         results.update_map();
-        let (ending, journal) = (Ending::of(None, results.validity), Journal::default());
+        let mut run = Run::recorded(history, Journal::default());
+        upgrade::add_causes(&mut run, &Faults::none(), &Setting::new(1));
         let workload = Object::named(self.workload).map_or(self.workload, |it| it.name());
 
         store::make_dir(dir)?;
         let summary = RunSummary {
-            options: options.clone(),
-            ..RunSummary::of_results(workload, &[], &history, &results)
+            options,
+            ..RunSummary::of_results(workload, &[], &run.history, &results)
         };
-        summary.write(dir)?;
-        exports::write_results(dir, &results.map, ending)?;
-        exports::write_history(dir, &history)?;
-        events::write(dir, &journal, &[], &[], &dir.join(store::NODE_LOGS))?;
+        let workload = stand_in::workload(workload, checked.workload.clone());
         let input = ReportInput {
-            workload: &stand_in::workload(workload, checked.workload.clone()),
-            options: &options,
-            seed: 0,
-            replay: "",
-            problem: None,
-            history: &history,
-            nemesis: &Faults::none(),
-            journal: &journal,
-            results: &results,
-            node_errors: &NodeErrors::default(),
-            unrepeatable: None,
-            ending,
-            logs: &[],
-            files: &exports::files_in(dir),
+            options: &summary.options,
+            ..ReportInput::new(&workload, &run, &results)
         };
-        report::write(dir, &input)?;
+        save::run(dir, &input, &summary)?;
         Ok(dir.join("index.html"))
     }
 }

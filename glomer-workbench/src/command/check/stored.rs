@@ -7,7 +7,7 @@ use std::process::ExitCode;
 use super::{Args, shown};
 use crate::command::brief::Paint;
 use crate::command::layout::{print, print_error};
-use crate::command::{stored_options, stored_run};
+use crate::command::{stored, stored_options};
 use crate::drivers::terminal;
 use crate::edn::Edn;
 use crate::history::History;
@@ -15,7 +15,7 @@ use crate::internal::Workloads;
 use crate::outcome::ending::{Ending, Reader};
 use crate::outcome::summary::Summary;
 use crate::outcome::verdicts::Verdicts;
-use crate::report::exports::HISTORIES;
+use crate::report::save::HISTORIES;
 use crate::report::store;
 use crate::verdict::{Validity, Verdict};
 
@@ -25,11 +25,11 @@ use crate::verdict::{Validity, Verdict};
 /// If the run is half-written, or its schedule is damaged.
 pub(super) fn run_of(args: &Args) -> io::Result<Option<PathBuf>> {
     let folders = [args.history.clone(), args.history.join("latest")];
-    let Some(dir) = folders.into_iter().find(|dir| stored_run::is_run(dir)) else {
+    let Some(dir) = folders.into_iter().find(|dir| stored::is_run(dir)) else {
         return Ok(None);
     };
     store::require_finished(&dir)?;
-    if !stored_run::is_scheduled(&dir) || args.asks_more_than_a_verdict() {
+    if !stored::is_scheduled(&dir) || args.asks_more_than_a_verdict() {
         return Ok(None);
     }
     let is_of_run = match &args.workload {
@@ -44,7 +44,7 @@ pub(super) fn run_of(args: &Args) -> io::Result<Option<PathBuf>> {
 /// # Errors
 /// If a file of the run is missing, cut or damaged.
 pub(super) fn check(dir: &Path, args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
-    let attempt = stored_run::read(dir, None, workloads, None)?.attempt;
+    let attempt = stored::load(dir, None, workloads, None)?.attempt;
     let (results, workload) = (&attempt.results, &attempt.plan.workload);
     print_error(&format!(
         "Checking {} as a run of {workload}, with its options",
@@ -85,8 +85,8 @@ pub(super) fn lacks_final_phase(file: &Path, history: &History) -> io::Result<bo
         return Ok(false);
     };
     store::require_finished(dir)?;
-    match stored_run::is_scheduled(dir) {
-        true => stored_run::confirm_history(dir, file, history),
+    match stored::is_scheduled(dir) {
+        true => stored::history::confirm(dir, file, history),
         false => Ok(false),
     }
 }

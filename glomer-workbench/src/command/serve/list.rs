@@ -11,11 +11,11 @@ use jiff::Zoned;
 use maud::{Markup, html};
 
 use super::responses::document;
-use crate::command::stored_page::has_related;
+use crate::command::stored::has_related;
+use crate::command::stored::{self, live};
 use crate::command::this_program::shell_command;
-use crate::command::{live_page, stored_run};
 use crate::internal::{counted, without_numbers};
-use crate::report::store::{NAME, SMALLEST};
+use crate::report::store::{NAME, SMALLEST, has_name_of_link, is_copy};
 use crate::report::summary::RunSummary;
 use crate::report::{address, compare};
 
@@ -86,6 +86,19 @@ fn runs(store: &Path) -> io::Result<Vec<ListedRun>> {
                 .filter_map(|name| listed(store, Some(&folder), name)),
         );
     }
+    // In a copy of a store, links may have become folders.
+    let dir = |run: &ListedRun| store.join(&run.path[1..]);
+    let links: Vec<ListedRun> = runs
+        .extract_if(.., |it| has_name_of_link(&dir(it)))
+        .collect();
+    for link in links {
+        let mut alike = runs
+            .iter()
+            .filter(|it| it.summary.seed == link.summary.seed);
+        if !alike.any(|run| is_copy(&dir(&link), &dir(run))) {
+            runs.push(link);
+        }
+    }
     runs.sort_by(|a, b| (b.time, &b.path).cmp(&(a.time, &a.path)));
     Ok(runs)
 }
@@ -94,9 +107,9 @@ fn runs(store: &Path) -> io::Result<Vec<ListedRun>> {
 fn listed(store: &Path, folder: Option<&str>, name: &str) -> Option<ListedRun> {
     let path = folder.map_or(name.to_owned(), |folder| format!("{folder}/{name}"));
     let dir = store.join(&path);
-    let summary = match live_page::is_running(&dir) {
+    let summary = match live::is_running(&dir) {
         true => RunSummary::running(),
-        false => stored_run::is_run(&dir).then(|| RunSummary::read(&dir))?,
+        false => stored::is_run(&dir).then(|| RunSummary::read(&dir))?,
     };
     let named = start(name).map(|time| time.timestamp().into());
     let workload = summary.workload.as_deref().or(folder);

@@ -10,8 +10,8 @@ use std::time::SystemTime;
 
 use tempfile::TempDir;
 
-use crate::command::page_cache;
-use crate::command::stored_page::PageOf;
+use crate::command::stored::page::PageOf;
+use crate::command::stored::page_cache;
 use crate::internal::Workloads;
 use crate::report::summary::RunSummary;
 use crate::report::{compare, store};

@@ -184,7 +184,7 @@ impl<'a> Head<'a> {
 /// If `write` fails.
 pub(super) fn diagram(
     journal: &Journal,
-    faults: &[FaultPeriod<'_>],
+    faults: &[FaultPeriod],
     reasons: &[Reason],
     failed: Option<&FailedTurn>,
     most: u64,

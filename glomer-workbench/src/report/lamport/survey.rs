@@ -60,7 +60,7 @@ impl<'a> Survey<'a> {
     pub(super) fn of(
         journal: &'a Journal,
         of_nodes: &[NodeEvent<'a>],
-        faults: &[FaultPeriod<'_>],
+        faults: &[FaultPeriod],
         marked: &[u64],
     ) -> Survey<'a> {
         let marked: HashSet<u64> = marked.iter().copied().collect();
@@ -75,7 +75,7 @@ impl<'a> Survey<'a> {
         journal: &'a Journal,
         of_nodes: &[NodeEvent<'a>],
         with_init: bool,
-        faults: &[FaultPeriod<'_>],
+        faults: &[FaultPeriod],
         marked: &HashSet<u64>,
     ) -> Survey<'a> {
         let mut survey = Survey {
@@ -203,7 +203,7 @@ struct Bounds {
 }
 
 impl Bounds {
-    fn of(faults: &[FaultPeriod<'_>]) -> Bounds {
+    fn of(faults: &[FaultPeriod]) -> Bounds {
         let stops = faults.iter().filter_map(|fault| fault.stop);
         let past = stops.map(|stop| stop.saturating_add(1));
         let mut times: Vec<i64> = faults.iter().map(|it| it.start).chain(past).collect();
@@ -220,7 +220,7 @@ impl Bounds {
         }
     }
 
-    fn first_steps(&self, faults: &[FaultPeriod<'_>], end: usize) -> Vec<Option<usize>> {
+    fn first_steps(&self, faults: &[FaultPeriod], end: usize) -> Vec<Option<usize>> {
         let step = |time: i64| self.steps.get(&time).copied().unwrap_or(end);
         let firsts = faults.iter().map(|fault| {
             let first = step(fault.start);

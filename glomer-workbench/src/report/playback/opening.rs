@@ -30,7 +30,7 @@ impl<'a> Opening<'a> {
         let last = diagram.last().map(|step| (step, diagram.end));
         let Some(reason) = run.results.why.reasons().first() else {
             // A problem ends the run.
-            return at(run.problem.and(last));
+            return at(run.problem.as_ref().and(last));
         };
         let lines = reason.lines_with_subjects();
         let event_of = |(_, subjects): &(String, &[Subject])| diagram.step_of(*subjects.first()?);

@@ -13,7 +13,7 @@ use super::opening::Opening;
 use super::states;
 use crate::edn::Edn;
 use crate::internal::ReasonExt;
-use crate::internal::period::FaultPeriod;
+use crate::internal::period::{Change, FaultPeriod};
 use crate::outcome::explanation::fields::ValueFields;
 use crate::report::clients::ClientNames;
 use crate::report::lamport::{Diagram, json};
@@ -74,7 +74,7 @@ struct Fault<'a> {
     start: i64,
     stop: Option<i64>,
     /// The nodes whose messages each node drops.
-    cuts: Vec<(&'a str, Vec<&'a str>)>,
+    cuts: Vec<(&'a str, &'a [String])>,
     /// The effect of the fault on nodes: `killed`, `paused`, …
     struck: Vec<(&'a str, &'a str)>,
 }
@@ -107,12 +107,11 @@ pub(in crate::report) fn scene(
     run: &ReportInput<'_>,
     operations: &[Pair<'_>],
     clients: &ClientNames,
-    faults: &[FaultPeriod<'_>],
+    faults: &[FaultPeriod],
     diagram: &Diagram,
     opening: &Opening<'_>,
 ) -> io::Result<Markup> {
-    let clock = run.options.iter().find(|(name, _)| name == "clock");
-    let is_virtual = clock.is_some_and(|(_, clock)| clock == "virtual");
+    let paths = run.logs()?;
     let first = run.results.why.reasons().first();
     let missing = first.and_then(|reason| Some(reason.missing()?.0));
     let end = page::end(run, diagram);
@@ -132,9 +131,9 @@ pub(in crate::report) fn scene(
         follow: missing.and_then(|it| followed(&it.value)),
         lacking: missing.map(|it| it.node.as_str()),
         fields: ValueFields::new(run.workload.value_fields(), run.journal),
-        replay: is_virtual.then_some(run.replay),
-        logs: logs::timed(dir, run.logs, opening.time(operations))?,
-        states: states::files(dir, run.logs),
+        replay: run.is_virtual.then_some(run.replay),
+        logs: logs::timed(dir, &paths, opening.time(operations))?,
+        states: states::files(dir, &paths),
     };
     Ok(html! { script #scene type="application/json" { (PreEscaped(json(&scene))) } })
 }
@@ -164,17 +163,23 @@ fn followed(value: &Edn) -> Option<String> {
     }
 }
 
-fn fault<'a>(period: &FaultPeriod<'a>) -> Fault<'a> {
-    Fault {
-        kind: period.kind,
+fn fault(period: &FaultPeriod) -> Fault<'_> {
+    let mut fault = Fault {
+        kind: &period.kind,
         start: period.start,
         stop: period.stop,
-        cuts: period
-            .cut_links()
-            .map(|(node, others)| (node, others.collect()))
-            .collect(),
-        struck: period.struck().collect(),
+        cuts: Vec::new(),
+        struck: Vec::new(),
+    };
+    for change in &period.changes {
+        match change {
+            Change::Cut(node, from) | Change::Hold(node, from) => fault.cuts.push((node, from)),
+            Change::Node(node, condition) => fault.struck.push((node, condition.name())),
+            Change::Speed(node) => fault.struck.push((node, fault.kind)),
+            Change::Loss | Change::Network => {}
+        }
     }
+    fault
 }
 
 /// Returns the operations for the page: the first ones, all that the verdict refers to, and those around

@@ -3,7 +3,7 @@
 
 use std::fs;
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process;
 use std::thread::{self, JoinHandle};
 
@@ -17,12 +17,13 @@ use crate::engine::Engine;
 use crate::engine::journal::Journal;
 use crate::faults::plan::Plan;
 use crate::history::History;
+use crate::outcome::results::Ending;
 use crate::outcome::rules::Rules;
 use crate::outcome::tested::Tested;
 use crate::report::store::{self, RunDir};
 use crate::report::summary::RunSummary;
-use crate::report::{events, exports};
-use crate::verdict::{Validity, Verdict};
+use crate::report::{ReportInput, save};
+use crate::verdict::Validity;
 
 /// Name of the file that asks for the page.
 const WATCHED: &str = "watched";
@@ -30,7 +31,7 @@ const WATCHED: &str = "watched";
 /// ends.
 const RUNNING: &str = "running";
 /// Name of the folder with the data, and of the one in which the next data is written.
-pub(super) const LIVE: &str = "live";
+pub(in crate::command) const LIVE: &str = "live";
 const NEXT: &str = "live.next";
 
 /// Number of network events after which the page is no longer written anew, since that would take
@@ -54,13 +55,12 @@ impl Drop for Writer {
 ///
 /// # Errors
 /// If a file cannot be written.
-pub(super) fn begin(
-    plan: &Plan,
+pub(in crate::command) fn begin(
     availability: Option<Availability>,
     dir: &Path,
 ) -> io::Result<RunFollower> {
     store::write(&dir.join(RUNNING), &process::id().to_string())?;
-    let (plan, dir) = (plan.clone(), dir.to_owned());
+    let dir = dir.to_owned();
     let mut writer = Writer::default();
     Ok(Box::new(move |engine: &Engine| {
         let is_busy = writer
@@ -74,7 +74,7 @@ pub(super) fn begin(
         if journal.count() > MOST_EVENTS {
             return;
         }
-        let (plan, dir) = (plan.clone(), dir.clone());
+        let (plan, dir) = (engine.plan().clone(), dir.clone());
         // The run must not wait for the page. Without the page, it goes on.
         writer.0 = Some(thread::spawn(move || {
             let _ = write(plan, availability, &dir, history, journal);
@@ -86,7 +86,7 @@ pub(super) fn begin(
 ///
 /// # Errors
 /// If a file cannot be removed.
-pub(super) fn end(dir: &Path) -> io::Result<()> {
+pub(in crate::command) fn end(dir: &Path) -> io::Result<()> {
     for folder in [LIVE, NEXT].map(|name| dir.join(name)) {
         if folder.exists() {
             fs::remove_dir_all(folder)?;
@@ -101,7 +101,7 @@ pub(super) fn end(dir: &Path) -> io::Result<()> {
 }
 
 /// Returns whether a process performs the run in `dir`.
-pub(super) fn is_running(dir: &Path) -> bool {
+pub(in crate::command) fn is_running(dir: &Path) -> bool {
     let process = store::read(dir, RUNNING).ok().flatten();
     let process = process.and_then(|process| process.parse().ok());
     process.is_some_and(|process| process > 0 && kill(Pid::from_raw(process), None).is_ok())
@@ -111,15 +111,9 @@ pub(super) fn is_running(dir: &Path) -> bool {
 ///
 /// # Errors
 /// If the file that asks for it cannot be written.
-pub(super) fn watch(dir: &Path) -> io::Result<bool> {
+pub(in crate::command) fn watch(dir: &Path) -> io::Result<bool> {
     store::write(&dir.join(WATCHED), "")?;
     Ok(dir.join(LIVE).exists())
-}
-
-/// Returns the directory of the run whose logs are in `logs`, if that is in the store.
-pub(super) fn run_dir(logs: &Path) -> Option<PathBuf> {
-    let dir = logs.parent().filter(|_| logs.ends_with(store::NODE_LOGS))?;
-    Some(dir.to_owned())
 }
 
 fn write(
@@ -134,21 +128,24 @@ fn write(
         ..Run::recorded(history, journal)
     };
     let tested = Tested::of(plan, run, availability, Rules::default());
-    let reasons = tested.reasons().cloned();
-    let so_far: Verdict = reasons.fold(Verdict::new(Validity::Unknown), Verdict::because);
-    let tested = tested.with_given_verdict(&so_far);
+    let options = tested.case().described(&tested.plan);
+    let summary = RunSummary {
+        verdict: Some(Validity::Unknown.to_string()),
+        case: None,
+        is_running: true,
+        ..RunSummary::of(&tested, options)
+    };
+    // The reasons so far give no verdict yet.
+    let mut results = tested.results.clone();
+    results.map.insert("valid?", Validity::Unknown.into());
+    let input = ReportInput {
+        results: &results,
+        ending: Ending::Unknown,
+        ..ReportInput::of(&tested, &[], "")
+    };
     // A reader never sees a part of the data.
     let next = RunDir::within(dir.join(NEXT))?;
-    let (run, nodes) = (&tested.run, &tested.plan.setting.nodes);
-    exports::write_results(next.path(), &tested.results.map, tested.ending())?;
-    exports::write_history(next.path(), &run.history)?;
-    let (faults, logs) = (tested.fault_periods(), dir.join(store::NODE_LOGS));
-    events::write(next.path(), &run.journal, &faults, nodes, &logs)?;
-    let summary = RunSummary {
-        case: None,
-        ..RunSummary::of(&tested, tested.case().described(&tested.plan))
-    };
-    summary.write(next.path())?;
+    save::data(next.path(), &dir.join(store::NODE_LOGS), &input, &summary)?;
     let live = dir.join(LIVE);
     if live.exists() {
         fs::remove_dir_all(&live)?;

@@ -7,23 +7,23 @@ use std::path::Path;
 
 use maud::html;
 
-use super::stored_options;
-use super::stored_run::{self, StoredRun};
+use super::{StoredRun, has_related, is_run, load};
+use crate::command::stored_options;
 use crate::faults::MessageChange;
 use crate::internal::Workloads;
 use crate::report::compare::{self, ORIGINAL};
-use crate::report::store::{self, NODE_LOGS, SMALLEST};
+use crate::report::store::{NODE_LOGS, SMALLEST};
 use crate::report::summary::RunSummary;
-use crate::report::{self, exports};
+use crate::report::{self, save};
 
 /// The folder of a stored run, and the one for its page.
 #[derive(Clone, Copy)]
-pub(super) struct PageOf<'a> {
-    pub(super) dir: &'a Path,
-    pub(super) into: &'a Path,
+pub(in crate::command) struct PageOf<'a> {
+    pub(in crate::command) dir: &'a Path,
+    pub(in crate::command) into: &'a Path,
     /// The path that leads from `into` to `dir`.
-    pub(super) to_run: &'a Path,
-    pub(super) workloads: &'a Workloads,
+    pub(in crate::command) to_run: &'a Path,
+    pub(in crate::command) workloads: &'a Workloads,
 }
 
 impl PageOf<'_> {
@@ -32,27 +32,17 @@ impl PageOf<'_> {
     ///
     /// # Errors
     /// If a file of the run cannot be read, or the page cannot be written.
-    pub(super) fn write(&self, workload: Option<&str>) -> io::Result<StoredRun> {
-        let run = stored_run::read(
+    pub(in crate::command) fn write(&self, workload: Option<&str>) -> io::Result<StoredRun> {
+        let run = load(
             self.dir,
             workload,
             self.workloads,
             Some(&self.into.join(NODE_LOGS)),
         )?;
-        for file in exports::files_in(self.dir) {
+        for file in save::files_in(self.dir) {
             symlink(self.to_run.join(&file), self.into.join(&file))?;
         }
-        let faults = match &run.faults {
-            Some(faults) => faults.iter().map(|fault| fault.period()).collect(),
-            None => run.attempt.fault_periods(),
-        };
-        run.attempt.write_report(
-            report::write_with_faults,
-            self.into,
-            &faults,
-            &run.options,
-            &run.replay,
-        )?;
+        report::write(self.into, &run.page_input())?;
         Ok(run)
     }
 
@@ -71,7 +61,7 @@ impl PageOf<'_> {
     ///
     /// # Errors
     /// As [`write`](PageOf::write).
-    pub(super) fn write_smallest(&self) -> io::Result<()> {
+    pub(in crate::command) fn write_smallest(&self) -> io::Result<()> {
         if !has_related(self.dir, SMALLEST) {
             return Ok(());
         }
@@ -84,7 +74,7 @@ impl PageOf<'_> {
     ///
     /// # Errors
     /// As [`write`](PageOf::write).
-    pub(super) fn write_comparison(&self, run: &StoredRun) -> io::Result<()> {
+    pub(in crate::command) fn write_comparison(&self, run: &StoredRun) -> io::Result<()> {
         if !has_related(self.dir, ORIGINAL) {
             return Ok(());
         }
@@ -98,7 +88,7 @@ impl PageOf<'_> {
     ///
     /// # Errors
     /// If the page cannot be written.
-    pub(super) fn link_related(&self, changes: &[MessageChange]) -> io::Result<()> {
+    pub(in crate::command) fn link_related(&self, changes: &[MessageChange]) -> io::Result<()> {
         let link = |before: &str, address: &str, text: &str| {
             let link = html! { p { (before) a href=(address) { (text) } } };
             report::add_link(self.into, &link.into_string())
@@ -107,7 +97,7 @@ impl PageOf<'_> {
             let question = compare::question(changes) + " ";
             link(&question, compare::FILE, "Compare both runs")?;
         }
-        if self.dir.parent().is_some_and(stored_run::is_run) {
+        if self.dir.parent().is_some_and(is_run) {
             if self.dir.ends_with(ORIGINAL) {
                 link("", "../compare.html", "Compare both runs")?;
             } else if self.dir.ends_with(SMALLEST) {
@@ -122,13 +112,4 @@ impl PageOf<'_> {
         }
         Ok(())
     }
-}
-
-/// Returns whether the run in `dir` has another run in the folder with this name.
-pub(super) fn has_related(dir: &Path, name: &str) -> bool {
-    // The replay of a smallest run has only its schedule there.
-    let files = [RunSummary::FILE, "history.edn"].map(|file| Path::new(name).join(file));
-    files
-        .iter()
-        .any(|file| store::has_file(dir, file).unwrap_or(false))
 }

@@ -12,10 +12,10 @@ use std::path::{Path, PathBuf};
 
 use tempfile::TempDir;
 
-use super::home;
+use crate::command::home;
 use crate::report::store::NODE_LOGS;
 use crate::report::summary::RunSummary;
-use crate::report::{events, exports};
+use crate::report::{events, save};
 
 /// Minimum size of the data of a run whose page is kept, in bytes.
 const LARGE: u64 = 2 << 20;
@@ -24,7 +24,7 @@ const MOST_BYTES: u64 = 512 << 20;
 
 /// Copies the page that this process has just written to `dir`, if the run is large. Without the copy,
 /// the server builds the page, so errors do not matter.
-pub(super) fn keep(dir: &Path) {
+pub(in crate::command) fn keep(dir: &Path) {
     let Some(place) = place(dir) else { return };
     let copy = || {
         let pages = place.parent().unwrap_or(&place);
@@ -45,7 +45,7 @@ pub(super) fn keep(dir: &Path) {
 
 /// Returns the folder with the page of the run in `dir`, if this program wrote the page and the data
 /// of the run is unchanged.
-pub(super) fn find(dir: &Path) -> Option<PathBuf> {
+pub(in crate::command) fn find(dir: &Path) -> Option<PathBuf> {
     place(dir).filter(|place| place.is_dir())
 }
 
@@ -54,7 +54,7 @@ pub(super) fn find(dir: &Path) -> Option<PathBuf> {
 fn place(dir: &Path) -> Option<PathBuf> {
     let (mut name, mut bytes) = (DefaultHasher::new(), 0);
     let data = [RunSummary::FILE, events::FILE].into_iter();
-    for file in data.chain(exports::FILES) {
+    for file in data.chain(save::FILES) {
         let file = fs::symlink_metadata(dir.join(file)).ok()?;
         (file.dev(), file.ino(), file.len()).hash(&mut name);
         (file.ctime(), file.ctime_nsec()).hash(&mut name);
@@ -71,7 +71,7 @@ fn place(dir: &Path) -> Option<PathBuf> {
 ///
 /// # Errors
 /// If a folder cannot be read.
-pub(super) fn page_files(dir: &Path) -> io::Result<Vec<PathBuf>> {
+pub(in crate::command) fn page_files(dir: &Path) -> io::Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     for folder in ["", "messages", NODE_LOGS].map(Path::new) {
         let entries = match fs::read_dir(dir.join(folder)) {

@@ -1,0 +1,29 @@
+//! Reads the history of a run of Glomer, which may be larger than the memory.
+
+use std::io::{self, BufRead};
+
+use super::collect::Collector;
+use super::origins::Place;
+use super::{History, Op};
+use crate::edn::Edn;
+
+/// Reads a history with one entry of EDN in each line. `each` sees each entry at once, and may shorten it.
+///
+/// # Errors
+/// As [`History::from_edn`], and if the input cannot be read.
+pub fn read_lines(input: impl BufRead, mut each: impl FnMut(&mut Op)) -> io::Result<History> {
+    let mut entries = Collector::new();
+    for (line, number) in input.lines().zip(1..) {
+        let line: String = line?;
+        if line.trim().is_empty() {
+            continue;
+        }
+        let damaged = |error| io::Error::other(format!("line {number} is cut or damaged: {error}"));
+        let entry: Edn = Edn::parse(&line).map_err(damaged)?;
+        entries
+            .push(Place::Line(number), entry)
+            .map_err(io::Error::other)?;
+        entries.last_mut().map(&mut each);
+    }
+    Ok(History(entries.finish().map_err(io::Error::other)?.0))
+}

@@ -1,0 +1,126 @@
+//! Reads the entries of a run that Glomer stored, and checks that they are whole.
+
+use std::fs::File;
+use std::io::{self, BufReader};
+use std::path::{Path, PathBuf};
+
+use glomer_checkers::input::history_in;
+
+use super::upgrade;
+use crate::drivers::run::Run;
+use crate::edn::Edn;
+use crate::engine;
+use crate::faults::plan::Plan;
+use crate::history::{History, OpType, read_lines};
+use crate::outcome::results;
+use crate::report::save::{HISTORIES, JEPSEN_LOG, PROBES};
+use crate::report::store;
+use crate::report::summary::RunSummary;
+use crate::verdict::{Validity, Verdict};
+
+/// Reads the history in `dir`, which must have the size that the other files state. With the `plan` of the run,
+/// may cut off long values, and then also returns the verdict of the workload on the whole ones.
+pub(super) fn read(
+    dir: &Path,
+    summary: &RunSummary,
+    recorded: &Edn,
+    plan: Option<&Plan>,
+) -> io::Result<(History, Option<Verdict>)> {
+    let is_own = |file: &PathBuf| file.parent() == Some(dir) && !file.ends_with(JEPSEN_LOG);
+    let file = history_in(dir).ok().filter(is_own);
+    let file = file.ok_or_else(|| store::missing(dir, HISTORIES[0]))?;
+    store::has_file(dir, file.file_name().unwrap_or_default())?;
+    let (history, verdict) = match plan {
+        // Readers of histories take an empty file for a mistake.
+        _ if summary.entries == Some(0) => (History::default(), None),
+        Some(plan) if file.ends_with(HISTORIES[0]) => {
+            let (history, verdict) = checked(&file, plan).map_err(store::named(&file))?;
+            (history, Some(verdict))
+        }
+        _ => (History::open(&file)?, None),
+    };
+    require_whole(&file, &history, summary, recorded)?;
+    Ok((history, verdict))
+}
+
+/// Checks each entry as it is read, and keeps only as much of it as the run did.
+fn checked(file: &Path, plan: &Plan) -> io::Result<(History, Verdict)> {
+    let (mut checker, mut bytes) = (plan.workload.recheck(&plan.setting), 0);
+    let history = read_lines(BufReader::new(File::open(file)?), |entry| {
+        checker.add(entry);
+        bytes += engine::bytes(&entry.value);
+        if bytes > plan.history_limits.memory {
+            engine::shorten(entry);
+        }
+    })?;
+    Ok((history, checker.verdict()))
+}
+
+/// Adds the entries after the cut to a run, which had this number of them.
+pub(super) fn add_probes(dir: &Path, entries: usize, run: &mut Run) -> io::Result<()> {
+    if entries == 0 {
+        return Ok(());
+    }
+    if !store::has_file(dir, PROBES[0])? {
+        return Err(store::missing(dir, PROBES[0]));
+    }
+    let file = dir.join(PROBES[0]);
+    let mut history = History::open(&file)?;
+    if history.0.len() != entries {
+        let text: String = format!(
+            "the file is cut or changed: it has {} entries, but the run had {entries}",
+            history.0.len()
+        );
+        return Err(store::named(&file)(io::Error::other(text)));
+    }
+    for (op, index) in history.0.iter_mut().zip(run.history.0.len()..) {
+        op.index = index;
+    }
+    run.epilogue.history = history;
+    Ok(())
+}
+
+/// Compares a history with the other files of the run in `dir`, as far as they exist. Returns whether the
+/// run ended before its final phase was over.
+///
+/// # Errors
+/// If the history is cut, or another file is damaged. The error names the file.
+pub(in crate::command) fn confirm(dir: &Path, file: &Path, history: &History) -> io::Result<bool> {
+    let summary = RunSummary::open(dir)?.unwrap_or_default();
+    let recorded = match store::has_file(dir, results::FILE)? {
+        true => super::results::read(dir)?,
+        false => Edn::Nil,
+    };
+    require_whole(file, history, &summary, &recorded)?;
+    Ok(upgrade::lacks_final_phase(&summary, &recorded))
+}
+
+/// Checks that the history in a file has the size that the other files of its run state.
+fn require_whole(
+    file: &Path,
+    history: &History,
+    summary: &RunSummary,
+    recorded: &Edn,
+) -> io::Result<()> {
+    let counted = recorded
+        .get("stats")
+        .and_then(|it| it.get("count")?.as_int());
+    let completed = history
+        .client_ops()
+        .filter(|op| op.kind != OpType::Invoke)
+        .count();
+    let (what, found, other, stated) = match (summary.entries, counted) {
+        (Some(stated), _) => ("entries", history.0.len(), RunSummary::FILE, stated as i64),
+        (None, Some(stated)) => ("completed operations", completed, results::FILE, stated),
+        (None, None) => return Ok(()),
+    };
+    if found as i64 == stated {
+        return Ok(());
+    }
+    let verdict = Validity::of(recorded).unwrap_or(Validity::Unknown);
+    Err(io::Error::other(format!(
+        "{}: the file is cut or changed: it has {found} {what}, but {other} counts {stated}. The \
+         stored verdict is {verdict}. To check the file as it is, copy it out of the folder",
+        file.display()
+    )))
+}

@@ -1,0 +1,281 @@
+//! Reads the data of a stored run, and checks the run again.
+//!
+//! The folder may come from another person: this module runs nothing in it and writes nothing to it.
+
+use std::io;
+use std::path::Path;
+use std::sync::Arc;
+
+use super::{history, logs, results, upgrade};
+use crate::command::attempt::CheckedRun;
+use crate::command::options::TestOptions;
+use crate::command::stored_options;
+use crate::command::this_program::shell_command;
+use crate::drivers::run::Run;
+use crate::edn::Edn;
+use crate::engine::problem::Problem;
+use crate::faults::plan::Plan;
+use crate::faults::schedule::Schedule;
+use crate::internal::Workloads;
+use crate::outcome::case::Case;
+use crate::outcome::recalled::Recalled;
+use crate::outcome::tested::Tested;
+use crate::report::store::{self, SCHEDULE};
+use crate::report::summary::RunSummary;
+use crate::report::{ReportInput, stand_in};
+
+/// A stored run, and what its page says of its options.
+pub(in crate::command) struct StoredRun {
+    pub(in crate::command) attempt: CheckedRun,
+    options: Vec<(String, String)>,
+    /// The command that repeats the run; empty if it is not known.
+    replay: String,
+    is_running: bool,
+}
+
+impl StoredRun {
+    pub(super) fn page_input(&self) -> ReportInput<'_> {
+        ReportInput {
+            is_running: self.is_running,
+            ..ReportInput::of(&self.attempt, &self.options, &self.replay)
+        }
+    }
+}
+
+/// The folder of a run, and what is needed to read it.
+#[derive(Clone, Copy)]
+pub(super) struct Folder<'a> {
+    pub(super) dir: &'a Path,
+    pub(super) workloads: &'a Workloads,
+    /// The new folder for the logs and states.
+    pub(super) logs: Option<&'a Path>,
+}
+
+/// All that a folder says of its run, in today's terms.
+pub(super) struct Record {
+    pub(super) summary: RunSummary,
+    pub(super) options: TestOptions,
+    pub(super) plan: Plan,
+    pub(super) run: Run,
+    pub(super) recalled: Recalled,
+}
+
+/// Reads the run in `dir`, which any version of Glomer, Maelstrom or another tool wrote, and checks it
+/// with today's checkers. Writes the logs and states of its nodes to `logs`, a new folder. Without
+/// that folder, writes nothing, and the run lacks its messages. `workload` is for a run that does not name
+/// its own.
+///
+/// # Errors
+/// If a file is missing, cut, damaged or of a newer version. The error names the file.
+pub(in crate::command) fn load(
+    dir: &Path,
+    workload: Option<&str>,
+    workloads: &Workloads,
+    logs: Option<&Path>,
+) -> io::Result<StoredRun> {
+    logs.map(store::make_dir).transpose()?;
+    let folder = Folder {
+        dir,
+        workloads,
+        logs,
+    };
+    let record = match RunSummary::open(dir)? {
+        Some(summary) => folder.record(summary)?,
+        None => upgrade::without_summary(folder, workload)?,
+    };
+    let Record {
+        summary,
+        options,
+        plan,
+        run,
+        mut recalled,
+    } = record;
+    let own: &str = plan.workload.name();
+    if let Some(given) = workload.filter(|given| *given != own) {
+        let warning =
+            format!("-w {given} has no effect, because the run names its workload: {own}.");
+        recalled.warnings.push(warning);
+    }
+    let listed = RunSummary::read(dir);
+    match (listed.verdict, listed.reason) {
+        (Some(verdict), reason) => recalled.earlier = Some((verdict, reason)),
+        (None, error) => {
+            let warning = error.map(|it| format!("The stored verdict is not known: {it}"));
+            recalled.warnings.extend(warning);
+        }
+    }
+    let attempt = CheckedRun {
+        tested: Tested::of_stored(plan, run, options.availability, options.rules, recalled),
+        options,
+        original: None,
+    };
+    let schedule = attempt.options.schedule.as_deref();
+    Ok(StoredRun {
+        options: schedule.map_or_else(|| summary.described(), |_| attempt.described()),
+        replay: match attempt.options.program.is_empty() {
+            true => test_command(&summary),
+            false => attempt.command(schedule),
+        },
+        is_running: summary.is_running,
+        attempt,
+    })
+}
+
+impl Folder<'_> {
+    /// Reads a run of Glomer. Without a schedule or without its workload, the run keeps its stored results.
+    pub(super) fn record(self, summary: RunSummary) -> io::Result<Record> {
+        let schedule = upgrade::has_schedule(&summary).then(|| stored_options::schedule(self.dir));
+        let mut schedule: Option<Schedule> = schedule.transpose()?.map(|it| it.schedule);
+        let recorded: Edn = results::read(self.dir)?;
+        let verdict = results::verdict(&recorded, &summary);
+        let name = schedule.as_ref().map(|it| &it.workload);
+        let name: String = name
+            .or(summary.workload.as_ref())
+            .cloned()
+            .unwrap_or_default();
+        let is_known: bool = summary.has_workload(&name, self.workloads);
+        let mut workloads = self.workloads.clone();
+        if !is_known {
+            workloads.add(stand_in::workload(&name, verdict.clone()));
+        }
+        let (mut options, plan) = match &mut schedule {
+            Some(schedule) => plan_of_schedule(self.dir, schedule, &workloads)?,
+            None => plan_of_history(&name, Case::default(), &summary, &workloads)?,
+        };
+        let is_scheduled: bool = schedule.is_some();
+        let run: Run = self.run(&summary, &recorded, &plan, schedule)?;
+
+        let seen = summary.findings.clone().unwrap_or_default();
+        options.rules = seen.rules;
+        let (failed_checks, notes) = seen.of_test.unwrap_or_default();
+        let mut warnings: Vec<String> = results::warnings(&recorded);
+        if is_scheduled && !is_known {
+            warnings.push(format!(
+                "This command lacks the workload {name} of this run, so it shows the stored results. To check \
+                 the run again, use `cargo glomer explain` in the crate of the workload."
+            ));
+        }
+        // Only the run itself could check the entries after its cut.
+        let is_refuted: bool = seen.epilogue.is_some_and(|it| it.is_refuted);
+        let recalled = Recalled {
+            failed_checks,
+            notes,
+            verdict: (!is_scheduled || !is_known || is_refuted).then_some(verdict),
+            results: recorded,
+            warnings,
+            remedy: summary.remedy.clone(),
+            is_of_command: !options.program.is_empty(),
+            ..Recalled::default()
+        };
+        let record = Record {
+            summary,
+            options,
+            plan,
+            run,
+            recalled,
+        };
+        match is_scheduled {
+            true => upgrade::findings(self.dir, record),
+            false => Ok(record),
+        }
+    }
+
+    fn run(
+        self,
+        summary: &RunSummary,
+        recorded: &Edn,
+        plan: &Plan,
+        schedule: Option<Schedule>,
+    ) -> io::Result<Run> {
+        let followed: Option<&Plan> = schedule.as_ref().map(|_| plan);
+        let (history, verdict) = history::read(self.dir, summary, recorded, followed)?;
+        let events = upgrade::events(self, summary, &plan.setting.nodes)?;
+        let mut run = Run {
+            node_errors: logs::link(self.dir, self.logs, &plan.setting.nodes)?,
+            problem: recorded.get("problem").map(Problem::of_results),
+            lacks_final_phase: upgrade::lacks_final_phase(summary, recorded),
+            timing: results::timing(recorded, summary),
+            impact: summary.impact.clone().unwrap_or_default(),
+            schedule: schedule.unwrap_or_default(),
+            ..Run::recorded(history, events.journal)
+        };
+        if let Some(verdict) = verdict {
+            run.journal.judge(verdict);
+        }
+        for reply in &summary.missing_replies {
+            run.journal.add_missing_reply(reply.clone());
+        }
+        if let Some(seen) = summary.findings.clone() {
+            let probes: usize = seen.epilogue.as_ref().map_or(0, |it| it.entries);
+            seen.restore(&mut run);
+            history::add_probes(self.dir, probes, &mut run)?;
+        }
+        if !events.has_causes {
+            upgrade::add_causes(&mut run, &plan.faults, &plan.setting);
+        }
+        Ok(run)
+    }
+}
+
+/// Returns the options and the plan of the run in `dir`.
+fn plan_of_schedule(
+    dir: &Path,
+    schedule: &mut Schedule,
+    workloads: &Workloads,
+) -> io::Result<(TestOptions, Plan)> {
+    let mut options = stored_options::of_run(dir, schedule, workloads)?;
+    options.use_recorded_delay(schedule);
+    options.schedule = Some(dir.join(SCHEDULE));
+    // Nothing follows this plan, so it needs no second copy of the operations.
+    let operations = std::mem::take(&mut schedule.operations);
+    let mut known = schedule.clone();
+    schedule.operations = operations;
+    // A test may have faults that the command lacks. The journal has them, too.
+    known
+        .faults
+        .retain(|it| crate::internal::replayed(&it.fault).is_ok());
+    let plan = options.replay(workloads, &Arc::new(known));
+    Ok((options, plan.map_err(io::Error::other)?))
+}
+
+/// Returns the options and the plan for the check of a history without a schedule.
+pub(super) fn plan_of_history(
+    workload: &str,
+    case: Case,
+    summary: &RunSummary,
+    workloads: &Workloads,
+) -> io::Result<(TestOptions, Plan)> {
+    let (options, nodes) = (TestOptions::of_case(workload, case), &summary.node_names);
+    let workload = workloads.get(&options.workload).map_err(io::Error::other)?;
+    let mut plan = Plan::of(workload.clone(), 1);
+    if !nodes.is_empty() {
+        plan.setting.nodes = nodes.to_vec();
+    }
+    // A history does not say which process sent its requests to which node.
+    plan.setting.concurrency = 0;
+    plan.setting
+        .consistency_models
+        .clone_from(&options.consistency_models);
+    plan.seed = summary.seed.unwrap_or_default();
+    Ok((options, plan))
+}
+
+/// Returns the stored command of a test with each word quoted. Returns an empty text for anything else.
+fn test_command(summary: &RunSummary) -> String {
+    let words = summary.test_command.as_deref().and_then(shlex::split);
+    let words = words.unwrap_or_default();
+    let mut quoted = Vec::new();
+    for (place, word) in words.iter().enumerate() {
+        match word.split_once('=') {
+            Some((name @ ("GLOMER_SEED" | "GLOMER_WHAT_IF"), value)) => {
+                quoted.push(format!("{name}={}", shell_command(&[value.to_owned()])));
+            }
+            _ if words[place..].starts_with(&["cargo", "test"].map(str::to_owned)) => {
+                quoted.push(shell_command(&words[place..]));
+                return quoted.join(" ");
+            }
+            _ => break,
+        }
+    }
+    String::new()
+}

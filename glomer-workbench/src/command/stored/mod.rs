@@ -1,0 +1,42 @@
+//! Stored runs: loads them, and builds their pages. `glomer_test` has their formats, and saves them.
+
+pub(super) mod history;
+pub(super) mod live;
+mod load;
+mod logs;
+pub(super) mod page;
+pub(super) mod page_cache;
+mod results;
+pub mod upgrade;
+
+use std::path::Path;
+
+pub(super) use self::load::{StoredRun, load};
+use crate::report::store::{self, SCHEDULE};
+use crate::report::summary::RunSummary;
+
+/// Returns whether `dir` has the files of a run, also of one of Maelstrom or of a damaged one.
+pub(super) fn is_run(dir: &Path) -> bool {
+    let files = [
+        RunSummary::FILE,
+        SCHEDULE,
+        crate::outcome::results::FILE,
+        "history.edn",
+        "history.jsonl",
+    ];
+    files.iter().any(|file| dir.join(file).is_file()) || store::is_unfinished(dir)
+}
+
+/// Returns whether `glomer test` or a `Test` stored the run in `dir`.
+pub(super) fn is_scheduled(dir: &Path) -> bool {
+    dir.join(SCHEDULE).exists() || RunSummary::read(dir).case.is_some()
+}
+
+/// Returns whether the run in `dir` has another run in the folder with this name.
+pub(super) fn has_related(dir: &Path, name: &str) -> bool {
+    // The replay of a smallest run has only its schedule there.
+    let files = [RunSummary::FILE, "history.edn"].map(|file| Path::new(name).join(file));
+    files
+        .iter()
+        .any(|file| store::has_file(dir, file).unwrap_or(false))
+}

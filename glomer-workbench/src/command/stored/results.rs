@@ -1,0 +1,71 @@
+//! Reads the results that a run had when it was stored.
+
+use std::io;
+use std::path::Path;
+use std::time::Duration;
+
+use hdrhistogram::Histogram;
+
+use crate::drivers::run::Timing;
+use crate::edn::Edn;
+use crate::internal::ReasonExt;
+use crate::outcome::results;
+use crate::outcome::verdicts::{WARNINGS, WHY};
+use crate::report::store;
+use crate::report::summary::{RunSummary, parse_file};
+use crate::verdict::{Reason, Validity, Verdict};
+
+pub(super) fn read(dir: &Path) -> io::Result<Edn> {
+    let parse = |text: &str| results::validity(text).and_then(|_| Edn::from_json(text));
+    let results = parse_file(dir, results::FILE, parse)?;
+    results.ok_or_else(|| store::missing(dir, results::FILE))
+}
+
+pub(super) fn warnings(recorded: &Edn) -> Vec<String> {
+    let warnings = items(recorded, WARNINGS).filter_map(Edn::name);
+    warnings.map(str::to_owned).collect()
+}
+
+pub(super) fn timing(recorded: &Edn, summary: &RunSummary) -> Timing {
+    let clock = recorded.get("clock");
+    let text = |key: &str| clock?.get(key)?.name();
+    if text("time").or(summary.clock.as_deref()) != Some("virtual") {
+        let lateness = Histogram::new(1).expect("one digit is enough");
+        return Timing::Real { lateness };
+    }
+    let most = clock.and_then(|clock| clock.get("turn-latency-ms")?.as_seq()?.last());
+    let most: f64 = most.map_or(0.0, |most| most.to_string().parse().unwrap_or(0.0));
+    let turns = clock.and_then(|clock| clock.get("turns")?.as_int());
+    Timing::Virtual {
+        turn_latency: Duration::try_from_secs_f64(most / 1_000.0).unwrap_or_default(),
+        turns: turns.unwrap_or_default().unsigned_abs(),
+        unrepeatable: text("unrepeatable").map(str::to_owned),
+    }
+}
+
+/// Returns the items of the list under a key.
+fn items<'a>(map: &'a Edn, key: &str) -> impl Iterator<Item = &'a Edn> + use<'a> {
+    map.get(key)
+        .and_then(Edn::as_seq)
+        .unwrap_or_default()
+        .iter()
+}
+
+/// Returns the verdict and the reasons in stored results.
+pub(super) fn verdict(recorded: &Edn, summary: &RunSummary) -> Verdict {
+    let mut verdict = Verdict::new(Validity::of(recorded).unwrap_or(Validity::Unknown));
+    for (place, stored) in items(recorded, WHY).enumerate() {
+        let mut reason = Reason::new(stored.get("what").and_then(Edn::name).unwrap_or_default());
+        let operations = items(stored, "operations");
+        reason = reason.citing(operations.filter_map(|it| usize::try_from(it.as_int()?).ok()));
+        let mut subjects = summary.subjects.get(place).into_iter().flatten();
+        for line in items(stored, "because").filter_map(Edn::name) {
+            let own = subjects.next().into_iter().flatten();
+            reason = reason.because(line, []).about(own.copied());
+        }
+        reason.name_nodes(items(stored, "nodes").filter_map(Edn::name));
+        reason.mark(summary.marked.get(place).into_iter().flatten().copied());
+        verdict = verdict.because(reason);
+    }
+    verdict
+}

@@ -1,0 +1,92 @@
+//! Reads the periods of faults from the operations of the nemesis in a history.
+
+use crate::edn::Edn;
+use crate::faults::{Fault, Faults, Loss};
+use crate::history::{Op, Process};
+use crate::internal::period::{Change, Condition, FaultPeriod, stop_active};
+
+enum Boundary<'a> {
+    Begin(&'a str),
+    End(&'a str),
+}
+
+/// Reads the name of an operation: the fault, and whether it begins or ends. Faults that are not in
+/// `nemesis` have the names `start-X` and `stop-X`.
+fn boundary<'a>(f: &'a str, nemesis: &'a Faults) -> Option<Boundary<'a>> {
+    let known = nemesis.iter().find_map(|fault| {
+        let (begin, end) = fault.functions();
+        if f == begin {
+            Some(Boundary::Begin(fault.name()))
+        } else {
+            (f == end).then(|| Boundary::End(fault.name()))
+        }
+    });
+    known
+        .or_else(|| f.strip_prefix("start-").map(Boundary::Begin))
+        .or_else(|| f.strip_prefix("stop-").map(Boundary::End))
+}
+
+/// Returns the faults of a history, in the order in which they began.
+///
+/// The nemesis performs one operation at a time. Each has two entries in the history: its
+/// invocation and its completion. A fault may have an effect from the invocation of its beginning
+/// to the completion of its end.
+pub(super) fn periods<'a>(
+    entries: impl Iterator<Item = &'a Op>,
+    nemesis: &Faults,
+) -> Vec<FaultPeriod> {
+    let mut periods: Vec<FaultPeriod> = Vec::new();
+    let mut entries = entries
+        .filter(|op| op.process == Process::Nemesis)
+        .peekable();
+    while let Some(invoked) = entries.next() {
+        let last: &Op = entries.next_if(|op| op.f == invoked.f).unwrap_or(invoked);
+        match boundary(&invoked.f, nemesis) {
+            Some(Boundary::Begin(kind)) => {
+                stop_active(&mut periods, kind, invoked.time);
+                periods.push(FaultPeriod {
+                    kind: kind.to_owned(),
+                    start: invoked.time,
+                    changes: changes(kind, &last.value),
+                    detail: Some(last.value.clone()).filter(|it| !it.is_nil()),
+                    ..FaultPeriod::default()
+                });
+            }
+            Some(Boundary::End(kind)) => {
+                if let Some(place) = stop_active(&mut periods, kind, last.time) {
+                    periods[place].repair = Some((invoked.time, changes("", &last.value)));
+                }
+            }
+            None => {}
+        }
+    }
+    periods
+}
+
+/// Reads the changes from the value of a fault, such as `{"n1" :killed}` or `[:isolated {"n1" #{"n0"}}]`.
+pub(super) fn changes(kind: &str, value: &Edn) -> Vec<Change> {
+    let (how, entries) = match (value, value.as_seq()) {
+        (Edn::Map(entries), _) => (None, entries),
+        (_, Some([how, Edn::Map(entries)])) => (how.name(), entries),
+        _ if kind == Loss.name() => return vec![Change::Loss],
+        _ => return vec![Change::Network],
+    };
+    let change = |(node, what): &(Edn, Edn)| {
+        let node: String = node.name()?.to_owned();
+        if let Some(senders) = what.as_seq() {
+            let link = if how == Some("held") {
+                Change::Hold
+            } else {
+                Change::Cut
+            };
+            let names = senders.iter().filter_map(Edn::name).map(str::to_owned);
+            return (!senders.is_empty()).then(|| link(node, names.collect()));
+        }
+        match serde_json::from_value::<Condition>(what.name().into()) {
+            Ok(condition) => condition.change_of(&node),
+            Err(_) if what.as_map().is_some() => Some(Change::Speed(node)),
+            Err(_) => Some(Change::Network),
+        }
+    };
+    entries.iter().filter_map(change).collect()
+}

@@ -1,0 +1,72 @@
+//! Recovers the findings that versions without probes stored only as sentences, or only as a verdict.
+
+use std::io;
+use std::path::Path;
+
+use crate::command::stored::load::Record;
+use crate::command::stored::results;
+use crate::outcome::checks::FailedCheck;
+use crate::outcome::finding::Kind;
+use crate::outcome::tested::Tested;
+use crate::report::store;
+use crate::report::summary::RunSummary;
+use crate::verdict::Validity;
+
+/// Parts of the warnings with which versions without probes doubted a valid run.
+const FORMER_DOUBTS: [&str; 7] = [
+    " replied to no request; ",
+    " gave no result for any of its ",
+    " completed nothing after ",
+    ", while other nodes did; ",
+    " holds in the end",
+    " had a result after ",
+    " timed out without a fault; ",
+];
+
+/// Completes the record of the run in `dir`. A trial with today's checks shows what else the stored verdict
+/// rests on.
+pub(in crate::command::stored) fn findings(dir: &Path, mut record: Record) -> io::Result<Record> {
+    let (summary, options, recalled) = (&record.summary, &record.options, &mut record.recalled);
+    let seen = summary.findings.as_ref();
+    if seen.is_some_and(|it| it.epilogue.is_some()) {
+        return Ok(record);
+    }
+    let mut doubts: Vec<String> = results::warnings(&recalled.results);
+    doubts.retain(|warning| FORMER_DOUBTS.iter().any(|part| warning.contains(part)));
+    record.run.epilogue.former_doubts = Some(doubts);
+
+    let trial = Tested::of(
+        record.plan.clone(),
+        record.run,
+        options.availability,
+        options.rules,
+    );
+    let (then, today) = (Validity::of(&recalled.results), trial.validity());
+    // Only the first versions had no such file. It has the objections of a test.
+    if then > Some(today) && !store::has_file(dir, RunSummary::FILE)? {
+        return Err(store::missing(dir, RunSummary::FILE));
+    }
+    if seen.is_none_or(|it| it.of_test.is_none()) {
+        // One list had the failed checks and the notes, and repeated the problem and the errors of nodes.
+        let objections = summary.objections.iter().cloned();
+        if then == Some(Validity::False) && today != Validity::False {
+            let check = |text: String| FailedCheck { text, place: None };
+            recalled.failed_checks = objections.map(check).collect();
+        } else {
+            let repeated: usize = usize::from(trial.run.problem.is_some())
+                + usize::from(trial.failures().any(|it| it.kind == Kind::NodeError));
+            recalled.notes = objections.skip(repeated).collect();
+        }
+    }
+    // If the checker still agrees, another verdict came from the rules of progress of that version.
+    let checker: Option<Validity> = recalled.results.get("workload").and_then(Validity::of);
+    if summary.verdict.is_some()
+        && then != Some(today)
+        && recalled.failed_checks.is_empty()
+        && checker == Some(trial.results.checked.workload.validity())
+    {
+        recalled.verdict = Some(results::verdict(&recalled.results, summary));
+    }
+    record.run = trial.run;
+    Ok(record)
+}

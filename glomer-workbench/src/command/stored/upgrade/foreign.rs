@@ -1,0 +1,137 @@
+//! Reads a run of Maelstrom or of another tool: a history, and perhaps messages and logs.
+
+use std::path::Path;
+use std::{fs, io};
+
+use glomer_checkers::input::history_in;
+use glomer_runtime::driver::NodeName;
+
+use super::messages::{self, RecordedMessages};
+use super::page;
+use crate::command::check::checker::confirm_log;
+use crate::command::stored::load::{Folder, Record, plan_of_history};
+use crate::command::stored::{is_run, logs};
+use crate::command::stored_options::CheckOptions;
+use crate::drivers::logs::LOG;
+use crate::drivers::run::Run;
+use crate::engine::journal::Journal;
+use crate::history::History;
+use crate::objects::{self, Expected, Object};
+use crate::outcome::recalled::Recalled;
+use crate::outcome::tested::Tested;
+use crate::report::stand_in;
+use crate::report::store::{self, NODE_LOGS, SCHEDULE};
+use crate::report::summary::RunSummary;
+
+pub(super) fn record(folder: Folder<'_>, workload: Option<&str>) -> io::Result<Record> {
+    let dir = folder.dir;
+    let file = history_in(dir)
+        .ok()
+        .filter(|file| file.parent() == Some(dir));
+    let file = file.ok_or_else(|| {
+        let latest = dir.join("latest");
+        let advice = match is_run(&latest) {
+            true => format!("Its newest run is {}", latest.display()),
+            false => "For a single file, use `glomer check FILE`".to_owned(),
+        };
+        io::Error::other(format!(
+            "{}: not the folder of a run, since it has neither {SCHEDULE} nor a history such as \
+                 history.edn. {advice}",
+            dir.display()
+        ))
+    })?;
+    store::has_file(dir, file.file_name().unwrap_or_default())?;
+    let history = History::open(&file)?;
+    if history.0.is_empty() {
+        let text = "the history has no entries, so the run cannot be checked";
+        return Err(store::named(&file)(io::Error::other(text)));
+    }
+    let stored = CheckOptions::of_folder(dir)?;
+    let has_messages = store::has_file(dir, messages::FILE)?;
+    let parent = dir.canonicalize()?;
+    let parent = parent.parent().and_then(|it| it.file_name()?.to_str());
+    let guessed = objects::guess(&history).map(str::to_owned);
+    let name = workload
+        .or(stored.workload.as_deref())
+        .or(parent.filter(|name| folder.workloads.get(name).is_ok()))
+        // The messages of a tool may be those of a workload that only resembles a known one.
+        .or(guessed.as_deref().filter(|_| !has_messages));
+    let name = name.ok_or_else(|| {
+        io::Error::other(format!(
+            "{}: name the workload of this run with -w",
+            dir.display()
+        ))
+    })?;
+    let mut workloads = folder.workloads.clone();
+    if let (Err(_), Ok(object)) = (workloads.get(name), Object::named(name)) {
+        let mut expected = Expected::default();
+        if let Some(models) = &stored.consistency_models {
+            expected.consistency_models.clone_from(models);
+        }
+        workloads.add(stand_in::workload(name, object.check(&history, &expected)));
+    }
+    workloads.get(name).map_err(io::Error::other)?;
+    let RecordedMessages { mut journal, nodes } = match has_messages {
+        true => messages::read(dir)?,
+        false => RecordedMessages {
+            journal: Journal::default(),
+            nodes: nodes_with_logs(dir),
+        },
+    };
+    if !has_messages && page::has_messages(dir) {
+        journal = page::journal(dir)?;
+    }
+    let mut described = vec![("workload".to_owned(), name.to_owned())];
+    if !nodes.is_empty() {
+        described.push(("nodes".to_owned(), nodes.len().to_string()));
+    }
+    for option in stored.to_args().chunks_exact(2) {
+        described.push((
+            option[0].trim_start_matches('-').to_owned(),
+            option[1].clone(),
+        ));
+    }
+    let mut run = Run {
+        node_errors: logs::link(dir, folder.logs, &nodes)?,
+        ..Run::recorded(history, journal)
+    };
+    let summary = RunSummary {
+        options: described,
+        node_names: nodes,
+        ..RunSummary::default()
+    };
+    let (options, plan) = plan_of_history(name, stored.case(), &summary, &workloads)?;
+    super::add_causes(&mut run, &plan.faults, &plan.setting);
+    run.journal
+        .judge(plan.workload.check(&plan.setting, &run.history));
+    let mut recalled = Recalled::default();
+    if stored.workload.is_none() {
+        let trial = Tested::of(plan.clone(), run, options.availability, options.rules);
+        let why = confirm_log(&file, name, trial.validity(), folder.workloads)?;
+        // Only the reasons of the run cite its messages.
+        (run, recalled.why) = (trial.run, why.filter(|_| !has_messages));
+    }
+    Ok(Record {
+        summary,
+        options,
+        plan,
+        run,
+        recalled,
+    })
+}
+
+/// Returns the names of the nodes that have a log.
+fn nodes_with_logs(dir: &Path) -> Vec<String> {
+    let files = fs::read_dir(dir.join(NODE_LOGS))
+        .into_iter()
+        .flatten()
+        .flatten();
+    let names = files.filter_map(|file| {
+        let name = file.file_name().into_string().ok()?;
+        let name = name.strip_suffix(LOG)?.strip_suffix('.')?;
+        NodeName::of_test(&[name]).is_ok().then(|| name.to_owned())
+    });
+    let mut names: Vec<String> = names.collect();
+    names.sort();
+    names
+}

@@ -1,0 +1,87 @@
+//! Supplies what the folder of an earlier version or of another tool lacks. The folder stays as it is.
+//!
+//! These folders did not record all facts, so this module reads words, names and pages instead.
+
+mod faults;
+mod findings;
+mod foreign;
+mod messages;
+pub mod page;
+mod requests;
+
+use std::io;
+
+pub(super) use self::findings::findings;
+use super::load::{Folder, Record};
+use crate::drivers::run::Run;
+use crate::edn::Edn;
+use crate::engine::journal::Journal;
+use crate::faults::Faults;
+use crate::report::events::{self, Events};
+use crate::report::store::{self, SCHEDULE};
+use crate::report::summary::RunSummary;
+use crate::workloads::Setting;
+
+/// Reads a folder without a `run.json`: one of the first versions, or of another tool. `workload` is for a run
+/// that does not name its own.
+pub(super) fn without_summary(folder: Folder<'_>, workload: Option<&str>) -> io::Result<Record> {
+    if folder.dir.join(events::FILE).exists() {
+        return Err(store::missing(folder.dir, RunSummary::FILE));
+    }
+    match folder.dir.join(SCHEDULE).exists() {
+        true => folder.record(RunSummary::default()),
+        false => foreign::record(folder, workload),
+    }
+}
+
+/// Returns whether a run must have a schedule. Before the file of events, each run had one, and no case.
+pub(super) fn has_schedule(summary: &RunSummary) -> bool {
+    summary.case.is_some() || summary.glomer.is_none()
+}
+
+pub(super) fn lacks_final_phase(summary: &RunSummary, recorded: &Edn) -> bool {
+    let has_ended_early = recorded.get("problem").is_some();
+    summary.lacks_final_phase.unwrap_or(has_ended_early)
+}
+
+/// Reads the events from their file, or from the page of a version without that file.
+pub(super) fn events(
+    folder: Folder<'_>,
+    summary: &RunSummary,
+    nodes: &[String],
+) -> io::Result<Events> {
+    let Folder { dir, logs, .. } = folder;
+    // A verdict alone does not need the file.
+    if summary.glomer.is_some() && (logs.is_some() || dir.join(events::FILE).exists()) {
+        return events::read(dir, logs);
+    }
+    let mut journal = Journal::default();
+    if let Some(logs) = logs {
+        journal = page::journal(dir)?;
+        page::write_logs(dir, logs, nodes)?;
+    }
+    Ok(Events {
+        journal,
+        has_causes: false,
+    })
+}
+
+/// Derives the faults and the operations of requests from the history, for a run that did not record them.
+pub fn add_causes(run: &mut Run, nemesis: &Faults, setting: &Setting) {
+    for (message, operation) in requests::operations(run, setting) {
+        run.journal.add_request(message, operation);
+    }
+    let derived = faults::periods(run.entries(), nemesis);
+    let stored = run.journal.faults_mut();
+    // Version 1 of the events has periods without changes, also for faults that this program lacks.
+    for period in stored.iter_mut() {
+        period.changes = faults::changes(&period.kind, period.detail.as_ref().unwrap_or(&Edn::Nil));
+        let same = derived
+            .iter()
+            .find(|it| it.start == period.start && it.kind == period.kind);
+        period.repair = same.and_then(|it| it.repair.clone());
+    }
+    if stored.is_empty() {
+        *stored = derived;
+    }
+}

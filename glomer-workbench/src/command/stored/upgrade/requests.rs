@@ -1,0 +1,74 @@
+//! Guesses which operation sent each request: an operation sends its first request at the time of its
+//! invocation, and a client belongs to one thread.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use glomer_runtime::driver::is_client;
+
+use crate::drivers::run::Run;
+use crate::engine::journal::EventKind;
+use crate::history::Process;
+use crate::internal::SettingExt;
+use crate::outcome::journal_body::JournalBody;
+use crate::workloads::Setting;
+
+struct Request {
+    id: u64,
+    time: i64,
+    client: Arc<str>,
+    node: Arc<str>,
+}
+
+/// Returns the numbers of requests, each with the index of its invocation. A concurrency of 0 says that
+/// the threads are not known.
+pub(super) fn operations(run: &Run, setting: &Setting) -> Vec<(u64, usize)> {
+    let requests: Vec<Request> = (run.journal.all())
+        .filter(|it| it.kind == EventKind::Send && is_client(&it.src))
+        .filter(|it| JournalBody::parse(&it.body).kind != "init")
+        .map(|it| Request {
+            id: it.id,
+            time: it.time,
+            client: it.src.clone(),
+            node: it.dest.clone(),
+        })
+        .collect();
+    let cast = setting.cast();
+    let mut threads: HashMap<&str, Option<u64>> = HashMap::new();
+    // The index and the end of each operation, by the place of its first request.
+    let mut firsts: HashMap<usize, (usize, i64)> = HashMap::new();
+    let mut later: usize = requests.len();
+    // The search goes backwards, since the set-up of nodes may have the time of the first operation.
+    for (op, ended) in run.pairs().into_iter().rev() {
+        let Process::Client(process) = op.process else {
+            continue;
+        };
+        let thread = process.checked_rem(setting.concurrency as u64);
+        let end = requests[..later].partition_point(|it| it.time <= op.time);
+        let mut at_once = (0..end)
+            .rev()
+            .take_while(|it| requests[*it].time == op.time);
+        let Some(last) = at_once.find(|place| {
+            let Request { client, node, .. } = &requests[*place];
+            cast.node(process).is_none_or(|own| own == &**node)
+                && threads.get(&**client).is_none_or(|it| *it == thread)
+        }) else {
+            continue;
+        };
+        // An operation may start with several requests.
+        let client = &requests[last].client;
+        later = last
+            - at_once
+                .take_while(|it| requests[*it].client == *client)
+                .count();
+        threads.insert(client, thread);
+        firsts.insert(later, (op.index, ended.map_or(i64::MAX, |it| it.time)));
+    }
+    let mut current: HashMap<&str, (usize, i64)> = HashMap::new();
+    let found = requests.iter().enumerate().filter_map(|(place, request)| {
+        current.extend(firsts.get(&place).map(|it| (&*request.client, *it)));
+        let (index, end) = *current.get(&*request.client)?;
+        (request.time <= end).then_some((request.id, index))
+    });
+    found.collect()
+}
