@@ -6,7 +6,7 @@ use std::time::Duration;
 use glomer_runtime::sim::{Chooser, Chosen};
 
 use super::plan::Plan;
-use super::schedule::{CHOICE, PlannedFault, Schedule};
+use super::schedule::{CHOICE, Meaning, PlannedFault, Schedule};
 use crate::edn::Edn;
 
 impl Plan {
@@ -44,7 +44,7 @@ impl Schedule {
 impl PlannedFault {
     /// Returns the name and the value of an option, if this entry of a schedule is one.
     pub(super) fn choice(&self) -> Option<(&str, &str)> {
-        match self.value.as_seq().filter(|_| self.fault == CHOICE)? {
+        match self.value.as_seq().filter(|_| self.meaning() == Meaning::Choice)? {
             [name, value] => name.name().zip(value.name()),
             _ => None,
         }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use glomer_runtime::sim::MessageChange;
 
-use super::schedule::{MESSAGE, NodeIndices, PlannedFault, Schedule};
+use super::schedule::{MESSAGE, Meaning, NodeIndices, PlannedFault, Schedule};
 
 /// Maximum number of nodes that an error lists.
 const MOST_LISTED: usize = 20;
@@ -33,7 +33,7 @@ impl Schedule {
     /// If a change is invalid, or names an unknown node.
     pub fn messages(&self) -> Result<Vec<MessageChange>, String> {
         let nodes = self.node_indices();
-        let changes = self.faults.iter().filter(|fault| fault.fault == MESSAGE);
+        let changes = self.faults.iter().filter(|fault| fault.meaning() == Meaning::Message);
         changes.map(|fault| fault.message(&nodes)).collect()
     }
 }

@@ -6,14 +6,14 @@ use std::time::Duration;
 use glomer_runtime::sim::Delivery;
 
 use super::plan::{Fault, Plan, Strike};
-use super::schedule::{CHOICE, MESSAGE, NamedEffect, PlannedFault, Schedule};
+use super::schedule::{Meaning, NamedEffect, PlannedFault, Schedule};
 use super::schedule_check::ScheduleError;
 
 impl Schedule {
     /// Creates the schedule of a run that starts. The run adds its operations and faults.
     pub(crate) fn of_plan(plan: &Plan) -> Schedule {
         let followed = plan.schedule.iter().flat_map(|schedule| &schedule.faults);
-        let messages = followed.filter(|fault| fault.fault == MESSAGE);
+        let messages = followed.filter(|fault| fault.meaning() == Meaning::Message);
         let mut schedule = Schedule {
             workload: plan.workload.name().to_owned(),
             seed: plan.seed,
@@ -115,7 +115,7 @@ impl ScheduleStrikes for Schedule {
         let nodes = self.node_indices();
         let mut strikes = Vec::new();
         for (index, planned) in self.faults.iter().enumerate() {
-            if planned.fault == MESSAGE || planned.fault == CHOICE {
+            if !planned.is_fault() {
                 continue;
             }
             let invalid = |problem| ScheduleError::at("faults", index, problem);

@@ -424,13 +424,13 @@ impl Schedule {
 
     /// Describes the size: `412 operations, 14 faults`.
     pub fn size(&self) -> String {
-        let changes = self.faults.iter().filter(|fault| fault.fault == MESSAGE);
+        let changes = self.faults.iter().filter(|fault| fault.meaning() == Meaning::Message);
         let changes = changes.count();
         let mut size = format!(
             "{}, {}",
             counted(self.operations.len(), "operation"),
             counted(
-                self.faults.len() - changes - self.choices().count(),
+                self.faults.iter().filter(|it| it.is_fault()).count(),
                 "fault"
             )
         );
@@ -464,10 +464,38 @@ fn write_lines(items: &[impl Serialize], output: &mut impl Write) -> io::Result<
     write!(output, "{}", if items.is_empty() { "[]" } else { "\n  ]" })
 }
 
+/// The kinds of entries in [`Schedule::faults`]. Files and programs have only the fields of [`PlannedFault`],
+/// so some names of faults are reserved.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Meaning {
+    /// A fault whose effects mean what they say.
+    Plain,
+    /// A fault whose partition holds messages.
+    Hold,
+    /// A fault whose duplicates come late.
+    LateCopy,
+    /// An option of the nodes.
+    Choice,
+    /// A change to a single message.
+    Message,
+}
+
 impl PlannedFault {
-    /// Returns whether the links of this fault's partition hold their messages.
-    fn holds(&self) -> bool {
-        self.fault == HOLD || self.value == Edn::kw(HOLD_ONE)
+    /// Returns what this entry of a schedule is. No other code reads that from its name.
+    pub(super) fn meaning(&self) -> Meaning {
+        match (self.fault.as_str(), &self.value) {
+            (CHOICE, _) => Meaning::Choice,
+            (MESSAGE, _) => Meaning::Message,
+            (LATE_COPY, _) => Meaning::LateCopy,
+            (HOLD, _) => Meaning::Hold,
+            (_, Edn::Keyword(target)) if target == HOLD_ONE => Meaning::Hold,
+            _ => Meaning::Plain,
+        }
+    }
+
+    /// Returns whether this entry is a fault, as opposed to an option of the nodes or a change to a message.
+    pub fn is_fault(&self) -> bool {
+        !matches!(self.meaning(), Meaning::Choice | Meaning::Message)
     }
 
     /// Returns the effects with the numbers of nodes.
@@ -476,9 +504,9 @@ impl PlannedFault {
     /// If a node is unknown, or a number exceeds its limits.
     pub(super) fn effects(&self, nodes: &NodeIndices<'_>) -> Result<Vec<Effect>, String> {
         let effects = self.effects.iter().map(|effect| {
-            Ok(match (self.fault.as_str(), effect.effect(nodes)?) {
-                (_, Effect::Partition(grudge)) if self.holds() => Effect::Hold(grudge),
-                (LATE_COPY, Effect::Duplicate(p)) => Effect::LateCopy(p),
+            Ok(match (self.meaning(), effect.effect(nodes)?) {
+                (Meaning::Hold, Effect::Partition(grudge)) => Effect::Hold(grudge),
+                (Meaning::LateCopy, Effect::Duplicate(p)) => Effect::LateCopy(p),
                 (_, effect) => effect,
             })
         });
@@ -498,10 +526,10 @@ impl PlannedFault {
     pub(super) fn checked(&self, nodes: &NodeIndices<'_>) -> Result<Vec<Effect>, String> {
         limits::time(self.begin)?;
         limits::time(self.end.unwrap_or_default())?;
-        if self.fault == MESSAGE {
+        if self.meaning() == Meaning::Message {
             self.message(nodes)?;
         }
-        if self.fault == CHOICE && self.choice().is_none() {
+        if self.meaning() == Meaning::Choice && self.choice().is_none() {
             return Err(
                 r#"a choice needs a name and a value, such as ["pre_vote" "true"]"#.to_owned(),
             );

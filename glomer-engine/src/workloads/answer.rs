@@ -45,7 +45,9 @@ impl Answer {
         let Some(completed) = completed else {
             return Answer::Timeout;
         };
-        if invoked.f == CRASH || completed.beside(WITHOUT_REQUEST).is_some() {
+        // An operation with a result or an error has asked a node, whatever its name.
+        let is_crash: bool = invoked.f == CRASH && completed.kind == OpType::Info && completed.error.is_none();
+        if is_crash || completed.beside(WITHOUT_REQUEST).is_some() {
             return Answer::NotAsked;
         }
         if let (OpType::Fail, Some(code)) = (
@@ -104,6 +106,14 @@ mod tests {
     use crate::history::Process;
     use crate::workloads::Errors;
     use crate::workloads::request_error::RequestError;
+
+    #[test]
+    fn a_function_of_a_node_may_have_the_name_crash() {
+        let op = |kind: OpType| Op::new(kind, Process::Client(0), CRASH, Edn::Nil);
+        let answer = |kind: OpType| Answer::of(&op(OpType::Invoke), Some(&op(kind)));
+        assert_eq!(answer(OpType::Ok), Answer::Success);
+        assert_eq!(answer(OpType::Info), Answer::NotAsked);
+    }
 
     #[test]
     fn an_error_has_its_answer_in_histories_of_all_versions() {

@@ -129,8 +129,8 @@ impl ScheduleExt for Schedule {
     }
 
     fn with_choices_of(&self, other: &Schedule) -> Schedule {
-        let choices = other.faults.iter().filter(|it| it.fault == CHOICE);
-        let faults = self.faults.iter().filter(|it| it.fault != CHOICE);
+        let choices = other.faults.iter().filter(|it| it.meaning() == Meaning::Choice);
+        let faults = self.faults.iter().filter(|it| it.meaning() != Meaning::Choice);
         Schedule {
             faults: choices.chain(faults).cloned().collect(),
             ..self.clone()
@@ -174,10 +174,10 @@ impl ScheduleExt for Schedule {
         });
         let operations: Vec<Planned> = operations.collect();
         let faults = self.faults.iter().filter_map(|fault| {
-            if fault.fault == CHOICE {
+            if fault.meaning() == Meaning::Choice {
                 return Some(fault.clone());
             }
-            if fault.fault == MESSAGE {
+            if fault.meaning() == Meaning::Message {
                 return fault.renamed_message(renamed);
             }
             let effects = fault.effects.iter();
@@ -209,7 +209,7 @@ impl ScheduleExt for Schedule {
     }
 
     fn changes_messages(&self) -> bool {
-        self.faults.iter().any(|fault| fault.fault == MESSAGE)
+        self.faults.iter().any(|fault| fault.meaning() == Meaning::Message)
     }
 
     fn is_empty(&self) -> bool {
@@ -233,12 +233,10 @@ impl ScheduleExt for Schedule {
             faults: Vec::new(),
         })?;
         // Older versions of Glomer can read the lower versions.
-        let versions = self.faults.iter().map(|fault| match &*fault.fault {
-            CHOICE => 3,
-            LATE_COPY => 3,
-            _ if fault.holds() => 3,
-            MESSAGE => 2,
-            _ => 1,
+        let versions = self.faults.iter().map(|fault| match fault.meaning() {
+            Meaning::Choice | Meaning::LateCopy | Meaning::Hold => 3,
+            Meaning::Message => 2,
+            Meaning::Plain => 1,
         });
         let version = versions.fold(if self.keeps_order() { 4 } else { 1 }, u64::max);
         writeln!(output, "{{\n  \"version\": {version},")?;
