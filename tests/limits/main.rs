@@ -2,3 +2,4 @@
 
 mod abort;
 mod memory;
+mod stored;

@@ -1,6 +1,8 @@
 //! Today's programs open all data that earlier versions stored: disks of nodes, and runs. README.md
 //! in this folder describes the data.
 
+mod causes;
+mod copied;
 mod damaged;
 mod examples;
 mod foreign;
