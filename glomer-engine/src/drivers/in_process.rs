@@ -206,13 +206,15 @@ impl VirtualNodes for InProcess<'_> {
         }
         nodes.sort_unstable();
         nodes.dedup();
+        // All these nodes have had their turns, so the record needs their output also after a failed check.
+        let mut checked = Ok(());
         for node in &nodes {
             self.forward_output(now, *node, sent);
-            if self.checks_states {
-                self.check_invariants(now, *node)?;
+            if self.checks_states && checked.is_ok() {
+                checked = self.check_invariants(now, *node);
             }
         }
-        Ok(nodes)
+        checked.map(|()| nodes)
     }
 
     fn log(&mut self, line: &str) {

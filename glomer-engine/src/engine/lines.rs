@@ -12,7 +12,9 @@ const IN_FLIGHT_LIMIT: usize = 2 << 30;
 impl Engine {
     /// Handles a line that a node wrote, without its line break.
     pub fn line(&mut self, now: Duration, node: usize, line: &[u8]) {
-        if self.is_over() {
+        // In virtual time, nodes still have their turns in the moment at which a run ends as planned.
+        let is_last_turn: bool = self.message_count.is_some() && self.problem.is_none();
+        if self.is_over() && !is_last_turn {
             return;
         }
         let mut parsed = wire::parse(line);

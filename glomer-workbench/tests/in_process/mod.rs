@@ -7,6 +7,7 @@ mod failing;
 mod invariants;
 mod isolation;
 mod judge;
+mod last_turn;
 mod nothing_shown;
 mod record;
 mod shapes;

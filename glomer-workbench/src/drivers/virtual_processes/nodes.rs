@@ -202,14 +202,18 @@ impl VirtualNodes for ProcessNodes<'_> {
             let seed = node_seed(self.seed, &slot.name, slot.incarnation - 1);
             slot.begin_turn(now, seed, self.lines.is_some(), &self.chooser);
         }
+        // All these nodes have begun their turns, so the record needs their output also after a failed check.
+        let mut checked = Ok(());
         for node in &due {
             let ended = self.end_turn(now, *node, sent);
             self.update_due(*node);
             let has_logged = self.logs.mark(*node, now);
-            ended?;
-            self.see_state(now, *node, has_logged)?;
+            if let Err(problem) = ended {
+                return checked.and(Err(problem));
+            }
+            checked = checked.and_then(|()| self.see_state(now, *node, has_logged));
         }
-        Ok(due)
+        checked.map(|()| due)
     }
 
     fn log(&mut self, line: &str) {
