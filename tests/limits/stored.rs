@@ -20,7 +20,10 @@ fn peak(arguments: &str, place: &Path) -> u64 {
         .unwrap();
     let stderr = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{arguments}: {stderr}");
-    let kib: u64 = String::from_utf8_lossy(&output.stdout).trim().parse().unwrap();
+    let kib: u64 = String::from_utf8_lossy(&output.stdout)
+        .trim()
+        .parse()
+        .unwrap();
     kib / 1024
 }
 

@@ -14,7 +14,9 @@ const TEST: &str = "test -w broadcast --clock virtual --bin planted --node-count
     --recovery-time 1 --seed 1 --no-shrink -- broadcast-does-not-retry";
 
 fn lines(text: &str) -> Vec<Value> {
-    text.lines().map(|it| serde_json::from_str(it).unwrap()).collect()
+    text.lines()
+        .map(|it| serde_json::from_str(it).unwrap())
+        .collect()
 }
 
 #[test]
@@ -22,16 +24,26 @@ fn events_have_their_causes() {
     let place = Place::with(STORE);
     place.expect(TEST, 1, "");
     let file = place.path("store/latest/events.jsonl.gz");
-    let text = Command::new("gzip").arg("-dc").arg(file).output().unwrap().stdout;
+    let text = Command::new("gzip")
+        .arg("-dc")
+        .arg(file)
+        .output()
+        .unwrap()
+        .stdout;
     let events: Vec<Value> = lines(&String::from_utf8(text).unwrap());
     let has_cause = |cause: &str| events.iter().any(|it| it["cause"] == cause);
     assert!(has_cause("connection") && !has_cause("loss"));
 
     let history: Vec<Value> = lines(&place.read("store/latest/history.jsonl"));
     for invoked in history.iter().filter(|it| it["type"] == "invoke") {
-        let requests = events.iter().filter(|it| it["operation"] == invoked["index"]);
+        let requests = events
+            .iter()
+            .filter(|it| it["operation"] == invoked["index"]);
         let sent = requests.map(|it| (&it["time"], &it["body"]["message"]));
-        assert!(sent.eq([(&invoked["time"], &invoked["value"])]), "{invoked}");
+        assert!(
+            sent.eq([(&invoked["time"], &invoked["value"])]),
+            "{invoked}"
+        );
     }
 }
 
@@ -40,7 +52,12 @@ fn the_words_of_the_nemesis_in_a_history_decide_nothing() {
     let place = Place::with(STORE);
     let explain = || place.glomer("explain store/tcp --all").1;
     let before: String = explain();
-    for part in ["lost with its connection", "drops messages from", " paused", " resumed"] {
+    for part in [
+        "lost with its connection",
+        "drops messages from",
+        " paused",
+        " resumed",
+    ] {
         assert!(before.contains(part), "{part} in {before}");
     }
     for word in [":start-partition", ":isolated", ":paused", ":resumed"] {

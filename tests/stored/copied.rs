@@ -16,7 +16,8 @@ fn a_store_without_links_takes_new_runs_and_lists_each_run_once() {
     };
     test("first");
     let mut copy = Command::new("cp");
-    copy.args(["-RL", "first", "copy"]).current_dir(place.path(""));
+    copy.args(["-RL", "first", "copy"])
+        .current_dir(place.path(""));
     assert!(copy.status().unwrap().success());
     let server = place.serve("copy");
     let listed = || server.get("/").matches("class=\"run\"").count();

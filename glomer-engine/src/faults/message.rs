@@ -33,7 +33,10 @@ impl Schedule {
     /// If a change is invalid, or names an unknown node.
     pub fn messages(&self) -> Result<Vec<MessageChange>, String> {
         let nodes = self.node_indices();
-        let changes = self.faults.iter().filter(|fault| fault.meaning() == Meaning::Message);
+        let changes = self
+            .faults
+            .iter()
+            .filter(|fault| fault.meaning() == Meaning::Message);
         changes.map(|fault| fault.message(&nodes)).collect()
     }
 }

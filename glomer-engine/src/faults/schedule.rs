@@ -424,7 +424,10 @@ impl Schedule {
 
     /// Describes the size: `412 operations, 14 faults`.
     pub fn size(&self) -> String {
-        let changes = self.faults.iter().filter(|fault| fault.meaning() == Meaning::Message);
+        let changes = self
+            .faults
+            .iter()
+            .filter(|fault| fault.meaning() == Meaning::Message);
         let changes = changes.count();
         let mut size = format!(
             "{}, {}",

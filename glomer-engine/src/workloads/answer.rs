@@ -46,7 +46,8 @@ impl Answer {
             return Answer::Timeout;
         };
         // An operation with a result or an error has asked a node, whatever its name.
-        let is_crash: bool = invoked.f == CRASH && completed.kind == OpType::Info && completed.error.is_none();
+        let is_crash: bool =
+            invoked.f == CRASH && completed.kind == OpType::Info && completed.error.is_none();
         if is_crash || completed.beside(WITHOUT_REQUEST).is_some() {
             return Answer::NotAsked;
         }

@@ -1,17 +1,23 @@
 //! Explains the turn in which an invariant broke or a node reported an error: its time, its cause, the
 //! messages before it, and the states.
 
+use std::collections::BTreeMap;
+
 use glomer_runtime::driver::is_client;
 use glomer_runtime::sim::Dropped;
 
+use super::journal_body::JournalBody;
 use super::states::with_states;
 use super::wrap::shortened;
 use crate::drivers::run::{Incident, Run};
+use crate::edn::Edn;
 use crate::engine::journal::{EventKind, NetEvent};
 use crate::engine::problem::Problem;
 use crate::internal::{ReasonExt, Subject};
 use crate::verdict::Reason;
 
+/// The code of Maelstrom's error `crash`.
+const CRASH: i64 = 13;
 /// Maximum number of messages before the turn.
 const MESSAGES: usize = 3;
 /// Maximum number of characters of a body.
@@ -67,24 +73,32 @@ pub(super) fn of_errors(run: &Run) -> Reason {
     )
 }
 
-/// Returns the turn of the first error. If the driver does not know it, the first reply that names a
-/// panic shows it.
+/// Returns the turn of the first error. If the driver does not know it, the first reply with the error
+/// `crash` shows it, provided that its node sent one such reply for each error.
 pub(super) fn first_error(run: &Run) -> Option<Incident> {
     if run.first_error.is_some() {
         return run.first_error.clone();
     }
-    // Only then the first such reply belongs to the first error of its node.
     let causes = || run.node_errors.causes.iter();
-    let only_panics = |node: &str| {
-        let mut own = causes().filter(|it| it.node == node).peekable();
-        own.peek().is_some() && own.all(|it| it.cause.starts_with("handler "))
-    };
     causes().next()?;
-    let reply = run.journal.events().iter().find(|event| {
+    let is_crash = |event: &&NetEvent| {
         event.kind == EventKind::Send
-            && event.body.contains(" panicked\"")
-            && only_panics(&event.src)
-    })?;
+            // This spares most bodies the parser.
+            && event.body.contains("code")
+            && JournalBody::parse(&event.body).field("code") == Some(&Edn::Int(CRASH))
+    };
+    let mut crashes: BTreeMap<&str, (&NetEvent, u64)> = BTreeMap::new();
+    for event in run.journal.events().iter().filter(is_crash) {
+        crashes.entry(&event.src).or_insert((event, 0)).1 += 1;
+    }
+    let errors = |node: &str| {
+        causes()
+            .filter(|it| it.node == node)
+            .map(|it| it.count)
+            .sum::<u64>()
+    };
+    crashes.retain(|node, (_, count)| *count == errors(node));
+    let (reply, _) = crashes.into_values().min_by_key(|(first, _)| first.id)?;
     Some(Incident {
         time: reply.time,
         node: reply.src.to_string(),

@@ -181,10 +181,11 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
 
 /// Checks that the command has all faults of a schedule.
 fn check_faults(dir: &Path, schedule: &Schedule) -> io::Result<()> {
-    let mut names = schedule.faults.iter().map(|planned| &*planned.fault);
-    match names.find(|name| {
-        !["message", "choice"].contains(name) && crate::internal::replayed(name).is_err()
-    }) {
+    let faults = schedule.faults.iter().filter(|it| it.is_fault());
+    match faults
+        .map(|it| &it.fault)
+        .find(|name| crate::internal::replayed(name).is_err())
+    {
         None => Ok(()),
         Some(name) => Err(io::Error::other(format!(
             "{}: the command cannot inject the fault {name:?}. Faults of disks and faults of your own \

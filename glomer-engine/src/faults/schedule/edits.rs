@@ -129,8 +129,14 @@ impl ScheduleExt for Schedule {
     }
 
     fn with_choices_of(&self, other: &Schedule) -> Schedule {
-        let choices = other.faults.iter().filter(|it| it.meaning() == Meaning::Choice);
-        let faults = self.faults.iter().filter(|it| it.meaning() != Meaning::Choice);
+        let choices = other
+            .faults
+            .iter()
+            .filter(|it| it.meaning() == Meaning::Choice);
+        let faults = self
+            .faults
+            .iter()
+            .filter(|it| it.meaning() != Meaning::Choice);
         Schedule {
             faults: choices.chain(faults).cloned().collect(),
             ..self.clone()
@@ -209,7 +215,9 @@ impl ScheduleExt for Schedule {
     }
 
     fn changes_messages(&self) -> bool {
-        self.faults.iter().any(|fault| fault.meaning() == Meaning::Message)
+        self.faults
+            .iter()
+            .any(|fault| fault.meaning() == Meaning::Message)
     }
 
     fn is_empty(&self) -> bool {
