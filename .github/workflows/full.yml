@@ -12,7 +12,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [released, nats, libraries, languages, limits, searches, laws, packages, arm, macos, benches, how_to, readme]
+        part: [released, nats, libraries, languages, limits, features, searches, laws, packages, arm, macos, benches, how_to, readme]
     runs-on: ${{ matrix.part == 'arm' && 'ubuntu-24.04-arm' || 'ubuntu-latest' }}
     timeout-minutes: 90
     steps:

@@ -22,6 +22,7 @@ use serde_json::Value;
 
 use crate::message::decode::decode_reply;
 use crate::message::read::{RawBody, body_text};
+use crate::message::tag;
 use crate::message::write::{self, Header, Src};
 use crate::message::{Error, Message};
 
@@ -58,6 +59,7 @@ pub fn body<M: Message + Serialize>(message: &M) -> Result<String, Error> {
     let header = Header::Message {
         kind: M::TYPE,
         msg_id: None,
+        check_tag: &|| tag::check(message, M::TYPE),
     };
     write::message(&mut line, &Src::new(""), "", header, None, message)
         .map_err(|error| wrong::<M>(&error))?;

@@ -54,7 +54,7 @@
 //! | input | behaviour |
 //! | --- | --- |
 //! | a request of a known type | Its handler runs and replies. `in_reply_to` is the `msg_id` of the request. |
-//! | a message without `msg_id` | Its handler runs. The runtime sends no reply. |
+//! | a message without `msg_id` | Its handler runs. The runtime sends no reply, and [logs an error](log::UnhandledError) instead of sending it. |
 //! | the reply to a pending rpc | Completes the rpc. An `error` body becomes `Err`. For other types than `<type>_ok`, see [`Message::REPLY_TYPES`]. |
 //! | any other reply: unknown, late or repeated | Ignored, and logged at level debug. |
 //! | an unknown type | Error 10 not-supported, with the type. |
@@ -137,7 +137,9 @@ pub mod prelude {
 #[doc(hidden)]
 pub mod __private {
     pub use crate::__has_cells as has_cells;
+    pub use crate::__reads as reads;
     pub use crate::HasPart;
+    pub use crate::message::tag::Reads;
     pub use crate::message::{
         AnyResult, Body, ErrorType, Field, FieldOf, Fields, Message, ReadBody, ReadReply, Reply,
         field,

@@ -1,7 +1,11 @@
 //! The log of a node, which the runtime writes to standard error.
 
+mod unhandled;
+
 use std::fmt;
 use std::str::FromStr;
+
+pub use self::unhandled::UnhandledError;
 
 /// A log level. Each level includes those before it.
 ///
@@ -13,8 +17,8 @@ pub enum Level {
     Off,
     /// A handler panicked, or the runtime could not write a reply.
     Error,
-    /// The node received something unexpected: a line that is not a message, or a message of an
-    /// unknown type that expects no reply. Or a handler caught a panic, which only `Off` hides.
+    /// The node received something unexpected: a line that is not a message. Or a handler caught a
+    /// panic, or the node had an [`UnhandledError`]. Only `Off` hides these two.
     #[default]
     Warn,
     /// The node started or ended.
@@ -61,6 +65,9 @@ pub struct Record {
     /// The panic that this record reports, if a handler or its library caught the panic.
     #[doc(hidden)]
     pub caught_panic: Option<CaughtPanic>,
+    /// The error that this record reports.
+    #[doc(hidden)]
+    pub unhandled: Option<Box<UnhandledError>>,
 }
 
 /// A panic that did not end its step, because a handler or its library caught it.
@@ -100,6 +107,7 @@ impl Record {
             text: text.to_string(),
             is_from_handler: false,
             caught_panic: None,
+            unhandled: None,
         }
     }
 }

@@ -4,6 +4,7 @@
 mod r#async;
 mod custom_errors;
 mod disk;
+mod dynamic_errors;
 mod early_timers;
 mod handlers;
 mod journal;
@@ -32,5 +33,7 @@ mod state_text;
 mod storable;
 mod store;
 mod support;
+mod tags;
 mod turns;
 mod udp;
+mod unhandled;

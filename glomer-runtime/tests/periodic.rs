@@ -109,7 +109,7 @@ fn the_error_of_a_periodic_function_is_logged_and_it_runs_again() {
     let mut node = start::<Failing>();
     times(&mut node, 3);
     assert_eq!(node.deadline(), Some(secs(3)));
-    let now = "the periodic function `fail` failed: abort (14): now\n";
-    let later = "the periodic function `fail_later` failed: crash (13): later\n";
-    assert_eq!(log(&mut node), [now, now, later].concat());
+    let now = format!("error 14 in `fail` at {}:96: now\n", file!());
+    let later = format!("error 13 in `fail_later` at {}:101: later\n", file!());
+    assert_eq!(log(&mut node), format!("{now}{now}{later}"));
 }

@@ -12,6 +12,15 @@
 //! A failing test stores its run in the target folder, and prints the `glomer explain` command that builds
 //! its page. [`glomer-workbench`](https://docs.rs/glomer-workbench) has that command.
 //!
+//! # Features
+//!
+//! `glomer new` turns on both.
+//!
+//! | feature | effect in a [`Test`] |
+//! | --- | --- |
+//! | `logs` | The lines of `log` and `tracing` reach the log of their node. If the program has installed a logger for `log`, that logger keeps its lines. |
+//! | `seeded-hashes` | The order of a `HashMap` or `HashSet` follows from the seed, on Linux with x86-64 or 64-bit Arm. Each run gets a new thread. The crate defines the symbol `getrandom`, so no other crate of the program may. |
+//!
 //! # Stability
 //!
 //! The documented items follow semantic versioning. All other public items serve Glomer's own commands
@@ -24,6 +33,7 @@ mod outcome;
 pub mod record;
 pub mod replica;
 mod stored;
+mod surroundings;
 mod test;
 
 #[doc(inline)]

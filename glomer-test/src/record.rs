@@ -12,12 +12,14 @@
 //! ```
 
 #[doc(inline)]
-pub use glomer_runtime::log::CaughtPanic;
+pub use glomer_runtime::log::{CaughtPanic, UnhandledError};
 
 #[doc(inline)]
 pub use crate::drivers::node_errors::{Cause, NodeErrors, OtherLines};
 #[doc(inline)]
 pub use crate::drivers::run::{Incident, Timing, Unsettled};
+#[doc(inline)]
+pub use crate::drivers::unhandled::ErrorEvent;
 #[doc(inline)]
 pub use crate::engine::Hits;
 #[doc(inline)]

@@ -49,6 +49,8 @@ fn from_the_packages() {
     // With `--path`, Cargo reads no configuration of the current folder.
     let source = format!("--config .cargo/config.toml --path glomer-workbench-{version}");
     let manifest = install_and_create(place.path(), &source);
-    let dependency = format!("glomer-test = {{ version = {version:?} }}");
+    let dependency = format!(
+        r#"glomer-test = {{ version = {version:?}, features = ["logs", "seeded-hashes"] }}"#
+    );
     assert!(manifest.contains(&dependency), "{manifest}");
 }

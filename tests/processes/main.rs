@@ -19,6 +19,7 @@ mod stdio;
 mod surroundings;
 mod terminal;
 mod timeouts;
+mod unhandled;
 mod verdicts;
 mod virtual_time;
 mod what_if;

@@ -2,6 +2,7 @@
 
 pub mod flood;
 pub mod place;
+pub mod quiet;
 pub mod scenarios;
 mod wire;
 

@@ -13,6 +13,7 @@ use super::node_errors::NodeErrors;
 use super::node_records::NodeRecords;
 use super::run::{Incident, Run, Timing, Unsettled};
 use super::timers::Timers;
+use super::unhandled::UnhandledErrors;
 use super::virtual_time::{VirtualNodes, drive};
 use crate::engine::Engine;
 use crate::engine::problem::{Problem, ProblemKind};
@@ -63,6 +64,7 @@ pub fn run_with(
         stopped: Vec::new(),
         output: Output::default(),
         timers: Timers::default(),
+        unhandled: UnhandledErrors::default(),
         violation: None,
         first_error: None,
         unsettled: None,
@@ -85,6 +87,7 @@ pub fn run_with(
     };
     let mut run = Run::of(engine, node_errors, timing);
     nodes.timers.finish(&mut run);
+    nodes.unhandled.finish(&mut run);
     run.cases = nodes.host.take_cases();
     run.unsettled = nodes.unsettled;
     if run.fails_in_the_end() {
@@ -116,6 +119,7 @@ struct InProcess<'a> {
     panics: NodeErrors,
     output: Output,
     timers: Timers,
+    unhandled: UnhandledErrors,
     /// The incidents of the run, with times since its start.
     violation: Option<(Duration, Incident)>,
     first_error: Option<(Duration, Incident)>,
@@ -306,6 +310,9 @@ impl InProcess<'_> {
                 });
             } else {
                 self.errors[node].note(name, &record.to_string());
+            }
+            if let Some(error) = record.unhandled {
+                self.unhandled.add(Some(now), name, *error);
             }
         }
         for action in self.output.actions() {

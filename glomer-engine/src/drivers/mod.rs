@@ -10,6 +10,7 @@ pub mod node_records;
 pub mod run;
 pub mod states;
 pub mod timers;
+pub mod unhandled;
 pub mod virtual_time;
 
 pub use drawn::SearchSettings;

@@ -10,6 +10,8 @@ use super::states::StateRecorder;
 
 /// Size of a node's log in bytes, after which its records are left out.
 const MOST_BYTES: usize = 512 << 10;
+/// The last line of such a log.
+const FULL: &str = "glomer: later records are left out";
 
 /// The logs and states of all nodes.
 #[derive(Debug)]
@@ -17,6 +19,8 @@ pub struct NodeRecords {
     /// The states.
     pub states: StateRecorder,
     logs: Vec<TimedLog>,
+    /// The lines that handlers logged, each with its time and the number of its node.
+    pub lines: Vec<(Duration, usize, String)>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -32,6 +36,7 @@ impl NodeRecords {
         Some(NodeRecords {
             states: StateRecorder::new(NodeName::of_test(nodes).ok()?),
             logs: vec![TimedLog::default(); nodes.len()],
+            lines: Vec::new(),
         })
     }
 
@@ -42,8 +47,12 @@ impl NodeRecords {
             return;
         }
         let _ = writeln!(text, "{record}");
+        if record.is_from_handler {
+            self.lines.push((now, node, record.text.clone()));
+        }
         if text.len() >= MOST_BYTES {
-            text.push_str("glomer: later records are left out\n");
+            let _ = writeln!(text, "{FULL}");
+            self.lines.push((now, node, FULL.to_owned()));
         }
         marks.push((now, text.len() as u64));
     }

@@ -9,6 +9,7 @@ use hdrhistogram::Histogram;
 use serde::{Deserialize, Serialize};
 
 use super::node_errors::NodeErrors;
+use super::unhandled::ErrorEvent;
 use crate::engine::epilogue::Epilogue;
 use crate::engine::impact::Impact;
 use crate::engine::journal::Journal;
@@ -31,6 +32,8 @@ pub struct Run {
     pub doubts: Vec<String>,
     /// Errors that nodes reported.
     pub node_errors: NodeErrors,
+    /// The errors that no client saw: for each node, function and code the first 50.
+    pub unhandled: Vec<ErrorEvent>,
     /// The problem that ended the run early.
     pub problem: Option<Problem>,
     /// Whether the run ended before the final phase of its workload was over.
@@ -153,6 +156,7 @@ impl Run {
             journal,
             warnings,
             node_errors,
+            unhandled: Vec::new(),
             problem,
             lacks_final_phase,
             timing,
@@ -199,7 +203,8 @@ impl Run {
     }
 
     /// Converts a time since the start of the run to the scale of the history, in ns.
-    pub(super) fn time_of(&self, now: Duration) -> i64 {
+    #[doc(hidden)]
+    pub fn time_of(&self, now: Duration) -> i64 {
         let nanos = |time: Duration| i64::try_from(time.as_nanos()).unwrap_or(i64::MAX);
         nanos(now) - nanos(self.startup)
     }
@@ -212,6 +217,7 @@ impl Run {
             epilogue: Epilogue::default(),
             warnings: Vec::new(),
             node_errors: NodeErrors::default(),
+            unhandled: Vec::new(),
             problem: None,
             lacks_final_phase: false,
             timing: Timing::Elsewhere,

@@ -47,7 +47,7 @@
 
 pub(crate) mod edits;
 
-use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::{self, Write};
 use std::ops::Range;
 use std::time::Duration;
@@ -86,7 +86,7 @@ pub(super) const HOLD_ONE: &str = "hold-one";
 pub(super) const LATE_COPY: &str = "late-copy";
 
 /// The indices of nodes by their names.
-pub(super) type NodeIndices<'a> = HashMap<&'a str, usize>;
+pub(super) type NodeIndices<'a> = BTreeMap<&'a str, usize>;
 
 /// The operations and faults of a run, with its seed. See the [module](self).
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

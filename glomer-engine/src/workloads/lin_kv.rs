@@ -1,6 +1,6 @@
 //! `lin-kv`: a linearizable map of registers.
 
-use std::collections::HashSet;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use glomer_runtime::{Error, Rng};
@@ -70,7 +70,7 @@ struct Key {
     key: u64,
     /// Number of operations so far.
     operations: u64,
-    processes: HashSet<u64>,
+    processes: BTreeSet<u64>,
     /// The latest known value.
     value: Edn,
 }

@@ -2,7 +2,7 @@
 
 mod readback;
 
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 
 use glomer_checkers_core::internal::objects::{NotedMop, Txn};
 use glomer_runtime::{Error, Rng};
@@ -41,7 +41,7 @@ pub(super) enum MicroOp {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Generator {
     pool: Vec<u64>,
-    written: HashMap<u64, u64>,
+    written: BTreeMap<u64, u64>,
     max_length: u64,
     max_writes: u64,
 }
@@ -50,7 +50,7 @@ impl Generator {
     pub(super) fn new(setting: &Setting, max_length: usize) -> Generator {
         Generator {
             pool: (0..setting.key_count.unwrap_or(10) as u64).collect(),
-            written: HashMap::new(),
+            written: BTreeMap::new(),
             max_length: max_length as u64,
             max_writes: setting.max_writes_per_key,
         }
@@ -324,7 +324,7 @@ mod tests {
     fn generator(max_length: usize) -> Generator {
         Generator {
             pool: (0..10).collect(),
-            written: HashMap::new(),
+            written: BTreeMap::new(),
             max_length: max_length as u64,
             max_writes: 16,
         }
@@ -334,7 +334,7 @@ mod tests {
     fn values_are_unique_and_ascend_and_keys_are_replaced() {
         let rng = Rng::seeded(1);
         let mut generator = generator(4);
-        let mut last: HashMap<u64, u64> = HashMap::new();
+        let mut last: BTreeMap<u64, u64> = BTreeMap::new();
         let (mut reads, mut writes) = (0, 0);
         for _ in 0..5_000 {
             let transaction = generator.transaction(&rng);

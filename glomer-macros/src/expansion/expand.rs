@@ -168,7 +168,7 @@ pub(crate) fn every_fields(every: &Every) -> TokenStream {
     let name = callee.name.unraw().to_string();
     let [tick, state, cx] = locals(callee, every.can_fail);
     let (method, has_cells, call) = call(callee, |output| match every.can_fail {
-        true => quote!(__private::log_failure(&#cx, #name, #output)),
+        true => quote!(__private::log_failure(&#cx, #output)),
         false => output,
     });
     let method = if every.overlaps {
@@ -326,6 +326,16 @@ fn message_impl(handler: &Handler, message: &Message) -> TokenStream {
         ReplyType::Alias(ty) => quote!(<#ty as __private::AnyResult>::Reply),
     };
     let name = &message.name;
+    let reads = matches!(message.body, Body::Whole(_)).then(|| {
+        // Without an argument, the struct has the body that the handler reads.
+        let read = message
+            .generics
+            .as_ref()
+            .map_or(quote!(#name), |_| quote!(Self));
+        quote!(
+            const READS: __private::Reads = __private::reads!(#read);
+        )
+    });
     let (generics, message) = match (&message.generics, &message.body) {
         (Some(generics), _) => {
             let mut generics = generics.clone();
@@ -343,6 +353,7 @@ fn message_impl(handler: &Handler, message: &Message) -> TokenStream {
             const TYPE: &'static str = #wire_type;
             const REPLY_TYPES: &'static [&'static str] = &[#reply_type];
             #reply_field
+            #reads
             type Reply = #reply;
         }
     }
@@ -366,11 +377,11 @@ pub(crate) fn handler_fields(handler: &Handler, message: &Message) -> TokenStrea
     };
     let types = match &handler.reply {
         ReplyType::Value(reply) => quote!(reply::<#message_type, #reply>),
-        ReplyType::Result(reply, error) => quote!(result::<#message_type, #reply, #error>),
+        ReplyType::Result(reply, error) => quote!(result::<#message_type, #reply, #error, _>),
         ReplyType::Alias(ty) => {
             let [reply, error] = [quote!(Reply), quote!(Error)]
                 .map(|part| placed_at(ty, quote!(<#ty as __private::AnyResult>::#part)));
-            quote!(result::<#message_type, #reply, #error>)
+            quote!(result::<#message_type, #reply, #error, _>)
         }
         ReplyType::Borrowed { .. } => quote!(borrowing::<#message_type>),
     };
@@ -380,11 +391,11 @@ pub(crate) fn handler_fields(handler: &Handler, message: &Message) -> TokenStrea
         let send = match handler.reply {
             ReplyType::Borrowed {
                 is_result: true, ..
-            } => quote!(send_result),
-            ReplyType::Borrowed { .. } => quote!(send_reply),
+            } => quote!(send_result::<#message_type, _>),
+            ReplyType::Borrowed { .. } => quote!(send_reply::<#message_type>),
             _ => return output,
         };
-        quote!(__private::#send::<#message_type>(&#context_local, #output))
+        quote!(__private::#send(&#context_local, #output))
     });
     let takes_message = callee
         .parameters

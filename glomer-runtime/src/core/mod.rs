@@ -48,8 +48,9 @@ use self::service_keys::ServiceKeys;
 pub(crate) use self::storage::Storage;
 pub(crate) use self::tasks::{Task, Tasks};
 pub(crate) use self::timers::{ReleasedTimers, TimerAction, TimerKey, Timers};
-use crate::log::{Level, Record};
+use crate::log::{Level, Record, UnhandledError};
 use crate::message::write::{self, Header, Src};
+use crate::message::{Error, Message, tag};
 use crate::panic;
 use crate::rng::Rng;
 
@@ -160,6 +161,27 @@ impl Core {
         }
     }
 
+    /// Logs an error of the function that runs for `request`, at any level but `off`.
+    pub(crate) fn log_unhandled(
+        &self,
+        request: &RequestHeader,
+        sender: Option<&str>,
+        error: &Error,
+    ) {
+        if self.log_level.get() == Level::Off {
+            return;
+        }
+        let unhandled = UnhandledError {
+            code: error.code(),
+            function: request.function.get().map(ToString::to_string),
+            sender: sender.map(str::to_owned),
+            text: error.text().replace(char::is_control, " "),
+        };
+        let mut record = Record::new(Level::Warn, &unhandled);
+        record.unhandled = Some(Box::new(unhandled));
+        self.records.push(record);
+    }
+
     /// Runs code of the user, like [`panic::catch`]. Logs the panics that the code caught itself at any level
     /// but `off`, because the hook of the runtime keeps Rust from printing them.
     pub(crate) fn catch<R>(&self, code: impl FnOnce() -> R) -> Result<R, String> {
@@ -205,10 +227,15 @@ impl Core {
         &self,
         dest: &str,
         kind: &str,
-        message: &impl Serialize,
+        message: &(impl Message + Serialize),
         msg_id: Option<u64>,
     ) -> serde_json::Result<()> {
-        let header = Header::Message { kind, msg_id };
+        let check_tag = &|| tag::check(message, kind);
+        let header = Header::Message {
+            kind,
+            msg_id,
+            check_tag,
+        };
         self.write(dest, [kind, ""], header, None, message)
     }
 
@@ -217,9 +244,14 @@ impl Core {
         &self,
         delay: Duration,
         kind: &str,
-        message: &impl Serialize,
+        message: &(impl Message + Serialize),
     ) -> serde_json::Result<TimerKey> {
-        let header = Header::Message { kind, msg_id: None };
+        let check_tag = &|| tag::check(message, kind);
+        let header = Header::Message {
+            kind,
+            msg_id: None,
+            check_tag,
+        };
         let me = self.node_id();
         let mut line = Vec::new();
         write::message(&mut line, &Src::new(me), me, header, None, message)?;
@@ -337,7 +369,7 @@ impl Core {
         &self,
         dest: &str,
         kind: &str,
-        message: &impl Serialize,
+        message: &(impl Message + Serialize),
         timeout: Duration,
     ) -> serde_json::Result<u64> {
         let msg_id = self.rpcs.next_msg_id();

@@ -1,6 +1,7 @@
 //! The request that a handler handles.
 
 use std::cell::Cell;
+use std::fmt::Display;
 
 /// How much memory a request keeps for the names of the next one, in bytes each.
 const KEPT: usize = 64;
@@ -15,6 +16,8 @@ pub(crate) struct RequestHeader {
     pub(crate) size: usize,
     /// The place of its handler, whose prefix the reply has.
     pub(crate) place: Cell<usize>,
+    /// The name and the position of the function that runs for it.
+    pub(crate) function: Cell<Option<&'static dyn Display>>,
 }
 
 impl RequestHeader {
@@ -28,6 +31,7 @@ impl RequestHeader {
             own.shrink_to(KEPT);
         }
         self.size = size;
+        self.function.set(None);
     }
 
     /// Returns the `msg_id` as written in the request, or `None` if the sender expects no reply.

@@ -72,13 +72,16 @@ impl Core {
 
     /// Appends an `error` reply to `request`, if its sender expects a reply.
     pub(crate) fn reply_with_error(&self, request: &RequestHeader, error: &Error) {
+        let src: &str = &request.src;
         let Some(msg_id) = request.msg_id() else {
-            let src = &request.src;
-            self.log(Level::Warn, || {
-                format!("a message from {src}, which expects no reply, failed: {error}")
-            });
-            return;
+            return self.log_unhandled(request, Some(src), error);
         };
+        // Nodes expect their rpcs to fail now and then, so the sender would hide this mistake.
+        if error.code() == Error::MALFORMED_REQUEST
+            && self.identity.get().is_some_and(|me| me.is_node(src))
+        {
+            self.log_unhandled(request, Some(src), error);
+        }
         self.log(Level::Debug, || {
             format!("replied to {} with {error}", request.src)
         });

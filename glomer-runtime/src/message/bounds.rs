@@ -3,7 +3,9 @@
 //! Each trait is implemented for all types that satisfy its bound. It exists only for the compiler
 //! errors, which name it and explain what to do.
 
+use std::error::Error as StdError;
 use std::fmt::Debug;
+use std::ops::Deref;
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -76,18 +78,37 @@ pub trait ReadReply: DeserializeOwned {}
 #[diagnostic::do_not_recommend]
 impl<T: DeserializeOwned> ReadReply for T {}
 
-/// The error type of a handler.
+/// The error type of a handler. The compiler infers `Way`, without which the two `impl`s would conflict.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot be sent as an error",
     label = "the error of a handler implements `Into<glomer_runtime::Error>`",
     note = "return `Result<_, Error>`, and choose a code where it fails, such as \
             `Err(Error::precondition_failed(text))` or `.or_crash()?`; \
+            or return `anyhow::Result` or `Box<dyn std::error::Error>`, which give error 13; \
             or return an error type of your own, and choose the code in `impl From<…> for Error`"
 )]
-pub trait ErrorType: Into<Error> {}
+pub trait ErrorType<Way> {
+    /// Converts the error.
+    fn into_error(self) -> Error;
+}
 
 #[diagnostic::do_not_recommend]
-impl<E: Into<Error>> ErrorType for E {}
+impl<E: Into<Error>> ErrorType<Error> for E {
+    fn into_error(self) -> Error {
+        self.into()
+    }
+}
+
+/// The errors of `anyhow` and `eyre`. The bounds are narrow, because no type may fit both `impl`s.
+#[diagnostic::do_not_recommend]
+impl<E> ErrorType<Box<dyn StdError>> for E
+where
+    E: Deref<Target = dyn StdError + Send + Sync> + AsRef<dyn StdError> + Into<Box<dyn StdError>>,
+{
+    fn into_error(self) -> Error {
+        Error::of_chain(&*self)
+    }
+}
 
 /// Any `Result`, whatever its name.
 pub trait AnyResult {

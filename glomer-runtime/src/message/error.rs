@@ -160,6 +160,23 @@ impl Error {
         }
     }
 
+    /// Joins the texts of an error and its sources. An `Error` among them gives the code. Default: `crash`.
+    pub(crate) fn of_chain(error: &(dyn std::error::Error + 'static)) -> Self {
+        let mut coded: Self = Self::crash("");
+        let mut texts: Vec<String> = Vec::new();
+        for link in std::iter::successors(Some(error), |link| link.source()) {
+            match link.downcast_ref::<Self>() {
+                Some(own) => {
+                    coded = own.clone();
+                    texts.push(own.text().to_owned());
+                }
+                None => texts.push(link.to_string()),
+            }
+        }
+        coded.text = texts.join(": ").into();
+        coded
+    }
+
     /// Returns whether the operation certainly did not happen and never will.
     ///
     /// After an indefinite error, the operation may have happened, or may still happen. Codes
@@ -232,11 +249,23 @@ crash_from! {
     std::str::Utf8Error
     std::string::FromUtf8Error
     std::time::SystemTimeError
-    Box<dyn std::error::Error>
-    Box<dyn std::error::Error + Send + Sync>
 }
 
-/// Converts any error that implements `Display`, such as `anyhow::Error` or a type of your own,
+/// Keeps the code of an [`Error`] in the box or among its sources. Any other error becomes `crash`.
+impl From<Box<dyn std::error::Error>> for Error {
+    fn from(error: Box<dyn std::error::Error>) -> Self {
+        Self::of_chain(&*error)
+    }
+}
+
+/// Keeps the code of an [`Error`] in the box or among its sources. Any other error becomes `crash`.
+impl From<Box<dyn std::error::Error + Send + Sync>> for Error {
+    fn from(error: Box<dyn std::error::Error + Send + Sync>) -> Self {
+        Self::of_chain(&*error)
+    }
+}
+
+/// Converts any error that implements `Display`, such as a type of your own,
 /// into an [`Error`]. The prelude imports this trait.
 ///
 /// ```

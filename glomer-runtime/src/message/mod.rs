@@ -9,6 +9,7 @@ mod foreign;
 mod init;
 mod name;
 pub(crate) mod read;
+pub(crate) mod tag;
 mod types;
 pub(crate) mod write;
 

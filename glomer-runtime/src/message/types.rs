@@ -1,5 +1,7 @@
 //! The types of messages and bodies.
 
+use super::tag::Reads;
+
 /// A type of message: its name in the protocol, and the type of its reply.
 ///
 /// [`#[handler]`](crate::handler) implements this for the struct that it generates from a handler's
@@ -67,6 +69,10 @@ pub trait Message {
     /// ```
     const REPLY_TYPES: &'static [&'static str] = &[];
 
+    /// Set by `#[handler]` for a message with a [`Body`].
+    #[doc(hidden)]
+    const READS: Reads = None;
+
     /// The contents of a successful reply; `()` for none. The header is not part of it, so an rpc
     /// can read whatever type a handler can return.
     type Reply: 'static;
@@ -78,6 +84,7 @@ impl<M: Message> Message for &M {
     const TYPE: &'static str = M::TYPE;
     const REPLY_FIELD: Option<&'static str> = M::REPLY_FIELD;
     const REPLY_TYPES: &'static [&'static str] = M::REPLY_TYPES;
+    const READS: Reads = M::READS;
     type Reply = M::Reply;
 }
 
@@ -112,5 +119,9 @@ impl<M: Message> Message for &M {
 /// reply with such a field is an error, since its value would be lost. The exceptions are whole
 /// bodies: a map that repeats the header of the request or of the reply, as in the example, and a
 /// `RawValue`.
+///
+/// So an enum with `#[serde(tag = "type")]` always arrives as the variant that has the name of the
+/// message. If the handler cannot read it as that variant, the sender panics. To send several variants to
+/// one handler, choose another tag, such as `#[serde(tag = "kind")]`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Body<T>(pub T);

@@ -22,7 +22,12 @@ impl Src {
 /// The header of a body.
 pub(crate) enum Header<'a> {
     /// A message of this type, with a `msg_id` if it expects a reply.
-    Message { kind: &'a str, msg_id: Option<u64> },
+    Message {
+        kind: &'a str,
+        msg_id: Option<u64>,
+        /// Runs if the fields have another `type`, and may refuse the message.
+        check_tag: &'a dyn Fn() -> serde_json::Result<()>,
+    },
     /// The `<kind>_ok` reply to the request `in_reply_to`.
     Ok {
         kind: &'a str,
@@ -153,6 +158,11 @@ fn append<T: Serialize + ?Sized>(
     {
         return Err(taken(name));
     }
+    if omitted.has_other_type
+        && let Header::Message { check_tag, .. } = header
+    {
+        check_tag()?;
+    }
     match &out[start..] {
         b"{}" | b"null" => out.truncate(start),
         [b'{', ..] => {
@@ -183,6 +193,10 @@ struct Omitted<'h> {
     is_whole_body: bool,
     /// The first key whose value is not in the header of the request or of the reply.
     lost: Option<String>,
+    /// The type of the message, unless it is a reply.
+    kind: Option<&'h str>,
+    /// Whether the fields have another `type` than that.
+    has_other_type: bool,
 }
 
 impl<'h> Omitted<'h> {
@@ -197,11 +211,17 @@ impl<'h> Omitted<'h> {
             request,
             is_whole_body: false,
             lost: None,
+            kind: match *header {
+                Header::Message { kind, .. } => Some(kind),
+                _ => None,
+            },
+            has_other_type: false,
         }
     }
 
     fn add(&mut self, name: &str, json: &[u8]) {
         let Some((kind, msg_id)) = self.request else {
+            self.has_other_type |= name == "type" && serde_json::from_slice(json).ok() != self.kind;
             return;
         };
         let is_repeated = if name == "type" {
@@ -274,7 +294,7 @@ impl<'s, 'o, 'h> Serializer for WithoutHeader<'s, 'o, 'h> {
     type SerializeTupleStruct = <&'s mut JsonWriter<'o> as Serializer>::SerializeTupleStruct;
     type SerializeTupleVariant = <&'s mut JsonWriter<'o> as Serializer>::SerializeTupleVariant;
     type SerializeMap = Map<'s, 'h, <&'s mut JsonWriter<'o> as Serializer>::SerializeMap>;
-    type SerializeStruct = Struct<<&'s mut JsonWriter<'o> as Serializer>::SerializeStruct>;
+    type SerializeStruct = Struct<'s, 'h, <&'s mut JsonWriter<'o> as Serializer>::SerializeStruct>;
     type SerializeStructVariant = <&'s mut JsonWriter<'o> as Serializer>::SerializeStructVariant;
 
     forward! {
@@ -367,18 +387,17 @@ impl<'s, 'o, 'h> Serializer for WithoutHeader<'s, 'o, 'h> {
         *self.is_raw = name.starts_with("$serde_json::private::");
         Ok(Struct {
             fields: self.json.serialize_struct(name, len)?,
-            is_reply: self.omitted.request.is_some(),
+            omitted: self.omitted,
         })
     }
 }
 
-struct Struct<C> {
+struct Struct<'s, 'h, C> {
     fields: C,
-    /// In a reply, a field with a name of the header is an error.
-    is_reply: bool,
+    omitted: &'s mut Omitted<'h>,
 }
 
-impl<C: SerializeStruct<Ok = (), Error = serde_json::Error>> SerializeStruct for Struct<C> {
+impl<C: SerializeStruct<Ok = (), Error = serde_json::Error>> SerializeStruct for Struct<'_, '_, C> {
     type Ok = ();
     type Error = serde_json::Error;
 
@@ -390,9 +409,11 @@ impl<C: SerializeStruct<Ok = (), Error = serde_json::Error>> SerializeStruct for
     ) -> serde_json::Result<()> {
         if !is_header(name) {
             self.fields.serialize_field(name, value)
-        } else if self.is_reply {
+        } else if self.omitted.request.is_some() {
+            // In a reply, a field with a name of the header is an error.
             Err(taken(name))
         } else {
+            self.omitted.add(name, &serde_json::to_vec(value)?);
             Ok(())
         }
     }

@@ -3,12 +3,14 @@
 mod due;
 mod init;
 mod periodic;
+mod running;
 mod search;
 mod states;
 mod step;
 mod trigger;
 
 pub(crate) use self::due::DueTimers;
+pub use self::running::log_to_running_node;
 pub use self::states::StateBudget;
 pub(crate) use self::states::StateChanges;
 pub(crate) use self::trigger::Trigger;

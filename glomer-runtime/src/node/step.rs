@@ -68,7 +68,7 @@ impl<S: 'static> Node<S> {
         self.core.undo_step();
         self.core.log(Level::Error, || format!("{what} {report}"));
         self.core.end_if_fatal();
-        if let Some(request) = request {
+        if let Some(request) = request.filter(|it| it.msg_id().is_some()) {
             let error = Error::crash(format!("{what} panicked"));
             self.core.reply_with_error(request, &error);
         }

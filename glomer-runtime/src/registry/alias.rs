@@ -6,8 +6,11 @@
 use std::marker::PhantomData;
 use std::panic::RefUnwindSafe;
 
+use serde::de::DeserializeOwned;
+
 use crate::context::{Context, Shared};
 use crate::message::Body;
+use crate::message::tag::Reads;
 
 /// A type of a signature.
 ///
@@ -24,6 +27,8 @@ pub trait AnyType {
     const AS_REPLY: Option<&'static str> = None;
     /// Whether a shared reference may change the value, through a `Cell` or a `RefCell`.
     const HAS_CELLS: bool = true;
+    /// Whether a body can be read as the type.
+    const READS: Reads = None;
 }
 
 impl<T> AnyType for Type<T> {}
@@ -63,6 +68,22 @@ impl<T, E> Type<Result<T, E>> {
 impl<T: RefUnwindSafe> Type<T> {
     /// No type with a `Cell` or a `RefCell` is `RefUnwindSafe`.
     pub const HAS_CELLS: bool = false;
+}
+
+impl<T: DeserializeOwned> Type<T> {
+    /// The type can be read.
+    pub const READS: Reads = Some(|body| T::deserialize(body).is_ok());
+}
+
+/// Returns the function that tries to read a type. A missing `Deserialize` causes no second error here.
+#[doc(hidden)]
+#[macro_export]
+macro_rules! __reads {
+    ($ty:ty) => {{
+        #[allow(unused_imports)]
+        use $crate::__private::AnyType as _;
+        $crate::__private::Type::<$ty>::READS
+    }};
 }
 
 /// Returns whether a shared reference to a type may change the value.

@@ -9,7 +9,6 @@ use serde::de::DeserializeOwned;
 
 use crate::context::{Context, Shared};
 use crate::core::{Core, MAX_WAITING, MAX_WAITING_BYTES, RequestHeader, Task};
-use crate::log::Level;
 use crate::message::decode::decode;
 use crate::message::read::RawBody;
 use crate::message::{Error, ErrorType, Message, Reply};
@@ -61,17 +60,17 @@ impl<'a, S> Call<'a, S> {
     }
 
     /// Prepares the call of a function that takes an `M` and returns its reply or an error.
-    pub fn result<M, R, E>(self) -> Typed<'a, S, M, Result<R, E>>
+    pub fn result<M, R, E, Way>(self) -> Typed<'a, S, M, Result<R, E>>
     where
         M: Message<Reply = R> + DeserializeOwned,
         R: Reply,
-        E: ErrorType,
+        E: ErrorType<Way>,
     {
         Typed {
             call: self,
             decode,
             send_reply: |core, request, result| {
-                core.reply::<M>(request, result.map_err(Into::into))
+                core.reply::<M>(request, result.map_err(E::into_error))
             },
         }
     }
@@ -83,17 +82,20 @@ pub fn send_reply<M: Message>(context: &Context, reply: impl Reply) {
 }
 
 /// Sends the reply or the error for the current message, an `M`.
-pub fn send_result<M: Message>(context: &Context, result: Result<impl Reply, impl ErrorType>) {
-    let result = result.map_err(Into::into);
+pub fn send_result<M: Message, Way>(
+    context: &Context,
+    result: Result<impl Reply, impl ErrorType<Way>>,
+) {
+    let result = result.map_err(ErrorType::into_error);
     context.core.reply_with::<M>(&context.request, result);
 }
 
 /// Logs the error of a periodic function, which has no request to reply to.
-pub fn log_failure(context: &Context, function: &str, result: Result<(), impl ErrorType>) {
+pub fn log_failure<Way>(context: &Context, result: Result<(), impl ErrorType<Way>>) {
     if let Err(error) = result {
-        let error: Error = error.into();
-        let text = || format!("the periodic function `{function}` failed: {error}");
-        context.core.log(Level::Warn, text);
+        context
+            .core
+            .log_unhandled(&context.request, None, &error.into_error());
     }
 }
 

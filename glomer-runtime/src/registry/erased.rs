@@ -65,6 +65,7 @@ pub(crate) trait AnyHandler: Display + Sync {
 
 impl<S> AnyHandler for Handler<S> {
     fn call(&'static self, context: &Context, state: &dyn Any, body: &RawBody<'_>) {
+        context.request.function.set(Some(self));
         if self.from != Senders::Any
             && let Err(error) = check_sender(context, self.from, self.message)
         {
@@ -128,6 +129,7 @@ impl<S> AnyEvery for Every<S> {
     }
 
     fn call(&'static self, context: &Context, state: &dyn Any, last_run: &Cell<Option<u64>>) {
+        context.request.function.set(Some(self));
         (self.run)(Tick {
             core: &context.core,
             context,

@@ -6,6 +6,7 @@ use serde::Serialize;
 
 use super::passage::Address;
 use crate::message::Message;
+use crate::message::tag;
 use crate::message::write::{self, Header, Src};
 
 /// A client, and the request that it waits for.
@@ -50,6 +51,7 @@ impl Caller {
         let header = Header::Message {
             kind: M::TYPE,
             msg_id: Some(self.next_msg_id),
+            check_tag: &|| tag::check(message, M::TYPE),
         };
         let src = Src::new(&self.name);
         if let Err(error) = write::message(&mut line, &src, node, header, None, message) {

@@ -350,7 +350,10 @@ impl Host {
     ) -> Option<R> {
         let running = self.members[node].node.as_mut()?;
         let name = &self.names[node];
-        Some(during(self.watch, name, line, || code(running)))
+        Some(during(self.watch, name, line, || match self.state_budget {
+            Some(_) => running.receiving_log(code),
+            None => code(running),
+        }))
     }
 
     /// Lets a node do what is due.

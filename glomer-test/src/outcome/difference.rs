@@ -13,7 +13,8 @@ use crate::internal::text::excerpt;
 
 /// The usual reasons why a seed does not repeat its run, and the way out.
 pub const CAUSES: &str = "look for random numbers of the system (`thread_rng`, `rand::rng`, \
-    `getrandom`), clocks, threads, and iteration over a HashMap or HashSet. If a library has them, run the \
+    `getrandom`), clocks, threads, and iteration over a HashMap or HashSet (in a `Test`, the feature \
+    `seeded-hashes` repeats that). If a library has them, run the \
     node with `glomer test --clock virtual --traced`";
 
 /// Describes the first difference between two runs.

@@ -126,6 +126,7 @@ impl Judged {
         for finding in leading.iter().rev() {
             why.lead(finding.reason.clone());
         }
+        why.quote_errors(run);
         why
     }
 

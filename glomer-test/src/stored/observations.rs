@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::drivers::node_errors::Cause;
 use crate::drivers::run::{Incident, Run, Unsettled};
+use crate::drivers::unhandled::ErrorEvent;
 use crate::engine::epilogue::Epilogue;
 use crate::outcome::checks::FailedCheck;
 use crate::outcome::rules::Rules;
@@ -28,6 +29,8 @@ pub struct Observations {
     first_error: Option<Incident>,
     /// The errors of nodes, which logs may have only in part.
     errors: Vec<Cause>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    unhandled: Vec<ErrorEvent>,
     /// The failed checks of a test, and its notes. Earlier versions have both only among the objections.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub of_test: Option<(Vec<FailedCheck>, Vec<String>)>,
@@ -61,6 +64,7 @@ impl Observations {
             violation: run.violation.clone(),
             first_error: run.first_error.clone(),
             errors: run.node_errors.causes.clone(),
+            unhandled: run.unhandled.clone(),
             of_test: Some((tested.failed_checks.clone(), tested.notes.clone())),
         }
     }
@@ -86,6 +90,7 @@ impl Observations {
         run.violation = self.violation;
         run.first_error = self.first_error;
         run.node_errors.causes = self.errors;
+        run.unhandled = self.unhandled;
         self.rules
     }
 }

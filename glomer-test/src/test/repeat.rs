@@ -19,7 +19,12 @@ impl Test {
             ..self.clone()
         };
         let second = unchecked.run_plan(first.plan.clone(), program, None);
-        let difference = difference::between(&first.run, &second.run)?;
+        let mut difference = difference::between(&first.run, &second.run)?;
+        // Each hash table of an invariant changes the keys of the tables that nodes create later.
+        if cfg!(feature = "seeded-hashes") && !self.invariants.is_empty() {
+            let third = unchecked.run_plan(first.plan.clone(), program, None);
+            difference = difference::between(&second.run, &third.run)?;
+        }
         Some(format!(
             "a second run with seed {} was different, so a failure would neither repeat nor shrink; \
              {CAUSES}. {difference}",

@@ -30,6 +30,7 @@ use crate::outcome::search::{Step, Threads, search};
 use crate::outcome::shrink::replays::{Purpose, Replays};
 use crate::outcome::shrink::{Limits, NotShrunk, Shrunk};
 use crate::outcome::summary::Summary;
+use crate::surroundings;
 use crate::verdict::Validity;
 
 /// Returns the program of the node with a given number.
@@ -338,7 +339,6 @@ impl Test {
         let turn_latency = self.turn_latency;
         let turn_latency =
             turn_latency.unwrap_or_else(|| drivers::turn_latency(plan.workload.name(), seed));
-        let invariants = self.invariants.iter().map(|new| new()).collect();
         let arguments = match &plan.schedule {
             Some(schedule) => schedule.command().to_vec(),
             None if self.sets_latency() => Vec::new(),
@@ -350,14 +350,17 @@ impl Test {
         };
         let mut records = states.and_then(|_| NodeRecords::new(&plan.setting.nodes));
         let recorded = records.as_mut().zip(states);
-        let mut run = in_process::run_with(
-            plan.clone(),
-            turn_latency,
-            program,
-            changes,
-            invariants,
-            recorded,
-        );
+        let mut run = surroundings::around(seed, recorded.is_some(), || {
+            let invariants = self.invariants.iter().map(|new| new()).collect();
+            in_process::run_with(
+                plan.clone(),
+                turn_latency,
+                program,
+                changes,
+                invariants,
+                recorded,
+            )
+        });
         run.schedule.set_command(arguments);
         if self.gives("disk-latency") && !plan.disk_latency.mean().is_zero() {
             run.impact.add_disk_latency();

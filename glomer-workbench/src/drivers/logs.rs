@@ -1,15 +1,17 @@
 //! The files with the standard error of processes, one for each node.
 
 use std::fs::{self, File};
-use std::io;
+use std::io::{self, BufReader};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use glomer_engine::internal::drivers::unhandled::UnhandledErrors;
 use glomer_runtime::driver::NodeName;
 use glomer_test::internal::stored::logs::times_text;
 pub use glomer_test::internal::stored::logs::{LOG, TIMES, write_records};
 
 use super::node_errors::NodeErrors;
+use super::run::{Run, Timing};
 use super::stderr::{Follower, last_lines};
 use crate::engine::problem::Problem;
 
@@ -105,6 +107,24 @@ impl NodeLogs {
             errors.read(node, path)?;
         }
         Ok(errors)
+    }
+
+    /// Adds the errors that no client saw to the finished run.
+    pub(super) fn add_unhandled(&self, run: &mut Run) -> io::Result<()> {
+        let mut errors = UnhandledErrors::default();
+        for ((node, path), times) in self.nodes.iter().zip(&self.times) {
+            // In real time, a mark may come long after its line.
+            let marks: &[(Duration, u64)] = match run.timing {
+                Timing::Virtual { .. } => &times.marks,
+                Timing::Real { .. } | Timing::Elsewhere => &[],
+            };
+            match File::open(path) {
+                Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+                log => errors.read(node, BufReader::new(log?), marks)?,
+            }
+        }
+        errors.finish(run);
+        Ok(())
     }
 
     /// Adds the last lines of a node's log to the problem with that node.

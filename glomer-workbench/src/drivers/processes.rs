@@ -333,6 +333,7 @@ impl ProcessDriver<'_> {
             .write_times(self.engine.origin().unwrap_or_default())?;
         self.spool.finish(&mut self.engine)?;
         let mut run = Run::of(self.engine, self.logs.errors()?, timing);
+        self.logs.add_unhandled(&mut run)?;
         if let Some(problem) = &mut run.problem {
             problem.add_unfinished(unfinished);
             self.logs.explain(problem);

@@ -1,6 +1,7 @@
 //! The checks, which turn the record of a run into [findings](Finding). None of them knows the rules.
 
 mod checkers;
+mod malformed;
 mod nodes;
 mod progress;
 mod requests;
@@ -49,6 +50,7 @@ pub(super) fn findings(
     answers: &Answers,
 ) -> Vec<Finding> {
     let mut findings: Vec<Finding> = nodes::findings(run, plan);
+    findings.extend(malformed::finding(run, plan));
     findings.extend(checkers::findings(run, plan, expected, checked));
     // An early end leaves operations without a result, and skips the last checks.
     if run.problem.is_none() {

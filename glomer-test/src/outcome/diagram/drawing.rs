@@ -26,18 +26,18 @@ const TIMES: usize = 13;
 const TEXT: [usize; 4] = [60, 50, 40, 32];
 
 const TIMER: char = '○';
-const FAILURE: char = '!';
+pub(super) const FAILURE: char = '!';
 const DROPPED: char = '×';
 
 /// A line of the diagram.
-struct Row {
-    time: i64,
+pub(super) struct Row {
+    pub(super) time: i64,
     /// The order among the rows of the same time. Faults come first, and failures last.
-    order: usize,
-    what: What,
+    pub(super) order: usize,
+    pub(super) what: What,
 }
 
-enum What {
+pub(super) enum What {
     /// The sending of a message, with its first end if that has no row of its own.
     Sent(usize, Option<End>),
     /// An end of a message, and the number of its earlier ends.
@@ -71,6 +71,7 @@ impl Diagram<'_> {
                 }),
             );
         }
+        rows.extend(self.node_lines(shown));
         let Some(last) = rows.iter().map(|row| row.time).max() else {
             return String::new();
         };

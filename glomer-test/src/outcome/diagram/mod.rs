@@ -2,6 +2,7 @@
 
 mod drawing;
 mod listing;
+mod node_lines;
 mod selection;
 mod words;
 

@@ -10,6 +10,7 @@ mod neighbours;
 mod replies;
 mod stale_reads;
 mod store_calls;
+mod unhandled;
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -24,6 +25,7 @@ use super::finding::{Finding, Kind};
 use super::traffic::Traffic;
 use super::wrap::shortened;
 use crate::drivers::run::Run;
+use crate::drivers::unhandled::ErrorEvent;
 use crate::edn::Edn;
 use crate::faults::{Faults, MessageChange};
 use crate::history::Process;
@@ -50,6 +52,8 @@ pub struct Explanation {
     leading: usize,
     /// Number of further reasons.
     left_out: usize,
+    /// The errors that the first reason quotes.
+    pub(crate) quoted: Vec<ErrorEvent>,
     /// A change to a message with which the run would have been valid.
     #[doc(hidden)]
     pub remedy: Option<MessageChange>,
@@ -68,6 +72,7 @@ impl Explanation {
             reasons: reasons.by_ref().take(MOST).cloned().collect(),
             leading: 0,
             left_out: reasons.count(),
+            quoted: Vec::new(),
             remedy: None,
         }
     }

@@ -261,7 +261,7 @@ fn write(folder: &Path, path: &str, text: &str) -> io::Result<()> {
 fn filled(manifest: &str, node: &Node, source: &Source, has_alias: bool) -> String {
     const DEPENDENCIES: &str = "[dependencies]\n";
     let runtime = source.dependency("glomer-runtime", r#", features = ["disk"]"#);
-    let test = source.dependency("glomer-test", "");
+    let test = source.dependency("glomer-test", r#", features = ["logs", "seeded-hashes"]"#);
     // A library needs the runtime only in its tests, which then share their build with the command.
     let (mut dependencies, test) = match node.run {
         Some(_) => (vec![runtime], test),

@@ -191,6 +191,7 @@ fn run_as(
         unrepeatable: nodes.stray,
     };
     let mut run = Run::of(engine, errors, timing);
+    nodes.logs.add_unhandled(&mut run)?;
     run.doubts.extend(skipped);
     nodes.notes.finish(&nodes.chooser, &mut run);
     nodes.timers.finish(&mut run);

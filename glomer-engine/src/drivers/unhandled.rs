@@ -1,0 +1,95 @@
+//! Collects the errors of nodes that no client sees.
+
+use std::collections::BTreeMap;
+use std::io::{self, BufRead, Read};
+use std::time::Duration;
+
+use glomer_runtime::log::UnhandledError;
+use serde::{Deserialize, Serialize};
+
+use super::run::Run;
+use crate::engine::journal::NetEvent;
+
+/// Maximum number of errors of a node with the same function and code.
+const MOST_ALIKE: usize = 50;
+/// Maximum number of errors of a node.
+const MOST_OF_NODE: usize = 1_000;
+/// Maximum length of the text of an error, in characters.
+const MOST_CHARS: usize = 300;
+/// Maximum number of bytes that are read of a log at once.
+const LINE_BYTES: u64 = 4_096;
+
+/// An error that no client saw, with its node and its time.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ErrorEvent {
+    /// Time in ns, on the scale of the history; `None` in real time.
+    pub time: Option<i64>,
+    /// Name of the node.
+    pub node: String,
+    /// The error.
+    pub error: UnhandledError,
+}
+
+impl ErrorEvent {
+    /// Returns whether the error is about the sender of this message, in the turn of its delivery at `time`.
+    #[doc(hidden)]
+    pub fn follows(&self, message: &NetEvent, time: i64) -> bool {
+        self.time == Some(time)
+            && self.node == *message.dest
+            && self.error.sender.as_deref() == Some(&*message.src)
+    }
+}
+
+/// The first errors of each node in a run that has not ended, with times since its start.
+#[derive(Debug, Default)]
+pub struct UnhandledErrors(BTreeMap<String, Vec<(Option<Duration>, UnhandledError)>>);
+
+impl UnhandledErrors {
+    /// Adds an error, unless the node has many like it.
+    pub fn add(&mut self, now: Option<Duration>, node: &str, mut error: UnhandledError) {
+        let known = self.0.entry(node.to_owned()).or_default();
+        let alike =
+            (known.iter()).filter(|(_, it)| it.code == error.code && it.function == error.function);
+        if known.len() == MOST_OF_NODE || alike.count() == MOST_ALIKE {
+            return;
+        }
+        if let Some((end, _)) = error.text.char_indices().nth(MOST_CHARS) {
+            error.text = format!("{}…", &error.text[..end]);
+        }
+        known.push((now, error));
+    }
+
+    /// Adds the errors in the log of a process. `marks` has times, each with the length of the log at that time.
+    ///
+    /// # Errors
+    /// If the log cannot be read.
+    pub fn read(
+        &mut self,
+        node: &str,
+        mut log: impl BufRead,
+        marks: &[(Duration, u64)],
+    ) -> io::Result<()> {
+        let (mut line, mut end) = (Vec::new(), 0);
+        while log.by_ref().take(LINE_BYTES).read_until(b'\n', &mut line)? > 0 {
+            end += line.len() as u64;
+            if let Some(error) = UnhandledError::of_line(&String::from_utf8_lossy(&line)) {
+                let mark = marks.get(marks.partition_point(|(_, length)| *length < end));
+                self.add(mark.map(|(time, _)| *time), node, error);
+            }
+            line.clear();
+        }
+        Ok(())
+    }
+
+    /// Moves the errors to the finished run.
+    pub fn finish(self, run: &mut Run) {
+        for (node, errors) in self.0 {
+            for (now, error) in errors {
+                let (time, node) = (now.map(|now| run.time_of(now)), node.clone());
+                run.unhandled.push(ErrorEvent { time, node, error });
+            }
+        }
+        run.unhandled.sort_by_key(|event| event.time);
+    }
+}

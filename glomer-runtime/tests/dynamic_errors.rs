@@ -1,0 +1,94 @@
+//! The errors of `anyhow` and `eyre`, and `Box<dyn Error>`.
+
+use anyhow::Context as _;
+use eyre::WrapErr as _;
+use glomer_runtime::prelude::*;
+use glomer_runtime::sim::secs;
+use serde_json::json;
+
+use super::support::{ask, log, start};
+
+#[derive(Default)]
+struct Shop(String);
+
+fn check(count: u8) -> Result<(), Error> {
+    match count {
+        0 => Ok(()),
+        _ => Err(Error::custom_definite(1001, "sold out")),
+    }
+}
+
+#[handler("anyhow")]
+fn with_anyhow(_: &Shop, count: String) -> anyhow::Result<()> {
+    let count: u8 = anyhow::Context::context(count.parse(), "no sale")?;
+    anyhow::Context::context(check(count), "no sale")
+}
+
+#[handler("eyre")]
+async fn with_eyre(_: &Shared<Shop>, count: String) -> eyre::Result<()> {
+    check(count.parse().wrap_err("no sale")?).wrap_err("no sale")
+}
+
+#[handler("boxed")]
+fn boxed(_: &Shop, count: String) -> Result<(), Box<dyn std::error::Error>> {
+    Ok(check(count.parse()?)?)
+}
+
+#[handler("sendable")]
+fn sendable(_: &Shop, count: String) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
+    Ok(check(count.parse()?)?)
+}
+
+#[handler("borrowing", reply = "name")]
+fn borrowing(shop: &Shop, count: String) -> anyhow::Result<&str> {
+    check(count.parse()?)?;
+    Ok(&shop.0)
+}
+
+#[every("1s")]
+fn restock(_: &Shop) -> anyhow::Result<()> {
+    None.context("no supplier")
+}
+
+#[every("1s")]
+async fn audit(_: &Shared<Shop>) -> eyre::Result<()> {
+    Ok(check(1)?)
+}
+
+#[test]
+fn an_error_inside_keeps_its_code_and_any_other_is_a_crash() {
+    let node = &mut start::<Shop>();
+    for (kind, context) in [
+        ("anyhow", "no sale: "),
+        ("eyre", "no sale: "),
+        ("boxed", ""),
+        ("sendable", ""),
+        ("borrowing", ""),
+    ] {
+        let [fine, own, other] =
+            ["0", "1", "x"].map(|count| ask(node, "c1", json!({"type": kind, "count": count})));
+        assert_eq!(fine["type"], format!("{kind}_ok"));
+        assert_eq!(own["code"], 1001, "{kind}");
+        assert_eq!(own["definite"], true, "{kind}");
+        assert_eq!(own["text"], format!("{context}sold out"));
+        assert_eq!(other["code"], 13, "{kind}");
+        assert_eq!(
+            other["text"],
+            format!("{context}invalid digit found in string")
+        );
+    }
+}
+
+#[test]
+fn periodic_functions_can_return_them() {
+    let node = &mut start::<Shop>();
+    node.tick(secs(1));
+    let log: String = log(node);
+    for part in [
+        "error 13 in `restock`",
+        "no supplier",
+        "error 1001 in `audit`",
+    ] {
+        assert!(log.contains(part), "{log}");
+    }
+}

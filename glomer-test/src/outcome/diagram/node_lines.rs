@@ -1,0 +1,59 @@
+//! The rows with the words of nodes: errors that no client saw, and log lines.
+
+use std::collections::{BTreeSet, HashMap};
+
+use super::Diagram;
+use super::drawing::{FAILURE, Row, What};
+use crate::engine::journal::EventKind;
+
+const LOG: char = '»';
+
+impl Diagram<'_> {
+    /// Returns the errors that the first reason quotes, and those of these messages. The whole run has all errors,
+    /// and the log lines of a `Test`.
+    pub(super) fn node_lines(&self, shown: &BTreeSet<usize>) -> Vec<Row> {
+        let (run, quoted) = (&self.tested.run, &self.tested.results.why.quoted);
+        let orders = self.orders_in_turns(shown);
+        let row = |time: i64, node: &str, sign: char, text: String| Row {
+            time,
+            order: orders.get(&(time, node)).copied().unwrap_or(1),
+            what: What::Sign(node.to_owned(), sign, text.replace(char::is_control, " ")),
+        };
+        let mut rows: Vec<Row> = Vec::new();
+        let records = self.tested.records.iter().filter(|_| self.is_whole);
+        for (now, node, line) in records.flat_map(|it| &it.lines) {
+            let node: &str = &self.tested.plan.setting.nodes[*node];
+            rows.push(row(run.time_of(*now), node, LOG, format!("{node}: {line}")));
+        }
+        let mut last = None;
+        for event in &run.unhandled {
+            let mut messages = shown.iter().map(|place| &self.traffic.messages[*place]);
+            let is_shown: bool = self.is_whole
+                || quoted.contains(event)
+                || messages.any(|it| it.ends.iter().any(|end| event.follows(&it.sent, end.time)));
+            let Some(time) = event.time.filter(|_| is_shown) else {
+                continue;
+            };
+            let (node, error) = (&event.node, &event.error);
+            let words = Some((error.code, &error.function, &error.text));
+            let text: String = match std::mem::replace(&mut last, words) == words {
+                true => format!("{node}: the same error"),
+                false => format!("{node}: {error}"),
+            };
+            rows.push(row(time, node, FAILURE, text));
+        }
+        rows
+    }
+
+    /// Returns the order of the row of the last delivery, for each time and node. The words of the node follow it.
+    fn orders_in_turns(&self, shown: &BTreeSet<usize>) -> HashMap<(i64, &str), usize> {
+        let mut orders: HashMap<(i64, &str), usize> = HashMap::new();
+        for message in shown.iter().map(|place| &self.traffic.messages[*place]) {
+            for end in message.ends.iter().filter(|it| it.kind == EventKind::Recv) {
+                let order = orders.entry((end.time, &message.sent.dest)).or_default();
+                *order = (end.order + 2).max(*order);
+            }
+        }
+        orders
+    }
+}

@@ -1,0 +1,70 @@
+//! Quotes the errors that no client saw.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use super::{Explanation, LINES};
+use crate::drivers::run::Run;
+use crate::drivers::unhandled::ErrorEvent;
+use crate::engine::journal::{EventKind, NetEvent};
+use crate::internal::{ReasonExt, Subject};
+use crate::verdict::Reason;
+
+/// Maximum number of errors that a reason quotes.
+const MOST: usize = 2;
+
+impl Explanation {
+    /// Adds the errors that are nearest to the first reason.
+    pub(crate) fn quote_errors(&mut self, run: &Run) {
+        let Some(first) = self.reasons.first().filter(|_| !run.unhandled.is_empty()) else {
+            return;
+        };
+        for (event, delivery) in nearest(run, first) {
+            let when = event
+                .time
+                .map(|time| format!("At {:.3} s, ", time as f64 / 1e9));
+            let sentence = format!(
+                "{}{} had {}",
+                when.unwrap_or_default(),
+                event.node,
+                event.error
+            );
+            self.explain(&format!("{}.", sentence.trim_end_matches('.')), delivery);
+            self.reasons[0].name_nodes([&*event.node]);
+            self.quoted.push(event.clone());
+        }
+        // A brief explanation would cut the quotes off.
+        if self.reasons[0].lines().len() + 1 >= LINES {
+            self.leading = self.leading.max(1);
+        }
+    }
+}
+
+/// Returns errors with different functions or codes: first those at the delivery of a message that the reason
+/// cites, each with that delivery, and then those of its nodes.
+fn nearest<'a>(run: &'a Run, reason: &Reason) -> Vec<(&'a ErrorEvent, Option<Subject>)> {
+    let named: Vec<u64> = reason.named_messages();
+    let cited: BTreeSet<&u64> = reason.messages().iter().chain(&named).collect();
+    let deliveries: Vec<NetEvent> = (run.journal.all())
+        .filter(|it| it.kind == EventKind::Recv && cited.contains(&it.id))
+        .map(|it| it.into_owned())
+        .collect();
+    let mut errors: Vec<(&ErrorEvent, Option<&NetEvent>)> = (run.unhandled.iter())
+        .map(|event| {
+            (
+                event,
+                deliveries.iter().find(|it| event.follows(it, it.time)),
+            )
+        })
+        .collect();
+    errors.sort_by_key(|(event, delivery)| {
+        let is_named: Option<bool> = delivery.map(|it| named.contains(&it.id));
+        Reverse((is_named, reason.nodes().contains(&event.node)))
+    });
+    let mut kinds = BTreeSet::new();
+    errors.retain(|(event, _)| kinds.insert((&event.error.function, event.error.code)));
+    let errors = errors.into_iter().take(MOST);
+    errors
+        .map(|(event, delivery)| (event, delivery.map(|it| Subject::Ended(it.id, it.time))))
+        .collect()
+}

@@ -1,0 +1,5 @@
+//! Tests of the features `logs` and `seeded-hashes`.
+
+#[cfg(target_os = "linux")]
+mod hashes;
+mod logs;
