@@ -28,10 +28,9 @@ fn test(mistake: &'static str) -> Tests {
 }
 
 /// Runs `glomer test` and then `glomer explain`, and returns both texts.
-fn command(mistake: &str, options: &str, code: i32) -> [String; 2] {
-    let words = format!(
-        "test -w broadcast --node-count 2 --rate 10 --time-limit 1 --seed 1 {options} --bin"
-    );
+fn command(mistake: &str, code: i32) -> [String; 2] {
+    let words =
+        "test -w broadcast --node-count 2 --rate 10 --time-limit 1 --seed 1 --clock virtual --bin";
     let words = words
         .split(' ')
         .chain([env!("CARGO_BIN_EXE_quiet"), "--", mistake]);
@@ -50,8 +49,9 @@ fn one_line(text: &str) -> String {
 #[track_caller]
 fn assert_quotes(text: &str, start: &str, end: &str) {
     let line: String = one_line(text);
-    let (diagram, why) = line.rsplit_once("Why: ").expect(text);
-    assert!(diagram.contains(&format!(": {start}")), "{text}");
+    let (_, why) = line.rsplit_once("Why: ").expect(text);
+    let is_drawn = |row: &str| row.contains(" ! ") && row.contains(start);
+    assert!(text.lines().any(is_drawn), "{text}");
     let quote: String = format!(" had {start} tests/support/quiet.rs:");
     assert!(why.contains(&quote) && why.contains(end), "{text}");
 }
@@ -77,7 +77,7 @@ fn a_test_and_its_stored_run_quote_the_error() {
 #[test]
 fn the_command_quotes_the_error_of_a_process() {
     for (mistake, start, end) in MISTAKES {
-        for text in command(mistake, "--clock virtual --no-shrink", 1) {
+        for text in command(mistake, 1) {
             assert_quotes(&text, start, end);
         }
     }
@@ -89,7 +89,7 @@ fn a_malformed_message_is_a_doubt_and_another_error_is_not() {
     let warnings: String = tests.warnings().join("\n");
     assert!(warnings.contains("missing field `values`"), "{warnings}");
     tests.assert_valid();
-    for text in command("also-malformed", "--clock virtual", 0) {
+    for text in command("also-malformed", 0) {
         let (_, doubt) = text.rsplit_once("Valid, but ").expect(&text);
         assert!(doubt.contains("as malformed"), "{text}");
     }

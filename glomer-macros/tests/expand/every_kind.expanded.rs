@@ -40,7 +40,7 @@ const _: () = {
         show: __private::as_text!(State),
         run: |call| {
             call
-                .result::<Read, Vec<u64>, ReadError>()
+                .result::<Read, Vec<u64>, ReadError, _>()
                 .read(
                     __private::has_cells!(State),
                     |state, _, message| read(state, message.limit, message.from),
@@ -75,6 +75,7 @@ const _: () = {
     impl<Body> __private::Message for Lookup<Body> {
         const TYPE: &'static str = "search";
         const REPLY_TYPES: &'static [&'static str] = &["search_ok"];
+        const READS: __private::Reads = __private::reads!(Lookup);
         type Reply = <io::Result<Found> as __private::AnyResult>::Reply;
     }
     const HANDLER: &__private::Handler<State> = &__private::Handler {
@@ -89,6 +90,7 @@ const _: () = {
                     Lookup<Query>,
                     <io::Result<Found> as __private::AnyResult>::Reply,
                     <io::Result<Found> as __private::AnyResult>::Error,
+                    _,
                 >()
                 .wait(|state, cx, message| async move {
                     search(&state, &cx, __private::Body(message.0)).await
