@@ -46,8 +46,9 @@
 //! | an answer through a follower | an indefinite error; a change takes effect once | The caller gets the loaded answer. |
 //!
 //! A node loads each snapshot before it stores it. It compares what both states give to serde, and their
-//! `Debug` texts, each in any order. Only `Debug` reveals a field with `#[serde(skip)]` or the name of an
-//! untagged variant. So `Debug` must show these if they matter, and should leave out a cache.
+//! `Debug` texts. Only the entries of maps and sets may have another order. Only `Debug` reveals a field with
+//! `#[serde(skip)]`, the name of an untagged variant, or the order of a list with a `Serialize` of your own.
+//! So `Debug` must show these if they matter, and should leave out a cache.
 //!
 //! Without a snapshot, the node logs the cause, and tries again after
 //! [`SNAPSHOT_INTERVAL`](StateMachine::SNAPSHOT_INTERVAL) entries. It loses nothing, but its log grows,

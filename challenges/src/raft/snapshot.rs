@@ -21,7 +21,7 @@ pub(super) fn take<M: StateMachine>(replica: &Replica<M>) -> Result<Box<RawValue
         if Fingerprint::of_data(loaded).or_abort()? != Fingerprint::of_data(original).or_abort()? {
             return Err(Error::abort(
                 "its JSON loads as a state with other data; avoid `Some(None)`, untagged variants with \
-                 the same JSON, and fields that serde writes but does not read",
+                 the same JSON, lists that change their order, and fields that serde writes but does not read",
             ));
         }
         if Fingerprint::of_debug(loaded).or_abort()?

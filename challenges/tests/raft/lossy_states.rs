@@ -19,6 +19,10 @@ struct Tally {
     shown_cache: usize,
     #[serde(skip)]
     hidden_cache: usize,
+    #[serde(rename(deserialize = "right"))]
+    left: usize,
+    #[serde(rename(deserialize = "left"))]
+    right: usize,
 }
 
 impl fmt::Debug for Tally {
@@ -37,6 +41,7 @@ impl StateMachine for Tally {
     fn apply(&mut self, field: &String) -> usize {
         match &**field {
             "nested" => self.nested.push(Some(None)),
+            "left" => self.left += 1,
             "unread" => self.unread += 1,
             "shown_cache" => (self.shown_cache, self.stored) = (1, self.stored + 1),
             _ => (self.hidden_cache, self.stored) = (1, self.stored + 1),
@@ -45,7 +50,7 @@ impl StateMachine for Tally {
     }
 
     fn query(&self, (): &()) -> usize {
-        self.stored + self.unread + self.nested.iter().flatten().count()
+        self.stored + self.left + self.unread + self.nested.iter().flatten().count()
     }
 }
 
@@ -90,4 +95,9 @@ fn a_short_debug_text_does_not_hide_lost_data() {
 fn a_cache_prevents_snapshots_only_if_debug_shows_it() {
     assert!(takes_snapshots("hidden_cache"));
     assert!(!takes_snapshots("shown_cache"));
+}
+
+#[test]
+fn a_state_that_loads_with_swapped_values_gets_no_snapshot() {
+    assert!(!takes_snapshots("left"));
 }
