@@ -89,7 +89,9 @@ pub(crate) fn catch_parts<R>(f: impl FnOnce() -> R) -> Result<R, (String, String
 
 fn catch_panic<R>(f: impl FnOnce() -> R) -> Result<R, (String, Option<Panic>)> {
     install_hook();
-    SEEN.with_borrow_mut(Vec::clear);
+    if has_caught() {
+        SEEN.take();
+    }
     let outer = CATCHING.replace(true);
     let result = panic::catch_unwind(AssertUnwindSafe(f));
     CATCHING.set(outer);
@@ -103,6 +105,12 @@ fn catch_panic<R>(f: impl FnOnce() -> R) -> Result<R, (String, Option<Panic>)> {
         });
         (message, panic)
     })
+}
+
+/// Returns whether the code of the last [`catch`] caught a panic itself.
+#[inline]
+pub(crate) fn has_caught() -> bool {
+    SEEN.with_borrow(|seen| !seen.is_empty())
 }
 
 /// Takes the records of the panics that the code of the last [`catch`] caught itself.

@@ -164,10 +164,13 @@ impl Core {
     /// but `off`, because the hook of the runtime keeps Rust from printing them.
     pub(crate) fn catch<R>(&self, code: impl FnOnce() -> R) -> Result<R, String> {
         let result = panic::catch(code);
-        self.log_caught_panics();
+        if panic::has_caught() {
+            self.log_caught_panics();
+        }
         result
     }
 
+    #[cold]
     fn log_caught_panics(&self) {
         let caught = panic::take_caught().filter(|_| self.log_level.get() > Level::Off);
         caught.for_each(|record| self.records.push(record));
