@@ -25,6 +25,11 @@ pub enum Error {
         /// The time limit.
         after: Duration,
     },
+    /// The program wrote too much to standard output in one turn.
+    LongOutput {
+        /// The limit in bytes.
+        limit: usize,
+    },
     /// The system failed to control the program.
     Lost {
         /// The error of the system.
@@ -53,6 +58,11 @@ impl fmt::Display for Error {
                     "the program still works after {after:?} of processor time, without waiting"
                 )
             }
+            Error::LongOutput { limit } => write!(
+                f,
+                "the program wrote more than {} MiB to standard output in one turn",
+                limit >> 20
+            ),
             Error::Lost { error } => write!(f, "lost control of the program: {error}"),
         }
     }
@@ -64,7 +74,7 @@ impl std::error::Error for Error {
             Error::Forbidden { error } | Error::NotStarted { error } | Error::Lost { error } => {
                 Some(error)
             }
-            Error::Unsupported | Error::NeverRests { .. } => None,
+            Error::Unsupported | Error::NeverRests { .. } | Error::LongOutput { .. } => None,
         }
     }
 }
@@ -74,6 +84,7 @@ impl From<Error> for io::Error {
         let kind = match &error {
             Error::Unsupported => io::ErrorKind::Unsupported,
             Error::NeverRests { .. } => io::ErrorKind::TimedOut,
+            Error::LongOutput { .. } => io::ErrorKind::QuotaExceeded,
             Error::Forbidden { error } | Error::NotStarted { error } | Error::Lost { error } => {
                 error.kind()
             }

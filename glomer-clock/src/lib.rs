@@ -56,7 +56,7 @@
 //! - The processors that `/proc/cpuinfo` and `/proc/stat` list.
 //!
 //! A blocking write to a full pipe or socket may write only a part, as after a signal. Writes to standard output
-//! are whole, up to 128 MiB in a turn.
+//! are whole. More than 128 MiB of them in a turn are an [error](Error::LongOutput).
 //!
 //! # Requirements
 //!
@@ -131,8 +131,8 @@ impl Program {
     /// in the previous turn, the time does not change.
     ///
     /// # Errors
-    /// Returns an error if a thread still works after [`TURN_LIMIT`], or if the program can no
-    /// longer be controlled.
+    /// Returns an error if a thread still works after [`TURN_LIMIT`], or if the program writes too much or
+    /// can no longer be controlled.
     pub fn turn(&mut self, now: Duration, input: &[u8]) -> Result<Turn, Error> {
         self.begin(now, input);
         loop {
@@ -155,7 +155,7 @@ impl Program {
     /// if a thread still works then.
     ///
     /// # Errors
-    /// Returns an error if the program can no longer be controlled.
+    /// Returns an error if the program writes too much, or can no longer be controlled.
     pub fn proceed(&mut self, limit: Duration) -> Result<Option<Turn>, Error> {
         self.0.proceed(limit)
     }
@@ -166,6 +166,11 @@ impl Program {
     /// Use it to limit a turn: on a busy machine, a good program may need a lot of real time.
     pub fn worked(&mut self) -> Duration {
         self.0.worked()
+    }
+
+    /// Returns the number of bytes of input that wait for room in the program's pipe.
+    pub fn waiting_input(&self) -> usize {
+        self.0.waiting_input()
     }
 
     /// Closes standard input after the program has read everything.

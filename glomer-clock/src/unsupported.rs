@@ -28,6 +28,10 @@ impl Tracer {
         match self.0 {}
     }
 
+    pub(crate) fn waiting_input(&self) -> usize {
+        match self.0 {}
+    }
+
     pub(crate) fn close_input(&mut self) {
         match self.0 {}
     }

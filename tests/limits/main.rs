@@ -1,4 +1,5 @@
-//! Tests of the stated limits of nodes: memory and aborts. They take minutes.
+//! Tests of the stated limits of nodes and of the workbench: memory, disk and aborts. They take minutes.
 
 mod abort;
 mod memory;
+mod output;

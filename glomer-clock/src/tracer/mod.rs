@@ -114,7 +114,7 @@ impl Tracer {
         let lost = |error| Error::Lost { error };
         let began = Instant::now();
         let mut stops = 0;
-        while self.exit.is_none() && self.out_of_files.is_none() {
+        while self.exit.is_none() && self.out_of_files.is_none() && !self.output.is_too_long {
             if self.tasks.iter().any(Task::runs) {
                 self.event().map_err(lost)?;
                 stops += 1;
@@ -132,11 +132,20 @@ impl Tracer {
             return Err(lost(error));
         }
         self.output.take().map_err(lost)?;
+        if self.output.is_too_long {
+            return Err(Error::LongOutput {
+                limit: Output::LIMIT,
+            });
+        }
         Ok(Some(Turn {
             output: std::mem::take(&mut self.output.bytes),
             next: self.next(),
             exit: self.exit,
         }))
+    }
+
+    pub(crate) fn waiting_input(&self) -> usize {
+        self.input.waiting()
     }
 
     pub(crate) fn close_input(&mut self) {

@@ -1,5 +1,6 @@
 //! A program's standard input and output.
 
+use std::collections::VecDeque;
 use std::io::{self, ErrorKind, Read, Write};
 use std::os::fd::OwnedFd;
 use std::process::{ChildStdin, ChildStdout};
@@ -13,7 +14,7 @@ const SIZE: usize = 256 << 10;
 
 pub(super) struct Input {
     pipe: Option<ChildStdin>,
-    unwritten: Vec<u8>,
+    unwritten: VecDeque<u8>,
     is_closing: bool,
 }
 
@@ -22,15 +23,19 @@ impl Input {
         ioctl_fionbio(&pipe, true)?;
         Ok(Input {
             pipe: Some(pipe),
-            unwritten: Vec::new(),
+            unwritten: VecDeque::new(),
             is_closing: false,
         })
     }
 
     pub(super) fn add(&mut self, bytes: &[u8]) {
         if self.pipe.is_some() {
-            self.unwritten.extend_from_slice(bytes);
+            self.unwritten.extend(bytes);
         }
+    }
+
+    pub(super) fn waiting(&self) -> usize {
+        self.unwritten.len()
     }
 
     pub(super) fn close(&mut self) {
@@ -42,20 +47,20 @@ impl Input {
         let Some(pipe) = &mut self.pipe else {
             return Ok(false);
         };
-        let mut written = 0;
-        while written < self.unwritten.len() {
-            match pipe.write(&self.unwritten[written..]) {
-                Ok(count) => written += count,
+        while !self.unwritten.is_empty() {
+            match pipe.write(self.unwritten.as_slices().0) {
+                Ok(count) => drop(self.unwritten.drain(..count)),
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
                 Err(error) if error.kind() == ErrorKind::WouldBlock => break,
                 // The program has closed its standard input.
-                Err(error) if error.kind() == ErrorKind::BrokenPipe => {
-                    written = self.unwritten.len();
-                }
+                Err(error) if error.kind() == ErrorKind::BrokenPipe => self.unwritten.clear(),
                 Err(error) => return Err(error),
             }
         }
-        self.unwritten.drain(..written);
+        if self.unwritten.is_empty() {
+            // Release the memory of a burst.
+            self.unwritten = VecDeque::new();
+        }
         let is_end = self.is_closing && self.unwritten.is_empty();
         if is_end {
             self.pipe = None;
@@ -69,9 +74,14 @@ pub(super) struct Output {
     /// The bytes read so far.
     pub(super) bytes: Vec<u8>,
     buffer: Vec<u8>,
+    /// Whether the program has exceeded the limit.
+    pub(super) is_too_long: bool,
 }
 
 impl Output {
+    /// Maximum output of a turn in bytes.
+    pub(super) const LIMIT: usize = 128 << 20;
+
     pub(super) fn new(pipe: ChildStdout) -> io::Result<Output> {
         ioctl_fionbio(&pipe, true)?;
         // A smaller pipe also works.
@@ -80,6 +90,7 @@ impl Output {
             pipe,
             bytes: Vec::new(),
             buffer: vec![0; SIZE],
+            is_too_long: false,
         })
     }
 
@@ -89,12 +100,19 @@ impl Output {
         Ok((ours.st_dev, ours.st_ino) == (theirs.st_dev, theirs.st_ino))
     }
 
+    /// Returns whether so many further bytes are within the limit. If not, the turn fails.
+    pub(super) fn admits(&mut self, count: u64) -> bool {
+        self.is_too_long |= count > (Output::LIMIT - self.bytes.len()) as u64;
+        !self.is_too_long
+    }
+
     /// Reads all available bytes. Returns whether there were any.
     pub(super) fn take(&mut self) -> io::Result<bool> {
         let before = self.bytes.len();
         loop {
             match self.pipe.read(&mut self.buffer) {
                 Ok(0) => break,
+                Ok(count) if !self.admits(count as u64) => break,
                 Ok(count) => {
                     self.bytes.extend_from_slice(&self.buffer[..count]);
                     if count < self.buffer.len() {

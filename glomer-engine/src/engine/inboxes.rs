@@ -184,7 +184,7 @@ impl Engine {
     fn deliver(&mut self, now: Duration, message: Message) {
         self.record_end(now, EventKind::Recv, &message);
         if let Some(count) = &mut self.message_count {
-            count.add_delivery(now, message.sent);
+            count.add_delivery(now, message.sent, message.message.len());
         }
         self.actions.push(Action::Deliver {
             node: message.dest.index(),

@@ -2,12 +2,10 @@
 
 use std::time::Duration;
 
+use super::limits::memory_limit;
 use super::problem::{Problem, ProblemKind};
 use super::{Engine, wire};
 use crate::workloads::text::excerpt;
-
-/// Maximum size of all messages in flight, in bytes.
-const IN_FLIGHT_LIMIT: usize = 2 << 30;
 
 impl Engine {
     /// Handles a line that a node wrote, without its line break.
@@ -33,9 +31,6 @@ impl Engine {
                     name: excerpt(name.as_bytes()),
                 };
                 match (src, dest) {
-                    (Some(_), Some(_)) if self.in_flight > IN_FLIGHT_LIMIT => ProblemKind::Flood {
-                        bytes: self.in_flight,
-                    },
                     (Some(src), Some(dest)) => {
                         if src.index() != node {
                             self.warn_of_wrong_src(node, &message.src);
@@ -45,7 +40,10 @@ impl Engine {
                         if let Some(storm) = count.and_then(|it| it.add(now, line, message.body)) {
                             return self.stop(Problem::without_node(storm));
                         }
-                        return self.send(now, src, dest, message.body.into());
+                        if self.admits(node, message.body) {
+                            self.send(now, src, dest, message.body.into());
+                        }
+                        return;
                     }
                     (None, _) => unknown("src", &message.src),
                     (_, None) => unknown("dest", &message.dest),
@@ -57,6 +55,16 @@ impl Engine {
             },
         };
         self.stop(Problem::of(&self.names[node], problem));
+    }
+
+    /// Returns whether the network has room for a message that a node causes. If not, ends the run.
+    pub(super) fn admits(&mut self, node: usize, body: &str) -> bool {
+        let bytes: usize = memory_limit(self.nodes.len());
+        let has_room: bool = self.in_flight + body.len() <= bytes;
+        if !has_room {
+            self.failed(node, ProblemKind::Flood { bytes });
+        }
+        has_room
     }
 
     /// Returns the line as Maelstrom reads it, if Maelstrom accepts more than JSON allows.

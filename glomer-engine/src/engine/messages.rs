@@ -10,6 +10,7 @@ use serde_json::json;
 use super::clients::{Mismatch, Owner};
 use super::foreign::foreign_kind;
 use super::journal::{EventKind, MissingReply};
+use super::limits::PER_MESSAGE;
 use super::problem::{NonReply, ProblemKind};
 use super::wire;
 use super::{Action, Engine, NodeState, Phase, nanos};
@@ -122,7 +123,9 @@ impl Engine {
         };
         self.clients
             .request(client, number, node, &mut body, deadline);
-        self.send(now, client, self.address(node), body.to_string().into());
+        let body: String = body.to_string();
+        self.allowance.add_request(&body);
+        self.send(now, client, self.address(node), body.into());
     }
 
     /// Returns the timeout of a client that starts or sets up a node after a restart. It runs from the arrival
@@ -141,13 +144,12 @@ impl Engine {
         let id = if self.single_messages.is_empty() {
             self.network.send(now, src, dest, body.clone())
         } else {
-            let read = Edn::from_json(&body).ok();
-            let kind = read.as_ref().and_then(|body| body.get("type")?.name());
+            let kind = wire::Header::of(&body).kind;
             let foreign = foreign_kind(&body).filter(|it| self.network.is_arranged(src, dest, it));
-            let kind = foreign.as_deref().or(kind).unwrap_or_default();
+            let kind = foreign.as_deref().or(kind.as_deref()).unwrap_or_default();
             self.network.send_as(now, src, dest, kind, body.clone())
         };
-        self.in_flight += body.len();
+        self.in_flight += PER_MESSAGE + body.len();
         self.record(now, EventKind::Send, id, src, dest, &body);
     }
 
@@ -182,7 +184,9 @@ impl Engine {
 
     /// Records that a message was received or dropped.
     pub(super) fn record_end(&mut self, now: Duration, kind: EventKind, end: &Passage<Arc<str>>) {
-        self.in_flight = self.in_flight.saturating_sub(end.message.len());
+        self.in_flight = self
+            .in_flight
+            .saturating_sub(PER_MESSAGE + end.message.len());
         self.record(now, kind, end.id, end.src, end.dest, &end.message);
     }
 
@@ -202,6 +206,9 @@ impl Engine {
                 let Some(owner) = self.clients.waiting(dest) else {
                     return;
                 };
+                if let Some(problem) = self.allowance.add_reply(&self.names[src.index()], &body) {
+                    return self.stop(problem);
+                }
                 let read = match Edn::from_json(&body) {
                     Ok(read) => read,
                     Err(error) => {
@@ -226,13 +233,17 @@ impl Engine {
                 self.record_end(now, EventKind::Recv, &passage);
                 let body = passage.message;
                 let name = self.names[src.index()].clone();
+                let stored: usize = self.services.values().map(|it| it.stored_bytes()).sum();
+                if let Some(problem) = self.allowance.check_services(&name, stored, &body) {
+                    return self.stop(problem);
+                }
                 let rng = self.service_rngs.entry((dest, src));
                 let rng = rng.or_insert_with(|| {
                     Rng::named(self.service_seed, &[&self.names[dest.index()], &name])
                 });
                 let service = self.services.get_mut(&dest);
                 let reply = service.and_then(|service| service.answer(now, &name, &body, rng));
-                if let Some(reply) = reply {
+                if let Some(reply) = reply.filter(|reply| self.admits(src.index(), reply)) {
                     self.send(now, dest, src, reply.into());
                 }
             }

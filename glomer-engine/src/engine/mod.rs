@@ -13,6 +13,7 @@ mod foreign;
 pub mod impact;
 mod inboxes;
 pub mod journal;
+pub mod limits;
 mod lines;
 mod messages;
 mod operations;
@@ -49,6 +50,7 @@ use self::impact::Impact;
 use self::inboxes::Inboxes;
 use self::journal::Journal;
 use self::journal::{NetEvent, StoredEvents};
+use self::limits::Allowance;
 use self::probes::{Probing, Step};
 use self::problem::{Problem, ProblemKind};
 use self::storm::MessageCount;
@@ -199,8 +201,9 @@ pub struct Engine {
     /// Approximate size of the history's values in bytes.
     history_bytes: usize,
     journal: Journal,
-    /// Total size of the messages in flight in bytes.
+    /// Memory of the messages in flight in bytes.
     in_flight: usize,
+    allowance: Allowance,
     /// `None` in real time.
     message_count: Option<MessageCount>,
     warnings: Vec<String>,
@@ -308,6 +311,7 @@ impl Engine {
             history_bytes: 0,
             journal: Journal::default(),
             in_flight: 0,
+            allowance: Allowance::default(),
             message_count: None,
             warnings: Vec::new(),
             malformed_replies: 0,
@@ -473,6 +477,11 @@ impl Engine {
         !self.unready.contains(&node)
     }
 
+    /// Returns whether a fault has paused a node.
+    pub fn is_paused(&self, node: usize) -> bool {
+        self.nodes[node] == NodeState::Paused
+    }
+
     /// Returns whether the run ended before the final phase of its workload was over.
     pub fn lacks_final_phase(&self) -> bool {
         self.lacks_final_phase
@@ -540,7 +549,8 @@ impl Engine {
         unused
     }
 
-    fn warn(&mut self, text: String) {
+    /// Adds a warning to the run.
+    pub fn warn(&mut self, text: String) {
         self.actions.push(Action::Warn(text.clone()));
         self.warnings.push(text);
     }
@@ -553,7 +563,7 @@ impl Engine {
     /// Notes that a node has this number of unread bytes, and that a message was not added to them.
     /// This is a problem unless the node is paused.
     pub fn not_reading(&mut self, node: usize, waiting: usize) {
-        if self.nodes[node] != NodeState::Paused {
+        if !self.is_paused(node) {
             self.failed(node, ProblemKind::NotReading { waiting });
         }
     }
@@ -566,7 +576,9 @@ impl Engine {
     /// Performs everything that is due. Without timeouts, a later reply at this moment is in time.
     pub(crate) fn perform_due(&mut self, now: Duration, with_timeouts: bool) {
         while !self.is_over() {
-            while let Some(event) = self.network.poll(now) {
+            while self.problem.is_none()
+                && let Some(event) = self.network.poll(now)
+            {
                 self.arrived(now, event);
             }
             while with_timeouts && let Some((address, owner)) = self.clients.expired(now) {

@@ -91,7 +91,7 @@ pub enum ProblemKind {
     },
     /// Messages in flight need too much memory.
     Flood {
-        /// Total size of these messages.
+        /// The limit that these messages exceed.
         bytes: usize,
     },
     /// The workload broke the rules for workloads.
@@ -137,7 +137,7 @@ pub enum ProblemKind {
     },
     /// The user pressed Ctrl-C.
     Interrupted,
-    /// A problem of a stored run, of which only the texts are known.
+    /// A problem of which only the texts are known: one of a stored run, or a limit without a variant.
     Stored {
         /// The short name.
         name: String,
@@ -412,7 +412,10 @@ impl Problem {
                 format!("{node} does not read its standard input: {waiting} bytes wait for it")
             }
             ProblemKind::Flood { bytes } => {
-                format!("{node} wrote too many messages: {bytes} bytes are in flight")
+                format!(
+                    "{node} wrote too much: the messages in flight exceed their limit of {} MiB",
+                    bytes >> 20
+                )
             }
             ProblemKind::Workload { error } => error.clone(),
             ProblemKind::StandsStill { nodes } => format!(
@@ -489,6 +492,9 @@ impl Problem {
             ProblemKind::StandsStill { .. } => Some(
                 "Set a latency for messages, or let the nodes pause before they repeat a message.",
             ),
+            ProblemKind::Flood { .. } => {
+                Some("Send large data in pieces, each after the reply to the one before.")
+            }
             ProblemKind::Storm { .. } => Some(
                 "Check whether a node passes on a message that it has seen before, answers each \
                  message with several, or resends too often.",
@@ -500,6 +506,13 @@ impl Problem {
 }
 
 impl ProblemKind {
+    /// Creates the problem of nodes that exceed a limit. A new variant would break programs that match all.
+    #[doc(hidden)]
+    pub fn past_limit(name: &str, headline: String) -> ProblemKind {
+        let name = name.to_owned();
+        ProblemKind::Stored { name, headline }
+    }
+
     /// Returns a short name.
     fn name(&self) -> &str {
         match self {

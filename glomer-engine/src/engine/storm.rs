@@ -1,4 +1,4 @@
-//! Ends a run in virtual time whose nodes send far more messages than any network could carry.
+//! Ends a run in virtual time whose nodes send far more messages or bytes than any network could carry.
 //!
 //! In real time, such nodes fall behind, and the run ends at its time limit. Virtual time waits for each
 //! turn, so it would hardly advance.
@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::problem::ProblemKind;
-use crate::edn::Edn;
+use super::wire::Header;
 use crate::workloads::text::excerpt;
 
 /// The virtual time in which messages are counted.
@@ -23,6 +23,9 @@ const FEWEST_NODES: u64 = 5;
 /// all others, and acknowledge it, need two.
 const PER_REQUEST_AND_PAIR: u64 = 4;
 
+/// Bytes that nodes may send for each message of the limit: about one packet.
+const BYTES_PER_MESSAGE: u64 = 1_400;
+
 /// Number of messages before the limit whose types are counted.
 const SAMPLE: u64 = 1_000;
 
@@ -31,9 +34,11 @@ pub(super) struct MessageCount {
     nodes: u64,
     began: Duration,
     sent: u64,
+    bytes: u64,
     requests: u64,
     /// Messages of earlier seconds that nodes have received in this one.
     backlog: u64,
+    backlog_bytes: u64,
     /// For each type in the sample: the number of its messages, and the first one.
     types: BTreeMap<String, (u64, String)>,
 }
@@ -44,16 +49,20 @@ impl MessageCount {
             nodes: nodes as u64,
             began: Duration::ZERO,
             sent: 0,
+            bytes: 0,
             requests: 0,
             backlog: 0,
+            backlog_bytes: 0,
             types: BTreeMap::new(),
         }
     }
 
     fn advance(&mut self, now: Duration) {
         if now >= self.began + WINDOW {
-            (self.began, self.sent, self.requests, self.backlog) = (now, 0, 0, 0);
-            self.types.clear();
+            *self = MessageCount {
+                began: now,
+                ..MessageCount::new(self.nodes as usize)
+            };
         }
     }
 
@@ -65,9 +74,12 @@ impl MessageCount {
 
     /// Notes that a node receives a message. One from an earlier second allows an answer, because a node
     /// answers all messages that waited for the end of a fault at once.
-    pub(super) fn add_delivery(&mut self, now: Duration, sent: Duration) {
+    pub(super) fn add_delivery(&mut self, now: Duration, sent: Duration, bytes: usize) {
         self.advance(now);
-        self.backlog += u64::from(sent < self.began);
+        if sent < self.began {
+            self.backlog += 1;
+            self.backlog_bytes += bytes as u64;
+        }
     }
 
     /// Counts a message of a node. Returns the problem if the message exceeds the limit.
@@ -76,14 +88,24 @@ impl MessageCount {
         self.sent += 1;
         let for_requests = PER_REQUEST_AND_PAIR * self.nodes * self.nodes * self.requests;
         let limit = PER_NODE * self.nodes.max(FEWEST_NODES) + for_requests + self.backlog;
+        self.bytes += body.len() as u64;
+        let most_bytes: u64 = BYTES_PER_MESSAGE * limit + self.backlog_bytes;
+        if self.bytes > most_bytes {
+            let headline = format!(
+                "large messages flood the network: nodes sent more than the limit of {} MB within a \
+                 second of virtual time; send fewer or smaller messages than {}",
+                most_bytes / 1_000_000,
+                excerpt(line)
+            );
+            return Some(ProblemKind::past_limit("message-storm", headline));
+        }
         if self.sent + SAMPLE <= limit {
             return None;
         }
-        let read = Edn::from_json(body).unwrap_or(Edn::Nil);
+        let header = Header::of(body);
         // Replies only follow the requests that go round.
-        let weight = u64::from(read.get("in_reply_to").is_none());
-        let kind = super::foreign_kind(body);
-        let kind = kind.as_deref().or_else(|| read.get("type")?.name());
+        let weight = u64::from(header.in_reply_to.is_none());
+        let kind = super::foreign_kind(body).or(header.kind);
         let kind = excerpt(kind.unwrap_or_default().as_bytes());
         self.types.entry(kind).or_insert((0, excerpt(line))).0 += weight;
         if self.sent <= limit {

@@ -11,6 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use glomer_runtime::sim::{Address, Delivery, Role};
 
+use super::wire::Header;
 use super::{Engine, Phase};
 use crate::edn::Edn;
 
@@ -114,7 +115,6 @@ impl Engine {
 
 /// Returns the type of a message for a warning.
 fn kind(body: &str) -> String {
-    let body = Edn::from_json(body).ok();
-    let kind = body.as_ref().and_then(|body| body.get("type")?.name());
+    let kind = Header::of(body).kind;
     kind.map_or("a message".to_owned(), |kind| format!("`{kind}`"))
 }

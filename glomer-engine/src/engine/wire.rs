@@ -23,6 +23,21 @@ pub struct WrittenMessage<'a> {
 #[deprecated(note = "renamed to `WrittenMessage`")]
 pub type Message<'a> = WrittenMessage<'a>;
 
+/// The header of a body. Reading it takes no memory for the other fields, which may be large.
+#[derive(Default, Deserialize)]
+pub(super) struct Header {
+    #[serde(rename = "type")]
+    pub(super) kind: Option<String>,
+    pub(super) in_reply_to: Option<IgnoredAny>,
+}
+
+impl Header {
+    /// Reads the header. A malformed one is empty.
+    pub(super) fn of(body: &str) -> Header {
+        serde_json::from_str(body).unwrap_or_default()
+    }
+}
+
 /// The reason why a line is not a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LineError {

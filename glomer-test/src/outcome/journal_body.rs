@@ -6,6 +6,7 @@ use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, Visitor};
 use serde_json::value::RawValue;
 
 use crate::edn::Edn;
+use crate::engine::limits::parsed_size;
 
 /// The body of a message, as far as the journal has it.
 #[derive(Debug)]
@@ -17,11 +18,21 @@ pub struct JournalBody {
 }
 
 impl JournalBody {
+    /// Memory for the lists and maps of the bodies that a reader holds at once, in bytes.
+    pub(crate) const ROOM: usize = 64 << 20;
+
     /// Reads a body, which may be cut off.
     pub fn parse(json: &str) -> Self {
+        let mut room: usize = Self::ROOM;
+        Self::parse_within(json, &mut room)
+    }
+
+    /// Reads a body without the lists and maps that exceed the remaining memory, and subtracts the others.
+    pub(crate) fn parse_within(json: &str, room: &mut usize) -> Self {
         let mut fields = Vec::new();
         // An error marks the place at which the body was cut off.
-        let _ = FieldReader(&mut fields).deserialize(&mut serde_json::Deserializer::from_str(json));
+        let _ = FieldReader(&mut fields, room)
+            .deserialize(&mut serde_json::Deserializer::from_str(json));
         let kind = (fields.iter().position(|(name, _)| name == "type")).map(|i| fields.remove(i).1);
         let kind = match kind {
             Some(Edn::String(kind)) => kind,
@@ -38,7 +49,7 @@ impl JournalBody {
 }
 
 /// Reads the fields of an object into a list. After an error, the list has the fields before it.
-struct FieldReader<'a>(&'a mut Vec<(String, Edn)>);
+struct FieldReader<'a>(&'a mut Vec<(String, Edn)>, &'a mut usize);
 
 impl<'de> DeserializeSeed<'de> for FieldReader<'_> {
     type Value = ();
@@ -57,6 +68,12 @@ impl<'de> Visitor<'de> for FieldReader<'_> {
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<(), A::Error> {
         while let Some((name, value)) = map.next_entry::<String, &'de RawValue>()? {
+            if value.get().starts_with(['[', '{']) {
+                let Some(room) = self.1.checked_sub(parsed_size(value.get())) else {
+                    continue;
+                };
+                *self.1 = room;
+            }
             let value = Edn::from_json(value.get()).map_err(A::Error::custom)?;
             self.0.push((name, value));
         }

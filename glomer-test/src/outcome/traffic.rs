@@ -144,6 +144,7 @@ impl<'a> Traffic<'a> {
         // The messages of the last turn of each node, and its time.
         let mut turns: HashMap<Arc<str>, (i64, Vec<usize>)> = HashMap::new();
         let mut requests: HashMap<(Arc<str>, Edn), usize> = HashMap::new();
+        let mut room: usize = JournalBody::ROOM;
         for (order, event) in run.journal.all().enumerate() {
             while let Some(timer) = timers.next_if(|timer| timer.time <= event.time) {
                 turns.retain(|node, (time, _)| **node != timer.node || *time >= timer.time);
@@ -163,7 +164,8 @@ impl<'a> Traffic<'a> {
                     turn.1.push(place);
                 }
             } else if keep(&event) {
-                let (place, body) = (traffic.messages.len(), JournalBody::parse(&event.body));
+                let place: usize = traffic.messages.len();
+                let body = JournalBody::parse_within(&event.body, &mut room);
                 let turn = turns.get(&event.src).filter(|turn| time - turn.0 <= SOON);
                 let mut causes = turn.map(|turn| turn.1.clone()).unwrap_or_default();
                 let answered = body.field("in_reply_to");

@@ -72,6 +72,11 @@ impl SavingChange {
 /// first cited operation began, at a node that the reason names.
 pub(crate) fn candidates(tested: &Tested) -> Vec<SavingChange> {
     let (run, why) = (&tested.run, tested.reasons().next());
+    // Each message takes about 1 kB here.
+    const MOST_EVENTS: usize = 200_000;
+    if run.journal.count() > MOST_EVENTS {
+        return Vec::new();
+    }
     let traffic = Traffic::of(run, &tested.plan, |_| true);
     let cited = why.map(Reason::operations).unwrap_or_default();
     let nodes = why.map(Reason::nodes).unwrap_or_default();

@@ -15,6 +15,8 @@ use crate::stored::logs::{LOG, TIMES};
 
 /// Maximum size of a log that becomes events, in bytes. A larger log stays in its file alone.
 const MOST_LOG_BYTES: u64 = 4 << 20;
+/// The same in lines, each of which takes far more memory than its line break.
+const MOST_LOG_LINES: usize = 500_000;
 
 /// Version of the files with states.
 const STATES_VERSION: u64 = 1;
@@ -45,7 +47,9 @@ impl NodeOutput {
             let log = dir.join(log);
             let text = fs::read(&log).map_err(folder::named(&log))?;
             let times = folder::read(dir, node.file(folder, TIMES))?;
-            output.lines = timed_lines(&text, &times.unwrap_or_default());
+            if memchr::memchr_iter(b'\n', &text).count() <= MOST_LOG_LINES {
+                output.lines = timed_lines(&text, &times.unwrap_or_default());
+            }
         }
         let file = node.file(folder, states::FILE);
         if let Some(script) = folder::read(dir, &file)? {

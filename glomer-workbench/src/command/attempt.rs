@@ -244,13 +244,16 @@ impl RunSetup<'_> {
     }
 }
 
-/// Returns whether a node hung, or nodes sent a storm of messages. Each further run would take as long.
+/// Returns whether a node hung, or nodes exceeded a limit. Each further run would take as long.
 pub(super) fn hangs(run: &Run) -> bool {
     let problem = run.problem.as_ref();
     problem.is_some_and(|problem| {
         matches!(
             problem.kind,
-            ProblemKind::Hangs { .. } | ProblemKind::Storm { .. }
+            ProblemKind::Hangs { .. }
+                | ProblemKind::Storm { .. }
+                | ProblemKind::Flood { .. }
+                | ProblemKind::Stored { .. }
         )
     })
 }

@@ -3,34 +3,67 @@
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use glomer_runtime::driver::NodeName;
+use glomer_test::internal::stored::folder::named;
 use glomer_test::internal::stored::logs::times_text;
 pub use glomer_test::internal::stored::logs::{LOG, TIMES, write_records};
+use nix::sys::signal::Signal;
 
+use super::log_file::LogFile;
 use super::node_errors::NodeErrors;
-use super::stderr::{Follower, last_lines};
+use super::process::NodeProcess;
+use super::stderr::{FOLLOWED, last_lines, take_lines};
 use crate::engine::problem::Problem;
 
 /// Number of lines of standard error that an explanation shows.
 pub(super) const STDERR_LINES: usize = 20;
 
-/// The logs of all nodes.
-pub(super) struct NodeLogs {
-    nodes: Vec<(String, PathBuf)>,
-    times: Vec<LogTimes>,
-}
+/// Maximum size of all logs together, and the bounds for the share of one log, in bytes.
+const ALL_BYTES: u64 = 128 << 20;
+const LEAST_BYTES: u64 = 64 << 10;
+const MOST_BYTES: u64 = 32 << 20;
 
-/// When a node wrote to its log: times of the run, and the length of the file at each.
-#[derive(Default)]
-struct LogTimes {
-    file: Option<File>,
-    marks: Vec<(Duration, u64)>,
-}
+/// Interval at which drivers look at the logs of running nodes. A node can write some MB in each ms.
+pub(super) const WATCH_INTERVAL: Duration = Duration::from_millis(20);
+/// The interval grows for each so many nodes, because a look costs a system call for each log.
+const NODES_PER_INTERVAL: usize = 100;
 
 /// Maximum number of times that are kept for a log.
 const MOST_MARKS: usize = 100_000;
+
+/// The logs of all nodes.
+pub(super) struct NodeLogs {
+    logs: Vec<NodeLog>,
+    /// Maximum size of each log in bytes.
+    limit: u64,
+    watched: Instant,
+}
+
+#[derive(Default)]
+struct NodeLog {
+    node: String,
+    path: PathBuf,
+    file: Option<LogFile>,
+    /// When the node wrote: times of the run, and the number of bytes up to each.
+    marks: Vec<(Duration, u64)>,
+    /// The position up to which the terminal has shown the log, and the text after its last line break.
+    shown: u64,
+    unfinished: Vec<u8>,
+}
+
+impl NodeLog {
+    fn exceeds(&self, bytes: u64) -> bool {
+        let length = self.file.as_ref().and_then(|file| file.length().ok());
+        length.is_some_and(|length| length > bytes)
+    }
+
+    fn cut(&mut self) -> io::Result<()> {
+        let cut = self.file.as_mut().map_or(Ok(()), LogFile::cut);
+        cut.map_err(named(&self.path))
+    }
+}
 
 impl NodeLogs {
     /// Creates the directory for the logs, if it does not exist.
@@ -39,46 +72,126 @@ impl NodeLogs {
     /// If it cannot be created.
     pub(super) fn new(directory: &Path, nodes: &[NodeName]) -> io::Result<NodeLogs> {
         fs::create_dir_all(directory)?;
-        let paths = nodes
-            .iter()
-            .map(|node| (node.to_string(), node.file(directory, LOG)));
+        let logs = nodes.iter().map(|node| NodeLog {
+            node: node.to_string(),
+            path: node.file(directory, LOG),
+            ..NodeLog::default()
+        });
         Ok(NodeLogs {
-            nodes: paths.collect(),
-            times: nodes.iter().map(|_| LogTimes::default()).collect(),
+            logs: logs.collect(),
+            limit: (ALL_BYTES / nodes.len().max(1) as u64).clamp(LEAST_BYTES, MOST_BYTES),
+            watched: Instant::now(),
         })
     }
 
-    /// Notes the time if the log of a node has grown. Returns whether it has.
-    pub(super) fn mark(&mut self, node: usize, now: Duration) -> bool {
-        let LogTimes { file, marks } = &mut self.times[node];
-        let length = file.as_ref().and_then(|file| file.metadata().ok());
-        let Some(length) = length.map(|metadata| metadata.len()) else {
-            return false;
-        };
+    /// Returns the log of a node that has started.
+    pub(super) fn file(&self, node: usize) -> Option<&LogFile> {
+        self.logs[node].file.as_ref()
+    }
+
+    /// Notes the time if the log of a node has grown. Then returns the position of its end.
+    pub(super) fn mark(&mut self, node: usize, now: Duration) -> Option<u64> {
+        let NodeLog { file, marks, .. } = &mut self.logs[node];
+        let length: u64 = file.as_ref()?.written().ok()?;
         let before = marks.last().map_or(0, |(_, length)| *length);
         if length > before && marks.len() < MOST_MARKS {
             marks.push((now, length));
         }
-        length > before
+        (length > before).then_some(length)
     }
 
-    /// Writes the times to files beside the logs, measured from `origin`.
+    /// Cuts the log of a node between its turns, if the log exceeds the limit.
+    pub(super) fn limit(&mut self, node: usize) -> io::Result<()> {
+        let log = &mut self.logs[node];
+        if log.exceeds(self.limit) {
+            log.cut()
+        } else {
+            Ok(())
+        }
+    }
+
+    /// Cuts the logs that exceed twice the limit while their nodes run. Stops the `running` processes meanwhile,
+    /// because together they can write faster than this thread cuts.
+    pub(super) fn watch<'a>(
+        &mut self,
+        running: impl IntoIterator<Item = &'a NodeProcess>,
+    ) -> io::Result<()> {
+        let intervals = self.logs.len().div_ceil(NODES_PER_INTERVAL) as u32;
+        if self.watched.elapsed() < WATCH_INTERVAL * intervals {
+            return Ok(());
+        }
+        self.watched = Instant::now();
+        let is_long = |log: &NodeLog| log.exceeds(2 * self.limit);
+        if !self.logs.iter().any(is_long) {
+            return Ok(());
+        }
+        let running: Vec<&NodeProcess> = running.into_iter().collect();
+        running.iter().for_each(|it| it.signal(Signal::SIGSTOP));
+        let cut = self
+            .logs
+            .iter_mut()
+            .filter(|log| is_long(log))
+            .try_for_each(NodeLog::cut);
+        running.iter().for_each(|it| it.signal(Signal::SIGCONT));
+        self.watched = Instant::now();
+        cut
+    }
+
+    /// Cuts long logs after the end of their nodes, and writes the times to files beside the logs, measured from
+    /// `origin`. Returns a warning if a log was cut.
     ///
     /// # Errors
     /// If a file cannot be written.
-    pub(super) fn write_times(&self, origin: Duration) -> io::Result<()> {
-        for ((_, path), times) in self.nodes.iter().zip(&self.times) {
-            if times.marks.is_empty() {
-                continue;
+    pub(super) fn finish(&mut self, origin: Duration) -> io::Result<Option<String>> {
+        let mut cut: Vec<&str> = Vec::new();
+        for NodeLog {
+            node,
+            path,
+            file,
+            marks,
+            ..
+        } in &mut self.logs
+        {
+            let Some(file) = file else { continue };
+            if file.written()? > self.limit {
+                file.cut().map_err(named(path))?;
+                marks
+                    .iter_mut()
+                    .for_each(|(_, end)| *end = file.offset(*end));
+                cut.push(node);
             }
-            fs::write(path.with_extension(TIMES), times_text(&times.marks, origin))?;
+            if !marks.is_empty() {
+                fs::write(path.with_extension(TIMES), times_text(marks, origin))?;
+            }
         }
-        Ok(())
+        Ok((!cut.is_empty()).then(|| {
+            format!(
+                "{}: the log exceeds its limit of {:.1} MiB, so its middle is cut",
+                cut.join(", "),
+                self.limit as f64 / f64::from(1 << 20)
+            )
+        }))
     }
 
-    /// Returns a follower for everything that nodes write from now on.
-    pub(super) fn follow(&self) -> Follower {
-        Follower::new(self.nodes.iter().cloned())
+    /// Passes the new lines since the last call to `show`, each with the name of its node.
+    pub(super) fn follow(&mut self, mut show: impl FnMut(String)) {
+        for log in &mut self.logs {
+            let read = log
+                .file
+                .as_ref()
+                .map(|file| file.read_on(&mut log.shown, FOLLOWED));
+            let Some(Ok((bytes, has_gap))) = read else {
+                continue;
+            };
+            if has_gap {
+                log.unfinished =
+                    b"glomer: lines are left out here, because the log was cut\n".into();
+            }
+            log.unfinished.extend(bytes);
+            take_lines(&log.node, &mut log.unfinished)
+                .into_iter()
+                .for_each(&mut show);
+        }
     }
 
     /// Opens the file for the standard error of a node that starts.
@@ -86,13 +199,13 @@ impl NodeLogs {
     /// # Errors
     /// If the file cannot be opened. The error names the file.
     pub(super) fn open(&mut self, node: usize) -> io::Result<File> {
-        let (_, path) = &self.nodes[node];
-        let file = File::options().create(true).append(true).open(path);
-        let named =
-            |error: io::Error| io::Error::new(error.kind(), format!("{}: {error}", path.display()));
-        let file = file.map_err(named)?;
-        self.times[node].file = Some(file.try_clone().map_err(named)?);
-        Ok(file)
+        let NodeLog { path, file, .. } = &mut self.logs[node];
+        let appended = File::options().create(true).append(true).open(&path);
+        let appended = appended.map_err(named(path))?;
+        if file.is_none() {
+            *file = Some(LogFile::open(path, self.limit).map_err(named(path))?);
+        }
+        Ok(appended)
     }
 
     /// Returns the errors that nodes reported.
@@ -101,7 +214,7 @@ impl NodeLogs {
     /// If a log cannot be read.
     pub(super) fn errors(&self) -> io::Result<NodeErrors> {
         let mut errors = NodeErrors::default();
-        for (node, path) in &self.nodes {
+        for NodeLog { node, path, .. } in &self.logs {
             errors.read(node, path)?;
         }
         Ok(errors)
@@ -109,8 +222,10 @@ impl NodeLogs {
 
     /// Adds the last lines of a node's log to the problem with that node.
     pub(super) fn explain(&self, problem: &mut Problem) {
-        let mut nodes = self.nodes.iter();
-        if let Some((_, path)) = nodes.find(|(node, _)| Some(node) == problem.node.as_ref()) {
+        let mut logs = self.logs.iter();
+        if let Some(NodeLog { path, .. }) =
+            logs.find(|log| Some(&log.node) == problem.node.as_ref())
+        {
             problem.stderr = last_lines(path, STDERR_LINES);
             problem.log = Some(path.display().to_string());
         }

@@ -3,7 +3,9 @@
 //! The module also offers the engine's drivers, which run nodes in this process.
 
 mod alarm;
+mod backlog;
 pub mod disks;
+mod log_file;
 pub mod logs;
 mod nodes;
 mod open_files;

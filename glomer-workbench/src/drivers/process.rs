@@ -89,8 +89,9 @@ pub struct NodeProcess {
     child: Child,
     stdin: Sender,
     stdout: Receiver,
-    /// Input that the pipe has not accepted yet.
-    unwritten: Vec<u8>,
+    /// Input, and the number of its bytes that the pipe has accepted.
+    input: Vec<u8>,
+    written: usize,
     /// The start of a line that the node has not finished yet.
     unfinished: Vec<u8>,
 }
@@ -151,7 +152,8 @@ impl NodeProcess {
             child,
             stdin,
             stdout,
-            unwritten: Vec::new(),
+            input: Vec::new(),
+            written: 0,
             unfinished: Vec::new(),
         })
     }
@@ -168,31 +170,43 @@ impl NodeProcess {
 
     /// Returns the buffer for the node's input. [`flush`](NodeProcess::flush) sends it.
     pub fn output(&mut self) -> &mut Vec<u8> {
-        &mut self.unwritten
+        &mut self.input
     }
 
     /// Writes as much input as the pipe accepts. If the node has closed its input, the rest is
     /// dropped, since the end of the process will show soon.
     pub fn flush(&mut self) {
-        let mut written = 0;
-        while written < self.unwritten.len() {
-            match self.stdin.write(&self.unwritten[written..]) {
+        while self.written < self.input.len() {
+            match self.stdin.write(&self.input[self.written..]) {
                 Ok(0) => break,
-                Ok(count) => written += count,
+                Ok(count) => self.written += count,
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
                 Err(error) if error.kind() == ErrorKind::WouldBlock => break,
-                Err(_) => written = self.unwritten.len(),
+                Err(_) => self.written = self.input.len(),
             }
         }
-        self.unwritten.drain(..written);
-        if self.unwritten.is_empty() && self.unwritten.capacity() > READ_AT_ONCE {
-            self.unwritten = Vec::new();
+        // Moving the rest after each write would take seconds for a burst.
+        if 4 * self.written >= self.input.len() {
+            self.input.drain(..std::mem::take(&mut self.written));
         }
+        if self.input.is_empty() && self.input.capacity() > READ_AT_ONCE {
+            self.input = Vec::new();
+        }
+    }
+
+    /// Returns the number of bytes that the pipe has not accepted yet.
+    pub(super) fn waiting_input(&self) -> usize {
+        self.input.len() - self.written
+    }
+
+    /// Returns the size of the waiting input and of the unfinished line, in bytes.
+    pub(super) fn backlog(&self) -> usize {
+        self.waiting_input() + self.unfinished.len()
     }
 
     /// Returns whether the pipe has not accepted all input yet.
     pub fn is_unflushed(&self) -> bool {
-        !self.unwritten.is_empty()
+        !self.input.is_empty()
     }
 
     /// Returns whether the node has read all its input. macOS does not report the content of a pipe

@@ -12,15 +12,15 @@ use mio::{Events, Poll, Token};
 use nix::sys::signal::Signal;
 
 use super::alarm::Alarm;
+use super::backlog;
 use super::disks::Disks;
-use super::logs::NodeLogs;
+use super::logs::{NodeLogs, WATCH_INTERVAL};
 use super::node_names;
 use super::open_files::{OpenFiles, PER_NODE};
 use super::process::{self, Launch, NodeProcess, ReadState, describe};
 use super::progress::Progress;
 use super::run::{Run, Timing};
 use super::spool::Spool;
-use super::stderr::Follower;
 use crate::engine::problem::{NonReply, Problem, ProblemKind};
 use crate::engine::wire;
 use crate::engine::{Action, Engine, Warn};
@@ -68,7 +68,7 @@ pub fn run(
         lateness: Histogram::new(3).expect("three digits are a precision"),
         buffer: Vec::new(),
         engine: Engine::new(plan),
-        follower: log_stderr.then(|| logs.follow()),
+        log_stderr,
         logs,
         disks,
         spool,
@@ -97,7 +97,7 @@ struct ProcessDriver<'a> {
     logs: NodeLogs,
     disks: Disks,
     spool: Spool,
-    follower: Option<Follower>,
+    log_stderr: bool,
     progress: &'a mut Progress,
 }
 
@@ -118,6 +118,10 @@ impl ProcessDriver<'_> {
                 self.check_processes(&mut closed);
                 return Ok(());
             }
+
+            let running = self.processes.iter().enumerate();
+            let running = running.filter(|(node, _)| !self.engine.is_paused(*node));
+            self.logs.watch(running.flat_map(|(_, process)| process))?;
 
             let now = Instant::now();
             if shown.is_none_or(|shown| now - shown >= Progress::INTERVAL) {
@@ -172,7 +176,7 @@ impl ProcessDriver<'_> {
         let most = if soon {
             Duration::from_millis(10)
         } else {
-            Progress::INTERVAL
+            WATCH_INTERVAL
         };
         let due = self.engine.deadline().unwrap_or(Duration::MAX);
         due.saturating_sub(self.clock.elapsed()).min(most)
@@ -183,7 +187,16 @@ impl ProcessDriver<'_> {
         let (engine, process) = (&mut self.engine, self.processes[node].as_mut()?);
         let state = process.read_lines(&mut self.buffer, |line| engine.line(now, node, line));
         self.logs.mark(node, now);
+        self.check_backlog(node);
         Some(state)
+    }
+
+    fn check_backlog(&mut self, node: usize) {
+        let of = |process: &Option<NodeProcess>| process.as_ref().map_or(0, NodeProcess::backlog);
+        let (own, all) = (of(&self.processes[node]), self.processes.iter().map(of));
+        if let Some(problem) = backlog::check(self.engine.node_name(node), own, all) {
+            self.engine.failed(node, problem);
+        }
     }
 
     /// Performs the actions of the engine.
@@ -253,12 +266,11 @@ impl ProcessDriver<'_> {
         let Some(process) = &mut self.processes[node] else {
             return;
         };
-        let output = process.output();
-        if output.len() > UNREAD_LIMIT {
-            let waiting = output.len();
+        let waiting: usize = process.waiting_input();
+        if waiting > UNREAD_LIMIT {
             return self.engine.not_reading(node, waiting);
         }
-        wire::write(output, id, src, self.engine.node_name(node), body);
+        wire::write(process.output(), id, src, self.engine.node_name(node), body);
         self.unflushed.insert(node);
         self.due_times.push(due);
     }
@@ -269,6 +281,7 @@ impl ProcessDriver<'_> {
             if let Some(process) = &mut self.processes[node] {
                 process.flush();
             }
+            self.check_backlog(node);
         }
         let now = self.clock.elapsed();
         for due in self.due_times.drain(..) {
@@ -279,8 +292,8 @@ impl ProcessDriver<'_> {
     }
 
     fn show(&mut self) {
-        for line in self.follower.iter_mut().flat_map(Follower::new_lines) {
-            self.progress.print_always(&line);
+        if self.log_stderr {
+            self.logs.follow(|line| self.progress.print_always(&line));
         }
         if self.progress.is_live() {
             let status = self.engine.status(self.clock.elapsed());
@@ -329,8 +342,10 @@ impl ProcessDriver<'_> {
         let timing = Timing::Real {
             lateness: self.lateness,
         };
-        self.logs
-            .write_times(self.engine.origin().unwrap_or_default())?;
+        if let Some(warning) = self.logs.finish(self.engine.origin().unwrap_or_default())? {
+            self.progress.print_always(&warning);
+            self.engine.warn(warning);
+        }
         self.spool.finish(&mut self.engine)?;
         let mut run = Run::of(self.engine, self.logs.errors()?, timing);
         if let Some(problem) = &mut run.problem {

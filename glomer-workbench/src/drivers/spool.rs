@@ -8,17 +8,23 @@ pub use glomer_test::internal::stored::exports::HISTORIES as FILES;
 use glomer_test::internal::stored::journal_file::JournalFile;
 
 use crate::engine::Engine;
+use crate::engine::limits::memory_limit;
 use crate::engine::problem::Problem;
 use crate::faults::plan::{JournalLimits, Plan};
 
 /// Size of the messages that go to their file at once.
 const BATCH: usize = 4 << 20;
 
+/// Room that each entry of the history adds to the file of messages, in bytes.
+const PER_ENTRY: u64 = 64 << 10;
+
 /// Moves the long values of a history, and messages, from memory to files when they grow too large.
 pub(super) struct Spool {
     folder: PathBuf,
     messages: Option<JournalFile>,
     journal_limits: JournalLimits,
+    /// Room in the file of messages for a run of this length without operations, in bytes.
+    room: u64,
     files: Option<[BufWriter<File>; 2]>,
     /// Number of entries of the history that are written.
     written: usize,
@@ -31,7 +37,9 @@ pub(super) struct Spool {
 impl Spool {
     /// Creates a spool that writes to this folder what exceeds the limits of the plan.
     pub(super) fn new(folder: &Path, plan: &Plan) -> Spool {
+        let minutes: u64 = plan.time_limit.as_secs().div_ceil(60).max(1);
         Spool {
+            room: minutes.saturating_mul(memory_limit(plan.setting.nodes.len()) as u64),
             folder: folder.to_owned(),
             messages: None,
             journal_limits: plan.journal_limits,
@@ -71,9 +79,19 @@ impl Spool {
             self.messages = Some(file);
             added.map(|()| bytes)
         });
+        let room: u64 = self
+            .room
+            .saturating_add(PER_ENTRY * engine.recorded().len() as u64);
+        let limit: u64 = room.min(self.journal_limits.file);
         match written {
-            Ok(bytes) if bytes < self.journal_limits.file => {}
-            Ok(_) => engine.forget_messages(None),
+            Ok(bytes) if bytes < limit => {}
+            Ok(_) => {
+                let why = format!(
+                    "the recorded ones exceed their limit of {} MiB",
+                    limit >> 20
+                );
+                engine.forget_messages(Some(why));
+            }
             Err(error) => {
                 let folder = self.folder.display();
                 let why = format!("cannot write messages to {folder}: {error}");

@@ -25,6 +25,22 @@ pub fn last_lines(path: &Path, count: usize) -> Vec<String> {
 /// Maximum length of an unfinished line. A longer one is shown as it is.
 const LINE_LIMIT: usize = 64 << 10;
 
+/// Maximum number of bytes of a log that the terminal shows at once.
+pub(super) const FOLLOWED: u64 = 1 << 20;
+
+/// Takes the whole lines out of a text, and puts the name of their node before each.
+pub(super) fn take_lines(node: &str, text: &mut Vec<u8>) -> Vec<String> {
+    let end = memchr::memrchr(b'\n', text).map_or(0, |end| end + 1);
+    let end = if text.len() - end > LINE_LIMIT {
+        text.len()
+    } else {
+        end
+    };
+    let whole: Vec<u8> = text.drain(..end).collect();
+    let named = |line: &str| format!("{node}: {}", line.trim_end());
+    String::from_utf8_lossy(&whole).lines().map(named).collect()
+}
+
 /// Reads the standard error of nodes during the run.
 #[derive(Debug)]
 pub struct Follower {
@@ -60,19 +76,10 @@ impl Follower {
         for file in &mut self.files {
             let read = File::open(&file.path).and_then(|mut log| {
                 log.seek(SeekFrom::Start(file.read))?;
-                log.take(1 << 20).read_to_end(&mut file.unfinished)
+                log.take(FOLLOWED).read_to_end(&mut file.unfinished)
             });
             file.read += read.unwrap_or(0) as u64;
-            let end = memchr::memrchr(b'\n', &file.unfinished).map_or(0, |end| end + 1);
-            let rest = file.unfinished.split_off(end);
-            let whole = String::from_utf8_lossy(&file.unfinished);
-            lines.extend((whole.lines()).map(|line| format!("{}: {}", file.node, line.trim_end())));
-            file.unfinished = rest;
-            if file.unfinished.len() > LINE_LIMIT {
-                let line = String::from_utf8_lossy(&file.unfinished);
-                lines.push(format!("{}: {line}", file.node));
-                file.unfinished.clear();
-            }
+            lines.extend(take_lines(&file.node, &mut file.unfinished));
         }
         lines
     }

@@ -10,41 +10,41 @@ use nix::sys::ptrace;
 use nix::unistd::Pid;
 
 use crate::tracer::arch::Registers;
+use crate::tracer::pipes::Output;
 use crate::tracer::{Tracer, ignore_killed, memory};
 
 pub(in crate::tracer) const WRITES: [i64; 2] = [libc::SYS_write, libc::SYS_writev];
-
-/// Maximum output of a turn that the tracer copies, in bytes. The pipe slows down a program that writes for ever.
-const LIMIT: usize = 128 << 20;
 
 impl Tracer {
     /// Handles the start of a write. The thread runs on, so the size of a write does not change the order of
     /// threads.
     pub(super) fn write(&mut self, tid: Pid, pid: Pid, mut registers: Registers) -> io::Result<()> {
+        // A few large writes take long, and can fill a log that the caller must cut.
+        self.is_slow = true;
         let file = self.file(pid, registers.arguments()[0]);
         if let Some(file) = file
             && self.output.is_written_by(&file)?
-            && let Some(bytes) = bytes_of(pid, &registers, self.output.bytes.len())
         {
             // Earlier writes come first.
             self.output.take()?;
-            self.output.bytes.extend_from_slice(&bytes);
-            registers.answer(bytes.len() as i64);
-            ignore_killed(registers.set(tid))?;
+            let before: usize = self.output.bytes.len();
+            if copy(pid, &registers, &mut self.output).is_some() {
+                registers.answer((self.output.bytes.len() - before) as i64);
+                ignore_killed(registers.set(tid))?;
+            } else {
+                self.output.bytes.truncate(before);
+            }
         }
         ignore_killed(ptrace::cont(tid, None))
     }
 }
 
-/// Returns the bytes of a write, or `None` if they exceed the limit or the arguments are invalid.
-fn bytes_of(pid: Pid, registers: &Registers, written: usize) -> Option<Vec<u8>> {
+/// Appends the bytes of a write. Returns `None` if they exceed the limit or the arguments are invalid.
+fn copy(pid: Pid, registers: &Registers, output: &mut Output) -> Option<()> {
     let [_, at, count, ..] = registers.arguments();
-    let mut bytes = Vec::new();
     let mut add = |at: u64, count: u64| {
+        let bytes = output.admits(count).then_some(&mut output.bytes)?;
         let start = bytes.len();
-        if count > LIMIT.checked_sub(written + start)? as u64 {
-            return None;
-        }
         bytes.resize(start + count as usize, 0);
         memory::read(pid, at, &mut bytes[start..]).ok()
     };
@@ -59,5 +59,5 @@ fn bytes_of(pid: Pid, registers: &Registers, written: usize) -> Option<Vec<u8>> 
     } else {
         return None;
     }
-    Some(bytes)
+    Some(())
 }

@@ -54,6 +54,11 @@ pub trait Service: Send {
         let reply = self.handle(now, src, body, rng)?;
         in_reply_to(body, &reply)
     }
+
+    /// Returns the approximate size of the stored data in memory, in bytes. Default: 0.
+    fn stored_bytes(&self) -> usize {
+        0
+    }
 }
 
 /// Adds `in_reply_to` to the body of a reply. The value is the `msg_id` of the request, or null if
@@ -100,9 +105,14 @@ pub fn defaults() -> Vec<(&'static str, Box<dyn Service>)> {
 #[derive(Debug, Default)]
 pub struct LinKv {
     values: HashMap<Json, Json>,
+    bytes: usize,
 }
 
 impl Service for LinKv {
+    fn stored_bytes(&self) -> usize {
+        self.bytes
+    }
+
     fn handle(&mut self, _: Duration, _: &str, body: &str, _: &mut Rng) -> Option<String> {
         let request = match KvRequest::read(body)? {
             Ok(request) => request,
@@ -110,7 +120,11 @@ impl Service for LinKv {
         };
         let step = request.apply(self.values.get(request.key()), Flavour::Usual);
         if let Some(value) = step.written {
-            self.values.insert(request.key().clone(), value);
+            self.bytes += value.bytes();
+            match self.values.insert(request.key().clone(), value) {
+                Some(old) => self.bytes -= old.bytes(),
+                None => self.bytes += request.key().bytes(),
+            }
         }
         Some(step.reply)
     }
@@ -133,6 +147,7 @@ pub struct SeqKv {
     changed: VecDeque<(u64, Json)>,
     /// The latest state that each client has seen.
     seen: HashMap<String, u64>,
+    bytes: usize,
 }
 
 /// The number of states that `seq-kv` keeps, including the latest one.
@@ -154,6 +169,7 @@ impl SeqKv {
     fn advance(&mut self, change: Option<(&Json, Json)>) {
         self.latest += 1;
         if let Some((key, value)) = change {
+            self.bytes += key.bytes() + value.bytes();
             self.changed.push_back((self.latest, key.clone()));
             let versions = self.versions.entry(key.clone()).or_default();
             versions.push_back((self.latest, value));
@@ -162,11 +178,14 @@ impl SeqKv {
         while let Some((state, _)) = self.changed.front()
             && *state <= oldest
         {
-            let forgotten = self.changed.pop_front();
-            let versions = forgotten.and_then(|(_, key)| self.versions.get_mut(&key));
-            if let Some(versions) = versions {
-                while versions.get(1).is_some_and(|(since, _)| *since <= oldest) {
-                    versions.pop_front();
+            if let Some((_, key)) = self.changed.pop_front()
+                && let Some(versions) = self.versions.get_mut(&key)
+            {
+                while versions.get(1).is_some_and(|(since, _)| *since <= oldest)
+                    && let Some((_, old)) = versions.pop_front()
+                {
+                    // Equal keys may differ in their text.
+                    self.bytes = self.bytes.saturating_sub(key.bytes() + old.bytes());
                 }
             }
         }
@@ -174,6 +193,10 @@ impl SeqKv {
 }
 
 impl Service for SeqKv {
+    fn stored_bytes(&self) -> usize {
+        self.bytes
+    }
+
     fn handle(&mut self, _: Duration, src: &str, body: &str, rng: &mut Rng) -> Option<String> {
         let request = match KvRequest::read(body)? {
             Ok(request) => request,
@@ -222,9 +245,18 @@ const REPLICAS: usize = 2;
 struct Replica {
     clock: u64,
     values: HashMap<Json, (u64, Json)>,
+    bytes: usize,
 }
 
 impl Replica {
+    fn insert(&mut self, key: &Json, timestamp: u64, value: Json) {
+        self.bytes += value.bytes();
+        match self.values.insert(key.clone(), (timestamp, value)) {
+            Some((_, old)) => self.bytes -= old.bytes(),
+            None => self.bytes += key.bytes(),
+        }
+    }
+
     /// Merges the values of `source`. If both have a value with the same timestamp, that of
     /// `source` wins.
     fn merge(&mut self, source: &Replica) {
@@ -233,9 +265,7 @@ impl Replica {
             match self.values.get(key) {
                 Some((mine, _)) if mine > theirs => {}
                 Some((mine, same)) if mine == theirs && same == value => {}
-                _ => {
-                    self.values.insert(key.clone(), (*theirs, value.clone()));
-                }
+                _ => self.insert(key, *theirs, value.clone()),
             }
         }
     }
@@ -250,6 +280,10 @@ impl Default for LwwKv {
 }
 
 impl Service for LwwKv {
+    fn stored_bytes(&self) -> usize {
+        self.replicas.iter().map(|replica| replica.bytes).sum()
+    }
+
     fn handle(&mut self, _: Duration, _: &str, body: &str, rng: &mut Rng) -> Option<String> {
         let request = match KvRequest::read(body)? {
             Ok(request) => request,
@@ -265,7 +299,7 @@ impl Service for LwwKv {
         let current = replica.values.get(key).map(|(_, value)| value);
         let step = request.apply(current, Flavour::LastWriteWins);
         if let Some(value) = step.written {
-            replica.values.insert(key.clone(), (replica.clock, value));
+            replica.insert(key, replica.clock, value);
             replica.clock += 1;
         }
         Some(step.reply)

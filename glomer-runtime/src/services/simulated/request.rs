@@ -211,6 +211,11 @@ impl Json {
         &self.edn
     }
 
+    /// Returns the approximate size in the memory of a store, in bytes.
+    pub(super) fn bytes(&self) -> usize {
+        128 + self.text.len() + self.edn.len()
+    }
+
     /// Returns the value as Clojure's `str` prints it.
     fn plain(&self) -> Cow<'_, str> {
         match (self.text.starts_with('"'), &*self.text) {

@@ -54,9 +54,11 @@ impl ValueFields {
             event.kind == EventKind::Send && !is_reply
         });
         let mut nodes: HashSet<Arc<str>> = HashSet::new();
+        let mut room: usize = JournalBody::ROOM;
+        let mut parse = |body: &str| JournalBody::parse_within(body, &mut room);
         let sent: Vec<(bool, JournalBody)> = sent
             .inspect(|event| nodes.extend([event.src.clone(), event.dest.clone()]))
-            .map(|event| (is_client(&event.src), JournalBody::parse(&event.body)))
+            .map(|event| (is_client(&event.src), parse(&event.body)))
             .collect();
         fields.infer(&sent);
         for (is_request, body) in &sent {

@@ -32,7 +32,7 @@ use self::search_notes::SearchNotes;
 use self::state_checks::StateChecker;
 use self::state_lines::StateLines;
 use super::disks::Disks;
-use super::logs::{LOG, NodeLogs};
+use super::logs::NodeLogs;
 use super::node_names;
 use super::open_files::{OpenFiles, PER_NODE, PER_TRACED_NODE};
 use super::process::{Launch, OneCore, empty_directory};
@@ -40,7 +40,7 @@ use super::progress::Progress;
 use super::run::{Incident, Run, Timing};
 use super::spool::Spool;
 use super::states::StateRecorder;
-use super::virtual_time::drive;
+use super::virtual_time::{VirtualNodes, drive};
 use crate::engine::{Engine, Warn};
 use crate::faults::Needs;
 use crate::faults::plan::Plan;
@@ -130,7 +130,6 @@ fn run_as(
         seed,
         support,
         launch,
-        follower: control.log_stderr.then(|| logs.follow()),
         notes: SearchNotes::default(),
         chooser: plan.chooser(),
         logs,
@@ -148,10 +147,9 @@ fn run_as(
         shown: None,
         stray: None,
         spool,
-        lines: states.is_any().then(|| {
-            let logs = names.iter().map(|name| name.file(folder, LOG));
-            StateLines::new(logs, states.are_checked())
-        }),
+        lines: states
+            .is_any()
+            .then(|| StateLines::new(names.len(), states.are_checked())),
         checker: always.transpose()?,
         eventually: eventually.transpose()?,
         states: states.recorded.then(|| StateRecorder::new(names)),
@@ -179,7 +177,10 @@ fn run_as(
             format!("--always skipped a state of {node} that is not JSON: {line}")
         });
     let origin = engine.origin().unwrap_or_default();
-    nodes.logs.write_times(origin)?;
+    if let Some(warning) = nodes.logs.finish(origin)? {
+        nodes.warn(&warning);
+        engine.warn(warning);
+    }
     if let Some(states) = &nodes.states {
         states.write(folder, origin)?;
     }
@@ -192,6 +193,17 @@ fn run_as(
     };
     let mut run = Run::of(engine, errors, timing);
     run.doubts.extend(skipped);
+    if let Some(node) = nodes
+        .lines
+        .as_ref()
+        .and_then(StateLines::cut)
+        .filter(|_| states.are_checked())
+    {
+        let node: &str = &nodes.slots[node].name;
+        run.doubts.push(format!(
+            "states of {node} may be unchecked, because it logged more in one turn than its log holds"
+        ));
+    }
     nodes.notes.finish(&nodes.chooser, &mut run);
     nodes.timers.finish(&mut run);
     if let Some(states) = nodes.states.as_ref().filter(|_| run.fails_in_the_end()) {

@@ -72,6 +72,23 @@ impl NodeSlot {
         }
     }
 
+    /// Returns the process, unless `glomer-clock` controls it.
+    pub(super) fn untraced(&self) -> Option<&NodeProcess> {
+        match self.process.as_ref()? {
+            VirtualProcess::ClockProtocol(process) => Some(process),
+            VirtualProcess::Traced(_) | VirtualProcess::TracedProtocol(_) => None,
+        }
+    }
+
+    /// Returns the size of the waiting input and of the unfinished line, in bytes.
+    pub(super) fn backlog(&self) -> usize {
+        match &self.process {
+            Some(VirtualProcess::ClockProtocol(process)) => process.backlog(),
+            Some(VirtualProcess::Traced(it) | VirtualProcess::TracedProtocol(it)) => it.backlog(),
+            None => 0,
+        }
+    }
+
     /// Returns when the node is due for its next turn.
     pub(super) fn deadline(&self) -> Option<Duration> {
         if self.process.is_none() || self.is_paused {
@@ -100,7 +117,7 @@ impl NodeSlot {
             let lines: &[u8] = if is_first_turn { &[] } else { &self.inbox };
             process.begin_turn(now, lines);
             if !is_first_turn {
-                self.inbox.clear();
+                self.inbox = Vec::new();
                 self.messages = 0;
             }
             return;
@@ -126,7 +143,7 @@ impl NodeSlot {
         };
         wire::write(output, 0, CLOCK, &self.name, &body);
         if !is_first_turn {
-            output.append(&mut self.inbox);
+            output.extend(std::mem::take(&mut self.inbox));
             self.messages = 0;
         }
         match &mut self.process {

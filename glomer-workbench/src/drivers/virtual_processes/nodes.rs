@@ -21,6 +21,7 @@ use super::search_notes::SearchNotes;
 use super::state_checks::{StateChecker, start_of};
 use super::state_lines::StateLines;
 use super::traced::Traced;
+use crate::drivers::backlog;
 use crate::drivers::disks::Disks;
 use crate::drivers::logs::NodeLogs;
 use crate::drivers::process::{self, Launch, NodeProcess, ReadState, describe};
@@ -28,7 +29,6 @@ use crate::drivers::progress::Progress;
 use crate::drivers::run::Incident;
 use crate::drivers::spool::Spool;
 use crate::drivers::states::StateRecorder;
-use crate::drivers::stderr::Follower;
 use crate::drivers::virtual_time::VirtualNodes;
 use crate::engine::Engine;
 use crate::engine::problem::{FirstTurnFailure, NonReply, Problem, ProblemKind};
@@ -59,7 +59,6 @@ pub(super) struct ProcessNodes<'a> {
     pub(super) disks: Disks,
     /// The current directory of all nodes.
     pub(super) directory: &'a Path,
-    pub(super) follower: Option<Follower>,
     pub(super) notes: SearchNotes,
     pub(super) chooser: Chooser,
     pub(super) slots: Vec<NodeSlot>,
@@ -205,9 +204,16 @@ impl VirtualNodes for ProcessNodes<'_> {
         for node in &due {
             let ended = self.end_turn(now, *node, sent);
             self.update_due(*node);
-            let has_logged = self.logs.mark(*node, now);
+            let logged = self.logs.mark(*node, now);
             ended?;
-            self.see_state(now, *node, has_logged)?;
+            self.see_state(now, *node, logged)?;
+            if logged.is_some() {
+                self.logs.limit(*node).map_err(|error| self.fail(error))?;
+            }
+            let (slot, all) = (&self.slots[*node], self.slots.iter().map(NodeSlot::backlog));
+            if let Some(problem) = backlog::check(&slot.name, slot.backlog(), all) {
+                return Err(Box::new(Problem::of(&slot.name, problem)));
+            }
         }
         Ok(due)
     }
@@ -288,26 +294,33 @@ impl ProcessNodes<'_> {
         });
     }
 
-    /// Handles the state that a node has shown in its turn, if any.
+    /// Handles the state that a node has shown in its turn, if any. `logged` is the new end of its log.
     fn see_state(
         &mut self,
         now: Duration,
         node: usize,
-        has_logged: bool,
+        logged: Option<u64>,
     ) -> Result<(), Box<Problem>> {
         let Some(lines) = &mut self.lines else {
             return Ok(());
         };
-        let states = match self.new_state.take() {
-            Some(state) => {
-                lines.refuse_bare();
-                vec![state]
-            }
-            None if has_logged => lines.read(node).map_err(|error| self.fail(error))?,
-            None => Vec::new(),
+        if let Some(state) = self.new_state.take() {
+            lines.refuse_bare();
+            return self.show_state(now, node, state);
+        }
+        let Some(end) = logged else {
+            return Ok(());
         };
-        let mut states = states.into_iter();
-        states.try_for_each(|state| self.show_state(now, node, state))
+        while let (Some(lines), Some(log)) = (&mut self.lines, self.logs.file(node))
+            && let Some(states) = lines
+                .read(node, log, end)
+                .map_err(|error| self.fail(error))?
+        {
+            for state in states {
+                self.show_state(now, node, state)?;
+            }
+        }
+        Ok(())
     }
 
     /// Records and checks the new state of a node.
@@ -366,31 +379,45 @@ impl ProcessNodes<'_> {
         sent: &mut dyn FnMut(usize, &[u8]),
     ) -> Result<(), Box<Problem>> {
         let slot = &mut self.slots[node];
-        let process = match &mut slot.process {
-            Some(VirtualProcess::ClockProtocol(process)) => process,
+        match &mut slot.process {
+            Some(VirtualProcess::ClockProtocol(_)) => self.end_protocol_turn(now, node, sent),
             Some(VirtualProcess::Traced(process)) => {
                 let (name, interrupt) = (&slot.name, self.control.interrupt);
                 let line = |line: &[u8]| sent(node, line);
-                slot.next = match process.end_turn(name, TURN_LIMIT, interrupt, line) {
-                    Ok(next) => next?,
-                    Err(error) => return Err(self.fail(error)),
-                };
+                slot.next =
+                    match process.end_turn(name, TURN_LIMIT, interrupt, &mut self.logs, line) {
+                        Ok(next) => next?,
+                        Err(error) => return Err(self.fail(error)),
+                    };
                 slot.is_in_turn = false;
                 if let Some(why) = process.unrepeatable() {
                     self.stray.get_or_insert_with(|| format!("{name}: {why}"));
                 }
-                return Ok(());
+                Ok(())
             }
-            Some(VirtualProcess::TracedProtocol(_)) => {
-                return self.end_traced_turn(now, node, sent);
-            }
-            None => return Ok(()),
-        };
-        let failed = |kind| Err(Box::new(Problem::of(&slot.name, kind)));
-        let is_first_turn = slot.turn == 1;
+            Some(VirtualProcess::TracedProtocol(_)) => self.end_traced_turn(now, node, sent),
+            None => Ok(()),
+        }
+    }
+
+    /// Ends the turn of a node that speaks the clock protocol.
+    fn end_protocol_turn(
+        &mut self,
+        now: Duration,
+        node: usize,
+        sent: &mut dyn FnMut(usize, &[u8]),
+    ) -> Result<(), Box<Problem>> {
+        let is_first_turn = self.slots[node].turn == 1;
         let may_lack_protocol = is_first_turn && self.support == ClockSupport::Unknown;
         let (mut began, mut silent) = (None, None);
         loop {
+            let running = self.slots.iter().filter_map(NodeSlot::untraced);
+            self.logs.watch(running).map_err(|error| self.fail(error))?;
+            let slot = &mut self.slots[node];
+            let Some(VirtualProcess::ClockProtocol(process)) = &mut slot.process else {
+                return Ok(());
+            };
+            let failed = |kind| Err(Box::new(Problem::of(&slot.name, kind)));
             let (mut done, mut instead) = (None, None);
             let state = process.read_lines(&mut self.buffer, |line| {
                 if done.is_some() {
@@ -472,14 +499,18 @@ impl ProcessNodes<'_> {
             return Ok(());
         };
         let (name, turn, mut done) = (&slot.name, slot.turn, None);
-        let ended = process.end_turn(name, TURN_LIMIT, self.control.interrupt, |line| match read(
-            line,
-            turn,
-            &self.for_clock,
-        ) {
-            TurnLine::Done(next, state, timers, notes) => done = Some((next, state, timers, notes)),
-            TurnLine::Message | TurnLine::NotDone => sent(node, line),
-        });
+        let ended = process.end_turn(
+            name,
+            TURN_LIMIT,
+            self.control.interrupt,
+            &mut self.logs,
+            |line| match read(line, turn, &self.for_clock) {
+                TurnLine::Done(next, state, timers, notes) => {
+                    done = Some((next, state, timers, notes))
+                }
+                TurnLine::Message | TurnLine::NotDone => sent(node, line),
+            },
+        );
         match ended {
             Ok(next) => next?,
             Err(error) => return Err(self.fail(error)),
@@ -501,8 +532,8 @@ impl ProcessNodes<'_> {
         let Some(progress) = &mut self.control.progress else {
             return;
         };
-        for line in self.follower.iter_mut().flat_map(Follower::new_lines) {
-            progress.print_always(&line);
+        if self.control.log_stderr {
+            self.logs.follow(|line| progress.print_always(&line));
         }
         if progress.is_live() {
             progress.show(&engine.status(now));

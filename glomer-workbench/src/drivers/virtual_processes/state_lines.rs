@@ -1,12 +1,11 @@
 //! Reads the states that nodes write to their logs.
 
 use std::collections::HashMap;
-use std::fs::File;
-use std::io::{self, Read};
-use std::path::PathBuf;
+use std::io;
 
 use serde_json::value::RawValue;
 
+use crate::drivers::log_file::{LogFile, PIECE};
 use crate::internal::text::excerpt;
 
 /// Keys of messages. Nodes often log these, and a message may have a field `state`.
@@ -22,11 +21,14 @@ pub(super) struct StateLines {
     takes_bare: bool,
     /// The first line that looks like a state and is not one, and whether it has the word `state`.
     closest: Option<(String, bool)>,
+    /// The first node whose log was cut before its states were read.
+    cut: Option<usize>,
 }
 
+#[derive(Clone, Default)]
 struct NodeLog {
-    path: PathBuf,
-    file: Option<File>,
+    /// The position up to which the log was read, and the text after its last line break.
+    position: u64,
     unread: Vec<u8>,
     /// A line after the node's last state that begins like a state, and is not JSON.
     broken: Option<String>,
@@ -41,40 +43,42 @@ enum Found<'a> {
 }
 
 impl StateLines {
-    /// Follows these logs. With `takes_bare`, the user has said that nodes show their states, so a
+    /// Follows the logs of so many nodes. With `takes_bare`, the user has said that nodes show their states, so a
     /// state needs no wrapper.
-    pub(super) fn new(logs: impl IntoIterator<Item = PathBuf>, takes_bare: bool) -> StateLines {
-        let logs = logs.into_iter().map(|path| NodeLog {
-            path,
-            file: None,
-            unread: Vec::new(),
-            broken: None,
-        });
+    pub(super) fn new(nodes: usize, takes_bare: bool) -> StateLines {
         StateLines {
-            logs: logs.collect(),
+            logs: vec![NodeLog::default(); nodes],
+            cut: None,
             takes_bare,
             closest: None,
         }
     }
 
-    /// Returns the states that a node has written since the last call.
+    /// Returns the next states that a node has written, or `None` at the position `end` of its log.
     ///
     /// # Errors
     /// If the log cannot be read.
-    pub(super) fn read(&mut self, node: usize) -> io::Result<Vec<String>> {
+    pub(super) fn read(
+        &mut self,
+        node: usize,
+        log: &LogFile,
+        end: u64,
+    ) -> io::Result<Option<Vec<String>>> {
         let NodeLog {
-            path,
-            file,
+            position,
             unread,
             broken,
         } = &mut self.logs[node];
-        let file = match file {
-            Some(file) => file,
-            None => file.insert(File::open(path)?),
-        };
-        file.read_to_end(unread)?;
-        let Some(end) = unread.iter().rposition(|byte| *byte == b'\n') else {
-            return Ok(Vec::new());
+        let most: u64 = PIECE.min(end.saturating_sub(*position));
+        let (bytes, has_gap) = log.read_on(position, most)?;
+        if has_gap || unread.len() as u64 > log.limit {
+            self.cut.get_or_insert(node);
+            unread.clear();
+        }
+        let end = memchr::memrchr(b'\n', &bytes).map(|end| unread.len() + end);
+        unread.extend_from_slice(&bytes);
+        let Some(end) = end else {
+            return Ok((!bytes.is_empty()).then(Vec::new));
         };
         let mut states = Vec::new();
         for line in String::from_utf8_lossy(&unread[..end]).lines() {
@@ -100,7 +104,12 @@ impl StateLines {
             }
         }
         unread.drain(..=end);
-        Ok(states)
+        Ok(Some(states))
+    }
+
+    /// Returns a node whose log was cut before its states were read.
+    pub(super) fn cut(&self) -> Option<usize> {
+        self.cut
     }
 
     /// Notes that a node shows its states in another way, so its log has none without a wrapper.

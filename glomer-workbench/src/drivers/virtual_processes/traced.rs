@@ -10,12 +10,10 @@ use std::time::Duration;
 use glomer_clock::{Error, Program, Turn};
 use memchr::memrchr;
 
+use crate::drivers::logs::{NodeLogs, WATCH_INTERVAL};
 use crate::drivers::open_files;
 use crate::drivers::process::{LINE_LIMIT, Launch, describe, explained};
 use crate::engine::problem::{Problem, ProblemKind};
-
-/// Interval at which the driver looks for an interruption.
-const LOOK_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Minimum length of the path of a disk, in bytes.
 const PATH_LENGTH: usize = 256;
@@ -78,19 +76,21 @@ impl Traced {
     /// the program wants its next turn, or the problem of the node.
     ///
     /// # Errors
-    /// If `glomer-clock` runs out of open files, which is not the fault of the node.
+    /// If `glomer-clock` runs out of open files, or a log cannot be cut. Neither is the fault of the node.
     pub(super) fn end_turn(
         &mut self,
         name: &str,
         limit: Duration,
         interrupt: &AtomicBool,
+        logs: &mut NodeLogs,
         mut line: impl FnMut(&[u8]),
     ) -> io::Result<Result<Option<Duration>, Box<Problem>>> {
         let failed = |kind| Ok(Err(Box::new(Problem::of(name, kind))));
         let Turn {
             output, next, exit, ..
         } = loop {
-            match self.program.proceed(LOOK_INTERVAL) {
+            logs.watch([])?;
+            match self.program.proceed(WATCH_INTERVAL) {
                 Ok(Some(turn)) => break turn,
                 Ok(None) if interrupt.load(Ordering::Relaxed) => {
                     return Ok(Err(Box::new(Problem::interrupted())));
@@ -98,6 +98,14 @@ impl Traced {
                 Ok(None) if self.program.worked() < limit => {}
                 Ok(None) | Err(Error::NeverRests { .. }) => {
                     return failed(ProblemKind::Hangs { after: limit });
+                }
+                Err(Error::LongOutput { limit }) => {
+                    let headline = format!(
+                        "{name} wrote more than the limit of {} MiB in one turn; send large data in \
+                         pieces, each after the reply to the one before",
+                        limit >> 20
+                    );
+                    return failed(ProblemKind::past_limit("large-turn", headline));
                 }
                 Err(Error::Lost { error }) if open_files::are_exhausted(&error) => {
                     let advice = open_files::ADVICE;
@@ -111,12 +119,16 @@ impl Traced {
                 }
             }
         };
-        self.unfinished.extend_from_slice(&output);
+        if self.unfinished.is_empty() {
+            self.unfinished = output;
+        } else {
+            self.unfinished.extend(output);
+        }
         if let Some(end) = memrchr(b'\n', &self.unfinished) {
             self.has_sent = true;
             let lines = self.unfinished[..end].split(|byte| *byte == b'\n');
             lines.for_each(&mut line);
-            self.unfinished.drain(..=end);
+            self.unfinished = self.unfinished.split_off(end + 1);
         }
         if self.unfinished.len() > LINE_LIMIT {
             return failed(ProblemKind::LineTooLong { limit: LINE_LIMIT });
@@ -126,6 +138,11 @@ impl Traced {
             return failed(ProblemKind::Crashed { status, ready });
         }
         Ok(Ok(next))
+    }
+
+    /// Returns the size of the waiting input and of the unfinished line, in bytes.
+    pub(super) fn backlog(&self) -> usize {
+        self.program.waiting_input() + self.unfinished.len()
     }
 
     /// Returns the text after the last line break.

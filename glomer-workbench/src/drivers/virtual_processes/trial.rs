@@ -1,6 +1,6 @@
 //! Starts a program outside of a run, to see how it responds to its first lines.
 
-use std::fs::File;
+use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::process::{ExitStatus, Stdio};
@@ -8,11 +8,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use glomer_clock::{Error, Program, TURN_LIMIT};
+use glomer_clock::{Error, Program, TURN_LIMIT, Turn};
 
+use crate::drivers::logs::NodeLogs;
 use crate::drivers::process::{LINE_LIMIT, Launch, NodeProcess, ReadState};
 
-/// Interval at which a trial in real time looks at the program.
+/// Interval at which a trial looks at the program.
 const LOOK_INTERVAL: Duration = Duration::from_millis(10);
 
 /// A program to try out.
@@ -33,28 +34,40 @@ pub(super) struct Response {
 impl Trial<'_> {
     /// Returns the file with the standard error of the last start.
     pub(super) fn log(&self) -> PathBuf {
-        self.folder.join("log")
+        self.folder.join("trial.log")
+    }
+
+    /// Begins an empty log.
+    fn new_log(&self) -> io::Result<(NodeLogs, File)> {
+        fs::write(self.log(), "")?;
+        let mut logs = NodeLogs::new(self.folder, &["trial".parse().expect("a valid name")])?;
+        let file: File = logs.open(0)?;
+        Ok((logs, file))
     }
 
     /// Runs the program under `glomer-clock` until it waits. The inner error says why that is
     /// impossible.
     pub(super) fn traced(&self, input: &str) -> io::Result<Result<Response, Error>> {
-        let log = Stdio::from(File::create(self.log())?);
-        let program = Program::spawn_with(self.launch.command(self.folder, self.folder), 0, log);
-        Ok(program.map(|mut program| {
-            // If a program does not rest, the run reports that later, with the name of the node.
-            let turn = program.turn(Duration::ZERO, input.as_bytes());
-            let turn = turn.unwrap_or_default();
-            Response {
-                output: turn.output,
-                exit: turn.exit,
+        let (mut logs, log) = self.new_log()?;
+        let command = self.launch.command(self.folder, self.folder);
+        let mut program = match Program::spawn_with(command, 0, Stdio::from(log)) {
+            Ok(program) => program,
+            Err(error) => return Ok(Err(error)),
+        };
+        program.begin(Duration::ZERO, input.as_bytes());
+        loop {
+            match program.proceed(LOOK_INTERVAL) {
+                Ok(Some(Turn { output, exit, .. })) => return Ok(Ok(Response { output, exit })),
+                Ok(None) if program.worked() < TURN_LIMIT => logs.watch([])?,
+                // If a program does not rest, the run reports that later, with the name of the node.
+                Ok(None) | Err(_) => return Ok(Ok(Response::default())),
             }
-        }))
+        }
     }
 
     /// Runs the program until it writes a line, it ends, or the timeout of a turn has passed.
     pub(super) fn in_real_time(&self, input: &str) -> io::Result<Response> {
-        let log = File::create(self.log())?;
+        let (mut logs, log) = self.new_log()?;
         let mut process = NodeProcess::spawn_in(self.launch, self.folder, self.folder, log)?;
         process.output().extend_from_slice(input.as_bytes());
         process.flush();
@@ -72,6 +85,7 @@ impl Trial<'_> {
             if is_done || state == ReadState::TooLong || response.output.len() > LINE_LIMIT {
                 break;
             }
+            logs.watch([&process])?;
             thread::sleep(LOOK_INTERVAL);
         }
         Ok(response)

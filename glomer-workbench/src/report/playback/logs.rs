@@ -10,7 +10,7 @@ use super::super::text::{printable, shorten};
 use crate::drivers::logs::TIMES;
 
 /// Maximum size of a log whose lines are in the page, in bytes.
-const MOST_BYTES: usize = 1 << 20;
+const MOST_BYTES: u64 = 1 << 20;
 /// Number of lines from the end of a log, and on each side of the decisive moment.
 const MOST_LINES: usize = 500;
 const AROUND: usize = 50;
@@ -41,12 +41,11 @@ pub(super) fn timed<'a>(
         if !times.exists() {
             continue;
         }
-        let (log, times) = (fs::read(&path)?, fs::read_to_string(&times)?);
-        let is_large = log.len() > MOST_BYTES;
+        let is_large = fs::metadata(&path)?.len() > MOST_BYTES;
         let mut lines = if is_large {
             Vec::new()
         } else {
-            lines(&log, &times)
+            lines(&fs::read(&path)?, &fs::read_to_string(&times)?)
         };
         let count = lines.len();
         let middle = decisive.map(|time| lines.partition_point(|(at, _)| *at <= time));
@@ -54,6 +53,7 @@ pub(super) fn timed<'a>(
             place + MOST_LINES >= count || middle.is_some_and(|it| it.abs_diff(place) <= AROUND)
         });
         lines.retain(|_| kept.next() == Some(true));
+        lines.shrink_to_fit();
         timed.push(TimedLog {
             node,
             is_cut: is_large || lines.len() < count,

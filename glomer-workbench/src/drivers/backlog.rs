@@ -1,0 +1,21 @@
+//! The limit on the bytes that wait at the pipes of all nodes: unread input, and unfinished lines.
+
+use crate::engine::limits::{PER_NODE, memory_limit};
+use crate::engine::problem::ProblemKind;
+
+/// Returns the problem if the backlog of a node has grown to `own` bytes, and those of `all` exceed the limit.
+pub(super) fn check(
+    node: &str,
+    own: usize,
+    all: impl ExactSizeIterator<Item = usize>,
+) -> Option<ProblemKind> {
+    let limit: usize = memory_limit(all.len());
+    (own > PER_NODE && all.sum::<usize>() > limit).then(|| {
+        let headline = format!(
+            "unread input and unfinished lines exceed their limit of {} MiB, with {own} bytes of {node}; \
+             each node must read its standard input, and end each message with a line break",
+            limit >> 20
+        );
+        ProblemKind::past_limit("full-pipes", headline)
+    })
+}

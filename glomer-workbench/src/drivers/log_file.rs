@@ -1,0 +1,176 @@
+//! A log that loses its middle when it grows too long.
+//!
+//! The node appends to the file itself. A pipe would block the node at moments that no seed repeats.
+
+use std::fs::File;
+use std::io;
+use std::os::unix::fs::FileExt;
+use std::path::Path;
+
+use memchr::{memchr, memmem, memrchr};
+
+/// The starts of the lines that a cut spares, because verdicts depend on them.
+const REPORTS: [&str; 2] = ["\nglomer error: ", "\nglomer warn: "];
+/// Maximum length of a spared line, and maximum distance by which a cut moves to the end of a line.
+const LINE: u64 = 4 << 10;
+/// Number of bytes that are read at once.
+pub(super) const PIECE: u64 = 256 << 10;
+
+/// A log. After a cut it has its beginning, the spared lines, a note, and its end.
+///
+/// A *position* counts the bytes that the node wrote, and an *offset* those of the file.
+pub(super) struct LogFile {
+    file: File,
+    pub(super) limit: u64,
+    /// The length of the beginning.
+    head: u64,
+    /// The position and the offset at which the end begins.
+    tail_position: u64,
+    tail_offset: u64,
+    /// The spared lines of each kind.
+    spared: [Vec<u8>; 2],
+}
+
+impl LogFile {
+    /// Opens an existing log, with a limit of at least 64 KiB.
+    pub(super) fn open(path: &Path, limit: u64) -> io::Result<LogFile> {
+        Ok(LogFile {
+            file: File::options().read(true).write(true).open(path)?,
+            limit,
+            head: 0,
+            tail_position: 0,
+            tail_offset: 0,
+            spared: Default::default(),
+        })
+    }
+
+    /// Returns the length of the file.
+    pub(super) fn length(&self) -> io::Result<u64> {
+        Ok(self.file.metadata()?.len())
+    }
+
+    /// Returns the number of bytes that the node has written.
+    pub(super) fn written(&self) -> io::Result<u64> {
+        Ok(self.tail_position + self.length()?.saturating_sub(self.tail_offset))
+    }
+
+    /// Returns the number of bytes that were cut.
+    fn missing(&self) -> u64 {
+        self.tail_position - self.head
+    }
+
+    /// Converts a position. One that was cut moves to the end of the note.
+    pub(super) fn offset(&self, position: u64) -> u64 {
+        match position <= self.head {
+            true => position,
+            false => self.tail_offset + position.saturating_sub(self.tail_position),
+        }
+    }
+
+    /// Returns up to `most` bytes from a position on, and moves the position to their end. Skips all up to the last cut,
+    /// and then also returns `true`.
+    pub(super) fn read_on(&self, position: &mut u64, most: u64) -> io::Result<(Vec<u8>, bool)> {
+        let has_gap: bool = *position < self.tail_position;
+        *position = self.tail_position.max(*position);
+        let bytes: Vec<u8> = self.read(self.offset(*position), most)?;
+        *position += bytes.len() as u64;
+        Ok((bytes, has_gap))
+    }
+
+    fn read(&self, offset: u64, most: u64) -> io::Result<Vec<u8>> {
+        let mut bytes = vec![0; self.length()?.saturating_sub(offset).min(most) as usize];
+        self.file.read_exact_at(&mut bytes, offset)?;
+        Ok(bytes)
+    }
+
+    /// Keeps a quarter of the limit at each end of a log that has exceeded the limit. The result does not
+    /// depend on earlier cuts. Bytes that the node writes meanwhile are lost.
+    pub(super) fn cut(&mut self) -> io::Result<()> {
+        let (length, quarter) = (self.length()?, self.limit / 4);
+        if self.missing() == 0 {
+            let last: Vec<u8> = self.read(quarter - LINE, LINE)?;
+            self.head =
+                memrchr(b'\n', &last).map_or(quarter, |end| quarter - LINE + end as u64 + 1);
+            (self.tail_position, self.tail_offset) = (self.head, self.head);
+        }
+        let start: u64 = length.saturating_sub(quarter);
+        if start <= self.tail_offset {
+            return Ok(());
+        }
+        let start: u64 = start + memchr(b'\n', &self.read(start - 1, LINE)?).unwrap_or(0) as u64;
+        self.spare_reports(start)?;
+        self.tail_position += start - self.tail_offset;
+        let note: String = format!(
+            "\nglomer: {} bytes are cut here, except for their first errors and warnings, because the \
+             log exceeds {} bytes\n",
+            self.missing(),
+            self.limit
+        );
+        let mut rest: Vec<u8> = [&self.spared.concat(), note.as_bytes()].concat();
+        self.tail_offset = self.head + rest.len() as u64;
+        rest.extend(self.read(start, quarter)?);
+        self.file.write_all_at(&rest, self.head)?;
+        self.file.set_len(self.head + rest.len() as u64)
+    }
+
+    /// Collects the errors and warnings that begin between the last cut and this offset.
+    fn spare_reports(&mut self, end: u64) -> io::Result<()> {
+        for from in (self.tail_offset..end).step_by(PIECE as usize) {
+            let length: u64 = PIECE.min(end - from);
+            let piece: Vec<u8> = self.read(from - 1, length + LINE)?;
+            for (report, spared) in REPORTS.iter().zip(&mut self.spared) {
+                for start in memmem::find_iter(&piece, report) {
+                    if start as u64 >= length || spared.len() as u64 > self.limit / 16 {
+                        break;
+                    }
+                    let line: &[u8] = &piece[start..piece.len().min(start + LINE as usize)];
+                    let end: usize = memchr(b'\n', &line[1..]).map_or(line.len(), |end| end + 1);
+                    spared.extend_from_slice(&line[..end]);
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::Write;
+
+    use super::*;
+
+    const LIMIT: u64 = 64 << 10;
+
+    /// Returns a log of 100,000 lines that was cut after each `period` of them, and at its end.
+    fn cut_log(period: usize) -> String {
+        let mut node = tempfile::Builder::new().append(true).tempfile().unwrap();
+        let mut log = LogFile::open(node.path(), LIMIT).unwrap();
+        let line = |number: usize| match number % 1_000 {
+            500 => format!("glomer error: {number}\n"),
+            _ => format!("line {number}\n"),
+        };
+        let lines: Vec<String> = (0..100_000).map(line).collect();
+        for some in lines.chunks(period) {
+            node.write_all(some.concat().as_bytes()).unwrap();
+            log.cut().unwrap();
+        }
+        let written: u64 = log.written().unwrap();
+        assert_eq!(written, lines.concat().len() as u64);
+        let last = log.read_on(&mut (written - 6), 9).unwrap();
+        assert_eq!(last, (b"99999\n".to_vec(), false));
+        assert!(log.read_on(&mut (written / 2), 9).unwrap().1);
+        std::fs::read_to_string(node.path()).unwrap()
+    }
+
+    #[test]
+    fn a_cut_log_has_its_ends_and_its_errors_whenever_it_was_cut() {
+        let log: String = cut_log(100_000);
+        assert!(log.len() as u64 <= LIMIT);
+        assert!(log.starts_with("line 0\n") && log.ends_with("line 99999\n"));
+        assert_eq!(log.matches("\nglomer error: ").count(), 100);
+        assert_eq!(log.matches("bytes are cut here").count(), 1);
+        for period in [7_001, 33_333, 99_999] {
+            assert!(cut_log(period) == log, "{period}");
+        }
+    }
+}
