@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use async_nats::{AuthError, ConnectOptions, Event, ServerAddr};
-use tokio::sync::Notify;
+use tokio::sync::{Notify, Semaphore};
 use tokio::time::timeout;
 
 use crate::Result;
@@ -110,6 +110,15 @@ impl ServerArgs {
     /// Returns an error if no server replies, if it rejects the credentials, if it is too old, or if
     /// the user cannot receive replies.
     pub(crate) async fn connect(&self, name: impl ToString) -> Result<Nats> {
+        self.connect_with(name.to_string(), UNREAD).await
+    }
+
+    /// Connects without a limit on the unread messages of a subscription, for a [`Mailbox`](crate::mailbox::Mailbox).
+    pub(crate) async fn connect_unlimited(&self, name: String) -> Result<Nats> {
+        self.connect_with(name, Semaphore::MAX_PERMITS).await
+    }
+
+    async fn connect_with(&self, name: String, unread: usize) -> Result<Nats> {
         let log = Mutex::new(EventLog::default());
         let refusals = RefusalSender::default();
         let (refused, prefix) = (refusals.clone(), self.inbox_prefix.clone());
@@ -119,7 +128,7 @@ impl ServerArgs {
             .options()?
             .name(name)
             .custom_inbox_prefix(&self.inbox_prefix)
-            .subscription_capacity(UNREAD)
+            .subscription_capacity(unread)
             .ping_interval(Duration::from_millis(self.server_timeout / INTERVALS))
             .retain_servers_order()
             .reconnect_delay_callback(delay)

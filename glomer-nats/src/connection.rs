@@ -12,6 +12,8 @@ use tokio::time::{sleep_until, timeout};
 use crate::Result;
 use crate::carrier::{Carrier, Identity, Order};
 use crate::inbound::Inbound;
+use crate::mailbox::Mailbox;
+use crate::metrics::Metrics;
 use crate::nats::{CLOSE_TIMEOUT, Nats, Refusal, Refusals};
 
 /// The time for other carriers to object before a node starts.
@@ -24,7 +26,7 @@ const BATCH: usize = 1024;
 pub(crate) struct Connection {
     nats: Nats,
     refusals: Refusals,
-    node: Inbound,
+    node: Mailbox,
     /// Whether it no longer receives messages for the node.
     has_stopped: bool,
     /// The number of messages that it has published since then.
@@ -55,13 +57,15 @@ impl Connection {
     ///
     /// # Errors
     /// Returns an error if the connection is closed.
-    pub(crate) async fn open(nats: Nats, identity: &Identity) -> Result<Self> {
+    pub(crate) async fn open(nats: Nats, identity: &Identity, metrics: Metrics) -> Result<Self> {
         let Identity { cluster, id, .. } = identity;
         let client = &nats.client;
         let inbox_subject = client.new_inbox();
+        let refusals = nats.refusals();
+        let inbound = Inbound::open(&nats, cluster.node(id.as_str())?, None).await?;
         Ok(Self {
-            refusals: nats.refusals(),
-            node: Inbound::open(&nats, cluster.node(id.as_str())?, None).await?,
+            refusals,
+            node: Mailbox::open(inbound, id.clone(), metrics),
             control: client.subscribe(cluster.control(id)).await?,
             presence: client.subscribe(cluster.presence()).await?,
             inbox: client.subscribe(inbox_subject.clone()).await?,

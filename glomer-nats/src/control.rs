@@ -28,9 +28,6 @@ use serde_json::value::RawValue;
 /// The header with the Lamport clock of the sender. Carriers add it while they keep a journal.
 pub const CLOCK: &str = "Glomer-Clock";
 
-/// A header of the replies of a carrier whose node began without data, and has heard of no client.
-pub(crate) const NEW: &str = "Glomer-New";
-
 /// A request to a carrier.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]

@@ -2,7 +2,6 @@
 
 use std::cell::RefCell;
 use std::hash::{BuildHasher, RandomState};
-use std::path::PathBuf;
 use std::process::ExitCode;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -22,8 +21,9 @@ use crate::carrier::{Carrier, INIT_TIMEOUT, Order};
 use crate::cli::{self, Log};
 use crate::connection::{Connection, at};
 use crate::control::Life;
+use crate::disk::Disk;
 use crate::node_args::NodeArgs;
-use crate::{Result, disk, signals};
+use crate::{Result, signals};
 
 /// The amount of output that the node collects before the carrier takes it, in bytes.
 const OUTPUT: usize = 64 * 1024;
@@ -79,7 +79,10 @@ pub fn run_with<S: 'static>(make: impl FnMut(&Init) -> S + 'static) -> ExitCode 
 fn serve(start: &dyn Fn(u64) -> Result<AnyNode>) -> ExitCode {
     let Arguments { log, node_args } = Arguments::parse();
     cli::block_on(log, async {
-        let (connection, carrier) = node_args.connect().await?;
+        let (connection, mut carrier) = node_args.connect().await?;
+        if let Some(disk) = Disk::of_environment() {
+            carrier.set_disk(disk);
+        }
         let mut node = InProcessNode {
             connection,
             carrier,
@@ -178,9 +181,7 @@ impl InProcessNode<'_> {
         node.set_log_level(self.level);
         node.warn_of_other_states();
         node.set_waker(self.waker.clone().into());
-        if let Some(path) = std::env::var_os("GLOMER_DISK") {
-            let folder = PathBuf::from(path);
-            self.carrier.set_disk(disk::is_empty(&folder));
+        if let Some(Disk { folder, .. }) = self.carrier.disk() {
             let (store, contents) = Directory::open(folder).and_then(Store::open)?;
             node.set_disk(contents);
             self.store = Some(store);
@@ -222,6 +223,7 @@ impl InProcessNode<'_> {
                 self.forward_output()?;
             }
         }
+        self.carrier.set_reading(self.lines.len() - self.processed);
         if let Some(node) = self.active_node()
             && node.deadline().is_some_and(|due| due <= now)
         {
@@ -242,7 +244,11 @@ impl InProcessNode<'_> {
         let Some(node) = &mut self.node else {
             return Ok(());
         };
-        for Record { level, text, .. } in node.take_log() {
+        for record in node.take_log() {
+            self.carrier
+                .remarks()
+                .add_logged(record.to_string().as_bytes());
+            let Record { level, text, .. } = record;
             match level {
                 Level::Error => tracing::error!("{text}"),
                 Level::Warn => tracing::warn!("{text}"),

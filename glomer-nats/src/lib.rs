@@ -61,7 +61,8 @@
 //! | `invalid` | It is not a message, no subject can name its destination, or the server does not permit the carrier to send it there. |
 //! | `cut`, `loss` | A [fault](control::Faults). |
 //!
-//! While more than 4 MiB wait to be published, the carrier leaves the node's output in its pipe.
+//! While more than 4 MiB wait to be published, the carrier leaves the node's output in its pipe. The server
+//! closes the connection of a carrier that falls behind by its `max_pending`. No carrier can count these messages.
 //!
 //! # Names
 //!
@@ -96,6 +97,7 @@ mod guard;
 mod in_process;
 mod inbound;
 mod key_file;
+mod mailbox;
 mod metrics;
 mod nats;
 mod node;

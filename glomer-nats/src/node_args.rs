@@ -51,7 +51,7 @@ impl NodeArgs {
             metrics.serve(address, identity.id.as_str())?;
         }
         let name = format!("node {} of {}", identity.id, identity.cluster.name());
-        let nats = self.place.server.connect(name).await?;
+        let nats = self.place.server.connect_unlimited(name).await?;
         connect_carrier(nats, identity, !self.no_faults, metrics).await
     }
 }
@@ -64,7 +64,7 @@ pub(crate) async fn connect_carrier(
     metrics: Metrics,
 ) -> Result<(Connection, Carrier)> {
     let max_payload = nats.client.max_payload();
-    let connection = Connection::open(nats, &identity).await?;
+    let connection = Connection::open(nats, &identity, metrics.clone()).await?;
     let carrier = Carrier::new(identity, accepts_faults, max_payload, metrics);
     Ok((connection, carrier))
 }

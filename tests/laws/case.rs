@@ -24,6 +24,8 @@ pub(crate) enum Way {
     Interrupted(u64),
     /// One run in virtual time, and one in real time.
     BothClocks,
+    /// A test over NATS, which `nats.rs` draws as a second case of some seeds.
+    Nats,
     Search,
     Challenge(&'static str),
     Test,
@@ -89,7 +91,7 @@ impl Case {
             case.draw_workload(rng);
         }
         match way {
-            Way::Challenge(_) | Way::Exhaustive => {}
+            Way::Challenge(_) | Way::Exhaustive | Way::Nats => {}
             Way::BothClocks => case.draw_calm_load(rng),
             Way::Run | Way::Interrupted(_) | Way::Search | Way::Test => {
                 case.draw_load(rng);

@@ -12,7 +12,7 @@ use std::time::{Duration, Instant, SystemTime};
 use crate::case::{Case, Way};
 use crate::place::Place;
 use crate::tally::{Check, EXPECTED_FAILURES, Tally};
-use crate::{SEARCH, law};
+use crate::{SEARCH, law, nats};
 
 /// The seeds of `.ci/run`, which take about 3 minutes on two cores.
 pub(crate) const FIXED_SEEDS: Range<u64> = 0..250;
@@ -173,6 +173,12 @@ pub(crate) fn run() {
         for case in std::iter::from_fn(next).map(Case::draw) {
             // Real time is slow, and its runs do not repeat.
             if case.way != Way::BothClocks || !matches!(scope, Scope::Fixed) {
+                let tally = check_case(&case, is_single);
+                totals.lock().unwrap().add(&case, tally, is_single);
+            }
+            if !matches!(scope, Scope::Fixed)
+                && let Some(case) = nats::draw(&case)
+            {
                 let tally = check_case(&case, is_single);
                 totals.lock().unwrap().add(&case, tally, is_single);
             }

@@ -46,7 +46,7 @@ checks! {
     6: SmallestRunHasDiagram DiagramHasOperations DiagramHasMessages DiagramHasNodes PageOpensAtSubject;
     7: OperationIsAsCited MessageWasSent MessageWasNotSent ChangeMakesRunValid;
     8: WordsKeepVerdict WordsKeepSmallestRun;
-    9: ClocksAgreeOnVerdict VirtualTimeIsNotSlower;
+    9: ClocksAgreeOnVerdict VirtualTimeIsNotSlower NatsAgreesOnVerdict;
     10: StuckIsNamed StuckFailsIfRequired;
     11: SlowBreaksNoPromise;
     12: HarmlessFaultChangesNothing;

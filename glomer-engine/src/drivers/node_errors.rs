@@ -105,21 +105,23 @@ impl NodeErrors {
     /// If it cannot be read.
     #[doc(hidden)]
     pub fn take(&mut self, node: &str, mut stderr: impl BufRead) -> io::Result<()> {
-        let first = self.causes.len();
         let mut line = Vec::new();
         while next_line(&mut stderr, &mut line)? {
-            let text = String::from_utf8_lossy(&line);
-            match text.trim_end().strip_prefix(MARK) {
-                Some(error) => self.count(first, node, error),
-                None => {
-                    if let Some(panic) = CaughtPanic::of_line(&text) {
-                        self.add_caught(node, &panic);
-                    }
-                    self.note(node, text.trim_end());
-                }
-            }
+            self.add_line(node, &String::from_utf8_lossy(&line));
         }
         Ok(())
+    }
+
+    /// Adds a line of a node's standard error. The lines of a node stay together.
+    #[doc(hidden)]
+    pub fn add_line(&mut self, node: &str, line: &str) {
+        if let Some(error) = line.trim_end().strip_prefix(MARK) {
+            return self.report(node, error);
+        }
+        if let Some(panic) = CaughtPanic::of_line(line) {
+            self.add_caught(node, &panic);
+        }
+        self.note(node, line.trim_end());
     }
 
     /// Adds a panic that a handler caught, unless its place is known.

@@ -8,14 +8,25 @@ use bytes::Bytes;
 use glomer_runtime::Error;
 use glomer_runtime::log::excerpt;
 
-use super::Carrier;
 use super::delayed::Delayed;
 use super::faults::LinkOutcome;
 use super::message::{self, ClientRequest, Envelope};
+use super::{Carrier, Throttle};
+use crate::Name;
 use crate::control::{CLOCK, Drop, Event, Life};
 
 /// The maximum number of bytes that wait for a node to read them.
-const UNREAD: usize = 32 << 20;
+pub(crate) const UNREAD: usize = 32 << 20;
+
+/// Warns that a message to the node `id` exceeds that limit.
+pub(crate) fn warn_of_unread(throttle: &mut Throttle, now: Duration, id: &Name) {
+    throttle.warn(now, Drop::Unread, || {
+        format!(
+            "{id} does not read its messages: {} MiB wait, and further ones are dropped",
+            UNREAD >> 20
+        )
+    });
+}
 
 impl Carrier {
     /// Handles a message for the node.
@@ -132,13 +143,7 @@ impl Carrier {
             return self.drop_message(now, line, sent, Drop::Down);
         }
         if self.is_full(line.len()) {
-            let id = &self.identity.id;
-            self.throttle.warn(now, Drop::Unread, || {
-                format!(
-                    "{id} does not read its messages: {} MiB wait, and further ones are dropped",
-                    UNREAD >> 20
-                )
-            });
+            warn_of_unread(&mut self.throttle, now, &self.identity.id);
             return self.drop_message(now, line, sent, Drop::Unread);
         }
         message::push_line(line, &mut self.unread);

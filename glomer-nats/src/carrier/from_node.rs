@@ -124,6 +124,7 @@ impl Carrier {
     }
 
     fn refuse_line(&mut self, now: Duration, line: &[u8], why: &str) {
+        self.remarks.add_dropped(line);
         let id = &self.identity.id;
         self.metrics.dropped(Drop::Invalid);
         self.throttle.warn(now, Drop::Invalid, || {

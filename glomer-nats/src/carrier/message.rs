@@ -47,7 +47,7 @@ struct Kind<'a> {
 }
 
 /// Returns the reply subject of a client, or `None` for other names.
-pub(super) fn reply_subject(name: &str) -> Option<&str> {
+pub(crate) fn reply_subject(name: &str) -> Option<&str> {
     name.strip_prefix(CLIENT)
 }
 

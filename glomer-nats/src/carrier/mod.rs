@@ -1,7 +1,7 @@
 //! The state machine of a carrier, without I/O.
 //!
 //! Its inputs are messages from NATS and lines of the node. Its outputs are lines for the node and
-//! messages for NATS. Drivers do the I/O.
+//! messages for NATS. Drivers do the I/O, except that a test lets the carrier look at the disk and empty it.
 
 mod delayed;
 mod faults;
@@ -9,10 +9,11 @@ mod from_nats;
 mod from_node;
 mod identity;
 mod journal;
-mod message;
+pub(crate) mod message;
 mod pending;
 mod presence;
 mod requests;
+pub(crate) mod testing;
 mod throttle;
 
 use std::cmp::Reverse;
@@ -29,13 +30,16 @@ use serde_json::value::RawValue;
 
 use self::delayed::Delayed;
 use self::faults::LinkFaults;
+pub(crate) use self::from_nats::{UNREAD, warn_of_unread};
 pub(crate) use self::identity::Identity;
 use self::journal::Journal;
 use self::message::CARRIER;
 use self::pending::PendingRequests;
 pub(crate) use self::presence::Presence;
-use self::throttle::Throttle;
+use self::testing::SharedRemarks;
+pub(crate) use self::throttle::Throttle;
 use crate::control::{Drop, Event, Life};
+use crate::disk::Disk;
 use crate::metrics::Metrics;
 use crate::{Name, Result};
 
@@ -69,7 +73,10 @@ pub(crate) struct Carrier {
     /// The maximum length of a message to the server, in bytes.
     max_payload: usize,
     life: Life,
-    node_has_disk: bool,
+    disk: Option<Disk>,
+    /// The test that uses the node, and until when.
+    reservation: Option<(String, Duration)>,
+    remarks: SharedRemarks,
     /// Whether the node began without data, and has heard of no client.
     node_is_new: bool,
     links: LinkFaults,
@@ -120,7 +127,9 @@ impl Carrier {
             epoch: epoch.as_nanos().try_into().unwrap_or(u64::MAX),
             max_payload,
             life: Life::Down,
-            node_has_disk: false,
+            disk: None,
+            reservation: None,
+            remarks: SharedRemarks::default(),
             node_is_new: true,
             links: LinkFaults::new(random),
             paused_until: None,
@@ -140,10 +149,18 @@ impl Carrier {
         }
     }
 
-    /// Notes that the node has a disk, before its first start. Later calls change nothing.
-    pub(crate) fn set_disk(&mut self, is_empty: bool) {
-        self.node_is_new &= is_empty || self.node_has_disk;
-        self.node_has_disk = true;
+    /// Notes that the node has a disk, before its first start.
+    pub(crate) fn set_disk(&mut self, disk: Disk) {
+        self.node_is_new &= disk.is_empty();
+        self.disk = Some(disk);
+    }
+
+    pub(crate) fn disk(&self) -> Option<&Disk> {
+        self.disk.as_ref()
+    }
+
+    pub(crate) fn remarks(&self) -> &SharedRemarks {
+        &self.remarks
     }
 
     pub(crate) fn identity(&self) -> &Identity {
@@ -314,6 +331,11 @@ impl Carrier {
         read.shrink_to(READ);
         std::mem::swap(&mut self.unread, read);
         self.reading = read.len();
+    }
+
+    /// Notes how many bytes of these lines still wait.
+    pub(crate) fn set_reading(&mut self, bytes: usize) {
+        self.reading = bytes;
     }
 
     // Time.

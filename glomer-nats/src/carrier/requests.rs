@@ -2,17 +2,27 @@
 
 use std::time::Duration;
 
-use async_nats::Message;
+use async_nats::{Message, Subject};
+use serde::Serialize;
 
 use super::journal::Journal;
+use super::testing::TestReply;
 use super::{Carrier, Order, faults, outbound};
-use crate::control::{NEW, Reply, Request, Status};
+use crate::control::{Reply, Request, Status};
 
 impl Carrier {
     /// Replies to a control request. Returns an order for the node, which the driver must execute
     /// before anything else.
     pub(crate) fn handle_control(&mut self, now: Duration, message: Message) -> Option<Order> {
         let reply = message.reply?;
+        if let Ok(request) = serde_json::from_slice(&message.payload) {
+            let result = match self.serve_test(now, request) {
+                Ok(record) => TestReply::Reserved(record),
+                Err(text) => TestReply::Denied { text },
+            };
+            self.reply(reply, &result);
+            return None;
+        }
         let (result, order) = match serde_json::from_slice(&message.payload) {
             Ok(request) => self.execute(now, request),
             Err(error) => {
@@ -20,13 +30,21 @@ impl Carrier {
                 (Reply::Refused { text }, None)
             }
         };
-        let payload = serde_json::to_vec(&result).expect("replies are JSON");
-        let mut message = outbound(reply, payload);
-        if self.node_is_new && matches!(result, Reply::Status(_)) {
-            message.headers.get_or_insert_default().insert(NEW, "true");
-        }
-        self.push(message);
+        self.reply(reply, &result);
         order
+    }
+
+    fn reply(&mut self, subject: Subject, result: &impl Serialize) {
+        let payload = serde_json::to_vec(result).expect("replies are JSON");
+        self.push(outbound(subject, payload));
+    }
+
+    /// Returns an error if the carrier refuses faults.
+    pub(super) fn permit_faults(&self) -> Result<(), String> {
+        let id = &self.identity.id;
+        let refusal =
+            || format!("the carrier of {id} was started with --no-faults, and refuses faults");
+        self.accepts_faults.then_some(()).ok_or_else(refusal)
     }
 
     fn execute(&mut self, now: Duration, request: Request) -> (Reply, Option<Order>) {
@@ -34,11 +52,7 @@ impl Carrier {
             request,
             Request::Faults(_) | Request::Pause { .. } | Request::Kill { .. }
         );
-        if is_fault && !self.accepts_faults {
-            let text = format!(
-                "the carrier of {} was started with --no-faults, and refuses faults",
-                self.identity.id
-            );
+        if is_fault && let Err(text) = self.permit_faults() {
             return (Reply::Refused { text }, None);
         }
         let order = match request {
@@ -48,7 +62,7 @@ impl Carrier {
                     nodes: self.presence.nodes.clone(),
                     life: self.life,
                     restarts: self.metrics.restarts.get(),
-                    disk: self.node_has_disk,
+                    disk: self.disk.is_some(),
                 };
                 return (Reply::Status(status), None);
             }

@@ -11,7 +11,7 @@ const PAUSE: Duration = Duration::from_secs(1);
 /// For each kind of warning, the time at which the next one may appear, and the number of
 /// suppressed ones.
 #[derive(Debug, Default)]
-pub(super) struct Throttle(BTreeMap<Drop, (Duration, u64)>);
+pub(crate) struct Throttle(BTreeMap<Drop, (Duration, u64)>);
 
 impl Throttle {
     /// Logs a warning, unless one of the same kind appeared just before.

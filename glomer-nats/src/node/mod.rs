@@ -4,11 +4,10 @@ mod lines;
 mod process;
 mod program;
 
+use std::fs;
 use std::future::pending;
-use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
-use std::{env, fs};
 
 use nix::sys::signal::Signal;
 
@@ -18,8 +17,9 @@ pub(crate) use self::program::Program;
 use crate::carrier::{Carrier, Order};
 use crate::connection::{Connection, at};
 use crate::control::Life;
+use crate::disk::Disk;
 use crate::node_args::NodeArgs;
-use crate::{Result, disk, signals};
+use crate::{Result, signals};
 
 /// The first and the maximum delay before the restart of a node that ended.
 const FIRST_DELAY: Duration = Duration::from_millis(100);
@@ -65,13 +65,16 @@ pub(crate) async fn run_program(
     program: Program,
     stop: impl Future<Output = Result<()>>,
 ) -> Result<()> {
-    let disk = program.disk.clone();
-    if let Some(folder) = disk.or_else(|| env::var_os("GLOMER_DISK").map(PathBuf::from)) {
+    let temporary = program.disk.clone().map(|folder| Disk {
+        folder,
+        is_temporary: true,
+    });
+    if let Some(disk) = temporary.or_else(Disk::of_environment) {
         // Only a node that is written with Glomer creates its folder itself.
-        if let Err(error) = fs::create_dir_all(&folder) {
-            tracing::warn!("cannot create the disk {}: {error}", folder.display());
+        if let Err(error) = fs::create_dir_all(&disk.folder) {
+            tracing::warn!("cannot create the disk {}: {error}", disk.folder.display());
         }
-        carrier.set_disk(disk::is_empty(&folder));
+        carrier.set_disk(disk);
     }
     let mut node = Node {
         connection,
@@ -129,6 +132,7 @@ impl Node {
                 if process.is_idle() {
                     self.carrier.swap_unread(process.buffer());
                 }
+                self.carrier.set_reading(process.unwritten());
                 if ends.is_some() {
                     process.end_input();
                 }
@@ -207,7 +211,11 @@ impl Node {
 
     fn start(&mut self) -> Result<()> {
         let id = self.carrier.identity().id.as_str();
-        self.process = Some(Process::start(&self.program, id)?);
+        self.process = Some(Process::start(
+            &self.program,
+            id,
+            self.carrier.remarks().clone(),
+        )?);
         self.started = Instant::now();
         self.is_slow = false;
         self.next_start = None;

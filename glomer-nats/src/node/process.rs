@@ -12,6 +12,7 @@ use tokio::time::timeout;
 use super::lines::Lines;
 use super::program::Program;
 use crate::Result;
+use crate::carrier::testing::SharedRemarks;
 use crate::guard::Guarded;
 
 /// The maximum length of a line of standard error in the log, in bytes.
@@ -44,7 +45,7 @@ pub(super) enum ProcessEvent {
 
 impl Process {
     /// Starts a program as the node `id`.
-    pub(super) fn start(program: &Program, id: &str) -> Result<Self> {
+    pub(super) fn start(program: &Program, id: &str, remarks: SharedRemarks) -> Result<Self> {
         let [name, args @ ..] = &*program.program else {
             return Err("missing program: give it after `--`".into());
         };
@@ -71,7 +72,7 @@ impl Process {
             })?;
         let id = id.to_owned();
         if let Some(stderr) = child.stderr.take() {
-            tokio::spawn(copy_stderr(stderr, id));
+            tokio::spawn(copy_stderr(stderr, id, remarks));
         }
         Ok(Self {
             group: child
@@ -84,6 +85,11 @@ impl Process {
             writing: Vec::new(),
             written: 0,
         })
+    }
+
+    /// Returns the number of bytes of input that are not written yet.
+    pub(super) fn unwritten(&self) -> usize {
+        self.writing.len() - self.written
     }
 
     /// Returns whether all input is written.
@@ -169,7 +175,7 @@ impl Drop for Process {
 }
 
 /// Copies the standard error of the node to that of the carrier, line by line.
-async fn copy_stderr(stderr: ChildStderr, id: String) {
+async fn copy_stderr(stderr: ChildStderr, id: String, remarks: SharedRemarks) {
     let mut stderr = BufReader::new(stderr);
     let mut out = tokio::io::stderr();
     loop {
@@ -177,7 +183,7 @@ async fn copy_stderr(stderr: ChildStderr, id: String) {
         let mut piece = (&mut stderr).take(ERROR_LINE);
         match piece.read_until(b'\n', &mut line).await {
             Ok(0) | Err(_) => return,
-            Ok(_) => {}
+            Ok(length) => remarks.add_logged(&line[line.len() - length..]),
         }
         if !line.ends_with(b"\n") {
             line.push(b'\n');

@@ -20,13 +20,13 @@ pub(crate) struct Program {
     #[arg(value_name = "PROGRAM", required = true, last = true)]
     pub(super) program: Vec<OsString>,
 
-    /// The folder for the disk. Default: the environment of the command.
+    /// A temporary folder for the disk. Default: the environment of the command.
     #[arg(skip)]
     pub(super) disk: Option<PathBuf>,
 }
 
 impl Program {
-    /// Returns the same program with this folder for its disk.
+    /// Returns the same program with this temporary folder for its disk.
     pub(crate) fn with_disk(&self, folder: PathBuf) -> Self {
         Self {
             disk: Some(folder),

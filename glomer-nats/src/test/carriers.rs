@@ -3,13 +3,18 @@
 use std::time::Duration;
 
 use async_nats::{Message, Request as Ask, RequestError};
+use serde::Serialize;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep};
 
 use crate::carrier::Presence;
-use crate::control::{Entry, Faults, Life, NEW, Reply, Request};
+use crate::carrier::testing::{NodeRecord, Step, TestReply, TestRequest};
+use crate::control::{Entry, Faults, Life, Reply, Request};
 use crate::nats::Nats;
 use crate::{Cluster, Name, Result};
+
+/// The time in milliseconds after which faults and reservations end if the run can no longer end them.
+pub(super) const LEASE: u64 = 15_000;
 
 /// The timeout for the reply of a carrier.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(5);
@@ -25,11 +30,24 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 pub(super) struct Carriers {
     nats: Nats,
     cluster: Cluster,
+    /// The description under which this test reserves nodes.
+    test: String,
 }
 
 impl Carriers {
     pub(super) fn new(nats: Nats, cluster: Cluster) -> Carriers {
-        Carriers { nats, cluster }
+        let host = nix::unistd::gethostname().unwrap_or_default();
+        // Containers may have the same name and the same numbers of processes.
+        let (process, client) = (std::process::id(), nats.client.server_info().client_id);
+        let test = format!(
+            "process {process} on {}, client {client} of its server",
+            host.display()
+        );
+        Carriers {
+            nats,
+            cluster,
+            test,
+        }
     }
 
     async fn request(
@@ -56,7 +74,7 @@ impl Carriers {
         Ok(presence.nodes)
     }
 
-    async fn send(&self, node: &Name, request: &Request) -> Result<Message> {
+    async fn send(&self, node: &Name, request: &impl Serialize) -> Result<Message> {
         let ask = Ask::new().payload(serde_json::to_vec(request)?.into());
         let answer = self.request(self.cluster.control(node), ask).await?;
         Ok(answer.map_err(|error| format!("the carrier of {node} does not reply: {error}"))?)
@@ -70,24 +88,34 @@ impl Carriers {
         }
     }
 
-    /// Kills a node, so that it starts with an empty memory, and starts its journal.
-    pub(super) async fn stop(&self, node: &Name, for_ms: u64) -> Result<Past> {
-        self.ask(node, &Request::Kill { for_ms }).await?;
-        self.ask(node, &Request::StartJournal).await?;
-        self.past(node).await
+    async fn step(&self, node: &Name, step: Step, for_ms: u64) -> Result<NodeRecord> {
+        let test: String = self.test.clone();
+        let answer = self.send(node, &TestRequest { test, for_ms, step }).await?;
+        match serde_json::from_slice(&answer.payload) {
+            Ok(TestReply::Reserved(record)) => Ok(record),
+            Ok(TestReply::Denied { text }) => Err(text.into()),
+            Err(_) => Err(format!(
+                "the carrier of {node} is of another version of glomer-nats; use the same version for \
+                 the test and the nodes"
+            )
+            .into()),
+        }
     }
 
-    /// Returns what happened to a node until now.
-    pub(super) async fn past(&self, node: &Name) -> Result<Past> {
-        let answer = self.send(node, &Request::Status).await?;
-        let Reply::Status(status) = serde_json::from_slice(&answer.payload)? else {
-            return Err(format!("the carrier of {node} did not reply with its status").into());
-        };
-        Ok(Past {
-            has_disk: status.disk,
-            is_new: answer.headers.is_some_and(|it| it.get(NEW).is_some()),
-            restarts: status.restarts,
-        })
+    /// Keeps other tests from a node, and returns what happened to the node until now.
+    pub(super) async fn reserve(&self, node: &Name) -> Result<NodeRecord> {
+        self.step(node, Step::Reserve, LEASE).await
+    }
+
+    /// Ends the reservation of a node, if this test has one.
+    pub(super) async fn release(&self, node: &Name) {
+        let _ = self.step(node, Step::Reserve, 0).await;
+    }
+
+    /// Kills a node, and prepares it for a run.
+    pub(super) async fn begin(&self, node: &Name) -> Result<NodeRecord> {
+        self.ask(node, &Request::Kill { for_ms: LEASE }).await?;
+        self.step(node, Step::Begin, LEASE).await
     }
 
     /// Waits until a node runs and has replied to `init`.
@@ -107,6 +135,10 @@ impl Carriers {
 
     /// Ends all faults and the journal of a node.
     pub(super) async fn leave(&self, node: &Name) {
+        // Another test has the node if this one stood still for too long.
+        if self.reserve(node).await.is_err() {
+            return;
+        }
         let requests = [
             Request::Faults(Faults::default()),
             Request::Resume,
@@ -142,6 +174,8 @@ impl Carriers {
 pub(super) enum Order {
     /// Send this request.
     Ask(Request),
+    /// Extend the reservation.
+    Reserve,
     /// Make sure that the node runs, and report it to this client as the answer to `msg_id`.
     Start { client: String, msg_id: u64 },
 }
@@ -169,6 +203,7 @@ pub(super) async fn execute(
     while let Some(order) = orders.recv().await {
         let done = match order {
             Order::Ask(request) => carriers.ask(&node, &request).await.map(|_| None),
+            Order::Reserve => carriers.reserve(&node).await.map(|_| None),
             Order::Start { client, msg_id } => {
                 let started = carriers.ready(&node).await;
                 started.map(|()| Some((client, msg_id)))
@@ -189,13 +224,4 @@ pub(super) async fn execute(
         // The run may have ended.
         let _ = reports.send(news);
     }
-}
-
-/// What a node may have kept from the time before a run.
-pub(super) struct Past {
-    pub(super) has_disk: bool,
-    /// Whether the node began without data, and has heard of no client.
-    pub(super) is_new: bool,
-    /// How often the node ended by itself.
-    pub(super) restarts: u64,
 }

@@ -22,14 +22,14 @@ use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio::time::sleep_until;
 
-use super::carriers::{Carriers, Order, Report, execute};
+use super::carriers::{Carriers, LEASE, Order, Report, execute};
 use super::journal::{self, Exchanges};
+use super::leftovers;
+use super::output::{self, KnownNames};
+use crate::carrier::testing::NodeRecord;
 use crate::control::{Faults, Request};
 use crate::nats::Nats;
 use crate::{Cluster, Name, Result, services};
-
-/// The time in milliseconds after which faults end if the run can no longer end them.
-const LEASE: u64 = 15_000;
 
 /// The time between two requests that extend the faults.
 const RENEWAL: Duration = Duration::from_secs(3);
@@ -39,8 +39,8 @@ pub(super) struct LiveCluster {
     pub(super) runtime: Handle,
     pub(super) nats: Nats,
     pub(super) cluster: Cluster,
-    /// Whether to delete the data of services.
-    pub(super) fresh: bool,
+    /// Whether a run may delete the data of services and of temporary disks.
+    pub(super) may_delete: AtomicBool,
 }
 
 impl RemoteNodes for LiveCluster {
@@ -71,13 +71,40 @@ impl LiveCluster {
             .map(|name| name.parse())
             .collect::<Result<_, _>>()?;
         let carriers = Carriers::new(self.nats.clone(), self.cluster.clone());
-        let mut executing = JoinSet::new();
-        let run = self.run_engine(plan, &names, &carriers, &mut executing, interrupt, progress);
+        let run = async {
+            self.reserve(&names, &carriers).await?;
+            let mut executing = JoinSet::new();
+            let run = self.run_engine(plan, &names, &carriers, &mut executing, interrupt, progress);
+            let run = run.await;
+            // Always end all faults, and send no orders after that.
+            executing.shutdown().await;
+            join_all(names.iter().map(|name| carriers.leave(name))).await;
+            run
+        };
         let run = run.await;
-        // Always end all faults, and send no orders after that.
-        executing.shutdown().await;
-        join_all(names.iter().map(|name| carriers.leave(name))).await;
+        join_all(names.iter().map(|name| carriers.release(name))).await;
         run
+    }
+
+    /// Reserves all nodes, and checks that the run can begin without data. This disturbs no node.
+    async fn reserve(&self, names: &[Name], carriers: &Carriers) -> Result<()> {
+        let mut records: Vec<NodeRecord> = Vec::new();
+        // In order, so that one of two tests gets all nodes.
+        for name in names {
+            let record = carriers.reserve(name).await;
+            records.push(
+                record
+                    .map_err(|error| format!("a test begins by killing each node, but {error}"))?,
+            );
+        }
+        let streams = services::streams_with_data(&self.nats, &self.cluster).await;
+        let streams: Vec<&str> = streams
+            .iter()
+            .map(|it| &*it.cached_info().config.name)
+            .collect();
+        // Later runs find the data of this one.
+        let may_delete: bool = self.may_delete.swap(true, Ordering::Relaxed);
+        leftovers::check(names, &records, &streams, may_delete)
     }
 
     async fn run_engine(
@@ -89,6 +116,10 @@ impl LiveCluster {
         interrupt: &AtomicBool,
         progress: &mut Progress,
     ) -> Result<Run> {
+        let before = try_join_all(names.iter().map(|name| carriers.begin(name))).await?;
+        for stream in services::streams_with_data(&self.nats, &self.cluster).await {
+            stream.purge().await?;
+        }
         let (reporter, reports) = mpsc::unbounded_channel();
         let orders = names.iter().cloned().enumerate().map(|node| {
             let (order, orders) = mpsc::unbounded_channel();
@@ -113,72 +144,60 @@ impl LiveCluster {
             engine: Engine::new(plan),
             reports,
         };
-        let stop = |name| carriers.stop(name, LEASE);
-        let pasts = try_join_all(names.iter().map(stop)).await;
-        let pasts =
-            pasts.map_err(|error| format!("a test begins by killing each node, but {error}"))?;
-        // One node may have passed its data on to all others.
-        let is_used = pasts.iter().any(|past| !past.is_new);
-        let keep: Vec<&str> = names
-            .iter()
-            .zip(&pasts)
-            .filter_map(|(name, past)| (is_used && past.has_disk).then_some(name.as_str()))
-            .collect();
-        let mut warnings = Vec::new();
-        if !keep.is_empty() {
-            warnings.push(format!(
-                "{}: the disk may contain data of earlier runs or requests. The data may hide values \
-                 that this run loses, or make the run invalid. To start without it, run `glomer-nats up` \
-                 again, or end the nodes and empty the folders in GLOMER_DISK",
-                keep.join(", ")
-            ));
-        }
-        let streams = services::streams_with_data(&self.nats, &self.cluster).await;
-        for stream in &streams {
-            if self.fresh {
-                stream.purge().await?;
-            } else {
-                let name = &stream.cached_info().config.name;
-                warnings.push(format!(
-                    "{name} contains data of earlier runs; --fresh deletes it"
-                ));
-            }
-        }
-        for warning in &warnings {
-            progress.print_always(warning);
-        }
         driver.engine.start(Duration::ZERO);
         driver.drive(&mut answers, interrupt, progress).await?;
         let origin = driver.engine.origin().unwrap_or_default();
         let zero = i64::try_from((zero + origin).as_nanos())?;
         let read = join_all(names.iter().map(|name| carriers.journal(name))).await;
-        let mut run = Run::of(driver.engine, NodeErrors::default(), Timing::Elsewhere);
-        run.warnings.extend(warnings);
-        for (name, past) in names.iter().zip(&pasts) {
-            // A carrier that does not reply also lacks its journal, which gets a warning.
-            let restarts: u64 = carriers.past(name).await.map_or(0, |now| now.restarts);
-            if let ends @ 1.. = restarts.saturating_sub(past.restarts) {
-                let ends: String = counted(ends as usize, "time");
-                let doubt: String =
-                    format!("{name} ended by itself {ends}; see the log of its carrier");
-                run.doubts.push(doubt);
-            }
-        }
         let mut journals = Vec::new();
         for (name, read) in names.iter().zip(read) {
-            let unread = match read {
-                Ok((entries, lost)) => {
-                    journals.push(entries);
-                    (lost > 0).then(|| format!("{lost} entries were discarded before the end"))
-                }
-                Err(error) => Some(error.to_string()),
+            let (entries, unread) = match read {
+                Ok((entries, 0)) => (entries, None),
+                Ok((entries, lost)) => (
+                    entries,
+                    Some(format!("{lost} entries were discarded before the end")),
+                ),
+                Err(error) => (Vec::new(), Some(error.to_string())),
             };
+            journals.push(entries);
             if let Some(why) = unread {
                 let text = format!("the journal of {name} is incomplete: {why}");
                 progress.print_always(&text);
-                run.warnings.push(text);
+                driver.engine.warn(text);
             }
         }
+        let after = join_all(names.iter().map(|name| carriers.reserve(name))).await;
+        let known = KnownNames::of(names, &journals);
+        let (mut errors, mut doubts, mut violation) = (NodeErrors::default(), Vec::new(), None);
+        for (node, (name, after)) in names.iter().zip(after).enumerate() {
+            let NodeRecord {
+                restarts, remarks, ..
+            } = match after {
+                Ok(record) => record,
+                Err(error) => {
+                    doubts.push(format!("the errors of {name} are unknown: {error}"));
+                    continue;
+                }
+            };
+            if let ends @ 1.. = restarts.saturating_sub(before[node].restarts) {
+                let ends: String = counted(ends as usize, "time");
+                doubts.push(format!(
+                    "{name} ended by itself {ends}; see the log of its carrier"
+                ));
+            }
+            output::add_errors(&mut errors, name, &remarks);
+            if let Some(kind) = known.violation(&remarks, &journals[node]) {
+                violation.get_or_insert(Problem::of(name.as_str(), kind));
+            } else if let Some(line) = remarks.dropped.first() {
+                doubts.push(format!(
+                    "the carrier of {name} dropped a line that is not strictly a message: {line}"
+                ));
+            }
+        }
+        let mut run = Run::of(driver.engine, errors, Timing::Elsewhere);
+        run.doubts.extend(doubts);
+        // Under `glomer test`, the line would have ended the run before any other problem.
+        run.problem = violation.or(run.problem);
         let exchanges = Exchanges::of(run.journal.events());
         let merged = journal::merged(journals, zero, &exchanges);
         run.count_observed(&merged);
@@ -323,7 +342,7 @@ impl LiveDriver {
         Ok(())
     }
 
-    /// Extends the faults before their carriers end them.
+    /// Extends the reservations and the faults before their carriers end them.
     fn renew(&mut self) {
         let now = self.clock.elapsed();
         if now < self.renewed + RENEWAL {
@@ -331,6 +350,7 @@ impl LiveDriver {
         }
         self.renewed = now;
         for (node, requested) in self.requested.iter().enumerate() {
+            self.order(node, Order::Reserve);
             let kill = requested
                 .is_killed
                 .then_some(Request::Kill { for_ms: LEASE });

@@ -10,11 +10,25 @@
 //!
 //! Faults end with the run. If the run is killed, carriers end them after 15 s.
 //!
-//! A run starts by killing and starting every node, which empties the nodes' memory. `--fresh` also
-//! empties what the services of the cluster store. The disks of nodes stay as they are. The results
-//! have a warning when a disk or a service holds the values of an earlier run.
+//! # The start of a run
 //!
-//! The history, the verdict, the results and the report are those of `glomer test`. The messages in
+//! A run starts from empty nodes: it kills and starts each one. In these cases, the command ends with exit
+//! code 255 before it disturbs any node:
+//!
+//! | case | way out |
+//! | --- | --- |
+//! | Another test runs. | Wait for its end, or for 15 s after it was killed. |
+//! | A service or a disk of `glomer-nats up` has data. | `--fresh` deletes the data. Each later run of `--runs` does so by itself. |
+//! | A folder in `GLOMER_DISK` has data. | Start the nodes with empty folders. No test deletes a folder of yours. |
+//!
+//! A test does not see data elsewhere, or that of services if its user may not publish to `$JS.API.>`.
+//!
+//! # The verdict
+//!
+//! Errors that nodes log and lines that are not messages count as under `glomer test`, but such a line does not end
+//! the run early. Neither does a node that ends by itself: its carrier restarts it, and the verdict says so.
+//!
+//! The history, the results and the report are those of `glomer test`. The messages in
 //! them come from the carriers' journals, in the order of the Lamport clocks that carriers attach
 //! to messages. Requests and answers of the clients show by how much a machine's clock differs from
 //! that of the run, and the report corrects it.
@@ -22,10 +36,13 @@
 mod carriers;
 mod drive;
 mod journal;
+mod leftovers;
+mod output;
 
 use std::process::ExitCode;
 
 use glomer_runtime::driver::NodeName;
+use glomer_workbench::faults::LinkKind;
 use glomer_workbench::internal::Workloads;
 use glomer_workbench::internal::command::options::{ClockKind, GivenArguments, TestOptions};
 use glomer_workbench::internal::command::test::run_elsewhere;
@@ -44,7 +61,7 @@ pub(crate) struct Args {
     #[command(flatten)]
     options: TestOptions,
 
-    /// Delete the data of the cluster's services before each run
+    /// Delete the data of the cluster's services, and of the temporary disks of `glomer-nats up`
     #[arg(long)]
     fresh: bool,
 
@@ -64,6 +81,12 @@ pub(crate) fn grammar(command: clap::Command) -> clap::Command {
         "swarm",
         "turn_latency",
         "jobs",
+        "traced",
+        "links",
+        "choose",
+        "always",
+        "eventually",
+        "what_if",
     ];
     let command = command.mut_group("Program", |program| program.required(false));
     unused.into_iter().fold(command, |command, name| {
@@ -93,6 +116,14 @@ async fn tested(args: Args, workloads: Workloads) -> Result<ExitCode> {
     } = args;
     let here = [
         ("--clock virtual", options.clock == ClockKind::Virtual),
+        ("--turn-latency", options.turn_latency.is_some()),
+        ("--jobs", options.jobs.is_some()),
+        ("--traced", options.traced),
+        ("--links", options.links != LinkKind::Unordered),
+        ("--choose", !options.choose.is_empty()),
+        ("--always", !options.always.is_empty()),
+        ("--eventually", !options.eventually.is_empty()),
+        ("--what-if", !options.what_if.is_empty()),
         ("--swarm", options.swarm),
         ("--log-stderr", options.log_stderr),
         (
@@ -135,7 +166,7 @@ async fn tested(args: Args, workloads: Workloads) -> Result<ExitCode> {
         runtime: Handle::current(),
         nats,
         cluster,
-        fresh,
+        may_delete: fresh.into(),
     };
     let run = move || run_elsewhere(&options, &workloads, &live);
     Ok(tokio::task::spawn_blocking(run).await??)

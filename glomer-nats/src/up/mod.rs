@@ -87,7 +87,7 @@ async fn run_on(
     let mut running = FuturesUnordered::new();
     for id in &names {
         let identity = Identity::new(cluster.clone(), id.clone(), names.clone())?;
-        let nats = place.server.connect(format!("node {id}")).await?;
+        let nats = place.server.connect_unlimited(format!("node {id}")).await?;
         let (connection, carrier) =
             node_args::connect_carrier(nats, identity, true, Metrics::default()).await?;
         let disk = id.as_str().parse::<NodeName>()?.file(folder, "disk");

@@ -62,10 +62,6 @@ fn a_node_that_repeats_its_messages_survives_a_partition() {
     let (output, store, results) = tested(&server, "broadcast", &PARTITION);
     assert_eq!(output.code, 0, "{output:?}");
     assert_eq!(results["valid?"], true);
-    assert!(
-        !output.stderr.contains("the disk may contain"),
-        "{output:?}"
-    );
     // The results and the page contain the messages in the carriers' journals.
     let servers = &results["net"]["servers"];
     assert!(servers["recv-count"].as_u64().unwrap() > 0, "{results}");
@@ -120,14 +116,54 @@ fn a_node_that_stores_its_values_in_seq_kv_survives_kills() {
     assert!(page.contains("seq-kv"));
     let read = client.call("lin-kv", &json!({"type": "read", "key": "x"}));
     assert_eq!(read["code"], 20);
-    // A run without `--fresh` warns about the values of this one.
-    let (output, _store, results) = tested(&server, "echo", &["--time-limit", "1"]);
-    let expected = "glomer-test-seq-kv contains data of earlier runs";
-    assert!(output.stderr.contains(expected), "{output:?}");
+    // A run without `--fresh` is refused, because of the values of this one.
+    let output = crate::second_test::test(&server, "-w g-counter");
+    assert_eq!(output.code, 255, "{output:?}");
     assert!(
-        results["warnings"].to_string().contains(expected),
-        "{results}"
+        output.stderr.contains("glomer-test-seq-kv. Add --fresh"),
+        "{output:?}"
     );
+}
+
+#[test]
+fn errors_and_malformed_lines_have_the_verdict_of_glomer_test() {
+    for (file, line, code, said) in [
+        (
+            "stderr",
+            "glomer error: `echo` at a.py:9: KeyError",
+            0,
+            "Valid, but n1 reported",
+        ),
+        ("stderr", "debug: got an echo", 0, "Everything looks good!"),
+        ("stdout", "debug: got an echo", 1, "that is not JSON"),
+        (
+            "stdout",
+            r#"{"src":"n1","dest":"n9","body":{}}"#,
+            1,
+            "not on the network",
+        ),
+        (
+            "stdout",
+            r#"{"src":"n1","dest":"lin-kv","body":7}"#,
+            1,
+            "not a message",
+        ),
+    ] {
+        let Some(server) = Server::start() else {
+            return;
+        };
+        let _nodes = carriers(&server, &["n1"], &[&PLAIN[..], &[file, line]].concat());
+        // Output before the test does not count.
+        let client = TestClient::new(&server);
+        client.call("n1", &json!({"type": "print", "text": "earlier"}));
+        client.call(
+            "n1",
+            &json!({"type": "log", "text": "glomer error: earlier"}),
+        );
+        let output = crate::second_test::test(&server, "-w echo");
+        assert_eq!(output.code, code, "{output:?}");
+        assert!(output.stdout.contains(said), "{output:?}");
+    }
 }
 
 #[test]
@@ -259,10 +295,20 @@ fn a_cluster_without_nodes_is_an_error_with_its_name() {
 
 #[test]
 fn options_for_local_nodes_are_rejected() {
-    for more in [["--clock", "virtual"], ["--bin", "node"], ["--rate", "x"]] {
-        let output = Output::of(&[&["test", "--server", "127.0.0.1:1"][..], &more].concat());
+    let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let server: String = silent.local_addr().unwrap().to_string();
+    for more in [
+        ["--clock", "virtual"],
+        ["--bin", "node"],
+        ["--rate", "x"],
+        ["--always", "/bin/true"],
+        ["--links", "tcp"],
+        ["--jobs", "2"],
+    ] {
+        let output = Output::of(&[&["test", "--server", &server][..], &more].concat());
         assert_eq!(output.code, 255, "{output:?}");
         assert!(output.stderr.contains(more[0]), "{output:?}");
+        assert!(!output.stderr.contains("add --clock"), "{output:?}");
     }
 }
 

@@ -1,6 +1,7 @@
 //! Tests the command on a real nats-server.
 
 mod accounts;
+mod bursts;
 mod call;
 mod credentials;
 mod deployment;
@@ -15,6 +16,8 @@ mod outages;
 mod pause;
 mod registers;
 mod restarts;
+#[cfg(feature = "test")]
+mod second_test;
 mod services;
 mod stored;
 mod support;

@@ -199,10 +199,9 @@ fn the_commands_of_the_manual_work() {
     };
     until("delivered", has_it);
 
-    // The nodes of `up` have disks.
+    // These nodes do not use their disks.
     let output = Output::of(&test);
-    let printed = "n1, n2, n3: the disk may contain data of earlier runs";
-    assert!(output.stderr.contains(printed), "{output:?}");
+    assert_eq!(output.code, 0, "{output:?}");
     // The server ends with the command, unless the command is killed.
     up.signal(Signal::SIGINT);
     assert_eq!(up.ends(), Some(0));

@@ -5,6 +5,7 @@ mod claims;
 mod clocks;
 mod correct;
 mod idle;
+mod nats;
 mod printed;
 mod progress;
 mod record;
@@ -13,7 +14,7 @@ mod words;
 
 use glomer_runtime::Rng;
 
-use crate::case::Case;
+use crate::case::{Case, Way};
 use crate::place::{Outcome, Place};
 use crate::stored::Stored;
 use crate::tally::Tally;
@@ -56,6 +57,9 @@ impl Trial<'_> {
 
 /// Runs a case, and checks each law that applies to it.
 pub(crate) fn check(case: &Case, place: &Place, tally: &mut Tally) {
+    if case.way == Way::Nats {
+        return nats::check(case, place, tally);
+    }
     let outcome = &place.run_case(case);
     let trial = &Trial {
         case,

@@ -18,6 +18,8 @@ for line in sys.stdin:
         me = body["node_id"]
     elif kind == "echo":
         reply["echo"] = body["echo"]
+        if sys.argv[1:2] in (["stdout"], ["stderr"]):
+            print(sys.argv[2], file=getattr(sys, sys.argv[1]), flush=True)
         counter += "fragile" in sys.argv
         if "fragile" in sys.argv and counter == 5:
             sys.exit(3)
@@ -40,6 +42,8 @@ for line in sys.stdin:
         print(body["text"], file=sys.stderr, flush=True)
     elif kind == "long":
         reply["text"] = "x" * body["bytes"]
+    elif kind == "burst":
+        sys.stdout.write((json.dumps({"src": me, "dest": body["dest"], "body": {"type": "add"}}) + "\n") * body["messages"])
     elif kind == "flood":
         print("flooding", file=sys.stderr, flush=True)
         for _ in range(body["messages"]):

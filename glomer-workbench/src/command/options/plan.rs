@@ -105,7 +105,7 @@ impl TestOptions {
         let names: Vec<&str> = left_out.iter().map(|fault| fault.name()).collect();
         (!names.is_empty()).then(|| {
             let names: String = names.join(" and ");
-            format!("In real time, the set of faults lacks {names}, which need --clock virtual.")
+            format!("In real time, the set of faults lacks {names}, which need virtual time.")
         })
     }
 

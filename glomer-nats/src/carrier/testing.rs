@@ -1,0 +1,151 @@
+//! The requests of `glomer-nats test` to a carrier, which are not part of the public control protocol.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+use super::journal::Journal;
+use super::{Carrier, faults};
+use crate::control::Life;
+
+/// The starts of the lines on standard error that matter for a verdict.
+const ERROR: &str = "glomer error: ";
+const WARNING: &str = "glomer warn: ";
+
+/// Maximum number of different errors, of different warnings, and of dropped lines. With the following
+/// length, all fit into one message.
+const MOST_LINES: usize = 40;
+const LONGEST: usize = 1_024;
+
+/// A request of a test. Each one reserves the node, and fails if another test has reserved it.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct TestRequest {
+    /// A unique description of the test.
+    pub(crate) test: String,
+    /// The time in milliseconds after which the reservation ends.
+    pub(crate) for_ms: u64,
+    pub(crate) step: Step,
+}
+
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Step {
+    /// Only reserve the node.
+    Reserve,
+    /// Prepare the killed node for a run: empty a temporary disk, and start the journal and the [`Remarks`].
+    Begin,
+}
+
+/// The reply to a [`TestRequest`].
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum TestReply {
+    Reserved(NodeRecord),
+    Denied { text: String },
+}
+
+/// What a carrier knows of the past of its node.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct NodeRecord {
+    /// Whether the node began without data, and has heard of no client.
+    pub(crate) is_new: bool,
+    /// Whether its disk has a file.
+    pub(crate) has_data: bool,
+    pub(crate) has_temporary_disk: bool,
+    /// How often the node ended by itself.
+    pub(crate) restarts: u64,
+    pub(crate) remarks: Remarks,
+}
+
+/// The output of a node that is not in the journal, since the start of the run.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Remarks {
+    /// Errors and warnings on standard error, each with its count.
+    pub(crate) logged: Vec<(String, u64)>,
+    /// Lines on standard output that the carrier dropped as invalid.
+    pub(crate) dropped: Vec<String>,
+}
+
+/// The remarks, shared with the task that reads standard error.
+#[derive(Clone, Default)]
+pub(crate) struct SharedRemarks(Arc<Mutex<Remarks>>);
+
+impl SharedRemarks {
+    fn lock(&self) -> MutexGuard<'_, Remarks> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Notes a line of standard error, if it is an error or a warning.
+    pub(crate) fn add_logged(&self, line: &[u8]) {
+        let mut marks = [ERROR, WARNING].into_iter();
+        let Some(mark) = marks.find(|mark| line.starts_with(mark.as_bytes())) else {
+            return;
+        };
+        let (logged, mut line) = (&mut self.lock().logged, shortened(line));
+        let others = logged.iter().filter(|(it, _)| it.starts_with(mark));
+        if others.clone().count() >= MOST_LINES && others.clone().all(|(it, _)| *it != line) {
+            line = format!("{mark}further ones, which only the log of the carrier has");
+        }
+        match logged.iter_mut().find(|(known, _)| *known == line) {
+            Some((_, count)) => *count += 1,
+            None => logged.push((line, 1)),
+        }
+    }
+
+    pub(super) fn add_dropped(&self, line: &[u8]) {
+        let dropped = &mut self.lock().dropped;
+        if dropped.len() < MOST_LINES {
+            dropped.push(shortened(line));
+        }
+    }
+}
+
+fn shortened(line: &[u8]) -> String {
+    String::from_utf8_lossy(line[..line.len().min(LONGEST)].trim_ascii_end()).into_owned()
+}
+
+impl Carrier {
+    /// Executes the request of a test. The error says why the carrier refuses it.
+    pub(super) fn serve_test(
+        &mut self,
+        now: Duration,
+        request: TestRequest,
+    ) -> Result<NodeRecord, String> {
+        self.permit_faults()?;
+        let id = &self.identity.id;
+        if let Some((other, until)) = &self.reservation
+            && *other != request.test
+            && *until > now
+        {
+            return Err(format!(
+                "another test uses {id}: {other}. Wait for its end, or for {} s if it was killed",
+                (*until - now).as_secs() + 1
+            ));
+        }
+        self.reservation = Some((request.test, faults::end(now, request.for_ms)));
+        if let Step::Begin = request.step {
+            if self.life != Life::Down {
+                return Err(format!(
+                    "{id} has started again before the test began; try again"
+                ));
+            }
+            if let Some(disk) = &self.disk {
+                let failed = |error| format!("cannot empty {}: {error}", disk.folder.display());
+                disk.empty_if_temporary().map_err(failed)?;
+            }
+            self.delayed.clear();
+            self.delayed_bytes = 0;
+            self.journal = Some(Journal::default());
+            // The last lines of the killed process go to the old value.
+            self.remarks = SharedRemarks::default();
+        }
+        Ok(NodeRecord {
+            is_new: self.node_is_new,
+            has_data: self.disk.as_ref().is_some_and(|disk| !disk.is_empty()),
+            has_temporary_disk: self.disk.as_ref().is_some_and(|disk| disk.is_temporary),
+            restarts: self.metrics.restarts.get(),
+            remarks: self.remarks.lock().clone(),
+        })
+    }
+}

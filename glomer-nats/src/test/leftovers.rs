@@ -1,0 +1,40 @@
+//! Refuses a run on a cluster with data. The run would blame the nodes for values that no client of it wrote.
+
+use crate::carrier::testing::NodeRecord;
+use crate::{Name, Result};
+
+/// Returns an error unless a run can begin without data. `streams` are those of services with data.
+pub(super) fn check(
+    names: &[Name],
+    records: &[NodeRecord],
+    streams: &[&str],
+    may_delete: bool,
+) -> Result<()> {
+    // One node may have passed its data on to all others. New nodes have only written what they write at any start.
+    let is_used: bool = records.iter().any(|it| !it.is_new);
+    let with_data = |is_temporary: bool| -> Vec<String> {
+        let nodes = names.iter().zip(records);
+        let nodes =
+            nodes.filter(|(_, it)| is_used && it.has_data && it.has_temporary_disk == is_temporary);
+        nodes
+            .map(|(name, _)| format!("the disk of {name}"))
+            .collect()
+    };
+    let (mut places, mut advice) = (
+        with_data(false),
+        "End the nodes, and start them with empty folders in GLOMER_DISK",
+    );
+    if places.is_empty() && !may_delete {
+        places = with_data(true);
+        places.extend(streams.iter().map(|name| format!("the stream {name}")));
+        advice = "Add --fresh to delete the data";
+    }
+    if places.is_empty() {
+        return Ok(());
+    }
+    Err(format!(
+        "a test needs an empty cluster, but data of earlier runs or requests is in {}. {advice}",
+        places.join(", ")
+    )
+    .into())
+}

@@ -1,0 +1,100 @@
+//! A test starts from empty nodes, or is refused before it touches any.
+
+use nix::sys::signal::Signal;
+use serde_json::json;
+use tempfile::TempDir;
+
+use crate::support::{Output, PLAIN, Running, Server, TestClient, carriers, example, glomer_nats};
+
+/// Runs a short test with these options.
+pub(crate) fn test(server: &Server, options: &str) -> Output {
+    let (store, url) = (TempDir::new().unwrap(), server.url());
+    let words =
+        format!("test --server {url} --cluster test --time-limit 1 --rate 30 {options} --store");
+    Output::of(&Vec::from_iter(
+        words.split(' ').chain(store.path().to_str()),
+    ))
+}
+
+fn assert_refused(output: &Output, said: &str) {
+    assert_eq!(output.code, 255, "{output:?}");
+    assert!(output.stderr.contains(said), "{output:?}");
+}
+
+#[test]
+fn later_runs_and_fresh_empty_the_disks_of_up() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let (url, node) = (server.url(), example("broadcast-node"));
+    let mut up = Running::start(&[
+        "up",
+        "--server",
+        &url,
+        "--cluster",
+        "test",
+        "--",
+        node.to_str().unwrap(),
+    ]);
+    up.prints("Press Ctrl-C");
+    let output = test(&server, "-w broadcast --recovery-time 3 --runs 2");
+    assert_eq!(output.code, 0, "{output:?}");
+    assert_refused(
+        &test(&server, "-w broadcast"),
+        "the disk of n3. Add --fresh",
+    );
+    let output = test(&server, "-w broadcast --recovery-time 3 --fresh");
+    assert_eq!(output.code, 0, "{output:?}");
+    up.signal(Signal::SIGINT);
+    assert_eq!(up.ends(), Some(0));
+}
+
+#[test]
+fn no_test_deletes_a_folder_of_the_user() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let (url, disk) = (server.url(), TempDir::new().unwrap());
+    let file = disk.path().join("data");
+    std::fs::write(&file, "7").unwrap();
+    let mut command = glomer_nats(&["node", "--server", &url, "--cluster", "test"]);
+    command
+        .args(["--id", "n1", "--nodes", "n1", "--"])
+        .args(PLAIN)
+        .env("GLOMER_DISK", disk.path());
+    let node = Running::of(command);
+    node.prints("n1 is ready");
+    let client = TestClient::new(&server);
+    let process = || client.call("n1", &json!({"type": "pid"}))["pid"].take();
+    let before = process();
+    assert_refused(&test(&server, "-w echo --fresh"), "GLOMER_DISK");
+    assert_eq!(process(), before);
+    std::fs::remove_file(file).unwrap();
+    let output = test(&server, "-w echo");
+    assert_eq!(output.code, 0, "{output:?}");
+}
+
+#[test]
+fn a_test_is_refused_while_another_one_runs() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let nodes = carriers(&server, &["n1", "n2"], &PLAIN);
+    let (url, store) = (server.url(), TempDir::new().unwrap());
+    let mut command = glomer_nats(&["test", "--server", &url, "--cluster", "test"]);
+    command
+        .args(["-w", "echo", "--time-limit", "600"])
+        .current_dir(&store);
+    let mut first = Running::of(command);
+    nodes[0].prints("Start n1");
+    let said = format!("another test uses n1: process {}", first.id());
+    // A refused test does not end the reservation.
+    for _ in 0..2 {
+        assert_refused(&test(&server, "-w echo --fresh"), &said);
+    }
+    first.signal(Signal::SIGINT);
+    first.ends();
+    assert_eq!(nodes[0].prints("").matches("Kill n1").count(), 1);
+    let output = test(&server, "-w echo");
+    assert_eq!(output.code, 0, "{output:?}");
+}
