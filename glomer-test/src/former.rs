@@ -1,6 +1,6 @@
 //! Former names of functions, so that programs written for them still build.
 
-use crate::outcome::verdicts::Verdicts;
+use crate::outcome::checks::verdicts::Verdicts;
 use crate::verdict::Verdict;
 
 impl Verdicts {

@@ -12,12 +12,14 @@
 //! ```
 
 #[doc(inline)]
-pub use glomer_runtime::log::CaughtPanic;
+pub use glomer_runtime::log::{CaughtPanic, UnhandledError};
 
 #[doc(inline)]
 pub use crate::drivers::node_errors::{Cause, NodeErrors, OtherLines};
 #[doc(inline)]
 pub use crate::drivers::run::{Incident, Timing, Unsettled};
+#[doc(inline)]
+pub use crate::drivers::unhandled::ErrorEvent;
 #[doc(inline)]
 pub use crate::engine::Hits;
 #[doc(inline)]
@@ -28,5 +30,5 @@ pub use crate::engine::journal::{Counts, EventKind, Journal, MissingReply, NetEv
 pub use crate::engine::problem::{FirstTurnFailure, NonReply, Problem, ProblemKind};
 #[doc(inline)]
 pub use crate::engine::wire::LineError;
+pub use crate::outcome::checks::verdicts::Verdicts;
 pub use crate::outcome::explanation::Explanation;
-pub use crate::outcome::verdicts::Verdicts;

@@ -4,7 +4,8 @@
 use std::fs;
 use std::process::Command;
 
-use crate::check_command::{check, text};
+use crate::check_command::check;
+use crate::check_command::text;
 use crate::cli_terminal::TERMINAL;
 
 const VALID: i32 = 0;

@@ -8,7 +8,7 @@ use glomer_workbench::checker::ConsistencyModel;
 use glomer_workbench::edn::Edn;
 use glomer_workbench::history::History;
 use glomer_workbench::internal::Workloads;
-use glomer_workbench::internal::outcome::verdicts;
+use glomer_workbench::internal::outcome::checks::verdicts;
 use glomer_workbench::workloads::Setting;
 
 /// The parts of the results that a history determines.

@@ -5,11 +5,8 @@
 use std::time::Duration;
 
 use glomer_runtime::Rng;
-use glomer_runtime::sim::Latency;
 
 use crate::faults::Faults;
-use crate::faults::schedule::Schedule;
-use crate::faults::schedule::edits::ScheduleExt;
 use crate::workloads::{AnyWorkload, UniqueIds, Workload};
 
 /// Returns the maximum delay before a node handles a message: 2 ms for half of the seeds, otherwise
@@ -31,13 +28,6 @@ pub fn clients_per_node(workload: &AnyWorkload, seed: u64) -> usize {
     let has_two = Rng::named(seed, &["clients per node"]).chance(0.5);
     1 + usize::from(has_two && workload.is_maelstroms())
 }
-
-/// The words with which `schedule.json` stores the latency. Its format has them from the command.
-const MEAN_LATENCY: &str = "--latency";
-const LATENCY_DIST: &str = "--latency-dist";
-const EXPONENTIAL: &str = "exponential";
-const DELIVERY: &str = "--delivery";
-const ON_TIME: &str = "on-time";
 
 /// Range of the mean latency in ms. The timeouts of most protocols are in it.
 const LATENCY: (f64, f64) = (5.0, 400.0);
@@ -113,43 +103,6 @@ impl SearchSettings {
         } else {
             1
         }
-    }
-
-    /// Returns the latency.
-    pub fn latency(&self) -> Latency {
-        Latency::exponential(Duration::from_millis(self.latency.into()))
-    }
-
-    /// Returns the latency that a schedule names, if [`words`](SearchSettings::words) wrote it.
-    pub fn recorded_latency(schedule: &Schedule) -> Option<Latency> {
-        let exponential = schedule.recorded(LATENCY_DIST) == Some(EXPONENTIAL);
-        let on_time = schedule.recorded(DELIVERY) == Some(ON_TIME);
-        SearchSettings::any_recorded_latency(schedule).filter(|_| exponential && on_time)
-    }
-
-    /// Returns the latency of any shape that a schedule names, such as the one that a swarm drew.
-    pub fn any_recorded_latency(schedule: &Schedule) -> Option<Latency> {
-        let mean = Duration::from_millis(schedule.recorded(MEAN_LATENCY)?.parse().ok()?);
-        match schedule.recorded(LATENCY_DIST) {
-            None | Some("constant") => Some(Latency::constant(mean)),
-            Some("uniform") => Some(Latency::uniform(mean)),
-            Some(EXPONENTIAL) => Some(Latency::exponential(mean)),
-            Some(_) => None,
-        }
-    }
-
-    /// Returns the options of the command for the latency, as a schedule stores them.
-    pub fn words(&self) -> Vec<String> {
-        let mean = self.latency.to_string();
-        let words = [
-            MEAN_LATENCY,
-            &mean,
-            LATENCY_DIST,
-            EXPONENTIAL,
-            DELIVERY,
-            ON_TIME,
-        ];
-        words.map(str::to_owned).into()
     }
 
     /// Returns those of the faults that strike. With many at once, hardly an operation would succeed, and

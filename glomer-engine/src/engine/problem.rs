@@ -91,7 +91,7 @@ pub enum ProblemKind {
     },
     /// Messages in flight need too much memory.
     Flood {
-        /// Total size of these messages.
+        /// The limit that these messages exceed.
         bytes: usize,
     },
     /// The workload broke the rules for workloads.
@@ -137,7 +137,7 @@ pub enum ProblemKind {
     },
     /// The user pressed Ctrl-C.
     Interrupted,
-    /// A problem of a stored run, of which only the texts are known.
+    /// A problem of which only the texts are known: one of a stored run, or a limit without a variant.
     Stored {
         /// The short name.
         name: String,
@@ -306,6 +306,27 @@ impl Problem {
         )
     }
 
+    /// Returns whether an invariant did not hold.
+    #[doc(hidden)]
+    pub fn breaks_invariant(&self) -> bool {
+        match &self.kind {
+            ProblemKind::Stored { name, .. } => name == "invariant",
+            kind => matches!(kind, ProblemKind::Invariant { .. }),
+        }
+    }
+
+    /// Returns whether a node refused `init`, or a request that sets it up.
+    #[doc(hidden)]
+    pub fn is_refused_start(&self) -> bool {
+        match &self.kind {
+            ProblemKind::Stored { name, .. } => name == "init-failed" || name == "setup-failed",
+            kind => matches!(
+                kind,
+                ProblemKind::InitFailed { .. } | ProblemKind::SetupFailed { .. }
+            ),
+        }
+    }
+
     /// Reads the problem of a stored run from its results.
     pub fn of_results(problem: &Edn) -> Problem {
         let text = |key: &str| {
@@ -412,7 +433,10 @@ impl Problem {
                 format!("{node} does not read its standard input: {waiting} bytes wait for it")
             }
             ProblemKind::Flood { bytes } => {
-                format!("{node} wrote too many messages: {bytes} bytes are in flight")
+                format!(
+                    "{node} wrote too much: the messages in flight exceed their limit of {} MiB",
+                    bytes >> 20
+                )
             }
             ProblemKind::Workload { error } => error.clone(),
             ProblemKind::StandsStill { nodes } => format!(
@@ -489,6 +513,9 @@ impl Problem {
             ProblemKind::StandsStill { .. } => Some(
                 "Set a latency for messages, or let the nodes pause before they repeat a message.",
             ),
+            ProblemKind::Flood { .. } => {
+                Some("Send large data in pieces, each after the reply to the one before.")
+            }
             ProblemKind::Storm { .. } => Some(
                 "Check whether a node passes on a message that it has seen before, answers each \
                  message with several, or resends too often.",
@@ -500,6 +527,13 @@ impl Problem {
 }
 
 impl ProblemKind {
+    /// Creates the problem of nodes that exceed a limit. A new variant would break programs that match all.
+    #[doc(hidden)]
+    pub fn past_limit(name: &str, headline: String) -> ProblemKind {
+        let name = name.to_owned();
+        ProblemKind::Stored { name, headline }
+    }
+
     /// Returns a short name.
     fn name(&self) -> &str {
         match self {

@@ -10,11 +10,25 @@
 //!
 //! Faults end with the run. If the run is killed, carriers end them after 15 s.
 //!
-//! A run starts by killing and starting every node, which empties the nodes' memory. `--fresh` also
-//! empties what the services of the cluster store. The disks of nodes stay as they are. The results
-//! have a warning when a disk or a service holds the values of an earlier run.
+//! # The start of a run
 //!
-//! The history, the verdict, the results and the report are those of `glomer test`. The messages in
+//! A run starts from empty nodes: it kills and starts each one. In these cases, the command ends with exit
+//! code 255 before it disturbs any node:
+//!
+//! | case | way out |
+//! | --- | --- |
+//! | Another test runs. | Wait for its end, or for 15 s after it was killed. |
+//! | A service or a disk of `glomer-nats up` has data. | `--fresh` deletes the data. Each later run of `--runs` does so by itself. |
+//! | A folder in `GLOMER_DISK` has data. | Start the nodes with empty folders. No test deletes a folder of yours. |
+//!
+//! A test does not see data elsewhere, or that of services if its user may not publish to `$JS.API.>`.
+//!
+//! # The verdict
+//!
+//! Errors that nodes log and lines that are not messages count as under `glomer test`, but such a line does not end
+//! the run early. Neither does a node that ends by itself: its carrier restarts it, and the verdict says so.
+//!
+//! The history, the results and the report are those of `glomer test`. The messages in
 //! them come from the carriers' journals, in the order of the Lamport clocks that carriers attach
 //! to messages. Requests and answers of the clients show by how much a machine's clock differs from
 //! that of the run, and the report corrects it.
@@ -22,13 +36,16 @@
 mod carriers;
 mod drive;
 mod journal;
+mod leftovers;
+mod output;
 
 use std::process::ExitCode;
 
 use glomer_runtime::driver::NodeName;
 use glomer_workbench::internal::Workloads;
-use glomer_workbench::internal::command::options::{ClockKind, GivenArguments, TestOptions};
-use glomer_workbench::internal::command::test::run_elsewhere;
+use glomer_workbench::internal::command::options::TestOptions;
+use glomer_workbench::internal::command::test::{fit, run_elsewhere};
+use glomer_workbench::internal::outcome::case::{Case, ClockKind, numbered_nodes};
 use glomer_workbench::internal::outcome::results::FAILURE;
 use tokio::runtime::Handle;
 
@@ -44,7 +61,7 @@ pub(crate) struct Args {
     #[command(flatten)]
     options: TestOptions,
 
-    /// Delete the data of the cluster's services before each run
+    /// Delete the data of the cluster's services, and of the temporary disks of `glomer-nats up`
     #[arg(long)]
     fresh: bool,
 
@@ -64,6 +81,12 @@ pub(crate) fn grammar(command: clap::Command) -> clap::Command {
         "swarm",
         "turn_latency",
         "jobs",
+        "traced",
+        "links",
+        "choose",
+        "always",
+        "eventually",
+        "what_if",
     ];
     let command = command.mut_group("Program", |program| program.required(false));
     unused.into_iter().fold(command, |command, name| {
@@ -91,16 +114,22 @@ async fn tested(args: Args, workloads: Workloads) -> Result<ExitCode> {
         fresh,
         place,
     } = args;
+    let case: Case = options.given.case.to_case()?;
     let here = [
-        ("--clock virtual", options.clock == ClockKind::Virtual),
-        ("--swarm", options.swarm),
-        ("--log-stderr", options.log_stderr),
+        ("--clock virtual", case.is_virtual()),
+        ("--jobs", options.selection.jobs.is_some()),
+        ("--swarm", options.selection.swarm),
+        ("--log-stderr", options.output.log_stderr),
+        ("--bin, --package and --example", !case.program.is_empty()),
         (
-            "--bin, --package and --example",
-            !options.program.to_args().is_empty(),
+            "an argument for the nodes",
+            !options.given.case.bare.is_empty(),
         ),
     ];
-    if let Some((name, _)) = here.iter().find(|(_, given)| *given) {
+    let refused = here
+        .into_iter()
+        .find_map(|(name, is_given)| is_given.then_some(name));
+    if let Some(name) = refused.or(fit::needing_virtual_time(&case)) {
         return Err(format!(
             "{name} is not possible here, because the nodes already run. It is for `glomer test`, \
              which starts the nodes itself"
@@ -110,12 +139,11 @@ async fn tested(args: Args, workloads: Workloads) -> Result<ExitCode> {
     let cluster = place.cluster();
     let nats = place.server.connect("glomer-nats test").await?;
     let nodes = Carriers::new(nats.clone(), cluster.clone()).nodes().await?;
-    let asked = options.nodes()?;
-    let is_asked = options.node_count.is_some()
-        || !options.nodes.is_empty()
-        || !options.node.is_empty()
-        || options.nodes_file.is_some();
-    if is_asked && asked != nodes {
+    let asked = case
+        .node_count
+        .map(|count| numbered_nodes(0..count))
+        .or(case.nodes);
+    if asked.is_some_and(|asked| asked != nodes) {
         return Err(format!(
             "the cluster {} has the nodes {}, and other ones cannot be selected: omit --node-count, \
              --nodes, --node and --nodes-file",
@@ -126,16 +154,18 @@ async fn tested(args: Args, workloads: Workloads) -> Result<ExitCode> {
     }
     NodeName::of_test(&nodes)
         .map_err(|(_, error)| format!("a node of the cluster {}: {error}", cluster.name()))?;
-    options.node_count = None;
-    options.nodes_file = None;
-    options.node = Vec::new();
-    options.nodes = nodes;
-    options.arguments = GivenArguments::of_this_process();
+    let given = &mut options.given.case;
+    (given.node_count, given.nodes_file, given.node) = (None, None, Vec::new());
+    match given.schedule {
+        // The schedule may be that of a run in virtual time.
+        Some(_) => given.clock = Some(ClockKind::Real),
+        None => given.nodes = nodes,
+    }
     let live = LiveCluster {
         runtime: Handle::current(),
         nats,
         cluster,
-        fresh,
+        may_delete: fresh.into(),
     };
     let run = move || run_elsewhere(&options, &workloads, &live);
     Ok(tokio::task::spawn_blocking(run).await??)

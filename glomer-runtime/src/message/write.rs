@@ -22,7 +22,12 @@ impl Src {
 /// The header of a body.
 pub(crate) enum Header<'a> {
     /// A message of this type, with a `msg_id` if it expects a reply.
-    Message { kind: &'a str, msg_id: Option<u64> },
+    Message {
+        kind: &'a str,
+        msg_id: Option<u64>,
+        /// Runs if the fields have another `type`, and may refuse the message.
+        check_tag: &'a dyn Fn() -> serde_json::Result<()>,
+    },
     /// The `<kind>_ok` reply to the request `in_reply_to`.
     Ok {
         kind: &'a str,
@@ -35,7 +40,7 @@ pub(crate) enum Header<'a> {
 }
 
 /// Appends the line of a message. Its body has the header and the fields of `fields`, which must
-/// serialize as a struct, a map or nothing. With `only`, the body has this one field, with `fields`
+/// serialize as a struct, a map or nothing. With `only`, a reply has this one field, with `fields`
 /// as its value.
 ///
 /// Appends nothing on an error, or when a `Serialize` implementation panics.
@@ -58,9 +63,9 @@ pub(crate) fn message<T: Serialize + ?Sized>(
         Header::Error { .. } => "error",
     };
     out.extend_from_slice(src.0.as_bytes());
-    dest.serialize(&mut json(out))?;
+    name(out, dest)?;
     out.extend_from_slice(b",\"body\":{\"type\":");
-    kind.serialize(&mut json(out))?;
+    name(out, kind)?;
     match header {
         Header::Message { msg_id: None, .. } => {}
         Header::Message {
@@ -85,9 +90,33 @@ pub(crate) fn message<T: Serialize + ?Sized>(
             out.extend_from_slice(in_reply_to.as_bytes());
         }
     }
-    append(out, &header, only, fields)?;
+    match only {
+        Some(field) if is_header(field) => return Err(taken(field)),
+        Some(field) => {
+            out.push(b',');
+            name(out, field)?;
+            out.push(b':');
+            fields.serialize(&mut json(out))?;
+        }
+        None => append(out, &header, fields)?,
+    }
     out.extend_from_slice(b"}}\n");
     draft.whole = true;
+    Ok(())
+}
+
+/// Appends a short string. Copying those without escapes saves 3 % of the instructions of an echo.
+#[inline]
+fn name(out: &mut Vec<u8>, text: &str) -> serde_json::Result<()> {
+    if text
+        .bytes()
+        .any(|byte| matches!(byte, b'"' | b'\\' | ..b' '))
+    {
+        return text.serialize(&mut json(out));
+    }
+    out.push(b'"');
+    out.extend_from_slice(text.as_bytes());
+    out.push(b'"');
     Ok(())
 }
 
@@ -126,7 +155,6 @@ impl Drop for Draft<'_> {
 fn append<T: Serialize + ?Sized>(
     out: &mut Vec<u8>,
     header: &Header<'_>,
-    only: Option<&'static str>,
     fields: &T,
 ) -> serde_json::Result<()> {
     let start = out.len();
@@ -137,14 +165,7 @@ fn append<T: Serialize + ?Sized>(
         omitted: &mut omitted,
         is_raw: &mut is_raw,
     };
-    match only {
-        Some(name) => {
-            let mut output = output.serialize_struct("reply", 1)?;
-            output.serialize_field(name, fields)?;
-            output.end()?;
-        }
-        None => fields.serialize(output)?,
-    }
+    fields.serialize(output)?;
     if is_raw {
         rewrite(out, start)?;
     }
@@ -152,6 +173,11 @@ fn append<T: Serialize + ?Sized>(
         && !omitted.is_whole_body
     {
         return Err(taken(name));
+    }
+    if omitted.has_other_type
+        && let Header::Message { check_tag, .. } = header
+    {
+        check_tag()?;
     }
     match &out[start..] {
         b"{}" | b"null" => out.truncate(start),
@@ -183,6 +209,10 @@ struct Omitted<'h> {
     is_whole_body: bool,
     /// The first key whose value is not in the header of the request or of the reply.
     lost: Option<String>,
+    /// The type of the message, unless it is a reply.
+    kind: Option<&'h str>,
+    /// Whether the fields have another `type` than that.
+    has_other_type: bool,
 }
 
 impl<'h> Omitted<'h> {
@@ -197,11 +227,17 @@ impl<'h> Omitted<'h> {
             request,
             is_whole_body: false,
             lost: None,
+            kind: match *header {
+                Header::Message { kind, .. } => Some(kind),
+                _ => None,
+            },
+            has_other_type: false,
         }
     }
 
     fn add(&mut self, name: &str, json: &[u8]) {
         let Some((kind, msg_id)) = self.request else {
+            self.has_other_type |= name == "type" && serde_json::from_slice(json).ok() != self.kind;
             return;
         };
         let is_repeated = if name == "type" {
@@ -274,7 +310,7 @@ impl<'s, 'o, 'h> Serializer for WithoutHeader<'s, 'o, 'h> {
     type SerializeTupleStruct = <&'s mut JsonWriter<'o> as Serializer>::SerializeTupleStruct;
     type SerializeTupleVariant = <&'s mut JsonWriter<'o> as Serializer>::SerializeTupleVariant;
     type SerializeMap = Map<'s, 'h, <&'s mut JsonWriter<'o> as Serializer>::SerializeMap>;
-    type SerializeStruct = Struct<<&'s mut JsonWriter<'o> as Serializer>::SerializeStruct>;
+    type SerializeStruct = Struct<'s, 'h, <&'s mut JsonWriter<'o> as Serializer>::SerializeStruct>;
     type SerializeStructVariant = <&'s mut JsonWriter<'o> as Serializer>::SerializeStructVariant;
 
     forward! {
@@ -367,18 +403,17 @@ impl<'s, 'o, 'h> Serializer for WithoutHeader<'s, 'o, 'h> {
         *self.is_raw = name.starts_with("$serde_json::private::");
         Ok(Struct {
             fields: self.json.serialize_struct(name, len)?,
-            is_reply: self.omitted.request.is_some(),
+            omitted: self.omitted,
         })
     }
 }
 
-struct Struct<C> {
+struct Struct<'s, 'h, C> {
     fields: C,
-    /// In a reply, a field with a name of the header is an error.
-    is_reply: bool,
+    omitted: &'s mut Omitted<'h>,
 }
 
-impl<C: SerializeStruct<Ok = (), Error = serde_json::Error>> SerializeStruct for Struct<C> {
+impl<C: SerializeStruct<Ok = (), Error = serde_json::Error>> SerializeStruct for Struct<'_, '_, C> {
     type Ok = ();
     type Error = serde_json::Error;
 
@@ -390,9 +425,11 @@ impl<C: SerializeStruct<Ok = (), Error = serde_json::Error>> SerializeStruct for
     ) -> serde_json::Result<()> {
         if !is_header(name) {
             self.fields.serialize_field(name, value)
-        } else if self.is_reply {
+        } else if self.omitted.request.is_some() {
+            // In a reply, a field with a name of the header is an error.
             Err(taken(name))
         } else {
+            self.omitted.add(name, &serde_json::to_vec(value)?);
             Ok(())
         }
     }

@@ -6,8 +6,8 @@ use std::fmt::{self, Debug};
 use super::Order;
 use super::ledger::{Edit, Event, Name};
 use crate::internal::counted;
-use crate::outcome::states::{compared, from_first_difference};
-use crate::outcome::wrap::shortened;
+use crate::outcome::explanation::states::{compared, from_first_difference};
+use crate::outcome::explanation::wrap::shortened;
 
 /// Maximum number of edits in the list.
 const EDITS: usize = 16;

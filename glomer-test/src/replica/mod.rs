@@ -170,8 +170,10 @@ impl Test {
     /// Creates a test in which clients edit [replicated data](crate::replica), on 3 nodes for 10 s. Start it
     /// with [`run_replicas`](Test::run_replicas).
     pub fn replicas() -> Test {
-        let test = Test::new(Edits { saves: None }).nodes(3);
-        test.time_limit(Duration::from_secs(10)).into_defaults()
+        let new = || Test::new(Edits { saves: None });
+        let mut test: Test = new();
+        test.defaults = new().nodes(3).time_limit(Duration::from_secs(10)).case;
+        test
     }
 
     /// Runs a test of [`Test::replicas`] with a replica of the type `R` on each node.
@@ -181,19 +183,19 @@ impl Test {
     #[track_caller]
     pub fn run_replicas<R: Replica>(mut self) -> Tests {
         assert!(
-            self.plan.workload.name() == Edits::NAME,
+            self.workload.name() == Edits::NAME,
             "`run_replicas` cannot run the workload {}; create the test with `Test::replicas()`",
-            self.plan.workload.name()
+            self.workload.name()
         );
         for fault in [Wipe.name(), LyingDisk.name()] {
             assert!(
-                self.plan.faults.named(fault).is_none(),
+                self.case.faults().all(|it| it.name() != fault),
                 "replicas cannot run with the fault `{fault}`, because their nodes keep ids and updates on \
                  their disks; remove it from `nemesis`"
             );
         }
         let saves = Some(R::new(0).save().is_some());
-        self.plan.workload = AnyWorkload::new(Edits { saves });
+        self.workload = AnyWorkload::new(Edits { saves });
         let test: Test = self.with_explaining_checks(|test| {
             test.always(checks::no_panic::<R>)
                 .always(checks::same_value_after_load::<R>)

@@ -4,10 +4,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::drivers::node_errors::Cause;
 use crate::drivers::run::{Incident, Run, Unsettled};
+use crate::drivers::unhandled::ErrorEvent;
 use crate::engine::epilogue::Epilogue;
 use crate::outcome::checks::FailedCheck;
-use crate::outcome::rules::Rules;
-use crate::outcome::tested::Tested;
+use crate::outcome::judge::rules::Rules;
+use crate::outcome::results::tested::Tested;
 
 /// The rules of a run, and what its driver saw.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -29,6 +30,8 @@ pub struct Observations {
     first_error: Option<Incident>,
     /// The errors of nodes, which logs may have only in part.
     errors: Vec<Cause>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    unhandled: Vec<ErrorEvent>,
     /// The failed checks of a test, and its notes. Earlier versions have both only among the objections.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub of_test: Option<(Vec<FailedCheck>, Vec<String>)>,
@@ -62,7 +65,11 @@ impl Observations {
             violation: run.violation.clone(),
             first_error: run.first_error.clone(),
             errors: run.node_errors.causes.clone(),
-            of_test: Some((tested.failed_checks.clone(), tested.notes.clone())),
+            unhandled: run.unhandled.clone(),
+            of_test: Some((
+                tested.remarks.failed_checks.clone(),
+                tested.remarks.notes.clone(),
+            )),
         }
     }
 
@@ -89,5 +96,6 @@ impl Observations {
         if !self.errors.is_empty() {
             run.node_errors.causes = self.errors;
         }
+        run.unhandled = self.unhandled;
     }
 }

@@ -11,9 +11,9 @@ use crate::drivers::run::{Incident, Run, Timing};
 use crate::engine::journal::Journal;
 use crate::history::History;
 use crate::internal::AnyWorkload;
-use crate::outcome::incident;
+use crate::outcome::explanation::incident;
+use crate::outcome::results::tested::Tested;
 use crate::outcome::results::{Ending, Results};
-use crate::outcome::tested::Tested;
 use crate::stored::logs::LOG;
 
 /// What the files and the page of a run show.

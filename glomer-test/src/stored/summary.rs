@@ -14,8 +14,9 @@ use crate::engine::journal::MissingReply;
 use crate::history::History;
 use crate::internal::{ReasonExt, Subject, Workloads};
 use crate::outcome::case::Case;
+use crate::outcome::judge::finding::Identity;
+use crate::outcome::results::tested::Tested;
 use crate::outcome::results::{self, Results};
-use crate::outcome::tested::Tested;
 use crate::stored::observations::Observations;
 use crate::verdict::Validity;
 
@@ -29,6 +30,9 @@ pub struct RunSummary {
     pub verdict: Option<String>,
     /// The main reason why the run is not valid, in a sentence.
     pub reason: Option<String>,
+    /// The identity of that failure. Earlier versions did not store it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub failure: Option<Identity>,
     /// Number of nodes.
     pub nodes: Option<usize>,
     /// The given options, with their values.
@@ -108,11 +112,12 @@ impl RunSummary {
     /// Returns the summary of a run. `given` has the options that a list may show.
     pub fn of(tested: &Tested, mut given: Vec<(String, String)>) -> RunSummary {
         let (run, results, plan) = (&tested.run, &tested.results, &tested.plan);
-        let (case, nodes) = (tested.case(), &plan.setting.nodes);
-        let clock = case.settings.turn_latency.map_or("real", |_| "virtual");
+        let (case, nodes) = (tested.case.to_record(plan), &plan.setting.nodes);
+        let clock = case.turn_latency.map_or("real", |_| "virtual");
         given.retain(|(name, _)| !SHOWN_ELSEWHERE.contains(&name.as_str()));
         RunSummary {
             reason: reason(tested),
+            failure: tested.identity(),
             options: given,
             faults: plan.faults.iter().map(|it| it.name().to_owned()).collect(),
             clock: Some(clock.to_owned()),

@@ -4,22 +4,24 @@
 //! of nodes do not imply an equal future, which also depends on timers, disks and messages in flight.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::io;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use glomer_runtime::sim::{Delivery, Latency};
+use glomer_runtime::sim::Latency;
 
-use super::run::{Programs, cores};
+use super::nodes::{InProcess, cores};
 use super::{Test, Tested, Tests};
 use crate::edn::Edn;
 use crate::engine::journal::EventKind;
 use crate::faults::plan::Plan;
 use crate::faults::schedule::{NamedEffect, PlannedFault, Schedule};
-use crate::faults::{ChangedFate, Fault, Faults, Kill, MessageChange};
+use crate::faults::{ChangedFate, Fault, Kill, MessageChange};
 use crate::internal::counted;
-use crate::outcome::rules::Role;
-use crate::outcome::search::{Threads, search};
-use crate::outcome::summary::Summary;
+use crate::outcome::case::{Case, Concurrency, DeliveryOrder, LatencyDist, numbered_nodes};
+use crate::outcome::judge::rules::Role;
+use crate::outcome::search::summary::Summary;
+use crate::outcome::search::{Observer, Search, Step, Threads};
 
 /// By how much a late message is late: less and more than the default timeout of an rpc, 1 s.
 const LATE: [Duration; 2] = [Duration::from_millis(500), Duration::from_millis(1_500)];
@@ -78,58 +80,51 @@ impl Test {
     ///     .assert_valid();
     /// ```
     pub fn exhaustive(mut self, deviations: usize) -> Test {
-        let defaults = Plan::of(self.plan.workload.clone(), 1);
+        let case: &mut Case = &mut self.case;
         let earlier = [
-            ("rate", self.gives("rate")),
+            ("rate", case.rate.take().is_some()),
+            ("time_limit", case.time_limit.take().is_some()),
             (
-                "time_limit",
-                self.gives("time-limit") && self.plan.time_limit != defaults.time_limit,
+                "latency",
+                case.latency.take().and(case.latency_dist.take()).is_some(),
             ),
-            ("latency", self.plan.latency != defaults.latency),
-            ("delivery", self.plan.delivery != Delivery::OnTime),
             (
-                "disk_latency",
-                self.plan.disk_latency != defaults.disk_latency,
+                "delivery",
+                case.delivery.take() == Some(DeliveryOrder::InTurn),
             ),
-            ("turn_latency", self.turn_latency.is_some()),
-            (
-                "recovery_time",
-                self.plan.recovery_time != defaults.recovery_time,
-            ),
+            ("disk_latency", case.disk_latency.take().is_some()),
+            ("turn_latency", case.turn_latency.take().is_some()),
+            ("recovery_time", case.recovery_time.take().is_some()),
         ];
-        if self.deviations.is_none() {
-            let replaced = earlier.into_iter().filter(|(_, is_set)| *is_set);
-            self.replaced.extend(replaced.map(|(method, _)| {
-                format!("`exhaustive` replaced the earlier `{method}`; call it after `exhaustive`")
-            }));
-        }
+        let replaced = earlier.into_iter().filter(|(_, is_set)| *is_set);
+        self.replaced.extend(replaced.map(|(method, _)| {
+            format!("`exhaustive` replaced the earlier `{method}`; call it after `exhaustive`")
+        }));
         self.deviations = Some(deviations);
-        let given = self.given.clone();
-        let test = if self.gives("nodes") {
-            self
-        } else {
-            self.nodes(3)
+        self.defaults = Case {
+            nodes: Some(numbered_nodes(0..3)),
+            rate: Some(2.0),
+            time_limit: Some(Duration::from_secs(3)),
+            latency: Some(Duration::from_millis(10)),
+            latency_dist: Some(LatencyDist::Constant),
+            delivery: Some(DeliveryOrder::OnTime),
+            disk_latency: Some(Latency::constant(Duration::from_millis(1))),
+            turn_latency: Some(Duration::ZERO),
+            recovery_time: Some(Duration::from_secs(2)),
+            ..Case::default()
         };
-        let test = test
-            .rate(2.0)
-            .time_limit(Duration::from_secs(3))
-            .latency(Latency::constant(Duration::from_millis(10)))
-            .delivery(Delivery::OnTime)
-            .disk_latency(Latency::constant(Duration::from_millis(1)))
-            .turn_latency(Duration::ZERO)
-            .recovery_time(Duration::from_secs(2));
-        Test { given, ..test }
+        self
     }
 
     /// Returns a warning for each setting that a search through all runs does not use.
     fn unused_settings(&self) -> Vec<String> {
         let mut warnings = Vec::new();
-        if self.plan.faults.iter().next().is_some() {
+        if self.case.faults().next().is_some() {
             let text = "`exhaustive` injects its deviations instead of the faults of `nemesis`; test \
                         these without `exhaustive`";
             warnings.push(text.to_owned());
         }
-        if self.gives("swarm") {
+        if self.case.swarm {
             warnings
                 .push("`swarm` has no effect with `exhaustive`, which draws nothing".to_owned());
         }
@@ -142,15 +137,24 @@ impl Test {
     }
 
     /// Tries all runs, and returns the first that fails.
-    pub(super) fn explore(mut self, deviations: usize, program: &Programs<'_>) -> Tests {
-        let mut warnings = self.unused_settings();
-        self.plan.faults = Faults::none();
-        if !self.gives("probes") && !self.plan.setting.requires_progress {
-            self = self.probes(false);
-        }
-        let seed = self.seeds.iter().flatten().next().copied().unwrap_or(0);
-        let plan = self.plan_of(seed);
-        let first = self.run_plan(plan.clone(), program, None);
+    pub(super) fn explore(
+        &self,
+        nodes: &InProcess<'_>,
+        mut case: Case,
+        seed: u64,
+        deviations: usize,
+    ) -> Result<Tests, String> {
+        let mut warnings: Vec<String> = self.unused_settings();
+        (case.nemesis, case.swarm) = (None, false);
+        // The few operations need not include all functions, as in a replay.
+        case.rules.role = Role::Replay;
+        case.probes
+            .get_or_insert(case.require_progress == Some(true));
+        case.concurrency = case
+            .concurrency
+            .or(Concurrency::fewest(&case.plan(&self.workload, seed)?, 1));
+        let plan: Plan = case.plan(&self.workload, seed)?;
+        let first: Tested = nodes.judged(case.clone(), plan.clone(), None);
         let choices = first.run.choices.iter();
         let drawn = choices.filter(|(name, _)| !plan.setting.choices.contains_key(*name));
         warnings.extend(drawn.map(|(name, chosen)| {
@@ -159,124 +163,109 @@ impl Test {
                 chosen.value
             )
         }));
-        let requests = first.run.schedule.clone();
-        let summary = Mutex::new(Summary::allowing_unreached(&self.optional_cases));
-        let mut level = vec![Vec::new()];
-        let mut refused = None;
+        let requests: &Schedule = &first.run.schedule;
+        let search = Search {
+            nodes,
+            threads: Threads::New(cores()),
+            ends_at_failure: true,
+            repeats_first: false,
+            summary: Mutex::new(Summary::allowing_unreached(&self.optional_cases)),
+        };
+        let (mut level, mut last) = (vec![Vec::<Deviation>::new()], None);
         for left in (0..=deviations).rev() {
-            (refused, level) =
-                self.run_level(&level, left > 0, &requests, &plan, program, &summary);
-            if refused.is_some() {
+            let inputs = |place: u64| {
+                let deviations = level[place as usize].iter();
+                let schedule =
+                    deviations.fold(requests.clone(), |schedule, it| it.add_to(schedule));
+                Ok((case.clone(), Arc::new(schedule).plan(&plan)?))
+            };
+            let mut next = NextLevel {
+                level: &level,
+                lists: BTreeMap::new(),
+            };
+            let observer: &mut dyn Observer = if left > 0 { &mut next } else { &mut () };
+            last = search
+                .run(0..level.len() as u64, &inputs, observer)
+                .map_err(|error| error.to_string())?;
+            if last.is_some() {
                 break;
             }
+            level = next.lists.into_values().flatten().collect();
         }
-        if refused.is_none() && (first.is_inconclusive() || !first.examined_something()) {
-            let text = "the run without deviations shows nothing; if the nodes are right, choose another \
-                        seed, or raise the rate or the time limit";
-            let mut first = first.with_role(Role::Search);
-            if self.tolerate_unknown {
-                warnings.push(text.to_owned());
-            } else {
-                first.note(format!("The test fails because {text}."));
-                refused = Some(first);
-            }
-        }
-        let smallest = refused
-            .as_mut()
-            .and_then(|refused| self.examine(refused, program));
-        let summary = summary.into_inner().unwrap_or_else(PoisonError::into_inner);
-        Tests {
-            coverage: Some(coverage(deviations, &requests)),
-            warnings,
-            refused: refused.map(Box::new),
-            shrunk: smallest.map(Box::new),
-            ..Tests::new(self.plan.workload.name(), summary)
-        }
+        let mut summary: Summary = search.summary().clone();
+        summary.tally.empty_baseline = (!first.examined_something()).then_some(seed);
+        // As a run of a search, the run without deviations explains what it lacks.
+        case.rules.role = Role::Search;
+        let mut tests: Tests = self.conclude(nodes, summary, last, |_| Ok((case, plan)))?;
+        tests.coverage = Some(coverage(deviations, requests));
+        tests.warnings.splice(0..0, warnings);
+        Ok(tests)
     }
+}
 
-    /// Runs the requests with each list of deviations, on all cores. Returns the first failing run, and
-    /// the lists of the next level.
-    fn run_level(
-        &self,
-        level: &[Vec<Deviation>],
-        has_followers: bool,
-        requests: &Schedule,
-        plan: &Plan,
-        program: &Programs<'_>,
-        summary: &Mutex<Summary>,
-    ) -> (Option<Tested>, Vec<Vec<Deviation>>) {
-        let next = Mutex::new(BTreeMap::new());
-        let (threads, indices) = (Threads::New(cores()), 0..level.len() as u64);
-        let Ok(found) = search(summary, threads, indices, |_, index| {
-            let deviations = &level[index as usize];
-            let schedule = deviations
-                .iter()
-                .fold(requests.clone(), |schedule, it| it.add_to(schedule));
-            let plan = match Arc::new(schedule).plan(plan) {
-                Ok(plan) => plan,
-                Err(error) => panic!("invalid deviation: {error}"),
-            };
-            let tested = self.run_plan(plan, program, None);
-            if has_followers {
-                let later = self.deviations_after(&tested, deviations.last());
-                let mut next = next.lock().unwrap_or_else(PoisonError::into_inner);
-                next.insert(index, later);
-            }
-            self.step(tested)
-        });
-        let next = next.into_inner().unwrap_or_else(PoisonError::into_inner);
-        let followers = next.into_iter().flat_map(|(index, later)| {
-            let earlier: &[Deviation] = &level[index as usize];
-            later.into_iter().map(move |it| [earlier, &[it]].concat())
-        });
-        (found.map(|(_, tested)| tested), followers.collect())
+/// Collects the lists with one more deviation, by the places of the runs that they follow from.
+struct NextLevel<'a> {
+    level: &'a [Vec<Deviation>],
+    lists: BTreeMap<u64, Vec<Vec<Deviation>>>,
+}
+
+impl Observer for NextLevel<'_> {
+    fn ran(&mut self, step: &mut Step) -> io::Result<()> {
+        let earlier: &[Deviation] = &self.level[step.place as usize];
+        let later = deviations_after(&step.tested, earlier.last()).into_iter();
+        self.lists.insert(
+            step.place,
+            later.map(|it| [earlier, &[it]].concat()).collect(),
+        );
+        Ok(())
     }
+}
 
-    /// Returns the deviations that a run can have after its last one. Earlier ones belong to other runs, so
-    /// each set of deviations comes once.
-    fn deviations_after(&self, tested: &Tested, last: Option<&Deviation>) -> Vec<Deviation> {
-        let Schedule {
-            nodes, time_limit, ..
-        } = &tested.run.schedule;
-        let is_node = |name: &str| nodes.iter().any(|node| node == name);
-        // A write may wait for one that is in progress.
-        let durable = self.turn_latency.unwrap_or_default() + 2 * self.plan.disk_latency.mean();
-        let numbers = tested.run.journal.numbers_on_links();
-        let mut deviations = BTreeSet::new();
-        let mut add = |time: Duration, kind| deviations.insert(Deviation { time, kind });
-        // The times at which the writes of nodes are durable, unless a message shows an earlier one.
-        let mut writing: BTreeSet<(&str, Duration)> = BTreeSet::new();
-        for event in tested.run.journal.events() {
-            let (src, dest) = (&*event.src, &*event.dest);
-            let Ok(time) = u64::try_from(event.time).map(Duration::from_nanos) else {
-                continue;
-            };
-            match event.kind {
-                EventKind::Send if is_node(src) => {
-                    // Messages wait for the writes before them.
-                    writing.retain(|(node, until)| *node != src || *until < time);
-                    add(time + CRASH_AFTER, DeviationKind::Crash(src.to_owned()));
-                    if is_node(dest) && src != dest {
-                        for delay in [None].into_iter().chain(LATE.map(Some)) {
-                            let message = (src.to_owned(), dest.to_owned(), numbers[&event.id]);
-                            add(time, DeviationKind::Message(message, delay));
-                        }
+/// Returns the deviations that a run can have after its last one. Earlier ones belong to other runs, so
+/// each set of deviations comes once.
+fn deviations_after(tested: &Tested, last: Option<&Deviation>) -> Vec<Deviation> {
+    let Schedule {
+        nodes, time_limit, ..
+    } = &tested.run.schedule;
+    let is_node = |name: &str| nodes.iter().any(|node| node == name);
+    // A write may wait for one that is in progress.
+    let durable =
+        tested.case.turn_latency.unwrap_or_default() + 2 * tested.plan.disk_latency.mean();
+    let numbers = tested.run.journal.numbers_on_links();
+    let mut deviations = BTreeSet::new();
+    let mut add = |time: Duration, kind| deviations.insert(Deviation { time, kind });
+    // The times at which the writes of nodes are durable, unless a message shows an earlier one.
+    let mut writing: BTreeSet<(&str, Duration)> = BTreeSet::new();
+    for event in tested.run.journal.events() {
+        let (src, dest) = (&*event.src, &*event.dest);
+        let Ok(time) = u64::try_from(event.time).map(Duration::from_nanos) else {
+            continue;
+        };
+        match event.kind {
+            EventKind::Send if is_node(src) => {
+                // Messages wait for the writes before them.
+                writing.retain(|(node, until)| *node != src || *until < time);
+                add(time + CRASH_AFTER, DeviationKind::Crash(src.to_owned()));
+                if is_node(dest) && src != dest {
+                    for delay in [None].into_iter().chain(LATE.map(Some)) {
+                        let message = (src.to_owned(), dest.to_owned(), numbers[&event.id]);
+                        add(time, DeviationKind::Message(message, delay));
                     }
                 }
-                EventKind::Recv if is_node(dest) => {
-                    add(time + CRASH_AFTER, DeviationKind::Crash(dest.to_owned()));
-                    writing.insert((dest, time + durable));
-                }
-                _ => {}
             }
+            EventKind::Recv if is_node(dest) => {
+                add(time + CRASH_AFTER, DeviationKind::Crash(dest.to_owned()));
+                writing.insert((dest, time + durable));
+            }
+            _ => {}
         }
-        for (node, time) in writing {
-            add(time + CRASH_AFTER, DeviationKind::Crash(node.to_owned()));
-        }
-        let is_next = |next: &Deviation| last.is_none_or(|last| next.follows(last));
-        let deviations = deviations.into_iter().filter(is_next);
-        deviations.filter(|it| it.time < *time_limit).collect()
     }
+    for (node, time) in writing {
+        add(time + CRASH_AFTER, DeviationKind::Crash(node.to_owned()));
+    }
+    let is_next = |next: &Deviation| last.is_none_or(|last| next.follows(last));
+    let deviations = deviations.into_iter().filter(is_next);
+    deviations.filter(|it| it.time < *time_limit).collect()
 }
 
 /// Says what a search without a failure has covered.

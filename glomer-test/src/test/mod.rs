@@ -1,14 +1,12 @@
 //! Tests of nodes in this process, for `cargo test`.
 
-mod choices;
 mod exhaustive;
-mod links;
+mod nodes;
+mod place;
 mod progress;
-mod repeat;
 mod results;
 mod run;
 mod screen;
-mod search_cache;
 mod stored_cluster;
 pub(crate) mod stored_run;
 
@@ -21,11 +19,15 @@ use glomer_runtime::internal::InvariantExt;
 use glomer_runtime::sim::{Delivery, Invariant, Latency, Turn};
 
 use crate::checker::{Availability, ConsistencyModel};
-use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
-use crate::faults::{Faults, MessageChange};
-use crate::outcome::shrink::{TURNS, turns_within};
-use crate::outcome::tested::Tested;
+use crate::faults::{Faults, LinkKind};
+use crate::internal::AnyWorkload;
+use crate::outcome::case::{
+    Case, ClockKind, Concurrency, DeliveryOrder, LatencyDist, numbered_nodes,
+};
+use crate::outcome::judge::rules::{ErrorRule, Role, Rules};
+use crate::outcome::results::tested::Tested;
+use crate::outcome::search::shrink::{TURNS, turns_within};
 use crate::stored::schedule::StoredSchedule;
 use crate::workloads::{Topology, Workload};
 
@@ -85,26 +87,20 @@ pub use results::Tests;
 #[derive(Clone)]
 #[must_use = "a test does nothing before `run`"]
 pub struct Test {
-    pub(crate) plan: Plan,
-    /// The settings that the test sets itself, by the names of their options. Seeds do not draw them.
-    given: Vec<&'static str>,
-    availability: Option<Availability>,
-    /// `None` for a delay that follows from the seed.
-    turn_latency: Option<Duration>,
-    tolerate_panics: bool,
-    tolerate_unknown: bool,
+    pub(crate) workload: AnyWorkload,
+    /// What the user set.
+    pub(crate) case: Case,
+    /// The settings of a kind of test, such as `exhaustive`, of which no warning speaks.
+    pub(crate) defaults: Case,
     /// The cases of `sometimes` that no run has to reach.
     optional_cases: Vec<String>,
     seeds: Option<Vec<u64>>,
-    schedule: Option<Arc<Schedule>>,
-    /// Whether the file of the schedule is that of a smallest run.
-    is_shrunk: bool,
-    /// Changes to single messages of runs that replay no schedule.
-    changes: Vec<MessageChange>,
     /// Maximum number of turns of nodes that shrinking may take.
     shrink_turns: u64,
     checks: Vec<RunCheck>,
     invariants: Vec<NewInvariant>,
+    /// Whether one of the invariants must hold after each turn.
+    has_always: bool,
     /// Maximum number of deviations in a run, if the test tries all runs.
     deviations: Option<usize>,
     /// Warnings about settings that a later call replaced.
@@ -114,7 +110,8 @@ pub struct Test {
 impl fmt::Debug for Test {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Test")
-            .field("plan", &self.plan)
+            .field("workload", &self.workload)
+            .field("case", &self.case)
             .field("seeds", &self.seeds)
             .finish_non_exhaustive()
     }
@@ -129,51 +126,40 @@ type RunCheck = Arc<dyn Fn(&Tested) + Send + Sync>;
 impl Test {
     /// Creates a test of this workload with 100 seeds, from 0 upwards.
     pub fn new(workload: impl Workload) -> Test {
-        let mut plan = Plan::new(workload, 5);
-        plan.delivery = Delivery::OnTime;
-        plan.setting.draws_choices = true;
+        let rules = Rules {
+            role: Role::Search,
+            errors: ErrorRule::Fail,
+            ..Rules::default()
+        };
         Test {
-            plan,
-            given: Vec::new(),
-            availability: None,
-            turn_latency: None,
-            tolerate_panics: false,
-            tolerate_unknown: false,
+            workload: AnyWorkload::new(workload),
+            case: Case {
+                clock: Some(ClockKind::Virtual),
+                draws_choices: true,
+                rules,
+                ..Case::default()
+            },
+            defaults: Case::default(),
             optional_cases: Vec::new(),
             seeds: None,
-            schedule: None,
-            is_shrunk: false,
-            changes: Vec::new(),
             shrink_turns: TURNS,
             checks: Vec::new(),
             invariants: Vec::new(),
+            has_always: false,
             deviations: None,
             replaced: Vec::new(),
         }
     }
 
-    /// Returns whether the test sets this option itself.
-    fn gives(&self, option: &str) -> bool {
-        self.given.contains(&option)
-    }
-
     /// Sets the number of nodes. Their names are `n0`, `n1` and so on. Default: 5.
     pub fn nodes(mut self, count: usize) -> Test {
-        self.given.push("nodes");
-        self.plan.setting.nodes = (0..count).map(|number| format!("n{number}")).collect();
-        self
-    }
-
-    /// Treats the settings so far as defaults, of which no warning speaks.
-    pub(crate) fn into_defaults(mut self) -> Test {
-        self.given.clear();
+        self.case.nodes = Some(numbered_nodes(0..count));
         self
     }
 
     /// Sets the number of clients. Default: one to four for each node, which follows from the seed.
     pub fn concurrency(mut self, clients: usize) -> Test {
-        self.given.push("concurrency");
-        self.plan.setting.concurrency = clients;
+        self.case.concurrency = Some(Concurrency::Total(clients));
         self
     }
 
@@ -188,24 +174,21 @@ impl Test {
             rate.is_finite() && rate >= 0.0,
             "invalid rate of {rate} operations per second; use a number from 0 upwards"
         );
-        self.given.push("rate");
-        self.plan.interval = (rate > 0.0).then(|| Duration::from_secs_f64(1.0 / rate));
+        self.case.rate = Some(rate);
         self
     }
 
     /// Sets the duration of the main phase. Operations in flight may end after it. Default: 60 s.
     pub fn time_limit(mut self, time_limit: Duration) -> Test {
-        self.given.push("time-limit");
-        self.plan.time_limit = time_limit;
+        self.case.time_limit = Some(time_limit);
         self
     }
 
     /// Sets the latency of messages between nodes, and between nodes and services. Default: a mean of
     /// up to 400 ms, which follows from the seed.
     pub fn latency(mut self, latency: Latency) -> Test {
-        self.given.push("latency");
-        self.plan.latency = latency;
-        self.plan.setting.latency = latency.mean();
+        self.case.latency_dist = Some(LatencyDist::of(latency));
+        self.case.latency = Some(latency.mean());
         self
     }
 
@@ -213,11 +196,28 @@ impl Test {
     /// [`Delivery::InTurn`], as under Maelstrom, requests of clients wait behind messages in flight
     /// to the same node, which can hide stale reads. Then seeds draw no latency.
     pub fn delivery(mut self, delivery: Delivery) -> Test {
-        // In turn, long latencies would make messages wait without end.
-        if delivery == Delivery::InTurn {
-            self.given.push("latency");
-        }
-        self.plan.delivery = delivery;
+        self.case.delivery = Some(match delivery {
+            Delivery::InTurn => DeliveryOrder::InTurn,
+            Delivery::OnTime => DeliveryOrder::OnTime,
+        });
+        self
+    }
+
+    /// Sets what the links between nodes guarantee. Default: nothing; messages may overtake each other, get
+    /// lost and arrive twice.
+    ///
+    /// If a test fails and passes with [`LinkKind::Ordered`], its failure needs reordering, copies or gaps.
+    pub fn links(mut self, links: LinkKind) -> Test {
+        self.case.links = Some(links);
+        self
+    }
+
+    /// Sets the value of an option that nodes ask for with [`choose`](glomer_runtime::Context::choose).
+    /// Default: each seed draws one of the option's values.
+    pub fn choose(mut self, name: &str, value: impl fmt::Debug) -> Test {
+        self.case
+            .choices
+            .insert(name.to_owned(), format!("{value:?}"));
         self
     }
 
@@ -225,15 +225,14 @@ impl Test {
     /// follows from the seed. Nodes in virtual time compute in no time, so without this delay,
     /// operations on a single node would never overlap.
     pub fn turn_latency(mut self, most: Duration) -> Test {
-        self.turn_latency = Some(most);
+        self.case.turn_latency = Some(most);
         self
     }
 
     /// Sets how long the disks of nodes take to make writes durable. Default: 1 ms on average,
     /// exponentially distributed.
     pub fn disk_latency(mut self, latency: Latency) -> Test {
-        self.given.push("disk-latency");
-        self.plan.disk_latency = latency;
+        self.case.disk_latency = Some(latency);
         self
     }
 
@@ -245,81 +244,71 @@ impl Test {
     /// each run has all of them, and each fault has its own times.
     pub fn nemesis(mut self, faults: impl Into<Faults>) -> Test {
         let faults: Faults = faults.into();
-        let earlier = self.plan.faults.iter().map(|fault| fault.name());
+        let earlier = self.case.faults().map(|fault| fault.name());
         for name in earlier.filter(|name| faults.named(name).is_none()) {
             self.replaced.push(format!(
                 "a later `nemesis` replaced the fault `{name}`; to have both, pass a tuple"
             ));
         }
-        self.given.push("nemesis");
-        self.plan.faults = faults;
+        self.case.nemesis = Some(faults);
         self
     }
 
     /// Sets the mean time between two operations of the nemesis. Default: 0.5 to 5 s, which follows from
     /// the seed.
     pub fn nemesis_interval(mut self, interval: Duration) -> Test {
-        self.given.push("nemesis-interval");
-        self.plan.nemesis_interval = interval;
+        self.case.nemesis_interval = Some(interval);
         self
     }
 
     /// Sets the probability that a message between nodes gets lost: during the whole run, or during
     /// [`Loss`](crate::faults::Loss) if the test has that fault.
     pub fn p_loss(mut self, p: f64) -> Test {
-        self.given.push("p-loss");
-        self.plan.p_loss = Some(p);
+        self.case.p_loss = Some(p);
         self
     }
 
     /// Sets the probability that a message between nodes arrives twice: during the whole run, or
     /// during [`Duplicate`](crate::faults::Duplicate) if the test has that fault.
     pub fn p_duplicate(mut self, p: f64) -> Test {
-        self.given.push("p-duplicate");
-        self.plan.p_duplicate = Some(p);
+        self.case.p_duplicate = Some(p);
         self
     }
 
     /// Sets the time that nodes have to recover from faults before the final operations. A value that
     /// arrives later fails the test. Default: 10 s, and a late value only gets a warning.
     pub fn recovery_time(mut self, time: Duration) -> Test {
-        self.given.push("recovery-time");
-        self.plan.recovery_time = time;
-        self.plan.setting.limits_recovery = true;
+        self.case.recovery_time = Some(time);
         self
     }
 
     /// Sets the timeout for the reply to `init`. Default: 10 s.
     pub fn init_timeout(mut self, timeout: Duration) -> Test {
-        self.plan.setting.init_timeout = timeout;
+        self.case.init_timeout = Some(timeout);
         self
     }
 
     /// Sets the arrangement of the nodes, for workloads that send one to them. Default: a grid.
     pub fn topology(mut self, topology: Topology) -> Test {
-        self.given.push("topology");
-        self.plan.setting.topology = topology;
+        self.case.topology = Some(topology);
         self
     }
 
     /// Sets the number of keys that operations choose from, for workloads with keys.
     pub fn key_count(mut self, count: usize) -> Test {
-        self.given.push("key-count");
-        self.plan.setting.key_count = Some(count);
+        self.case.key_count = Some(count);
         self
     }
 
     /// Sets the maximum number of operations in a transaction. Default: 4.
     pub fn max_txn_length(mut self, length: usize) -> Test {
-        self.given.push("max-txn-length");
-        self.plan.setting.max_txn_length = length;
+        self.case.max_txn_length = Some(length);
         self
     }
 
     /// Sets the maximum number of writes to a key, before another key replaces it. Default: 16.
     pub fn max_writes_per_key(mut self, writes: u64) -> Test {
-        self.given.push("max-writes-per-key");
-        self.plan.setting.max_writes_per_key = writes;
+        self.case.max_writes_per_key = Some(writes);
         self
     }
 
@@ -329,15 +318,13 @@ impl Test {
         mut self,
         models: impl IntoIterator<Item = ConsistencyModel>,
     ) -> Test {
-        self.given.push("consistency-models");
-        self.plan.setting.consistency_models = models.into_iter().collect();
+        self.case.consistency_models = Some(models.into_iter().collect());
         self
     }
 
     /// Sets the fraction of operations that must succeed.
     pub fn availability(mut self, availability: Availability) -> Test {
-        self.given.push("availability");
-        self.availability = Some(availability);
+        self.case.availability = Some(availability);
         self
     }
 
@@ -352,17 +339,18 @@ impl Test {
     /// [`nodes`](Test::nodes), [`rate`](Test::rate), [`latency`](Test::latency) and
     /// [`nemesis_interval`](Test::nemesis_interval) become upper limits.
     pub fn swarm(mut self) -> Test {
-        self.given.push("swarm");
+        self.case.swarm = true;
         self
     }
 
-    /// Replays the operations and faults of a schedule, with its nodes and clients. Everything else
-    /// follows from the seed of the schedule, or from each of the [`seeds`](Test::seeds).
+    /// Replays the operations and faults of a schedule, with its nodes and clients. Each setting that the test
+    /// does not set has its recorded value. Latencies and random numbers
+    /// follow from the seed of the schedule, or from each of the [`seeds`](Test::seeds).
     ///
     /// A smallest run passes once its failure is gone, even if it has too few operations for all checks.
     /// It fails if a function works neither in the run nor in its probes.
     pub fn schedule(mut self, schedule: Schedule) -> Test {
-        self.schedule = Some(Arc::new(schedule));
+        self.case.schedule = Some(Arc::new(schedule));
         self
     }
 
@@ -372,12 +360,12 @@ impl Test {
     /// # Panics
     /// If the file cannot be read or is not a schedule.
     #[track_caller]
-    pub fn schedule_file(self, file: impl AsRef<Path>) -> Test {
+    pub fn schedule_file(mut self, file: impl AsRef<Path>) -> Test {
         match StoredSchedule::open(file.as_ref()) {
-            Ok(stored) => Test {
-                is_shrunk: stored.is_shrunk,
-                ..self.schedule(stored.schedule)
-            },
+            Ok(stored) => {
+                self.case.rules.is_shrunk = stored.is_shrunk;
+                self.schedule(stored.schedule)
+            }
             Err(error) => panic!("{error}"),
         }
     }
@@ -396,7 +384,7 @@ impl Test {
     /// written. The node continues in any case, as under Maelstrom, unless it called
     /// [`end_on_panic`](glomer_runtime::Context::end_on_panic). Then it stays down, and the test warns.
     pub fn tolerate_panics(mut self) -> Test {
-        self.tolerate_panics = true;
+        self.case.rules.errors = ErrorRule::Tolerate;
         self
     }
 
@@ -404,7 +392,7 @@ impl Test {
     /// function never succeeded. At least one run must still be valid. Inconclusive runs end no test,
     /// also without this call.
     pub fn tolerate_unknown(mut self) -> Test {
-        self.tolerate_unknown = true;
+        self.case.rules.tolerates_unknown = true;
         self
     }
 
@@ -457,7 +445,7 @@ impl Test {
         mut self,
         check: impl Fn(&mut M, &Turn<'_, S>) + Send + Sync + 'static,
     ) -> Test {
-        self.given.push("always");
+        self.has_always = true;
         let check = Arc::new(check);
         self.invariants.push(Arc::new(move || {
             let check = Arc::clone(&check);

@@ -6,15 +6,13 @@ use std::sync::Arc;
 use glomer_runtime::sim::Invariant;
 
 use super::Test;
-use crate::workloads::Asks;
 
 impl Test {
     /// Sets whether each run ends with an experiment on a calm network: clients repeat the final reads that
     /// lack something, and then perform the [probes](crate::workloads::Workload::probe) at each node.
     /// Default: `true`, except with [`exhaustive`](Test::exhaustive).
     pub fn probes(mut self, are_on: bool) -> Test {
-        self.given.push("probes");
-        self.plan.setting.asks = if are_on { Asks::Probes } else { Asks::Nothing };
+        self.case.probes = Some(are_on);
         self
     }
 
@@ -23,8 +21,7 @@ impl Test {
     /// Invariants and the checks of [`judge`](Test::judge) then also see the probes. If the workload has no
     /// probes, the test fails.
     pub fn require_progress(mut self) -> Test {
-        self.given.push("require-progress");
-        self.plan.setting.requires_progress = true;
+        self.case.require_progress = Some(true);
         self
     }
 
@@ -62,8 +59,7 @@ impl Test {
         check: impl Fn(&BTreeMap<&str, &S>) + Send + Sync + 'static,
     ) -> Test {
         let check = Arc::new(check);
-        self.given.push("eventually");
-        self.plan.setting.calms_down = true;
+        self.case.calms_down = true;
         self.invariants.push(Arc::new(move || {
             let check = Arc::clone(&check);
             Invariant::eventually(move |states: &BTreeMap<&str, &S>| check(states))

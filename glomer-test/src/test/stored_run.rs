@@ -7,8 +7,8 @@ use glomer_runtime::internal::quoted;
 use glomer_runtime::sim::command_for;
 
 use super::Tested;
-use super::search_cache::place_of_test;
-use crate::outcome::shrink::Shrunk;
+use super::place::place_of_test;
+use crate::outcome::search::shrink::Shrunk;
 use crate::stored::folder::{self, NODE_LOGS, SMALLEST};
 use crate::stored::page_input::{PageWriter, ReportInput};
 use crate::stored::summary::RunSummary;
@@ -79,12 +79,12 @@ fn write_run(
     if let Some(records) = &tested.records {
         logs::write_records(records, &dir.join(NODE_LOGS), tested.run.startup)?;
     }
-    let (case, plan) = (tested.case(), &tested.plan);
+    let (case, plan) = (tested.case.to_record(&tested.plan), &tested.plan);
     let options = case.described(plan);
     save::schedule(
         dir,
         &tested.run.schedule,
-        &case.arguments(&plan.workload),
+        &case.arguments(&plan.workload, &[]),
         is_shrunk,
     )?;
     let summary = RunSummary {

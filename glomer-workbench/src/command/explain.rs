@@ -6,17 +6,17 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use super::attempt::CheckedRun;
-use super::brief::{Paint, brief};
-use super::layout::{self, print, print_error};
-use super::stored::page::PageOf;
-use super::stored::{self, StoredRun, has_related, is_run};
-use super::this_program::{shell_command, this_program};
+use crate::command::stored::page::PageOf;
+use crate::command::stored::{self, StoredRun, has_related, is_run};
+use crate::command::terminal::brief::{Paint, brief};
+use crate::command::terminal::layout::{self, print, print_error};
+use crate::command::terminal::shell::{shell_command, this_program};
 use crate::drivers::terminal;
 use crate::internal::Workloads;
-use crate::outcome::diagram::Diagram;
+use crate::outcome::explanation::diagram::Diagram;
 use crate::outcome::results::Ending;
-use crate::outcome::summary::Summary;
+use crate::outcome::results::tested::Tested;
+use crate::outcome::search::summary::Summary;
 use crate::report::store::{self, RunDir, SMALLEST};
 
 /// Folder of today's page, in that of the run.
@@ -52,32 +52,29 @@ pub struct Args {
 /// If a file of the run cannot be read.
 pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     let (run, page) = read(&args.dir, args.workload.as_deref(), workloads)?;
-    let attempt = run.attempt;
-    let ending = attempt.ending();
+    let tested = run.tested;
+    let ending = tested.ending();
     if args.json {
-        terminal::print(&serde_json::to_string(&attempt.results.map)?)?;
+        terminal::print(&serde_json::to_string(&tested.results.map)?)?;
         return Ok(ending.exit_code());
     }
-    for warning in &attempt.results.warnings {
+    for warning in &tested.results.warnings {
         print_error(warning);
     }
-    print(&brief(&attempt))?;
+    print(&brief(&tested))?;
     let paint = Paint::of_stdout();
-    let why = &attempt.results.why;
-    if let Some(problems) = attempt.problems() {
+    let why = &tested.results.why;
+    if let Some(problems) = tested.problems() {
         print(&problems)?;
     }
     if args.all {
-        print(&format!(
-            "\n{}\n",
-            Diagram::whole(&attempt, layout::width())
-        ))?;
+        print(&format!("\n{}\n", Diagram::whole(&tested, layout::width())))?;
     }
     if !why.is_empty() {
         let diagram = if args.all {
             String::new()
         } else {
-            diagram(&attempt, &args.dir)
+            diagram(&tested, &args.dir)
         };
         print(&format!("{}{diagram}\n", paint.why(&why.brief())))?;
     }
@@ -87,7 +84,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
             "To see the smallest run that fails in the same way:\n  {command}\n"
         ))?;
     }
-    print(&paint.closing(&Summary::of(&attempt)))?;
+    print(&paint.closing(&Summary::of(&tested)))?;
     if let Some(page) = page {
         print_error(&format!("Full report: {}", page.display()));
     }
@@ -95,9 +92,9 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
 }
 
 /// Returns the diagram of the failed run in `dir` behind an empty line, if it has one.
-pub(super) fn diagram(attempt: &CheckedRun, dir: &Path) -> String {
+pub(super) fn diagram(tested: &Tested, dir: &Path) -> String {
     let way_to_all = format!("To see all:\n  {}", command(dir, &["--all"]));
-    match Diagram::of(attempt, layout::width()).in_lines(DIAGRAM_LINES, &way_to_all) {
+    match Diagram::of(tested, layout::width()).in_lines(DIAGRAM_LINES, &way_to_all) {
         diagram if diagram.is_empty() => diagram,
         diagram => format!("\n\n{diagram}"),
     }

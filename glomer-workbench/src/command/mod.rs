@@ -1,30 +1,15 @@
 //! The commands of `glomer`, each with its options.
 
-mod attempt;
 pub mod bench;
-mod brief;
 pub mod challenge;
 pub mod check;
 pub mod cli;
-mod consent;
 pub mod explain;
-mod home;
-mod layout;
 pub mod new;
 pub mod options;
-mod other_workload;
-pub mod program;
-mod repeat;
-mod saving;
-mod scratch;
-mod search;
-mod search_summary;
-mod seeds;
 pub mod serve;
 pub mod shrink;
-mod smallest;
 pub mod stored;
-mod stored_options;
+mod terminal;
 pub mod test;
-mod this_program;
 mod usage;

@@ -1,12 +1,11 @@
 //! Corrects mistakes in the arguments of the command.
 
 use std::env;
-use std::ffi::OsString;
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 
-use super::challenge;
-use super::this_program::{shell_command, this_program};
+use crate::command::challenge;
+use crate::command::terminal::shell::{shell_command, this_program};
 use crate::internal::Workloads;
 
 /// Returns what to type instead of an argument that is wrong with every command.
@@ -40,58 +39,6 @@ fn wrong_dash(arg: &str) -> Option<String> {
     ))
 }
 
-/// Moves the bare words among the options of `glomer test` behind `--`, since Maelstrom passes such
-/// words to the node. `words` has the whole command line. Returns the moved words.
-pub(super) fn move_node_arguments(
-    words: &mut Vec<OsString>,
-    grammar: &clap::Command,
-) -> Vec<String> {
-    let text = |word: &OsString| word.to_string_lossy().into_owned();
-    let test = grammar.find_subcommand("test");
-    let is_test = words.get(1).is_some_and(|word| word == "test");
-    let Some(test) =
-        test.filter(|_| is_test && words.iter().any(|word| selects_program(&text(word))))
-    else {
-        return Vec::new();
-    };
-    let needs_value = |word: &str, next: Option<String>| {
-        // An option such as `--traced` may lack its value.
-        let is_before_option = next.is_some_and(|next| next.starts_with('-'));
-        let is_optional =
-            |arg: &clap::Arg| arg.get_num_args().is_some_and(|it| it.min_values() == 0);
-        let mut options = test
-            .get_arguments()
-            .filter(|arg| arg.get_action().takes_values())
-            .filter(|arg| !(is_before_option && is_optional(arg)));
-        options.any(|arg| match word.strip_prefix("--") {
-            Some(long) => {
-                arg.get_long() == Some(long)
-                    || arg.get_all_aliases().unwrap_or_default().contains(&long)
-            }
-            // Short flags may stand before it, as in `-qw`.
-            None => arg
-                .get_short()
-                .is_some_and(|short| word.trim_start_matches(['-', 'q']) == short.to_string()),
-        })
-    };
-    let (mut place, mut bare) = (2, Vec::new());
-    while let Some(word) = words.get(place).map(text).filter(|word| word != "--") {
-        match word.starts_with('-') {
-            true => place += 1 + usize::from(needs_value(&word, words.get(place + 1).map(text))),
-            false => bare.push(words.remove(place)),
-        }
-    }
-    let moved: Vec<String> = bare.iter().map(text).collect();
-    // The last option may lack its value, which is an error of its own.
-    if !bare.is_empty() && place <= words.len() {
-        if place == words.len() {
-            words.push("--".into());
-        }
-        words.splice(place + 1..place + 1, bare);
-    }
-    moved
-}
-
 fn selects_program(word: &str) -> bool {
     let options = ["--bin", "--package", "--example"];
     options.iter().any(|option| word.starts_with(option))
@@ -99,24 +46,26 @@ fn selects_program(word: &str) -> bool {
 
 /// Returns the command that the user meant by a program without `--bin`, as in `glomer challenge 3c
 /// ./node`.
-pub(super) fn with_bin(error: &clap::Error) -> Option<String> {
+pub(super) fn bare_program(error: &clap::Error) -> Option<String> {
     let Some(ContextValue::String(program)) = error.get(ContextKind::InvalidArg) else {
         return None;
     };
-    let mut words: Vec<String> = env::args().skip(1).collect();
     let is_unknown = error.kind() == ErrorKind::UnknownArgument && !program.starts_with('-');
-    if !is_unknown
-        || !matches!(words.first()?.as_str(), "test" | "challenge")
-        || words.iter().any(|word| selects_program(word))
-    {
-        return None;
+    let lacks_program =
+        env::args().nth(1)? == "challenge" && !env::args().any(|word| selects_program(&word));
+    (is_unknown && lacks_program).then(|| with_bin(program))
+}
+
+/// Says how to test a program that the command line has without `--bin`.
+pub(super) fn with_bin(program: &str) -> String {
+    let mut words: Vec<String> = env::args().skip(1).collect();
+    if let Some(place) = words.iter().rposition(|word| word == program) {
+        words.insert(place, "--bin".to_owned());
     }
-    let place = words.iter().position(|word| word == program)?;
-    words.insert(place, "--bin".to_owned());
     let command = shell_command(&[this_program(), words].concat());
-    Some(format!(
+    format!(
         "unexpected argument {program}. To test this program, type --bin before it:\n  {command}"
-    ))
+    )
 }
 
 /// Returns a hint for an unknown workload: the workload of a challenge with that name, or how to use

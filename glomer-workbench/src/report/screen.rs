@@ -5,7 +5,7 @@ use maud::{DOCTYPE, Markup, PreEscaped, html};
 
 use super::page::{self, PageParts};
 use super::{ReportInput, STYLE, lamport, playback, why};
-use crate::outcome::ending::Reader;
+use crate::outcome::judge::ending::Reader;
 
 /// The scripts of this page alone. The last one needs all others.
 pub(super) const SCRIPT: &str = include_str!("page.js");

@@ -1,7 +1,7 @@
 //! The page opens at the subject of a sentence of *Why*, and a click on a sentence selects its subject.
 
+use glomer_workbench::internal::outcome::checks::verdicts::check_history;
 use glomer_workbench::internal::outcome::explanation::Explanation;
-use glomer_workbench::internal::outcome::verdicts::check_history;
 use glomer_workbench::workloads::Setting;
 use serde_json::json;
 

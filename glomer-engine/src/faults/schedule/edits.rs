@@ -4,17 +4,11 @@ use super::*;
 
 /// The methods of [`Schedule`] that are not part of the API.
 pub trait ScheduleExt {
-    /// Returns the value of an option, in its long form, of the command that created the schedule.
-    fn recorded(&self, option: &str) -> Option<&str>;
-
     /// Returns the arguments of the command that created the schedule, as its file has them.
     fn command(&self) -> &[String];
 
     /// Sets the arguments that [`command`](ScheduleExt::command) returns.
     fn set_command(&mut self, words: Vec<String>);
-
-    /// Returns whether the arguments are a whole command. A schedule of a test may have options alone.
-    fn has_command(&self) -> bool;
 
     /// Returns the schedule without these operations, and without the operations that depend on
     /// them.
@@ -67,29 +61,12 @@ pub trait ScheduleExt {
 }
 
 impl ScheduleExt for Schedule {
-    fn recorded(&self, option: &str) -> Option<&str> {
-        let words = self.command().split(|word| word == "--").next()?;
-        // The last value of a repeated option counts.
-        words.iter().enumerate().rev().find_map(|(place, word)| {
-            match word.strip_prefix(option)? {
-                "" => words.get(place + 1).map(String::as_str),
-                rest => rest.strip_prefix('='),
-            }
-        })
-    }
-
     fn command(&self) -> &[String] {
         &self.arguments[..self.arguments.len() - usize::from(self.keeps_order())]
     }
 
     fn set_command(&mut self, words: Vec<String>) {
         self.arguments.splice(..self.command().len(), words);
-    }
-
-    fn has_command(&self) -> bool {
-        self.arguments
-            .first()
-            .is_some_and(|word| !word.starts_with('-'))
     }
 
     fn without_operations(&self, removed: Range<usize>, workload: &AnyWorkload) -> Schedule {

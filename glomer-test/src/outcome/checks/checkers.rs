@@ -1,13 +1,13 @@
 //! Turns the verdicts of the checkers into findings.
 
+use super::expectations::Expectations;
+use super::verdicts::Verdicts;
 use crate::drivers::run::Run;
 use crate::edn::Edn;
 use crate::faults::plan::Plan;
 use crate::internal::period::FaultPeriod;
 use crate::internal::{ReasonExt, VerdictExt, without_numbers};
-use crate::outcome::expectations::Expectations;
-use crate::outcome::finding::{Finding, Kind};
-use crate::outcome::verdicts::Verdicts;
+use crate::outcome::judge::finding::{Finding, Kind};
 use crate::verdict::{Reason, Validity, Verdict};
 
 /// The figures of checkers that name a failure, unless they are empty or 0.
@@ -55,19 +55,22 @@ pub(super) fn findings(
         let all_dead = |span: (i64, i64)| all_dead(faults, &expected.setting.nodes, span);
         match verdict.reasons() {
             _ if verdict.validity() == Validity::True => {}
-            [] => findings.push(Finding {
+            [] => findings.push(Finding::Rejected {
+                kind,
                 name: name(&failed_figures(verdict).join(", ")),
                 all_dead: all_dead((i64::MIN, i64::MAX)),
-                ..Finding::new(kind, reason_of_figures(verdict))
+                place: None,
+                reason: Box::new(reason_of_figures(verdict)),
             }),
             reasons => findings.extend(reasons.iter().map(|reason| {
                 // The headlines of Glomer's own checkers differ only in numbers.
                 let is_own: bool = kind == of_workload && expected.workload.is_own();
-                Finding {
+                Finding::Rejected {
+                    kind,
                     name: name(&reason.kind()),
                     place: reason.place().filter(|_| is_own).map(ToString::to_string),
                     all_dead: !faults.is_empty() && all_dead(span(run, reason)),
-                    ..Finding::new(kind, reason.clone())
+                    reason: Box::new(reason.clone()),
                 }
             })),
         }

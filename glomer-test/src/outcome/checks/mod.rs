@@ -1,19 +1,23 @@
 //! The checks, which turn the record of a run into [findings](Finding). None of them knows the rules.
 
+pub mod answers;
 mod checkers;
+pub(crate) mod expectations;
 mod nodes;
 mod progress;
 mod requests;
+pub mod verdicts;
 
 use serde::{Deserialize, Serialize};
 
-use super::answers::Answers;
-use super::expectations::Expectations;
-use super::finding::{Finding, Kind};
-use super::verdicts::Verdicts;
+use self::answers::Answers;
+use self::expectations::Expectations;
+pub(crate) use self::progress::Scope;
+pub use self::progress::Symptom;
+use self::verdicts::Verdicts;
 use crate::drivers::run::Run;
 use crate::faults::plan::Plan;
-use crate::verdict::Reason;
+use crate::outcome::judge::finding::Finding;
 
 /// A check of a `Test` that failed. Only the test has its code, so a stored run keeps this result.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -22,22 +26,6 @@ pub struct FailedCheck {
     pub text: String,
     /// The place of the assertion in the source. Earlier versions did not store it.
     pub place: Option<String>,
-}
-
-impl FailedCheck {
-    pub(super) fn finding(&self) -> Finding {
-        let mut lines = self.text.lines().filter(|line| !line.is_empty());
-        let first: &str = lines.next().unwrap_or_default().trim_end_matches('.');
-        let reason = Reason::new(match &self.place {
-            Some(place) => format!("{first} (a check of the test at {place})"),
-            None => first.to_owned(),
-        });
-        let reason = lines.fold(reason, |reason, line| reason.because(line, []));
-        Finding {
-            place: self.place.clone(),
-            ..Finding::new(Kind::FailedCheck, reason)
-        }
-    }
 }
 
 /// Returns all findings of a run.
@@ -58,8 +46,7 @@ pub(super) fn findings(
         }
     }
     if answers.operations == 0 {
-        let reason = Reason::new("clients performed no operation, so the run shows nothing");
-        findings.push(Finding::new(Kind::NoOperation, reason));
+        findings.push(Finding::NoOperation);
     }
     findings
 }

@@ -2,13 +2,12 @@
 
 use std::time::Duration;
 
+use super::answers::Answers;
 use crate::drivers::run::Run;
 use crate::faults::plan::Plan;
 use crate::history::{Op, Process};
-use crate::internal::{Answer, ScheduleExt, SettingExt, counted};
-use crate::outcome::answers::Answers;
-use crate::outcome::finding::{Finding, Kind};
-use crate::verdict::Reason;
+use crate::internal::{Answer, ScheduleExt, SettingExt};
+use crate::outcome::judge::finding::{Finding, Requests};
 
 /// A correct node may need this many mean latencies for an operation.
 const LATENCIES: u32 = 20;
@@ -40,8 +39,8 @@ pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding
         }
     }
     let doubts = [
-        doubt(&timeouts, "timed out without a fault"),
-        doubt(&rejections, "failed as malformed or not supported"),
+        any(&timeouts).map(Finding::TimedOut),
+        any(&rejections).map(Finding::Unsupported),
     ];
     doubts.into_iter().flatten().collect()
 }
@@ -66,13 +65,11 @@ fn first_fault(run: &Run) -> i64 {
         .unwrap_or(i64::MAX)
 }
 
-fn doubt(requests: &[(&Op, &str)], what: &str) -> Option<Finding> {
-    let (first, node) = requests.first()?;
-    let reason = Reason::new(format!("{} {what}", counted(requests.len(), "operation")));
-    let (f, time) = (&first.f, first.time as f64 / 1e9);
-    let text: String = format!("The first was the `{f}` of {time:.3} s at {node}.");
-    Some(Finding::new(
-        Kind::Doubt,
-        reason.because(text, [first.index]),
-    ))
+fn any(requests: &[(&Op, &str)]) -> Option<Requests> {
+    let &(first, node) = requests.first()?;
+    Some(Requests {
+        count: requests.len(),
+        first: Box::new(first.clone()),
+        node: node.to_owned(),
+    })
 }

@@ -6,9 +6,9 @@ use std::sync::Arc;
 use glomer_runtime::driver::is_client;
 use serde::Serialize;
 
+use super::journal_body::JournalBody;
 use crate::edn::Edn;
 use crate::engine::journal::{EventKind, Journal};
-use crate::outcome::journal_body::JournalBody;
 
 /// Maximum number of events from which fields are inferred, from the start of the run.
 const EVENTS: usize = 50_000;
@@ -54,9 +54,11 @@ impl ValueFields {
             event.kind == EventKind::Send && !is_reply
         });
         let mut nodes: HashSet<Arc<str>> = HashSet::new();
+        let mut room: usize = JournalBody::ROOM;
+        let mut parse = |body: &str| JournalBody::parse_within(body, &mut room);
         let sent: Vec<(bool, JournalBody)> = sent
             .inspect(|event| nodes.extend([event.src.clone(), event.dest.clone()]))
-            .map(|event| (is_client(&event.src), JournalBody::parse(&event.body)))
+            .map(|event| (is_client(&event.src), parse(&event.body)))
             .collect();
         fields.infer(&sent);
         for (is_request, body) in &sent {

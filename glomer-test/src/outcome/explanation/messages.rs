@@ -9,12 +9,12 @@ use glomer_runtime::sim::Dropped;
 use memchr::memmem;
 
 use super::fields::ValueFields;
+use super::journal_body::JournalBody;
 use super::neighbours::NeighbourGraph;
 use crate::edn::Edn;
 use crate::engine::journal::{EventKind, Journal, NetEvent, involves_client};
 use crate::internal::period::{Change, FaultPeriod};
 use crate::internal::{Sentence, Subject, capital, counted, listed};
-use crate::outcome::journal_body::JournalBody;
 use crate::verdict::Carried;
 
 /// Maximum number of messages that are marked for a value. If there are more, the marked ones are

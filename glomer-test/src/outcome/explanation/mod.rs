@@ -4,12 +4,20 @@
 //! happened to the messages that carried a missing value.
 
 mod copied_requests;
+pub mod diagram;
 pub mod fields;
+mod findings;
+pub mod incident;
+pub mod journal_body;
 mod messages;
 mod neighbours;
 mod replies;
 mod stale_reads;
+pub(crate) mod states;
 mod store_calls;
+pub(crate) mod traffic;
+mod unhandled;
+pub mod wrap;
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -19,15 +27,16 @@ use self::copied_requests::{CopiedRequest, Handling};
 use self::fields::ValueFields;
 use self::messages::Messages;
 use self::stale_reads::StaleRead;
-use super::expectations::Expectations;
-use super::finding::{Finding, Kind};
-use super::traffic::Traffic;
-use super::wrap::shortened;
+use self::traffic::Traffic;
+use self::wrap::shortened;
 use crate::drivers::run::Run;
+use crate::drivers::unhandled::ErrorEvent;
 use crate::edn::Edn;
+use crate::faults::plan::Plan;
 use crate::faults::{Faults, MessageChange};
 use crate::history::Process;
 use crate::internal::{AnyWorkload, Cast, ReasonExt, SettingExt, Subject};
+use crate::outcome::judge::finding::{Finding, Kind};
 use crate::verdict::{Reason, Validity, Verdict};
 use crate::workloads::Setting;
 
@@ -50,6 +59,8 @@ pub struct Explanation {
     leading: usize,
     /// Number of further reasons.
     left_out: usize,
+    /// The errors that the first reason quotes.
+    pub(crate) quoted: Vec<ErrorEvent>,
     /// A change to a message with which the run would have been valid.
     #[doc(hidden)]
     pub remedy: Option<MessageChange>,
@@ -68,6 +79,7 @@ impl Explanation {
             reasons: reasons.by_ref().take(MOST).cloned().collect(),
             leading: 0,
             left_out: reasons.count(),
+            quoted: Vec::new(),
             remedy: None,
         }
     }
@@ -97,19 +109,15 @@ impl Explanation {
     }
 
     /// Explains the findings of the checkers in a run, and adds what happened to messages.
-    pub(super) fn of_findings(
-        findings: &[&Finding],
-        run: &Run,
-        expected: &Expectations,
-    ) -> Explanation {
-        let reasons = findings.iter().take(MOST).map(|it| it.reason.clone());
+    pub(super) fn of_findings(findings: &[&Finding], run: &Run, plan: &Plan) -> Explanation {
+        let reasons = findings.iter().take(MOST).map(|it| it.reason(run, plan));
         let why = Explanation {
             reasons: reasons.collect(),
             left_out: findings.len().saturating_sub(MOST),
             ..Explanation::default()
         };
-        let is_unavailable = findings.iter().any(|it| it.kind == Kind::TooFewSucceeded);
-        let (workload, setting) = (&expected.workload, &expected.setting);
+        let is_unavailable = findings.iter().any(|it| it.kind() == Kind::TooFewSucceeded);
+        let (workload, setting) = (&plan.workload, &plan.setting);
         why.with_messages(run, workload, setting, is_unavailable)
     }
 

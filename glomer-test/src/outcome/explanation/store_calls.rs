@@ -3,9 +3,9 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use super::journal_body::JournalBody;
 use crate::edn::Edn;
 use crate::engine::journal::{EventKind, Journal, NetEvent};
-use crate::outcome::journal_body::JournalBody;
 
 /// One delivery of a request to a key-value service, and the reply.
 pub(super) struct StoreCall {

@@ -1,7 +1,12 @@
 //! The challenges, with their options and targets.
 
+use std::time::Duration;
+
+use crate::checker::{Availability, ConsistencyModel};
+use crate::faults::Partition;
 use crate::internal::set_full;
-use crate::outcome::tested::Tested;
+use crate::outcome::case::{Case, Concurrency};
+use crate::outcome::results::tested::Tested;
 
 /// A challenge.
 pub(super) struct Challenge {
@@ -9,8 +14,9 @@ pub(super) struct Challenge {
     pub(super) about: &'static str,
     /// Possible names of the program, the best one first.
     pub(super) programs: &'static [&'static str],
-    /// Options of `glomer test`, as on the page of the challenge.
-    pub(super) options: &'static str,
+    pub(super) workload: &'static str,
+    /// Returns the settings on the page of the challenge.
+    pub(super) case: fn() -> Case,
     /// Targets that the run must meet besides being valid.
     pub(super) targets: &'static [ChallengeTarget],
 }
@@ -60,6 +66,31 @@ const REPLICATION: ChallengeTarget = ChallengeTarget {
     unit: "",
 };
 
+fn load(nodes: usize, seconds: u64, rate: f64) -> Case {
+    Case {
+        node_count: Some(nodes),
+        time_limit: Some(Duration::from_secs(seconds)),
+        rate: Some(rate),
+        ..Case::default()
+    }
+}
+
+fn busy(nodes: usize) -> Case {
+    Case {
+        concurrency: Some(Concurrency::PerNode(2)),
+        ..load(nodes, 20, 1_000.0)
+    }
+}
+
+fn transactions(nodes: usize, model: &str) -> Case {
+    let model: ConsistencyModel = model.parse().expect("the checker knows this model");
+    Case {
+        consistency_models: Some(vec![model]),
+        availability: Some(Availability::Total),
+        ..busy(nodes)
+    }
+}
+
 const BROADCAST: &[&str] = &["broadcast"];
 const TXN: &[&str] = &["txn_rw_register", "txn"];
 
@@ -69,98 +100,134 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         name: "1",
         about: "Echo",
         programs: &["echo"],
-        options: "-w echo --node-count 1 --time-limit 10",
+        workload: "echo",
+        case: || load(1, 10, 5.0),
         targets: &[],
     },
     Challenge {
         name: "2",
         about: "Unique ids, totally available under partitions",
         programs: &["unique_ids"],
-        options: "-w unique-ids --node-count 3 --time-limit 30 --rate 1000 --availability total --nemesis partition",
+        workload: "unique-ids",
+        case: || Case {
+            availability: Some(Availability::Total),
+            nemesis: Some(Partition.into()),
+            ..load(3, 30, 1000.0)
+        },
         targets: &[],
     },
     Challenge {
         name: "3a",
         about: "Broadcast on one node",
         programs: BROADCAST,
-        options: "-w broadcast --node-count 1 --time-limit 20 --rate 10",
+        workload: "broadcast",
+        case: || load(1, 20, 10.0),
         targets: &[],
     },
     Challenge {
         name: "3b",
         about: "Broadcast on several nodes",
         programs: BROADCAST,
-        options: "-w broadcast --node-count 5 --time-limit 20 --rate 10",
+        workload: "broadcast",
+        case: || load(5, 20, 10.0),
         targets: &[],
     },
     Challenge {
         name: "3c",
         about: "Broadcast under partitions",
         programs: BROADCAST,
-        options: "-w broadcast --node-count 5 --time-limit 20 --rate 10 --nemesis partition",
+        workload: "broadcast",
+        case: || Case {
+            nemesis: Some(Partition.into()),
+            ..load(5, 20, 10.0)
+        },
         targets: &[],
     },
     Challenge {
         name: "3d",
         about: "Broadcast with few messages, and fast",
         programs: BROADCAST,
-        options: "-w broadcast --node-count 25 --time-limit 20 --rate 100 --latency 100",
+        workload: "broadcast",
+        case: || Case {
+            latency: Some(Duration::from_millis(100)),
+            ..load(25, 20, 100.0)
+        },
         targets: &[messages(30.0), median(400.0), maximum(600.0)],
     },
     Challenge {
         name: "3e",
         about: "Broadcast with fewer messages",
         programs: BROADCAST,
-        options: "-w broadcast --node-count 25 --time-limit 20 --rate 100 --latency 100",
+        workload: "broadcast",
+        case: || Case {
+            latency: Some(Duration::from_millis(100)),
+            ..load(25, 20, 100.0)
+        },
         targets: &[messages(20.0), median(1_000.0), maximum(2_000.0)],
     },
     Challenge {
         name: "4",
         about: "A counter that only grows, under partitions",
         programs: &["g_counter", "counter"],
-        options: "-w g-counter --node-count 3 --time-limit 20 --rate 100 --nemesis partition",
+        workload: "g-counter",
+        case: || Case {
+            nemesis: Some(Partition.into()),
+            ..load(3, 20, 100.0)
+        },
         targets: &[],
     },
     Challenge {
         name: "5a",
         about: "Kafka-style logs on one node",
         programs: &["kafka_single", "kafka"],
-        options: "-w kafka --node-count 1 --concurrency 2n --time-limit 20 --rate 1000",
+        workload: "kafka",
+        case: || busy(1),
         targets: &[],
     },
     Challenge {
         name: "5b",
         about: "Kafka-style logs on several nodes",
         programs: &["kafka"],
-        options: "-w kafka --node-count 2 --concurrency 2n --time-limit 20 --rate 1000",
+        workload: "kafka",
+        case: || busy(2),
         targets: &[],
     },
     Challenge {
         name: "5c",
         about: "Kafka-style logs, efficiently",
         programs: &["kafka_efficient", "kafka"],
-        options: "-w kafka --node-count 2 --concurrency 2n --time-limit 20 --rate 1000",
+        workload: "kafka",
+        case: || busy(2),
         targets: &[],
     },
     Challenge {
         name: "6a",
         about: "Transactions on one node",
         programs: TXN,
-        options: "-w txn-rw-register --node-count 1 --concurrency 2n --time-limit 20 --rate 1000 --consistency-models read-uncommitted --availability total",
+        workload: "txn-rw-register",
+        case: || transactions(1, "read-uncommitted"),
         targets: &[],
     },
     Challenge {
         name: "6b",
         about: "Read-uncommitted transactions, totally available under partitions",
         programs: TXN,
-        options: "-w txn-rw-register --node-count 2 --concurrency 2n --time-limit 20 --rate 1000 --consistency-models read-uncommitted --availability total --nemesis partition",
+        workload: "txn-rw-register",
+        case: || Case {
+            nemesis: Some(Partition.into()),
+            ..transactions(2, "read-uncommitted")
+        },
         targets: &[REPLICATION],
     },
     Challenge {
         name: "6c",
         about: "Read-committed transactions, totally available under partitions",
         programs: TXN,
-        options: "-w txn-rw-register --node-count 2 --concurrency 2n --time-limit 20 --rate 1000 --consistency-models read-committed --availability total --nemesis partition",
+        workload: "txn-rw-register",
+        case: || Case {
+            nemesis: Some(Partition.into()),
+            ..transactions(2, "read-committed")
+        },
         targets: &[REPLICATION],
     },
 ];

@@ -7,8 +7,8 @@ use clap::builder::{PossibleValue, PossibleValuesParser};
 use clap::parser::ValueSource;
 
 use crate::checker::{Availability, Bank, ConsistencyModel};
-use crate::command::layout::print_error;
-use crate::command::stored_options::CheckOptions;
+use crate::command::stored::settings::CheckOptions;
+use crate::command::terminal::layout::print_error;
 use crate::edn::Edn;
 use crate::history::Reader;
 use crate::internal::Workloads;
@@ -135,7 +135,7 @@ impl Args {
             .consistency_models
             .take_if(|_| !self.has_default_models);
         stored.availability.take_if(|_| self.availability.is_some());
-        let words = stored.to_args();
+        let words = stored.case().options();
         if !words.is_empty() {
             let (words, file) = (words.join(" "), dir.join(stored.file));
             print_error(&format!("Checking with {words}, from {}", file.display()));

@@ -5,16 +5,17 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use super::{Args, shown};
-use crate::command::brief::Paint;
-use crate::command::layout::{print, print_error};
-use crate::command::{stored, stored_options};
+use crate::command::stored;
+use crate::command::stored::settings;
+use crate::command::terminal::brief::Paint;
+use crate::command::terminal::layout::{print, print_error};
 use crate::drivers::terminal;
 use crate::edn::Edn;
 use crate::history::History;
 use crate::internal::Workloads;
-use crate::outcome::ending::{Ending, Reader};
-use crate::outcome::summary::Summary;
-use crate::outcome::verdicts::Verdicts;
+use crate::outcome::checks::verdicts::Verdicts;
+use crate::outcome::judge::ending::{Ending, Reader};
+use crate::outcome::search::summary::Summary;
 use crate::report::save::HISTORIES;
 use crate::report::store;
 use crate::verdict::{Validity, Verdict};
@@ -33,7 +34,7 @@ pub(super) fn run_of(args: &Args) -> io::Result<Option<PathBuf>> {
         return Ok(None);
     }
     let is_of_run = match &args.workload {
-        Some(given) => *given == stored_options::schedule(&dir)?.schedule.workload,
+        Some(given) => *given == settings::schedule(&dir)?.schedule.workload,
         None => true,
     };
     Ok(is_of_run.then_some(dir))
@@ -44,8 +45,8 @@ pub(super) fn run_of(args: &Args) -> io::Result<Option<PathBuf>> {
 /// # Errors
 /// If a file of the run is missing, cut or damaged.
 pub(super) fn check(dir: &Path, args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
-    let attempt = stored::load(dir, None, workloads, None)?.attempt;
-    let (results, workload) = (&attempt.results, &attempt.plan.workload);
+    let tested = stored::load(dir, None, workloads, None)?.tested;
+    let (results, workload) = (&tested.results, &tested.plan.workload);
     print_error(&format!(
         "Checking {} as a run of {workload}, with its options",
         dir.display()
@@ -60,19 +61,19 @@ pub(super) fn check(dir: &Path, args: &Args, workloads: &Workloads) -> io::Resul
         }
         print(&map.shown(Edn::RESULTS_WIDTH))?;
     }
-    let why = attempt.why();
+    let why = tested.why();
     for text in results.warnings.iter().chain([&why]) {
         if !text.is_empty() {
             print_error(text);
         }
     }
-    let summary = Summary::of(&attempt);
+    let summary = Summary::of(&tested);
     if is_for_person {
         print(&Paint::of_stdout().closing(&summary))?;
     } else if let (Ending::Valid, Some(caveat)) = (summary.ending(), summary.caveat()) {
         print_error(&Ending::Valid.closing(Some(&caveat), Reader::Script));
     }
-    Ok(attempt.ending().exit_code())
+    Ok(tested.ending().exit_code())
 }
 
 /// Returns whether the file is the history of a run that ended before its final phase was over.

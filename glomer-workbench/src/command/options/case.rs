@@ -1,135 +1,388 @@
-//! Converts between the options and the [`Case`] of a run.
+//! The options that fill the [`Case`] of a run.
 
-use clap::{Args as _, Command, FromArgMatches};
-use glomer_runtime::sim::{Delivery, Latency};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
 
-use super::{ClockKind, DeliveryOrder, GivenArguments, LatencyDist, TestOptions};
-use crate::command::program::{self, ProgramOptions};
-use crate::faults::plan::Plan;
-use crate::outcome::case::{Case, Settings, millis, seconds};
+use clap::ArgAction;
+use glomer_checkers::input::read_within;
+use glomer_runtime::driver::{NodeName, NodeNameError};
 
-impl TestOptions {
-    /// Returns the case of the run with these options and this plan.
-    pub(in crate::command) fn case(&self, plan: &Plan) -> Case {
-        Case {
-            settings: Settings {
-                traced: self.traced,
-                ..Settings::of(plan, self.turn_latency(plan.seed), self.availability)
-            },
+use super::program::ProgramOptions;
+use crate::checker::{Availability, ConsistencyModel};
+use crate::faults::{self, Faults, LinkKind, MessageChange};
+use crate::internal::limits::{MOST_FILE_BYTES, MOST_NODES};
+use crate::outcome::case::forms::{self, positive};
+use crate::outcome::case::{
+    Case, ClockKind, Concurrency, DeliveryOrder, LatencyDist, NemesisTargets, NemesisTiming,
+    duration,
+};
+use crate::workloads::Topology;
+
+/// The workload unless the user or a schedule names one, as under Maelstrom.
+pub(in crate::command) const DEFAULT_WORKLOAD: &str = "lin-kv";
+
+/// The options that describe a run. Their defaults only serve the help: an option that the user omits is `None`.
+#[derive(Clone, Debug, clap::Args)]
+pub struct CaseOptions {
+    /// Workload: the requests that clients send, and the check of the results
+    #[arg(short, long, value_name = "NAME", default_value = DEFAULT_WORKLOAD)]
+    #[arg(help_heading = "What to run")]
+    pub workload: Option<String>,
+
+    /// The program that the nodes run.
+    #[command(flatten)]
+    pub program: ProgramOptions,
+
+    /// Number of nodes, which are called n0, n1 and so on
+    ///
+    /// Default: five nodes, n1 to n5.
+    #[arg(long, value_name = "NUM", value_parser = forms::NODE_COUNT.read)]
+    #[arg(help_heading = "What to run")]
+    pub node_count: Option<usize>,
+
+    /// Names of the nodes, separated by commas. --node-count overrides them
+    #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = node_name)]
+    #[arg(help_heading = "What to run", hide_short_help = true)]
+    pub nodes: Vec<String>,
+
+    /// Name of one node. May be repeated
+    #[arg(short = 'n', long = "node", value_name = "NAME", value_parser = node_name, action = ArgAction::Append)]
+    #[arg(help_heading = "What to run", hide_short_help = true)]
+    pub node: Vec<String>,
+
+    /// File with the names of the nodes, one per line
+    #[arg(long, value_name = "FILE")]
+    #[arg(help_heading = "What to run", hide_short_help = true)]
+    pub nodes_file: Option<PathBuf>,
+
+    /// Number of concurrent clients; 2n means two for each node
+    ///
+    /// Default: the seed chooses 1n or 2n; in a search, also 4n.
+    #[arg(
+        long,
+        value_name = "NUM",
+        default_value = "1n",
+        hide_default_value = true
+    )]
+    #[arg(help_heading = "Load")]
+    pub concurrency: Option<Concurrency>,
+
+    /// Time for which clients send requests, in seconds
+    ///
+    /// The whole run is longer: nodes start before it, and recover from faults after it.
+    #[arg(long, value_name = "SECONDS", default_value = "60", value_parser = positive::<u64>)]
+    #[arg(help_heading = "Load")]
+    pub time_limit: Option<u64>,
+
+    /// Average number of operations that clients start per second
+    #[arg(long, value_name = "PER SECOND", default_value = "5", value_parser = forms::RATE.read)]
+    #[arg(help_heading = "Load")]
+    pub rate: Option<f64>,
+
+    /// Average latency of messages between nodes, in ms
+    #[arg(long, value_name = "MILLIS", default_value = "0", value_parser = forms::LATENCY.read)]
+    #[arg(help_heading = "Network")]
+    pub latency: Option<Duration>,
+
+    /// Distribution of latencies around their average
+    #[arg(long, value_name = "TYPE", default_value = "constant")]
+    #[arg(help_heading = "Network", hide_short_help = true)]
+    pub latency_dist: Option<LatencyDist>,
+
+    /// How messages wait for their latency to pass
+    #[arg(long, value_name = "HOW", default_value = "in-turn")]
+    #[arg(help_heading = "Network", hide_short_help = true)]
+    pub delivery: Option<DeliveryOrder>,
+
+    /// What links between nodes guarantee, in virtual time: unordered, ordered or tcp
+    ///
+    /// On an unordered link, messages may overtake each other. An ordered link delivers them in order and
+    /// once. If a fault drops one, the link loses all messages until the nodes connect again. tcp is like
+    /// ordered, and both nodes also get {"type":"reconnected"} for each new connection.
+    #[arg(long, value_name = "KIND", default_value = "unordered")]
+    #[arg(help_heading = "Network", hide_short_help = true)]
+    pub links: Option<LinkKind>,
+
+    /// Faults to inject.
+    #[arg(long, value_name = "FAULTS", value_delimiter = ',', value_parser = faults::set_or_fault)]
+    #[arg(help = faults_to_choose_from())]
+    #[arg(help_heading = "Faults")]
+    pub nemesis: Vec<Faults>,
+
+    /// Average time until a fault begins or ends again, in seconds
+    #[arg(long, value_name = "SECONDS", default_value = "10", value_parser = forms::INTERVAL.read)]
+    #[arg(help_heading = "Faults")]
+    pub nemesis_interval: Option<Duration>,
+
+    /// Nodes that a fault such as kill or pause strikes at a time
+    #[arg(long, value_name = "NODES", default_value = "any")]
+    #[arg(help_heading = "Faults", hide_short_help = true)]
+    pub nemesis_targets: Option<NemesisTargets>,
+
+    /// When faults are active
+    ///
+    /// Default: shared for a set of faults and for most seeds of a search, otherwise separate.
+    #[arg(long, value_name = "HOW")]
+    #[arg(help_heading = "Faults", hide_short_help = true)]
+    pub nemesis_timing: Option<NemesisTiming>,
+
+    /// Arrangement of the nodes that the broadcast workload suggests to them
+    #[arg(long, value_name = "SPEC", default_value = "grid")]
+    #[arg(help_heading = "Load", hide_short_help = true)]
+    pub topology: Option<Topology>,
+
+    /// Fraction of operations that must succeed: a number from 0 to 1, or total
+    #[arg(long, value_name = "EXPECTED")]
+    #[arg(help_heading = "Checks", hide_short_help = true)]
+    pub availability: Option<Availability>,
+
+    /// End each run on a calm network: repeat final reads that lack something, and probe each node
+    #[arg(long, value_name = "BOOL", action = ArgAction::Set, default_value = "true")]
+    #[arg(help_heading = "Checks", hide_short_help = true)]
+    pub probes: Option<bool>,
+
+    /// Timeout for the reply to init, in seconds
+    #[arg(long, value_name = "SECONDS", default_value = "10", value_parser = forms::SECONDS.read)]
+    #[arg(help_heading = "Checks", hide_short_help = true)]
+    pub init_timeout: Option<Duration>,
+
+    /// Fail a run in which a node is stuck: it passes no probe for 30 s
+    #[arg(long, value_name = "BOOL", action = ArgAction::Set, num_args = 0..=1)]
+    #[arg(default_value = "false", default_missing_value = "true")]
+    #[arg(help_heading = "Checks", hide_short_help = true)]
+    pub require_progress: Option<bool>,
+
+    /// Consistency models that transactions must satisfy, separated by commas
+    #[arg(
+        long,
+        value_name = "MODELS",
+        value_delimiter = ',',
+        default_value = "strict-serializable"
+    )]
+    #[arg(help_heading = "Checks", hide_short_help = true)]
+    pub consistency_models: Option<Vec<ConsistencyModel>>,
+
+    /// Program that checks the state of each node after its turns, in virtual time
+    ///
+    /// The program reads a line for each new state, such as {"time":1.2,"node":"n1","state":{"term":3}}. It
+    /// replies with an empty line, or with a line that describes the violation.
+    #[arg(long, value_name = "PROGRAM")]
+    #[arg(help_heading = "Checks")]
+    pub always: Vec<PathBuf>,
+
+    /// Program that checks the states of all nodes after the faults, in virtual time
+    ///
+    /// Nodes first get the --recovery-time on a calm network. The program gets one line of JSON, such as
+    /// {"time":30.0,"states":{"n1":{"term":3}}}, and replies with a line: what is wrong, or nothing.
+    #[arg(long, value_name = "PROGRAM")]
+    #[arg(help_heading = "Checks", hide_short_help = true)]
+    pub eventually: Vec<PathBuf>,
+
+    /// Number of keys that transactions choose from at a time. Default: 10
+    #[arg(long, value_name = "INT", value_parser = forms::KEY_COUNT.read)]
+    #[arg(help_heading = "Load", hide_short_help = true)]
+    pub key_count: Option<usize>,
+
+    /// Maximum number of operations in a transaction
+    #[arg(long, value_name = "INT", default_value = "4")]
+    #[arg(value_parser = forms::TXN_LENGTH.read)]
+    #[arg(help_heading = "Load", hide_short_help = true)]
+    pub max_txn_length: Option<usize>,
+
+    /// Maximum number of writes to a key, by transactions and in kafka
+    #[arg(long, value_name = "INT", default_value = "16", value_parser = forms::POSITIVE.read)]
+    #[arg(help_heading = "Load", hide_short_help = true)]
+    pub max_writes_per_key: Option<u64>,
+
+    /// Real or virtual time
+    #[arg(long, value_name = "CLOCK", default_value = "real")]
+    #[arg(help_heading = "What to run")]
+    pub clock: Option<ClockKind>,
+
+    /// Take the time and the random numbers of a Glomer node from the seed, in virtual time
+    ///
+    /// Use this if a library in the node calls Instant::now or thread_rng, or iterates over a HashMap, so
+    /// that a seed does not repeat its run. The node then runs under glomer-clock, which is slower, and
+    /// needs Linux and the permission to use ptrace.
+    #[arg(long, value_name = "BOOL", action = ArgAction::Set, num_args = 0..=1)]
+    #[arg(default_value = "false", default_missing_value = "true")]
+    #[arg(help_heading = "What to run", hide_short_help = true)]
+    pub traced: Option<bool>,
+
+    /// Maximum random delay before a node handles a message, in ms, in virtual time
+    ///
+    /// It lets messages of different senders race, as they do in real time. Default: the seed draws 2, 5 or
+    /// 10.
+    #[arg(long, value_name = "MILLIS", value_parser = forms::MILLIS.read)]
+    #[arg(help_heading = "Network", hide_short_help = true)]
+    pub turn_latency: Option<Duration>,
+
+    /// Probability that a message between nodes gets lost
+    ///
+    /// It applies during the whole run, or only during the fault with --nemesis loss. Default with that
+    /// fault: 0.5.
+    #[arg(long, value_name = "P", value_parser = forms::PROBABILITY.read)]
+    #[arg(help_heading = "Network", hide_short_help = true)]
+    pub p_loss: Option<f64>,
+
+    /// Probability that a message between nodes arrives twice
+    ///
+    /// It applies during the whole run, or only during the fault with --nemesis duplicate. Default with
+    /// that fault: 0.5.
+    #[arg(long, value_name = "P", value_parser = forms::PROBABILITY.read)]
+    #[arg(help_heading = "Network", hide_short_help = true)]
+    pub p_duplicate: Option<f64>,
+
+    /// Time to recover from faults before the final operations, in seconds
+    ///
+    /// If you set it, a value that arrives later makes the run invalid.
+    #[arg(long, value_name = "SECONDS", default_value = "10", value_parser = forms::SECONDS.read)]
+    #[arg(help_heading = "Faults", hide_short_help = true)]
+    pub recovery_time: Option<Duration>,
+
+    /// Value of an option that nodes ask for with cx.choose, in virtual time
+    ///
+    /// May be repeated. Default: a value that the seed draws in a search, otherwise the first one.
+    #[arg(long, value_name = "NAME=VALUE", value_parser = choice)]
+    #[arg(help_heading = "Seeds and searches", hide_short_help = true)]
+    pub choose: Vec<(String, String)>,
+
+    /// Replay the operations and faults of this file, such as schedule.json
+    ///
+    /// The workload, the seed and each other setting that you do not give have their recorded values. Glomer never
+    /// takes a program from the file.
+    #[arg(long, value_name = "FILE")]
+    #[arg(help_heading = "Repeat a run")]
+    pub schedule: Option<PathBuf>,
+
+    /// Change the fate of one message in virtual time, such as drop:n0:n1:3
+    ///
+    /// That example loses the third message from n0 to n1. deliver:n0:n1:3 delivers it despite a fault, and
+    /// delay:n0:n1:3:0.5 delays it by 0.5 s. The operations and faults of the run stay the same. May be
+    /// repeated.
+    #[arg(long, value_name = "CHANGE")]
+    #[arg(help_heading = "Repeat a run", hide_short_help = true)]
+    pub what_if: Vec<MessageChange>,
+
+    /// Words that are not options. As under Maelstrom, they are arguments for the program.
+    #[arg(hide = true, value_name = "WORD")]
+    pub bare: Vec<String>,
+
+    /// Arguments for the program
+    ///
+    /// Nodes run in the temporary directory, or in virtual time in an empty one, so paths must be absolute.
+    #[arg(last = true, value_name = "ARGS")]
+    pub args: Vec<String>,
+}
+
+impl CaseOptions {
+    /// Returns the case of these options, without its schedule.
+    ///
+    /// # Errors
+    /// If the names of the nodes are wrong, or the options do not fit together.
+    pub fn to_case(&self) -> Result<Case, String> {
+        if self.eventually.len() > 1 {
+            return Err(
+                "--eventually takes one program; let that program run all checks".to_owned(),
+            );
+        }
+        let last = |programs: &[PathBuf]| programs.last().map(|it| it.display().to_string());
+        let faults = self.nemesis.iter().flat_map(Faults::iter);
+        Ok(Case {
             program: (&self.program).into(),
-            args: self.args.clone(),
-            always: self.always.last().map(|it| it.display().to_string()),
-            eventually: self.eventually.last().map(|it| it.display().to_string()),
+            args: [&*self.bare, &self.args].concat(),
+            always: last(&self.always),
+            eventually: last(&self.eventually),
+            choices: self.choose.iter().cloned().collect(),
+            nodes: match self.names() {
+                // A replay has its own nodes, and a file of names may exist only on another machine.
+                Err(_) if self.schedule.is_some() => None,
+                names => Some(names?).filter(|names| !names.is_empty()),
+            },
+            time_limit: self.time_limit.map(|seconds| duration(seconds as f64)),
+            nemesis: (!self.nemesis.is_empty()).then(|| faults.cloned().collect()),
+            node_count: self.node_count,
+            concurrency: self.concurrency,
+            rate: self.rate,
+            latency: self.latency,
+            latency_dist: self.latency_dist,
+            delivery: self.delivery,
+            links: self.links,
+            clock: self.clock,
+            traced: self.traced,
+            turn_latency: self.turn_latency,
+            nemesis_interval: self.nemesis_interval,
+            nemesis_targets: self.nemesis_targets,
+            nemesis_timing: self.nemesis_timing,
+            p_loss: self.p_loss,
+            p_duplicate: self.p_duplicate,
+            key_count: self.key_count,
+            max_txn_length: self.max_txn_length,
+            max_writes_per_key: self.max_writes_per_key,
+            topology: self.topology,
+            probes: self.probes,
+            init_timeout: self.init_timeout,
+            recovery_time: self.recovery_time,
+            require_progress: self.require_progress,
+            consistency_models: self.consistency_models.clone(),
+            availability: self.availability,
             what_if: self.what_if.clone(),
-        }
+            ..Case::default()
+        })
     }
 
-    /// Returns the options that repeat a case. All others have their defaults.
-    pub(in crate::command) fn of_case(workload: &str, case: Case) -> TestOptions {
-        let arguments = GivenArguments::of_case(workload, &case);
-        let Settings {
-            latency,
-            delivery,
-            links,
-            turn_latency,
-            traced,
-            nemesis,
-            nemesis_interval,
-            recovery_time,
-            probes,
-            init_timeout,
-            require_progress,
-            p_loss,
-            p_duplicate,
-            rate,
-            topology,
-            key_count,
-            max_txn_length,
-            max_writes_per_key,
-            consistency_models,
-            availability,
-        } = case.settings;
-        let defaults = TestOptions::defaults();
-        TestOptions {
-            workload: workload.to_owned(),
-            program: ProgramOptions::from(case.program),
-            args: case.args,
-            always: case.always.into_iter().map(Into::into).collect(),
-            eventually: case.eventually.into_iter().map(Into::into).collect(),
-            what_if: case.what_if,
-            latency: millis(latency.mean()),
-            latency_dist: match latency {
-                _ if latency == Latency::uniform(latency.mean()) => LatencyDist::Uniform,
-                _ if latency == Latency::exponential(latency.mean()) => LatencyDist::Exponential,
-                _ => LatencyDist::Constant,
-            },
-            delivery: match delivery {
-                Delivery::InTurn => DeliveryOrder::InTurn,
-                Delivery::OnTime => DeliveryOrder::OnTime,
-            },
-            links,
-            clock: turn_latency.map_or(ClockKind::Real, |_| ClockKind::Virtual),
-            turn_latency: turn_latency.map(millis),
-            traced,
-            nemesis: vec![nemesis],
-            nemesis_interval: seconds(nemesis_interval),
-            recovery_time: recovery_time.map_or(defaults.recovery_time, seconds),
-            probes,
-            init_timeout: seconds(init_timeout),
-            require_progress,
-            p_loss,
-            p_duplicate,
-            rate,
-            topology,
-            key_count,
-            max_txn_length,
-            max_writes_per_key,
-            consistency_models,
-            availability,
-            arguments,
-            ..defaults
-        }
-    }
-
-    fn defaults() -> TestOptions {
-        let command = TestOptions::augment_args(Command::new(""));
-        let command = command.mut_group(program::GROUP, |group| group.required(false));
-        let matches = command.try_get_matches_from([""]);
-        let options = matches.and_then(|matches| TestOptions::from_arg_matches(&matches));
-        options.expect("no option is required")
+    /// Returns the given names of nodes. As for Jepsen, their options add up; as for Maelstrom, `--node-count`
+    /// overrides them.
+    fn names(&self) -> Result<Vec<String>, String> {
+        let mut names: Vec<String> = match &self.nodes_file {
+            _ if self.node_count.is_some() => return Ok(Vec::new()),
+            Some(file) => names_in(file)
+                .map_err(|error| format!("--nodes-file {}: {error}", file.display()))?,
+            None => Vec::new(),
+        };
+        names.extend(self.nodes.iter().chain(&self.node).cloned());
+        NodeName::of_test(&names).map_err(|(_, error)| error.to_string())?;
+        Ok(names)
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use serde_json::to_value;
-
-    use super::*;
-    use crate::command::test;
-    use crate::internal::Workloads;
-
-    #[test]
-    fn the_options_of_a_stored_case_give_the_same_plan_and_the_same_case() {
-        let all = "test -w txn-list-append --bin -node --clock virtual --traced --turn-latency 7.5 \
-            --latency 0.3 --latency-dist uniform --delivery on-time --links tcp --nemesis kill,loss \
-            --nemesis-interval 1.14 --recovery-time 0.7 --require-progress --p-loss 0.1 --p-duplicate 0.25 \
-            --rate 33.3 --topology line --key-count 3 --max-txn-length 7 --max-writes-per-key 9 \
-            --consistency-models serializable --availability total --always check.sh \
-            --probes false --init-timeout 12 --eventually agree.sh --what-if drop:n1:n2:3 -- --rate 1";
-        let workloads = Workloads::default();
-        let parse = |words: Vec<String>| test::options(&words, &workloads).unwrap();
-        for command in [&all.replace("--bin ", "--bin="), "test -w echo --package p"] {
-            let given = parse(command.split(' ').map(str::to_owned).collect());
-            let plan = given.plan(&workloads, 1).unwrap();
-            let stored = to_value(given.case(&plan)).unwrap();
-            let case = serde_json::from_value(stored.clone()).unwrap();
-            let read = TestOptions::of_case(&given.workload, case);
-            // The printed command means the same, too.
-            for options in [parse(read.arguments.to_words()), read] {
-                let again = options.plan(&workloads, 1).unwrap();
-                assert_eq!(format!("{again:?}"), format!("{plan:?}"));
-                assert_eq!(to_value(options.case(&again)).unwrap(), stored);
-            }
-        }
+/// Reads names of nodes, one per line.
+fn names_in(file: &Path) -> Result<Vec<String>, String> {
+    let text = read_within(MOST_FILE_BYTES, file).map_err(|error| error.to_string())?;
+    let lines = text.lines().map(str::trim).enumerate();
+    let names = lines.filter(|(_, name)| !name.is_empty());
+    let names: Vec<String> = names
+        .map(|(index, name)| match name.parse::<NodeName>() {
+            Ok(_) => Ok(name.to_owned()),
+            Err(error) => Err(format!("line {}: {error}", index + 1)),
+        })
+        .collect::<Result<_, String>>()?;
+    if names.len() > MOST_NODES {
+        return Err(format!(
+            "{} names; the maximum is {MOST_NODES} nodes",
+            names.len()
+        ));
     }
+    Ok(names)
+}
+
+fn choice(text: &str) -> Result<(String, String), String> {
+    let parts = text.split_once('=');
+    let (name, value) = parts.ok_or("must be a name and a value, such as pre_vote=true")?;
+    Ok((name.to_owned(), value.to_owned()))
+}
+
+fn node_name(text: &str) -> Result<String, NodeNameError> {
+    text.parse::<NodeName>().map(|_| text.to_owned())
+}
+
+/// Returns the help text of `--nemesis`.
+fn faults_to_choose_from() -> String {
+    let faults = Faults::built_in();
+    let faults: Vec<&str> = faults.iter().map(|fault| fault.name()).collect();
+    format!(
+        "Faults to inject, separated by commas: {}. The set network has all faults of the network, and the \
+         set all adds pause and kill",
+        faults.join(", ")
+    )
 }

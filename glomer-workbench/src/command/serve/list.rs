@@ -13,7 +13,7 @@ use maud::{Markup, html};
 use super::responses::document;
 use crate::command::stored::has_related;
 use crate::command::stored::{self, live};
-use crate::command::this_program::shell_command;
+use crate::command::terminal::shell::shell_command;
 use crate::internal::{counted, without_numbers};
 use crate::report::store::{NAME, SMALLEST, has_name_of_link, is_copy};
 use crate::report::summary::RunSummary;
@@ -253,11 +253,16 @@ fn group_failures<'a>(runs: impl Iterator<Item = &'a ListedRun>) -> Vec<Vec<&'a 
             groups.push(vec![run]);
             continue;
         };
-        let (reason, verdict) = (without_numbers(reason), run.verdict());
+        // Earlier versions stored only the words of a failure.
+        let failure = run
+            .summary
+            .failure
+            .as_ref()
+            .ok_or_else(|| without_numbers(reason));
         let kind = (
             &run.workload,
-            verdict,
-            reason,
+            run.verdict(),
+            failure,
             nodes,
             options,
             faults,

@@ -137,7 +137,7 @@ impl<'a> Pages<'a> {
         let run = page.write(None)?;
         match with_comparison {
             true => page.write_comparison(&run)?,
-            false => page.link_related(&run.attempt.options.what_if)?,
+            false => page.link_related(&run.tested.case.what_if)?,
         }
         Ok(folder)
     }

@@ -10,16 +10,15 @@ use std::thread::{self, JoinHandle};
 use nix::sys::signal::kill;
 use nix::unistd::Pid;
 
-use crate::checker::Availability;
 use crate::drivers::progress::RunFollower;
 use crate::drivers::run::Run;
 use crate::engine::Engine;
 use crate::engine::journal::Journal;
 use crate::faults::plan::Plan;
 use crate::history::History;
+use crate::outcome::case::Case;
 use crate::outcome::results::Ending;
-use crate::outcome::rules::Rules;
-use crate::outcome::tested::Tested;
+use crate::outcome::results::tested::Tested;
 use crate::report::store::{self, RunDir};
 use crate::report::summary::RunSummary;
 use crate::report::{ReportInput, save};
@@ -55,12 +54,9 @@ impl Drop for Writer {
 ///
 /// # Errors
 /// If a file cannot be written.
-pub(in crate::command) fn begin(
-    availability: Option<Availability>,
-    dir: &Path,
-) -> io::Result<RunFollower> {
+pub(in crate::command) fn begin(case: &Case, dir: &Path) -> io::Result<RunFollower> {
     store::write(&dir.join(RUNNING), &process::id().to_string())?;
-    let dir = dir.to_owned();
+    let (case, dir) = (case.clone(), dir.to_owned());
     let mut writer = Writer::default();
     Ok(Box::new(move |engine: &Engine| {
         let is_busy = writer
@@ -74,10 +70,10 @@ pub(in crate::command) fn begin(
         if journal.count() > MOST_EVENTS {
             return;
         }
-        let (plan, dir) = (engine.plan().clone(), dir.clone());
+        let (case, plan, dir) = (case.clone(), engine.plan().clone(), dir.clone());
         // The run must not wait for the page. Without the page, it goes on.
         writer.0 = Some(thread::spawn(move || {
-            let _ = write(plan, availability, &dir, history, journal);
+            let _ = write(plan, case, &dir, history, journal);
         }));
     }))
 }
@@ -116,19 +112,13 @@ pub(in crate::command) fn watch(dir: &Path) -> io::Result<bool> {
     Ok(dir.join(LIVE).exists())
 }
 
-fn write(
-    plan: Plan,
-    availability: Option<Availability>,
-    dir: &Path,
-    history: History,
-    journal: Journal,
-) -> io::Result<()> {
+fn write(plan: Plan, case: Case, dir: &Path, history: History, journal: Journal) -> io::Result<()> {
     let run = Run {
         lacks_final_phase: true,
         ..Run::recorded(history, journal)
     };
-    let tested = Tested::of(plan, run, availability, Rules::default());
-    let options = tested.case().described(&tested.plan);
+    let tested = Tested::of(case, plan, run);
+    let options = tested.case.described(&tested.plan);
     let summary = RunSummary {
         verdict: Some(Validity::Unknown.to_string()),
         case: None,

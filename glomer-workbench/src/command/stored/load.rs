@@ -6,27 +6,27 @@ use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
+use super::settings;
 use super::{history, logs, results, upgrade};
-use crate::command::attempt::CheckedRun;
-use crate::command::options::TestOptions;
-use crate::command::stored_options;
-use crate::command::this_program::shell_command;
+use crate::command::terminal::shell::shell_command;
+use crate::command::test::saving::command;
 use crate::drivers::run::Run;
 use crate::edn::Edn;
 use crate::engine::problem::Problem;
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
 use crate::internal::Workloads;
-use crate::outcome::case::Case;
-use crate::outcome::recalled::Recalled;
-use crate::outcome::tested::Tested;
+use crate::outcome::case::{Case, numbered_nodes};
+use crate::outcome::results::remarks::Remarks;
+use crate::outcome::results::tested::Tested;
+use crate::outcome::search::what_if::SavingChange;
 use crate::report::store::{self, SCHEDULE};
 use crate::report::summary::RunSummary;
 use crate::report::{ReportInput, stand_in};
 
 /// A stored run, and what its page says of its options.
 pub(in crate::command) struct StoredRun {
-    pub(in crate::command) attempt: CheckedRun,
+    pub(in crate::command) tested: Tested,
     options: Vec<(String, String)>,
     /// The command that repeats the run; empty if it is not known.
     replay: String,
@@ -37,7 +37,7 @@ impl StoredRun {
     pub(super) fn page_input(&self) -> ReportInput<'_> {
         ReportInput {
             is_running: self.is_running,
-            ..ReportInput::of(&self.attempt, &self.options, &self.replay)
+            ..ReportInput::of(&self.tested, &self.options, &self.replay)
         }
     }
 }
@@ -54,10 +54,10 @@ pub(super) struct Folder<'a> {
 /// All that a folder says of its run, in today's terms.
 pub(super) struct Record {
     pub(super) summary: RunSummary,
-    pub(super) options: TestOptions,
+    pub(super) case: Case,
     pub(super) plan: Plan,
     pub(super) run: Run,
-    pub(super) recalled: Recalled,
+    pub(super) remarks: Remarks,
 }
 
 /// Reads the run in `dir`, which any version of Glomer, Maelstrom or another tool wrote, and checks it
@@ -85,46 +85,48 @@ pub(in crate::command) fn load(
     };
     let Record {
         summary,
-        options,
+        case,
         plan,
         run,
-        mut recalled,
+        mut remarks,
     } = record;
     let own: &str = plan.workload.name();
     if let Some(given) = workload.filter(|given| *given != own) {
         let warning =
             format!("-w {given} has no effect, because the run names its workload: {own}.");
-        recalled.warnings.push(warning);
+        remarks.warnings.push(warning);
     }
     let listed = RunSummary::read(dir);
     match (listed.verdict, listed.reason) {
-        (Some(verdict), reason) => recalled.earlier = Some((verdict, reason)),
+        (Some(verdict), reason) => remarks.earlier = Some((verdict, reason)),
         (None, error) => {
             let warning = error.map(|it| format!("The stored verdict is not known: {it}"));
-            recalled.warnings.extend(warning);
+            remarks.warnings.extend(warning);
         }
     }
-    let attempt = CheckedRun {
-        tested: Tested::of_stored(plan, run, options.availability, options.rules, recalled),
-        options,
-        original: None,
-    };
-    let schedule = attempt.options.schedule.as_deref();
+    remarks.remedy = summary
+        .remedy
+        .as_ref()
+        .and_then(|text| SavingChange::named(&run, &plan, text));
+    let tested = Tested::with_remarks(case, plan, run, remarks);
     Ok(StoredRun {
-        options: schedule.map_or_else(|| summary.described(), |_| attempt.described()),
-        replay: match attempt.options.program.is_empty() {
+        options: match tested.case.schedule {
+            Some(_) => tested.case.described(&tested.plan),
+            None => summary.described(),
+        },
+        replay: match tested.case.program.is_empty() {
             true => test_command(&summary),
-            false => attempt.command(schedule),
+            false => command(&tested, dir, &[]),
         },
         is_running: summary.is_running,
-        attempt,
+        tested,
     })
 }
 
 impl Folder<'_> {
     /// Reads a run of Glomer. Without a schedule or without its workload, the run keeps its stored results.
     pub(super) fn record(self, summary: RunSummary) -> io::Result<Record> {
-        let schedule = upgrade::has_schedule(&summary).then(|| stored_options::schedule(self.dir));
+        let schedule = upgrade::has_schedule(&summary).then(|| settings::schedule(self.dir));
         let mut schedule: Option<Schedule> = schedule.transpose()?.map(|it| it.schedule);
         let recorded: Edn = results::read(self.dir)?;
         let verdict = results::verdict(&recorded, &summary);
@@ -138,7 +140,7 @@ impl Folder<'_> {
         if !is_known {
             workloads.add(stand_in::workload(&name, verdict.clone()));
         }
-        let (mut options, plan) = match &mut schedule {
+        let (mut case, plan) = match &mut schedule {
             Some(schedule) => plan_of_schedule(self.dir, schedule, &workloads)?,
             None => plan_of_history(&name, Case::default(), &summary, &workloads)?,
         };
@@ -146,7 +148,7 @@ impl Folder<'_> {
         let run: Run = self.run(&summary, &recorded, &plan, schedule)?;
 
         let seen = summary.findings.clone().unwrap_or_default();
-        options.rules = seen.rules;
+        case.rules = seen.rules;
         let (failed_checks, notes) = seen.of_test.unwrap_or_default();
         let mut warnings: Vec<String> = results::warnings(&recorded);
         if is_scheduled && !is_known {
@@ -157,22 +159,20 @@ impl Folder<'_> {
         }
         // Only the run itself could check the entries after its cut.
         let is_refuted: bool = seen.epilogue.is_some_and(|it| it.is_refuted);
-        let recalled = Recalled {
+        let remarks = Remarks {
             failed_checks,
             notes,
             verdict: (!is_scheduled || !is_known || is_refuted).then_some(verdict),
             results: recorded,
             warnings,
-            remedy: summary.remedy.clone(),
-            is_of_command: !options.program.is_empty(),
-            ..Recalled::default()
+            ..Remarks::default()
         };
         let record = Record {
             summary,
-            options,
+            case,
             plan,
             run,
-            recalled,
+            remarks,
         };
         match is_scheduled {
             true => upgrade::findings(self.dir, record),
@@ -217,15 +217,13 @@ impl Folder<'_> {
     }
 }
 
-/// Returns the options and the plan of the run in `dir`.
+/// Returns the case and the plan of the run in `dir`.
 fn plan_of_schedule(
     dir: &Path,
     schedule: &mut Schedule,
     workloads: &Workloads,
-) -> io::Result<(TestOptions, Plan)> {
-    let mut options = stored_options::of_run(dir, schedule, workloads)?;
-    options.use_recorded_delay(schedule);
-    options.schedule = Some(dir.join(SCHEDULE));
+) -> io::Result<(Case, Plan)> {
+    let (workload, mut case) = settings::of_run(dir, schedule, workloads)?;
     // Nothing follows this plan, so it needs no second copy of the operations.
     let operations = std::mem::take(&mut schedule.operations);
     let mut known = schedule.clone();
@@ -234,30 +232,29 @@ fn plan_of_schedule(
     known
         .faults
         .retain(|it| crate::internal::replayed(&it.fault).is_ok());
-    let plan = options.replay(workloads, &Arc::new(known));
-    Ok((options, plan.map_err(io::Error::other)?))
+    case.schedule = Some(Arc::new(known));
+    let plan = case
+        .plan(&workload, schedule.seed)
+        .map_err(io::Error::other);
+    Ok((case, plan.map_err(store::named(&dir.join(SCHEDULE)))?))
 }
 
-/// Returns the options and the plan for the check of a history without a schedule.
+/// Returns the case and the plan for the check of a history without a schedule.
 pub(super) fn plan_of_history(
     workload: &str,
     case: Case,
     summary: &RunSummary,
     workloads: &Workloads,
-) -> io::Result<(TestOptions, Plan)> {
-    let (options, nodes) = (TestOptions::of_case(workload, case), &summary.node_names);
-    let workload = workloads.get(&options.workload).map_err(io::Error::other)?;
-    let mut plan = Plan::of(workload.clone(), 1);
-    if !nodes.is_empty() {
-        plan.setting.nodes = nodes.to_vec();
-    }
+) -> io::Result<(Case, Plan)> {
+    let workload = workloads.get(workload).map_err(io::Error::other)?;
+    let mut plan = case.unchecked_plan(workload, summary.seed.unwrap_or_default());
+    plan.setting.nodes = match &*summary.node_names {
+        [] => numbered_nodes(0..1),
+        names => names.to_vec(),
+    };
     // A history does not say which process sent its requests to which node.
     plan.setting.concurrency = 0;
-    plan.setting
-        .consistency_models
-        .clone_from(&options.consistency_models);
-    plan.seed = summary.seed.unwrap_or_default();
-    Ok((options, plan))
+    Ok((case, plan))
 }
 
 /// Returns the stored command of a test with each word quoted. Returns an empty text for anything else.

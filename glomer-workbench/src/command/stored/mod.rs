@@ -1,12 +1,16 @@
 //! Stored runs: loads them, and builds their pages. `glomer_test` has their formats, and saves them.
 
+pub(crate) mod consent;
 pub(super) mod history;
+pub(crate) mod home;
 pub(super) mod live;
 mod load;
 mod logs;
 pub(super) mod page;
 pub(super) mod page_cache;
 mod results;
+pub(crate) mod scratch;
+pub(crate) mod settings;
 pub mod upgrade;
 
 use std::path::Path;

@@ -7,8 +7,8 @@ use std::path::Path;
 
 use maud::html;
 
+use super::settings;
 use super::{StoredRun, has_related, is_run, load};
-use crate::command::stored_options;
 use crate::faults::MessageChange;
 use crate::internal::Workloads;
 use crate::report::compare::{self, ORIGINAL};
@@ -66,7 +66,7 @@ impl PageOf<'_> {
             return Ok(());
         }
         let smallest = self.write_within(SMALLEST)?;
-        report::link_smallest(self.into, &smallest.attempt.run.schedule.size())
+        report::link_smallest(self.into, &smallest.tested.run.schedule.size())
     }
 
     /// Writes the page that compares `run`, which has changed messages, with its original. Does nothing
@@ -80,7 +80,7 @@ impl PageOf<'_> {
         }
         self.write_within(ORIGINAL)?;
         let warning = RunSummary::read(self.dir).comparison_warning;
-        compare::write(self.into, &run.attempt.options.what_if, warning.as_deref()).map(drop)
+        compare::write(self.into, &run.tested.case.what_if, warning.as_deref()).map(drop)
     }
 
     /// Adds links to the pages of related runs, for a server that builds each page on request.
@@ -106,7 +106,7 @@ impl PageOf<'_> {
         }
         if has_related(self.dir, SMALLEST) {
             // The page of the smallest run shows the error.
-            let schedule = stored_options::schedule(&self.dir.join(SMALLEST));
+            let schedule = settings::schedule(&self.dir.join(SMALLEST));
             let size = schedule.map_or_else(|_| "damaged".to_owned(), |it| it.schedule.size());
             report::link_smallest(self.into, &size)?;
         }

@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 
 use tempfile::TempDir;
 
-use crate::command::home;
+use super::home;
 use crate::report::store::NODE_LOGS;
 use crate::report::summary::RunSummary;
 use crate::report::{events, save};

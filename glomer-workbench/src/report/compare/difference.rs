@@ -6,7 +6,7 @@ use glomer_runtime::sim::Dropped;
 
 use super::ComparedRun;
 use crate::engine::journal::{EventKind, NetEvent};
-use crate::outcome::journal_body::JournalBody;
+use crate::outcome::explanation::journal_body::JournalBody;
 use crate::report::{stored, text};
 
 /// The first event in which two runs differ.

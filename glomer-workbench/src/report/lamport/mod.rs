@@ -29,7 +29,7 @@ use super::text::{count, moment};
 use crate::engine::journal::{Journal, NetEvent};
 use crate::internal::period::FaultPeriod;
 use crate::internal::{ReasonExt, Subject};
-use crate::outcome::journal_body::JournalBody;
+use crate::outcome::explanation::journal_body::JournalBody;
 use crate::verdict::Reason;
 
 /// The script that the page runs for the diagram.

@@ -6,8 +6,8 @@ use std::path::Path;
 use crate::command::stored::load::Record;
 use crate::command::stored::results;
 use crate::outcome::checks::FailedCheck;
-use crate::outcome::finding::Kind;
-use crate::outcome::tested::Tested;
+use crate::outcome::judge::finding::Kind;
+use crate::outcome::results::tested::Tested;
 use crate::report::store;
 use crate::report::summary::RunSummary;
 use crate::verdict::Validity;
@@ -26,22 +26,17 @@ const FORMER_DOUBTS: [&str; 7] = [
 /// Completes the record of the run in `dir`. A trial with today's checks shows what else the stored verdict
 /// rests on.
 pub(in crate::command::stored) fn findings(dir: &Path, mut record: Record) -> io::Result<Record> {
-    let (summary, options, recalled) = (&record.summary, &record.options, &mut record.recalled);
+    let (summary, remarks) = (&record.summary, &mut record.remarks);
     let seen = summary.findings.as_ref();
     if seen.is_some_and(|it| it.epilogue.is_some()) {
         return Ok(record);
     }
-    let mut doubts: Vec<String> = results::warnings(&recalled.results);
+    let mut doubts: Vec<String> = results::warnings(&remarks.results);
     doubts.retain(|warning| FORMER_DOUBTS.iter().any(|part| warning.contains(part)));
     record.run.epilogue.former_doubts = Some(doubts);
 
-    let trial = Tested::of(
-        record.plan.clone(),
-        record.run,
-        options.availability,
-        options.rules,
-    );
-    let (then, today) = (Validity::of(&recalled.results), trial.validity());
+    let trial = Tested::of(record.case.clone(), record.plan.clone(), record.run);
+    let (then, today) = (Validity::of(&remarks.results), trial.validity());
     // Only the first versions had no such file. It has the objections of a test.
     if then > Some(today) && !store::has_file(dir, RunSummary::FILE)? {
         return Err(store::missing(dir, RunSummary::FILE));
@@ -51,21 +46,21 @@ pub(in crate::command::stored) fn findings(dir: &Path, mut record: Record) -> io
         let objections = summary.objections.iter().cloned();
         if then == Some(Validity::False) && today != Validity::False {
             let check = |text: String| FailedCheck { text, place: None };
-            recalled.failed_checks = objections.map(check).collect();
+            remarks.failed_checks = objections.map(check).collect();
         } else {
             let repeated: usize = usize::from(trial.run.problem.is_some())
-                + usize::from(trial.failures().any(|it| it.kind == Kind::NodeError));
-            recalled.notes = objections.skip(repeated).collect();
+                + usize::from(trial.failures().any(|it| it.kind() == Kind::NodeError));
+            remarks.notes = objections.skip(repeated).collect();
         }
     }
     // If the checker still agrees, another verdict came from the rules of progress of that version.
-    let checker: Option<Validity> = recalled.results.get("workload").and_then(Validity::of);
+    let checker: Option<Validity> = remarks.results.get("workload").and_then(Validity::of);
     if summary.verdict.is_some()
         && then != Some(today)
-        && recalled.failed_checks.is_empty()
+        && remarks.failed_checks.is_empty()
         && checker == Some(trial.results.checked.workload.validity())
     {
-        recalled.verdict = Some(results::verdict(&recalled.results, summary));
+        remarks.verdict = Some(results::verdict(&remarks.results, summary));
     }
     record.run = trial.run;
     Ok(record)

@@ -10,15 +10,15 @@ use super::messages::{self, RecordedMessages};
 use super::page;
 use crate::command::check::checker::confirm_log;
 use crate::command::stored::load::{Folder, Record, plan_of_history};
+use crate::command::stored::settings::CheckOptions;
 use crate::command::stored::{is_run, logs};
-use crate::command::stored_options::CheckOptions;
 use crate::drivers::logs::LOG;
 use crate::drivers::run::Run;
 use crate::engine::journal::Journal;
 use crate::history::History;
 use crate::objects::{self, Expected, Object};
-use crate::outcome::recalled::Recalled;
-use crate::outcome::tested::Tested;
+use crate::outcome::results::remarks::Remarks;
+use crate::outcome::results::tested::Tested;
 use crate::report::stand_in;
 use crate::report::store::{self, NODE_LOGS, SCHEDULE};
 use crate::report::summary::RunSummary;
@@ -85,7 +85,7 @@ pub(super) fn record(folder: Folder<'_>, workload: Option<&str>) -> io::Result<R
     if !nodes.is_empty() {
         described.push(("nodes".to_owned(), nodes.len().to_string()));
     }
-    for option in stored.to_args().chunks_exact(2) {
+    for option in stored.case().options().chunks_exact(2) {
         described.push((
             option[0].trim_start_matches('-').to_owned(),
             option[1].clone(),
@@ -100,23 +100,23 @@ pub(super) fn record(folder: Folder<'_>, workload: Option<&str>) -> io::Result<R
         node_names: nodes,
         ..RunSummary::default()
     };
-    let (options, plan) = plan_of_history(name, stored.case(), &summary, &workloads)?;
+    let (case, plan) = plan_of_history(name, stored.case(), &summary, &workloads)?;
     super::add_causes(&mut run, &plan.faults, &plan.setting);
     run.journal
         .judge(plan.workload.check(&plan.setting, &run.history));
-    let mut recalled = Recalled::default();
+    let mut remarks = Remarks::default();
     if stored.workload.is_none() {
-        let trial = Tested::of(plan.clone(), run, options.availability, options.rules);
+        let trial = Tested::of(case.clone(), plan.clone(), run);
         let why = confirm_log(&file, name, trial.validity(), folder.workloads)?;
         // Only the reasons of the run cite its messages.
-        (run, recalled.why) = (trial.run, why.filter(|_| !has_messages));
+        (run, remarks.why) = (trial.run, why.filter(|_| !has_messages));
     }
     Ok(Record {
         summary,
-        options,
+        case,
         plan,
         run,
-        recalled,
+        remarks,
     })
 }
 

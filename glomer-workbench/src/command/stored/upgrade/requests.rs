@@ -10,7 +10,7 @@ use crate::drivers::run::Run;
 use crate::engine::journal::EventKind;
 use crate::history::Process;
 use crate::internal::SettingExt;
-use crate::outcome::journal_body::JournalBody;
+use crate::outcome::explanation::journal_body::JournalBody;
 use crate::workloads::Setting;
 
 struct Request {

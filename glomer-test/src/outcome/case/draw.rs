@@ -1,0 +1,144 @@
+//! Draws the settings of a run in a search. `Test` and the command share this, so a seed has the same run
+//! in both.
+
+use std::time::Duration;
+
+use glomer_runtime::Rng;
+
+use super::ignored::strikes_nodes;
+use super::{
+    Case, Concurrency, DeliveryOrder, LatencyDist, NemesisTargets, NemesisTiming, duration, millis,
+    seconds,
+};
+use crate::drivers::{SearchSettings, up_to};
+use crate::faults::plan::Plan;
+use crate::faults::{Duplicate, Fault, Loss};
+use crate::internal::{AnyWorkload, counted};
+
+impl Case {
+    /// Completes the case: the seed draws each setting that the user did not give.
+    pub(super) fn draw(&self, workload: &AnyWorkload, seed: u64) -> Case {
+        let mut plan: Plan = self.unchecked_plan(workload, seed);
+        let settings = SearchSettings::of(seed, plan.time_limit);
+        let mut drawn: Case = match self.swarm {
+            true => self.draw_below_limits(&mut plan),
+            false => Case::default(),
+        };
+        // In turn, long latencies would make messages wait without end. In real time, each run has a verdict of
+        // its own, and a long latency could fail correct nodes.
+        if self.latency.is_none()
+            && self.delivery != Some(DeliveryOrder::InTurn)
+            && self.is_virtual()
+        {
+            plan.setting.latency = Duration::from_millis(settings.latency.into());
+            drawn.latency = Some(plan.setting.latency);
+            drawn.latency_dist = self.latency_dist.or(Some(LatencyDist::Exponential));
+            drawn.delivery = Some(DeliveryOrder::OnTime);
+        }
+        if self.rate.is_none() {
+            drawn.rate = Some(settings.rate);
+        }
+        if self.concurrency.is_none() {
+            let fewest = Concurrency::fewest(&plan, settings.clients_per_node(workload));
+            let count = fewest.map_or(plan.setting.concurrency, |it| {
+                it.of(plan.setting.nodes.len())
+            });
+            drawn.concurrency = Some(Concurrency::Total(count));
+        }
+        if plan.faults.iter().next().is_some() {
+            drawn = drawn.or(self.draw_faults(plan, &settings));
+        }
+        // Without its fault, a probability would apply during the whole run.
+        let keeps = |fault: &str| drawn.has_fault(fault) || !self.has_fault(fault);
+        let given = Case {
+            p_loss: self.p_loss.filter(|_| keeps(Loss.name())),
+            p_duplicate: self.p_duplicate.filter(|_| keeps(Duplicate.name())),
+            node_count: self.node_count.filter(|_| !self.swarm),
+            swarm: false,
+            draws_choices: true,
+            drawn: drawn.in_few_words(),
+            ..self.clone()
+        };
+        given.overridden_by(drawn)
+    }
+
+    fn draw_faults(&self, mut plan: Plan, settings: &SearchSettings) -> Case {
+        let has_set: bool = plan.faults.iter().any(|it| it.is_of_set());
+        // A user who lists the faults and sets their interval has planned them.
+        let is_planned: bool = self.nemesis_interval.is_some() && !has_set;
+        if !is_planned || self.swarm {
+            plan.faults = settings.faults(&plan.faults);
+        }
+        let timing: Option<NemesisTiming> = match settings.faults_share_time {
+            true => (!is_planned).then_some(NemesisTiming::Shared),
+            false => has_set.then_some(NemesisTiming::Separate),
+        };
+        let targets =
+            (settings.keeps_majority && strikes_nodes(&plan)).then_some(NemesisTargets::Minority);
+        Case {
+            nemesis: Some(plan.faults),
+            nemesis_interval: self
+                .nemesis_interval
+                .is_none()
+                .then(|| duration(settings.nemesis_interval)),
+            nemesis_targets: self.nemesis_targets.or(targets),
+            nemesis_timing: self.nemesis_timing.or(timing),
+            ..Case::default()
+        }
+    }
+
+    /// Draws the nodes of a swarm, and its given rate, latency and interval. Removes the other nodes from the plan.
+    fn draw_below_limits(&self, plan: &mut Plan) -> Case {
+        let rng = |name: &str| Rng::named(plan.seed, &["swarm", name]);
+        let mut setting = plan.setting.clone();
+        let most: usize = setting.nodes.len();
+        let count: usize = 1 + rng("nodes").below(most as u64) as usize;
+        setting.nodes.truncate(count);
+        setting.concurrency = (setting.concurrency * count).div_ceil(most);
+        // A workload may need a certain number of nodes.
+        if plan.workload.can_run(&setting).is_ok() {
+            plan.setting = setting;
+        }
+        let latency = self.latency.map(|limit| {
+            let rng: Rng = rng("latency");
+            let mean = Duration::from_millis(rng.below(limit.as_millis() as u64 + 1));
+            let all = [
+                LatencyDist::Constant,
+                LatencyDist::Uniform,
+                LatencyDist::Exponential,
+            ];
+            (mean, all[rng.below(3) as usize])
+        });
+        let (latency, latency_dist) = latency.unzip();
+        let between_operations = self.rate.and(plan.interval).filter(|it| !it.is_zero());
+        let between_faults = self.nemesis_interval.filter(|it| !it.is_zero());
+        Case {
+            nodes: Some(plan.setting.nodes.clone()),
+            concurrency: self
+                .concurrency
+                .map(|_| Concurrency::Total(plan.setting.concurrency)),
+            rate: between_operations.map(|it| up_to(&rng("rate"), 1.0 / seconds(it))),
+            latency,
+            latency_dist,
+            nemesis_interval: between_faults
+                .map(|it| duration(up_to(&rng("interval"), seconds(it)))),
+            ..Case::default()
+        }
+    }
+
+    /// Describes the drawn settings that people look for: `latency 17 ms`, `5 clients`.
+    fn in_few_words(&self) -> Vec<String> {
+        let faults: Vec<&str> = self.faults().map(|it| it.name()).collect();
+        let interval = self
+            .nemesis_interval
+            .map(|it| format!(" every {} s", seconds(it)));
+        let parts = [
+            self.nodes.as_ref().map(|it| counted(it.len(), "node")),
+            self.latency.map(|it| format!("latency {} ms", millis(it))),
+            self.rate.map(|it| format!("rate {it}")),
+            self.concurrency.map(|it| counted(it.of(1), "client")),
+            (!faults.is_empty()).then(|| faults.join(" or ") + &interval.unwrap_or_default()),
+        ];
+        parts.into_iter().flatten().collect()
+    }
+}

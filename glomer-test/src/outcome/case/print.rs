@@ -1,0 +1,208 @@
+//! Prints a case: as options of the command, as calls of a test, and for the page.
+
+use std::path::Path;
+
+use glomer_runtime::sim::{Delivery, Latency};
+
+use super::{Case, InReplay, millis, seconds};
+use crate::faults::LinkKind;
+use crate::faults::plan::Plan;
+use crate::internal::{AnyWorkload, quoted};
+
+/// The way in which a user gives settings.
+#[derive(Clone, Copy, Debug)]
+pub enum Style {
+    /// Options of the command.
+    Options,
+    /// Methods of `Test`.
+    Calls,
+}
+
+impl Style {
+    /// Returns the name of a field as the user writes it.
+    pub fn name(self, field: &str) -> String {
+        match self {
+            Style::Options => format!("--{}", field.replace('_', "-")),
+            Style::Calls => format!("`{field}`"),
+        }
+    }
+}
+
+/// Returns the words of an option with its value.
+pub fn option(field: &str, value: impl ToString) -> Vec<String> {
+    let (name, value) = (Style::Options.name(field), value.to_string());
+    match value.starts_with('-') {
+        true => vec![format!("{name}={value}")],
+        false => vec![name, value],
+    }
+}
+
+impl Case {
+    /// Returns the options of the command for the settings and the programs.
+    pub fn options(&self) -> Vec<String> {
+        // A test may have only faults that the command lacks.
+        let settings = self.entries().into_iter().filter(|it| !it.text.is_empty());
+        let choices = self
+            .choices
+            .iter()
+            .map(|(name, value)| format!("{name}={value}"));
+        let programs = self.program.options().chain(self.state_checks());
+        (programs.flat_map(|(name, it)| option(name, it)))
+            .chain(settings.flat_map(|it| option(it.name, it.text)))
+            .chain(choices.flat_map(|it| option("choose", it)))
+            .chain(self.what_if.iter().flat_map(|it| option("what_if", it)))
+            .collect()
+    }
+
+    /// Returns the arguments of `glomer` for this case, with further options.
+    pub fn arguments(&self, workload: &AnyWorkload, further: &[String]) -> Vec<String> {
+        let command = ["test", "-w", workload.name()].map(str::to_owned);
+        [&command, &*self.options(), further, &self.node_arguments()].concat()
+    }
+
+    /// Returns the end of a command, which has the arguments of the nodes.
+    pub fn node_arguments(&self) -> Vec<String> {
+        let separator = self.args.first().map(|_| "--".to_owned());
+        separator.into_iter().chain(self.args.clone()).collect()
+    }
+
+    /// Returns the options that change a replay, and that this case has and the `given` one lacks.
+    pub fn added_to(&self, given: &Case) -> Vec<String> {
+        let (all, given) = (self.entries().into_iter(), given.entries());
+        let added = all.filter(|it| it.in_replay == InReplay::Applies && !given.contains(it));
+        added.flat_map(|it| option(it.name, it.text)).collect()
+    }
+
+    /// Returns the line of Rust that replays a schedule, for a node with the state type `State`. Returns
+    /// `None` for a workload of another crate, whatever its name.
+    ///
+    /// The disks of processes take no virtual time, so those of the test must not either.
+    pub fn as_test(&self, workload: &AnyWorkload, schedule: &Path) -> Option<String> {
+        let workload = match workload.name() {
+            _ if workload.is_own() => return None,
+            "echo" => "Echo",
+            "unique-ids" => "UniqueIds",
+            "broadcast" => "Broadcast::default()",
+            "g-set" => "GSet::default()",
+            "g-counter" => "GCounter",
+            "pn-counter" => "PnCounter",
+            "lin-kv" => "LinKv::default()",
+            "kafka" => "Kafka::default()",
+            "txn-list-append" => "TxnListAppend::default()",
+            "txn-rw-register" => "TxnRwRegister::default()",
+            _ => return None,
+        };
+        let case = Case {
+            disk_latency: Some(Latency::default()),
+            ..self.clone()
+        };
+        let calls = case
+            .entries()
+            .into_iter()
+            .filter(|it| it.in_replay == InReplay::Applies);
+        let calls: String = calls
+            .filter_map(|it| Some(format!(".{}({})", it.name, it.code?)))
+            .collect();
+        Some(format!(
+            "Test::new(workloads::{workload}){calls}.schedule_file({schedule:?}).run::<State>().assert_valid();"
+        ))
+    }
+
+    /// Returns the names and values for the page of the run with this plan.
+    pub fn described(&self, plan: &Plan) -> Vec<(String, String)> {
+        let mut shown: Vec<(String, String)> = Vec::new();
+        let mut add = |name: &str, value: String| shown.push((name.to_owned(), value));
+        add("workload", plan.workload.to_string());
+        let program = self
+            .program
+            .options()
+            .flat_map(|(name, it)| option(name, it));
+        let program: Vec<String> = program
+            .chain(self.args.clone())
+            .map(|it| quoted(&it))
+            .collect();
+        if !program.is_empty() {
+            add("program", program.join(" "));
+        }
+        add("nodes", plan.setting.nodes.len().to_string());
+        let given = self.concurrency.filter(|_| plan.schedule.is_none());
+        add(
+            "concurrency",
+            given.map_or(plan.setting.concurrency.to_string(), |it| it.to_string()),
+        );
+        add("time-limit", format!("{} s", seconds(plan.time_limit)));
+        add(
+            "rate",
+            format!(
+                "{} per s",
+                self.rate
+                    .or(plan.interval.map(|it| 1.0 / seconds(it)))
+                    .unwrap_or(0.0)
+            ),
+        );
+        let (latency, shape) = (millis(plan.latency.mean()), plan.latency.shape());
+        add("latency", format!("{latency} ms {shape}"));
+        if latency > 0.0 {
+            let delivery = match plan.delivery {
+                Delivery::InTurn => "in turn, as under Maelstrom",
+                Delivery::OnTime => "on time",
+            };
+            add("delivery", delivery.to_owned());
+        }
+        if plan.setting.links != LinkKind::Unordered {
+            add("links", plan.setting.links.to_string());
+        }
+        if let Some(most) = self.turn_latency_of(plan) {
+            add("clock", "virtual".to_owned());
+            add("turn-latency", format!("0 to {} ms", millis(most)));
+        }
+        // A test may have faults that the command lacks.
+        let faults: Vec<&str> = plan.faults.iter().map(|fault| fault.name()).collect();
+        if !faults.is_empty() {
+            add("nemesis", faults.join(", "));
+            let interval = seconds(plan.nemesis_interval);
+            add("nemesis-interval", format!("{interval} s"));
+        }
+        let chances = [("p-loss", plan.p_loss), ("p-duplicate", plan.p_duplicate)];
+        for (name, p) in chances {
+            if let Some(p) = p {
+                add(name, p.to_string());
+            }
+        }
+        for (name, value) in plan.workload.depends_on(&plan.setting) {
+            add(name, value);
+        }
+        if !self.what_if.is_empty() {
+            let changes: Vec<String> = self.what_if.iter().map(ToString::to_string).collect();
+            add("what-if", changes.join(", "));
+        }
+        shown
+    }
+
+    /// Returns those of the [described](Case::described) settings that are not left to their defaults.
+    pub fn listed(&self, plan: &Plan) -> Vec<(String, String)> {
+        let names = self
+            .entries()
+            .into_iter()
+            .map(|it| it.name.replace('_', "-"));
+        let names: Vec<String> = names.chain(["what-if".to_owned()]).collect();
+        let all = self.described(plan).into_iter();
+        all.filter(|(name, _)| names.contains(name)).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::stored::stand_in;
+    use crate::verdict::Verdict;
+    use crate::workloads::Echo;
+
+    #[test]
+    fn an_own_workload_with_a_known_name_gets_no_line_of_code() {
+        let line = |workload| Case::default().as_test(&workload, Path::new("s.json"));
+        let known = line(AnyWorkload::new(Echo)).unwrap();
+        assert!(known.starts_with("Test::new(workloads::Echo)"), "{known}");
+        assert_eq!(line(stand_in::workload("echo", Verdict::new(true))), None);
+    }
+}

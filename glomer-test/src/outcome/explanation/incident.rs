@@ -1,0 +1,172 @@
+//! Explains the turn in which an invariant broke or a node reported an error: its time, its cause, the
+//! messages before it, and the states.
+
+use std::collections::BTreeMap;
+
+use glomer_runtime::driver::is_client;
+use glomer_runtime::sim::Dropped;
+
+use super::journal_body::JournalBody;
+use super::states::with_states;
+use super::wrap::shortened;
+use crate::drivers::run::{Incident, Run};
+use crate::edn::Edn;
+use crate::engine::journal::{EventKind, NetEvent};
+use crate::engine::problem::Problem;
+use crate::internal::{ReasonExt, Subject};
+use crate::verdict::Reason;
+
+/// The code of Maelstrom's error `crash`.
+const CRASH: i64 = 13;
+/// Maximum number of messages before the turn.
+const MESSAGES: usize = 3;
+/// Maximum number of characters of a body.
+const BODY: usize = 90;
+
+/// Returns the reason for the problem that ended a run.
+pub(crate) fn of_problem(run: &Run, problem: &Problem) -> Reason {
+    let reason = of_message(&problem.headline(), "");
+    let Some(incident) = &run.violation else {
+        return reason;
+    };
+    if incident.explains_itself {
+        return reason.about([Subject::FailedTurn]);
+    }
+    let (time, node) = (seconds(incident.time), &incident.node);
+    let when = match &incident.step {
+        Some(step) => format!("At {time}, {node} had just handled {step}."),
+        None => format!("That turn of {node} was at {time}."),
+    };
+    with_circumstances(
+        reason.because(when, []).about([Subject::FailedTurn]),
+        run,
+        incident,
+    )
+}
+
+/// Returns the reason for the message of an assertion. The first paragraph becomes the headline, followed by
+/// `origin`. Further paragraphs keep their lines.
+pub(crate) fn of_message(message: &str, origin: &str) -> Reason {
+    let (first, details) = message.split_once("\n\n").unwrap_or((message, ""));
+    let lines: Vec<&str> = first.lines().map(str::trim).collect();
+    let details = details.lines().filter(|line| !line.is_empty());
+    details.fold(Reason::new(lines.join("; ") + origin), |reason, line| {
+        reason.because(line, [])
+    })
+}
+
+/// Returns the reason for the errors that nodes reported.
+pub(crate) fn of_errors(run: &Run) -> Reason {
+    let errors = without_backtraces(&run.node_errors.to_string());
+    let mut lines = errors.lines();
+    let reason = Reason::new(lines.next().unwrap_or_default().trim_end_matches('.'));
+    let reason = lines.fold(reason, |reason, line| reason.because(line, []));
+    let Some(incident) = first_error(run) else {
+        return reason;
+    };
+    let (time, node) = (seconds(incident.time), &incident.node);
+    let when = format!("The first error of {node} was at {time}.");
+    with_circumstances(
+        reason.because(when, []).about([Subject::FailedTurn]),
+        run,
+        &incident,
+    )
+}
+
+/// Returns the turn of the first error. If the driver does not know it, the first reply with the error
+/// `crash` shows it, provided that its node sent one such reply for each error.
+pub(crate) fn first_error(run: &Run) -> Option<Incident> {
+    if run.first_error.is_some() {
+        return run.first_error.clone();
+    }
+    let causes = || run.node_errors.causes.iter();
+    causes().next()?;
+    let is_crash = |event: &&NetEvent| {
+        event.kind == EventKind::Send
+            // This spares most bodies the parser.
+            && event.body.contains("code")
+            && JournalBody::parse(&event.body).field("code") == Some(&Edn::Int(CRASH))
+    };
+    let mut crashes: BTreeMap<&str, (&NetEvent, u64)> = BTreeMap::new();
+    for event in run.journal.events().iter().filter(is_crash) {
+        crashes.entry(&event.src).or_insert((event, 0)).1 += 1;
+    }
+    let errors = |node: &str| {
+        causes()
+            .filter(|it| it.node == node)
+            .map(|it| it.count)
+            .sum::<u64>()
+    };
+    crashes.retain(|node, (_, count)| *count == errors(node));
+    let (reply, _) = crashes.into_values().min_by_key(|(first, _)| first.id)?;
+    Some(Incident {
+        time: reply.time,
+        node: reply.src.to_string(),
+        step: None,
+        states: Vec::new(),
+        explains_itself: false,
+    })
+}
+
+/// Adds the last messages to the node, and the states.
+fn with_circumstances(mut reason: Reason, run: &Run, incident: &Incident) -> Reason {
+    let events = run.journal.events();
+    // The journal of a long run ends before the incident.
+    let is_whole = run.journal.total() == events.len() as u64;
+    let before = events.partition_point(|event| event.time <= incident.time);
+    let known = if is_whole || before < events.len() {
+        &events[..before]
+    } else {
+        &[]
+    };
+    let to_node = |event: &&NetEvent| {
+        event.time >= 0 && event.kind != EventKind::Send && *event.dest == incident.node
+    };
+    let last: Vec<&NetEvent> = known.iter().rev().filter(to_node).take(MESSAGES).collect();
+    if !last.is_empty() {
+        reason = reason.because(format!("The last messages to {}:", incident.node), []);
+    }
+    for event in last.iter().rev() {
+        let fate = match event.kind {
+            EventKind::Drop(_) if run.journal.is_disconnected(event.id) => {
+                ", lost with its connection"
+            }
+            EventKind::Drop(Dropped::Loss) => ", lost",
+            EventKind::Drop(Dropped::Partition) => ", dropped by a partition",
+            EventKind::Drop(Dropped::Down) => ", while the node was down",
+            EventKind::Send | EventKind::Recv => "",
+        };
+        let body = shortened(&crate::engine::readable(&event.body), BODY);
+        let (time, id, src) = (seconds(event.time), event.id, &event.src);
+        reason = reason.because(format!("  {time} #{id} from {src}{fate}: {body}"), []);
+        reason = reason.about([Subject::Ended(event.id, event.time)]);
+    }
+    reason.mark(last.iter().map(|event| event.id));
+    let senders = last.iter().map(|event| &*event.src);
+    reason.name_nodes(senders.filter(|it| !is_client(it)).chain([&*incident.node]));
+    with_states(reason, &incident.states, run.schedule.nodes.len())
+}
+
+fn seconds(nanos: i64) -> String {
+    format!("{:.3} s", nanos as f64 / 1e9)
+}
+
+/// Removes the backtraces from the errors of nodes, since each has hundreds of lines.
+pub fn without_backtraces(errors: &str) -> String {
+    let is_frame = |line: &&str| {
+        let words = line.trim_start();
+        let number = words.trim_start_matches(|c: char| c.is_ascii_digit());
+        let is_indented = words.len() < line.len();
+        is_indented && (words.starts_with("at ") || number != words && number.starts_with(": "))
+    };
+    let lines = errors.lines().filter(|it| !it.is_empty() && !is_frame(it));
+    lines.collect::<Vec<_>>().join("\n")
+}
+
+/// Returns the turn that the first reason of a run is about, if the reason is about a turn.
+pub(crate) fn explained_by(run: &Run, first: &Reason) -> Option<Incident> {
+    let mut lines = first.lines_with_subjects().into_iter();
+    let is_about_turn = lines.any(|(_, subjects)| subjects.contains(&Subject::FailedTurn));
+    let error = || first_error(run).filter(|_| is_about_turn);
+    run.violation.clone().or_else(error)
+}

@@ -1,0 +1,227 @@
+//! `glomer check`: checks a recorded history of Glomer, Maelstrom, Jepsen or another tool.
+
+mod caveats;
+pub(super) mod checker;
+mod options;
+mod page;
+mod shown;
+mod stored;
+
+use std::io::{self, IsTerminal};
+use std::path::Path;
+use std::process::ExitCode;
+
+use glomer_checkers::input::history_in;
+
+use self::checker::{Checker, Requirements};
+use self::page::Page;
+use crate::command::stored::settings::{self, CheckOptions};
+use crate::command::terminal::brief::Paint;
+use crate::command::terminal::layout::{print, print_error};
+use crate::drivers::terminal;
+use crate::edn::Edn;
+use crate::history::{History, Recording};
+use crate::internal::{VerdictExt, Workloads};
+use crate::objects::{self, Object};
+use crate::outcome::checks::verdicts::Verdicts;
+use crate::outcome::explanation::Explanation;
+use crate::outcome::results::Ending;
+use crate::report::summary::RunSummary;
+use crate::workloads::{LinKv, Workload};
+
+pub use self::options::Args;
+pub(super) use self::options::with_names;
+
+/// Checks the history and prints the results.
+///
+/// # Errors
+/// If the history cannot be read, its verdict depends on a guess, or the results cannot be written.
+pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
+    if let Some(dir) = &args.report {
+        page::require_free(dir)?;
+    }
+    if let Some(dir) = stored::run_of(args)? {
+        return stored::check(&dir, args, workloads);
+    }
+    let file = history_in(&args.history)?;
+    if file != args.history {
+        print_error(&format!("Checking {}", file.display()));
+    }
+    let args = match file.parent().filter(|_| args.history.is_dir()) {
+        Some(dir) if page::is_report(dir) => {
+            return Err(io::Error::other(format!(
+                "{}: this is a report of `glomer check`. Check the log itself, or show the report \
+                 with `glomer explain`",
+                dir.display()
+            )));
+        }
+        Some(dir) => &args.clone().with_options_of_run(dir)?,
+        None => args,
+    };
+    let refusal = |error: String| io::Error::other(format!("{}: {error}", file.display()));
+    let mut recording = args.reader().map_err(io::Error::other)?.open(&file)?;
+    let run = workload_of_run(&file, workloads).filter(|_| !recording.is_own_log());
+    if run.is_some() && recording.is_cut() {
+        let error = "the history of this run is cut: copy the whole file";
+        return Err(refusal(error.to_owned()));
+    }
+    let lacks_final_phase = stored::lacks_final_phase(&file, &recording.history)?;
+    let name = args.workload.as_deref().or(run);
+    let Some(name) = name.or_else(|| guess(&recording.history)) else {
+        print_mapping("Read", &recording.mapping());
+        print_warnings(&recording.warnings);
+        return Err(refusal(no_workload(args, &recording)));
+    };
+    if Object::named(name).is_ok_and(|object| object.name() == LinKv::NAME)
+        && let Some(key) = key_of(&file).filter(|_| !recording.is_own_log())
+    {
+        objects::with_key(&mut recording.history, &key);
+    }
+    let requirements = Requirements {
+        expected: args.expected(),
+        availability: args.availability,
+        has_models: !args.has_default_models,
+        has_initial_value: args.initial_value.is_some(),
+        has_bank: args.total_amount.is_some() || args.allow_negative_balances,
+        is_run: run.is_some(),
+        is_guessed: args.workload.is_none() && run.is_none(),
+    };
+    let checker = Checker::new(name, requirements, &recording, workloads);
+    let checker = checker.map_err(io::Error::other)?;
+    let mut mapping = recording.mapping();
+    mapping.insert(0, format!("model: {}", checker.model(&recording.history)));
+    if recording.history.client_ops().next().is_some() {
+        print_mapping(&format!("Checking as {name}"), &mapping);
+    }
+    let mut warnings = [recording.warnings.as_slice(), checker.ignored_options()].concat();
+
+    let mut checked = checker.check(&recording.history);
+    let hint = checker.confirm(&recording, &checked);
+    if lacks_final_phase {
+        stored::excuse(&mut checked);
+    }
+    // A refusal repeats the warning about its guess.
+    warnings.retain(|warning| !hint.as_ref().is_err_and(|error| error.contains(warning)));
+    print_warnings(&warnings);
+    let hint = hint.map_err(refusal)?;
+    // The page of a run numbers its operations, so the reasons of a run keep these numbers.
+    print_answer(args, &recording, &checked, hint.as_slice(), run.is_none())?;
+    if let Some(dir) = &args.report {
+        warnings.extend(hint);
+        let page = Page {
+            file: &file,
+            workload: name,
+            mapping: &mapping,
+            warnings,
+        };
+        let page = page.write(dir, recording, &checked)?;
+        print_error(&format!("Full report: {}", page.display()));
+    }
+    Ok(Ending::of(None, checked.validity()).exit_code())
+}
+
+fn print_mapping(heading: &str, lines: &[String]) {
+    print_error(&format!("{heading}\n  {}", lines.join("\n  ")));
+}
+
+fn print_warnings(warnings: &[String]) {
+    for warning in warnings {
+        print_error(&format!("Warning: {warning}."));
+    }
+}
+
+/// Prints the reasons. Standard output gets the results for a program, or a sentence for a person.
+fn print_answer(
+    args: &Args,
+    recording: &Recording,
+    checked: &Verdicts,
+    hints: &[String],
+    cites_file: bool,
+) -> io::Result<()> {
+    let cited = |text: &str| match cites_file {
+        true => recording.cite(text),
+        false => text.to_owned(),
+    };
+    let why = Explanation::of_history(checked.by_importance());
+    let why = match cites_file {
+        true => why.map_reasons(|it| recording.cite_reason(it)).brief(),
+        false => why.brief(),
+    };
+    let ending = Ending::of(None, checked.validity());
+    let is_for_person = io::stdout().is_terminal() && !args.json;
+    let is_explained =
+        ending == Ending::Valid || !why.is_empty() || checked.workload.error().is_some();
+    if args.json {
+        let results = checked.to_edn(&recording.history);
+        terminal::print(&serde_json::to_string_pretty(&results)?)?;
+    } else if !is_for_person || !is_explained {
+        let mut results = checked.to_edn(&recording.history);
+        if let Some(note) = shown::shorten(&mut results) {
+            print_error(&note);
+        }
+        print(&results.shown(Edn::RESULTS_WIDTH))?;
+    }
+    print_warnings(&checked.warnings().map(cited).collect::<Vec<String>>());
+    if !why.is_empty() {
+        print_error(&why);
+    }
+    if let Some(error) = checked.workload.error() {
+        print_error(&format!("Unknown: {}.", cited(error)));
+    }
+    print_warnings(hints);
+    if !is_for_person {
+        return Ok(());
+    }
+    let caveat: Option<&str> = checked.stats.warnings().first().map(String::as_str);
+    print(&Paint::of_stdout().verdict(ending, caveat.or(recording.caveat())))
+}
+
+/// Returns the workload that fits the operations. Any workload fits a history without operations.
+fn guess(history: &History) -> Option<&'static str> {
+    let is_empty = history.client_ops().next().is_none();
+    objects::guess(history).or(is_empty.then_some(LinKv::NAME))
+}
+
+fn no_workload(args: &Args, recording: &Recording) -> String {
+    let words = match args.strict {
+        true => ", and keep only its operations",
+        false => {
+            ", or the operations with `--word NAME=WORD`. `--word fault=WORD` leaves an operation out"
+        }
+    };
+    let history = &recording.history;
+    let mut functions = history.client_ops().map(|op| op.f.as_str());
+    let unknown = functions.find(|f| !objects::is_known_function(f));
+    let first = history.client_ops().next().map(|op| op.f.as_str());
+    format!(
+        "no workload fits the operations of the history, such as `{}`: name the workload with \
+         `--workload`{words}{}",
+        unknown.or(first).unwrap_or_default(),
+        recording.questions()
+    )
+}
+
+/// Returns the workload if the file is the history of a run, whose other files name the workload.
+fn workload_of_run<'a>(file: &Path, workloads: &'a Workloads) -> Option<&'a str> {
+    let file = file.canonicalize().ok()?;
+    let (dir, name) = (file.parent()?, file.file_name()?.to_str()?);
+    if !name.starts_with("history.") || page::is_report(dir) {
+        return None;
+    }
+    let summary = RunSummary::open(dir).ok().flatten().unwrap_or_default();
+    let name = (summary.workload.clone())
+        .or_else(|| Some(settings::schedule(dir).ok()?.schedule.workload))
+        .or_else(|| CheckOptions::of_folder(dir).ok()?.workload)?;
+    let workload = workloads.get(&name).ok()?;
+    (summary.has_workload(&name, workloads)).then_some(workload.name())
+}
+
+/// Returns the key of a history that Jepsen's independent checker stored in a directory for each
+/// key.
+fn key_of(path: &Path) -> Option<Edn> {
+    let path = path.canonicalize().ok()?;
+    let mut above = path.parent()?.components().rev();
+    let key = above.next()?.as_os_str().to_str()?;
+    let kept = above.next()?.as_os_str() == "independent";
+    kept.then(|| Edn::parse(key).unwrap_or_else(|_| key.into()))
+}

@@ -1,0 +1,362 @@
+//! Finds or builds the program that the nodes run.
+
+use std::collections::BTreeMap;
+use std::io::{self, BufRead, ErrorKind, IsTerminal};
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+use serde::Deserialize;
+
+use crate::drivers::terminal::print_error;
+use crate::outcome::case::NodeProgram;
+
+/// Makes Cargo show the progress of a build, although `--quiet` hides everything else.
+const SHOW_PROGRESS: [&str; 4] = [
+    "--config",
+    "term.progress.when='always'",
+    "--config",
+    "term.progress.width=80",
+];
+
+/// Returns the Cargo that runs this program, or else the one on the PATH.
+pub(crate) fn cargo() -> Command {
+    Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
+}
+
+/// Explains that [`cargo`] does not start.
+pub(crate) fn no_cargo(error: io::Error) -> io::Error {
+    io::Error::new(error.kind(), format!("cargo: {error}"))
+}
+
+/// A line of Cargo's output in JSON.
+#[derive(Deserialize)]
+struct BuildMessage {
+    /// The program that Cargo built, if the line reports one.
+    executable: Option<PathBuf>,
+}
+
+/// Name of the group of [`ProgramOptions`].
+pub(crate) const GROUP: &str = "Program";
+
+/// The options that select the program.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, clap::Args)]
+#[group(id = GROUP, required = true, multiple = true)]
+pub struct ProgramOptions {
+    /// Path to the program that runs a node
+    ///
+    /// With --package, this is the name of one of its binaries, as for `cargo run`.
+    #[arg(long, value_name = "PATH", conflicts_with = "example")]
+    #[arg(help_heading = "What to run")]
+    bin: Option<PathBuf>,
+
+    /// Package of the workspace to build in release mode and run
+    #[arg(long, value_name = "NAME")]
+    #[arg(help_heading = "What to run")]
+    package: Option<String>,
+
+    /// Example of the workspace, or of --package, to build in release mode and run
+    #[arg(long, value_name = "NAME")]
+    #[arg(help_heading = "What to run")]
+    example: Option<String>,
+
+    /// Name of the binary, if it differs from that of the package.
+    #[arg(skip)]
+    binary: Option<String>,
+}
+
+/// Former name of [`ProgramOptions`].
+#[deprecated(note = "renamed to `ProgramOptions`")]
+pub type Program = ProgramOptions;
+
+impl From<NodeProgram> for ProgramOptions {
+    fn from(program: NodeProgram) -> ProgramOptions {
+        ProgramOptions {
+            bin: program.bin.map(PathBuf::from),
+            package: program.package,
+            example: program.example,
+            binary: None,
+        }
+    }
+}
+
+impl From<&ProgramOptions> for NodeProgram {
+    fn from(options: &ProgramOptions) -> NodeProgram {
+        NodeProgram {
+            bin: options.bin.as_ref().map(|path| path.display().to_string()),
+            package: options.package.clone(),
+            example: options.example.clone(),
+        }
+    }
+}
+
+impl ProgramOptions {
+    /// Returns this program or, without one, that of a package.
+    pub fn or_package(bin: Option<&PathBuf>, package: &str) -> ProgramOptions {
+        ProgramOptions {
+            bin: bin.cloned(),
+            package: bin.is_none().then(|| package.to_owned()),
+            ..ProgramOptions::default()
+        }
+    }
+
+    /// Returns this program or, without one, an example of a package.
+    pub fn or_example(bin: Option<&PathBuf>, package: &str, example: &str) -> ProgramOptions {
+        ProgramOptions {
+            example: bin.is_none().then(|| example.to_owned()),
+            ..ProgramOptions::or_package(bin, package)
+        }
+    }
+
+    /// Returns whether the options name no program.
+    pub(crate) fn is_empty(&self) -> bool {
+        *self == ProgramOptions::default()
+    }
+
+    /// Finds the program, or builds it.
+    ///
+    /// # Errors
+    /// If the program does not exist, is not executable, or cannot be built.
+    pub fn find(&self) -> io::Result<PathBuf> {
+        match (&self.bin, &self.package) {
+            _ if self.is_empty() => Err(io::Error::other(
+                "the run does not name a program, since a test stored it",
+            )),
+            (Some(path), None) => executable(path),
+            (Some(path), Some(package)) if path.exists() || path.components().count() > 1 => {
+                let path = path.display();
+                Err(io::Error::other(format!(
+                    "the path --bin {path} cannot be used with --package {package}; with a package, \
+                     --bin is the name of a binary"
+                )))
+            }
+            _ => self.build(),
+        }
+    }
+
+    /// Returns the options as command-line arguments.
+    pub fn to_args(&self) -> Vec<String> {
+        let bin = self.bin.as_ref().map(|path| path.display().to_string());
+        [
+            ("--bin", &bin),
+            ("--package", &self.package),
+            ("--example", &self.example),
+        ]
+        .into_iter()
+        .filter_map(|(option, value)| Some([option.to_owned(), value.clone()?]))
+        .flatten()
+        .collect()
+    }
+
+    fn build(&self) -> io::Result<PathBuf> {
+        let mut command = cargo();
+        command.args(["build", "--quiet"]);
+        match std::env::var_os("GLOMER_PROFILE") {
+            Some(profile) => command.arg("--profile").arg(profile),
+            None => command.arg("--release"),
+        };
+        command.arg("--message-format=json-render-diagnostics");
+        if io::stderr().is_terminal() {
+            command.args(SHOW_PROGRESS);
+        }
+        command.args(self.to_args());
+        match (&self.example, &self.binary) {
+            (None, Some(binary)) => command.args(["--bin", binary]),
+            (None, None) if self.bin.is_none() => command.arg("--bins"),
+            _ => &mut command,
+        };
+        let mut build = command
+            .stdin(Stdio::null())
+            .stdout(Stdio::piped())
+            .spawn()
+            .map_err(no_cargo)?;
+        let mut programs = Vec::new();
+        for line in build
+            .stdout
+            .take()
+            .map(io::BufReader::new)
+            .into_iter()
+            .flat_map(BufRead::lines)
+        {
+            if let Ok(message) = serde_json::from_str::<BuildMessage>(&line?) {
+                programs.extend(message.executable);
+            }
+        }
+        if !build.wait()?.success() {
+            return Err(io::Error::other(format!(
+                "{:?} failed; see its output above",
+                self.to_args().join(" ")
+            )));
+        }
+        self.choose(programs)
+    }
+
+    fn choose(&self, mut programs: Vec<PathBuf>) -> io::Result<PathBuf> {
+        let bin = self.bin.as_ref().map(|name| name.display().to_string());
+        let wanted = self.example.as_ref().or(self.binary.as_ref());
+        let wanted = wanted.or(bin.as_ref()).or(self.package.as_ref());
+        if programs.len() > 1 {
+            programs.retain(|path| {
+                path.file_name().and_then(|name| name.to_str()) == wanted.map(String::as_str)
+            });
+        }
+        match programs.pop() {
+            Some(program) if programs.is_empty() => Ok(program),
+            _ => Err(io::Error::other(format!(
+                "{} has no binary of that name; select one with --bin PATH",
+                self.to_args().join(" ")
+            ))),
+        }
+    }
+}
+
+/// The output of `cargo metadata`.
+#[derive(Deserialize)]
+struct Metadata {
+    packages: Vec<Package>,
+    /// The packages that `cargo run` chooses from in the current directory.
+    workspace_default_members: Vec<String>,
+}
+
+#[derive(Deserialize)]
+struct Package {
+    id: String,
+    name: String,
+    targets: Vec<Target>,
+}
+
+#[derive(Deserialize)]
+struct Target {
+    name: String,
+    kind: Vec<String>,
+}
+
+/// Describes the workspace of the current directory.
+fn metadata() -> io::Result<Metadata> {
+    let no_workspace = |reason: &str| {
+        io::Error::other(format!(
+            "no workspace found; select the program with --bin PATH ({})",
+            reason.trim()
+        ))
+    };
+    let output = cargo()
+        .args(["metadata", "--no-deps", "--format-version", "1", "--quiet"])
+        .output()
+        .map_err(|error| no_workspace(&no_cargo(error).to_string()))?;
+    if !output.status.success() {
+        return Err(no_workspace(&String::from_utf8_lossy(&output.stderr)));
+    }
+    serde_json::from_slice(&output.stdout).map_err(io::Error::other)
+}
+
+/// Returns the only binary of the crate in the current directory, and prints its name.
+///
+/// # Errors
+/// If the current directory is not in a crate, or the crate has no binary or several.
+pub(crate) fn of_crate() -> io::Result<ProgramOptions> {
+    let Metadata {
+        packages,
+        workspace_default_members: members,
+    } = metadata()?;
+    let mut binaries = Vec::new();
+    for package in packages.iter().filter(|it| members.contains(&it.id)) {
+        let targets = package.targets.iter();
+        let targets = targets.filter(|target| target.kind.iter().any(|kind| kind == "bin"));
+        binaries.extend(targets.map(|target| (&package.name, &target.name)));
+    }
+    let [(package, binary)] = binaries[..] else {
+        return Err(io::Error::other(format!(
+            "Cargo finds {} binaries in this folder; select the program with --bin PATH, \
+             --package NAME or --example NAME",
+            binaries.len()
+        )));
+    };
+    print_error(&format!("Testing {binary}, the only binary of this crate."));
+    Ok(ProgramOptions::or_package(None, package))
+}
+
+/// Returns the binaries and examples of the workspace by name. Names have `_` instead of `-`, and
+/// no `maelstrom-` at the start, which the Go tutorial adds.
+///
+/// # Errors
+/// If the current directory is not in a workspace.
+pub(crate) fn of_workspace() -> io::Result<BTreeMap<String, ProgramOptions>> {
+    let metadata = metadata()?;
+    let mut found = BTreeMap::new();
+    for package in metadata.packages {
+        for target in package.targets {
+            let program = if target.kind.iter().any(|kind| kind == "bin") {
+                ProgramOptions {
+                    package: Some(package.name.clone()),
+                    binary: Some(target.name.clone()),
+                    ..ProgramOptions::default()
+                }
+            } else if target.kind.iter().any(|kind| kind == "example") {
+                ProgramOptions {
+                    package: Some(package.name.clone()),
+                    example: Some(target.name.clone()),
+                    ..ProgramOptions::default()
+                }
+            } else {
+                continue;
+            };
+            let plain = target.name.replace('-', "_");
+            let plain = plain.strip_prefix("maelstrom_").unwrap_or(&plain);
+            found.entry(plain.to_owned()).or_insert(program);
+        }
+    }
+    Ok(found)
+}
+
+fn executable(path: &Path) -> io::Result<PathBuf> {
+    let complaint = |kind, text| io::Error::new(kind, format!("--bin {}: {text}", path.display()));
+    let full = path.canonicalize().map_err(|error| {
+        let text = match error.kind() {
+            ErrorKind::NotFound => missing(path),
+            _ => error.to_string(),
+        };
+        complaint(error.kind(), text)
+    })?;
+    let metadata = full.metadata()?;
+    if metadata.is_dir() {
+        return Err(complaint(ErrorKind::IsADirectory, instead_of_folder(path)));
+    }
+    if metadata.permissions().mode() & 0o111 == 0 {
+        let text = match path.extension().and_then(|extension| extension.to_str()) {
+            Some("go") => {
+                "this is source code; build it with go build, and give the path of the program"
+                    .to_owned()
+            }
+            Some("rs") => {
+                "this is source code; --package NAME or --example NAME builds and runs it"
+                    .to_owned()
+            }
+            _ => format!("this is not executable; try chmod +x {}", path.display()),
+        };
+        return Err(complaint(ErrorKind::PermissionDenied, text));
+    }
+    Ok(full)
+}
+
+/// Explains that a folder is not a program, and suggests what the user may mean.
+fn instead_of_folder(path: &Path) -> String {
+    let hint = if path.join("Cargo.toml").is_file() {
+        "; --package NAME builds the program of a crate and runs it"
+    } else if path.join("go.mod").is_file() {
+        "; build it with go build, and give the path of the program"
+    } else {
+        "; give the path of the program in it"
+    };
+    format!("this is a folder{hint}")
+}
+
+/// Explains that a program does not exist, and how to build it if Cargo can.
+fn missing(path: &Path) -> String {
+    let full = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
+    let mut text = format!("{} does not exist", full.display());
+    let here = std::env::current_dir().unwrap_or_default();
+    if here.ancestors().any(|dir| dir.join("Cargo.toml").is_file()) {
+        text.push_str("; --package NAME or --example NAME builds a program of this workspace");
+    }
+    text
+}

@@ -1,0 +1,169 @@
+//! Decides whether the programs that a stored run names may start.
+//!
+//! A folder may come from another person, so nothing in it can prove who made it. Instead, a file of
+//! the user lists the programs that the user has named in commands on this machine.
+
+use std::fs::{self, DirBuilder, File};
+use std::io::{self, IsTerminal, Read, Seek, Write};
+use std::os::unix::fs::{DirBuilderExt, MetadataExt};
+use std::path::{self, Path};
+use std::time::{Duration, SystemTime};
+
+use jiff::Zoned;
+
+use super::home;
+use crate::command::terminal::shell::shell_command;
+use crate::outcome::case::Case;
+use crate::report::store::{NAME, SCHEDULE};
+use crate::report::summary::RunSummary;
+
+/// Maximum time between the choice of a folder's name and the creation of the folder. The clock of
+/// files may also be a little behind.
+const CREATION: Duration = Duration::from_millis(250);
+
+/// Name of the list, and the number of its entries. Those that the user has not named for the longest time
+/// are dropped.
+const LIST: &str = "programs";
+const MOST_ENTRIES: usize = 1_000;
+
+/// Returns the options that say what a run starts, as a shell takes them.
+pub(crate) fn programs(case: &Case) -> String {
+    shell_command(&words(case, |path| path.display().to_string()))
+}
+
+/// Returns the path of the program, unless Cargo builds the program.
+fn path_of_program(case: &Case) -> Option<&String> {
+    case.program
+        .bin
+        .as_ref()
+        .filter(|_| case.program.package.is_none())
+}
+
+fn words(case: &Case, path: impl Fn(&Path) -> String) -> Vec<String> {
+    let mut program = case.program.clone();
+    if let Some(bin) = path_of_program(case) {
+        program.bin = Some(path(Path::new(bin)));
+    }
+    let program = program.options().map(|(name, it)| (name, it.clone()));
+    let checks = case
+        .state_checks()
+        .map(|(name, it)| (name, path(Path::new(it))));
+    let words = program
+        .chain(checks)
+        .flat_map(|(name, it)| [format!("--{name}"), it]);
+    words.chain(case.node_arguments()).collect()
+}
+
+/// Returns the line of the list for the programs of this case.
+fn entry(case: &Case) -> String {
+    let absolute = |path: &Path| {
+        let full = path::absolute(path).unwrap_or_else(|_| path.to_owned());
+        full.display().to_string()
+    };
+    let mut words = words(case, absolute);
+    // Cargo builds the package of the current folder.
+    if path_of_program(case).is_none() {
+        words.insert(0, absolute(Path::new(".")));
+    }
+    serde_json::Value::from(words).to_string()
+}
+
+fn is_listed(entry: &str) -> bool {
+    let list = home::state().and_then(|folder| File::open(folder.join(LIST)).ok());
+    let text = list.and_then(|list| {
+        let _ = list.lock_shared();
+        read(&list).ok()
+    });
+    text.is_some_and(|text| text.lines().any(|line| line == entry))
+}
+
+fn read(mut list: &File) -> io::Result<String> {
+    let mut bytes = Vec::new();
+    list.read_to_end(&mut bytes)?;
+    Ok(String::from_utf8_lossy(&bytes).into_owned())
+}
+
+/// Notes that the user named the programs of this case. If the list cannot be written, a later
+/// command asks before it starts them.
+pub(crate) fn remember(case: &Case) {
+    if let Some(folder) = home::state().filter(|_| !case.program.is_empty()) {
+        let _ = move_to_end(&folder, &entry(case));
+    }
+}
+
+/// Makes an entry the last one of the list in this folder.
+fn move_to_end(folder: &Path, entry: &str) -> io::Result<()> {
+    let mut private = DirBuilder::new();
+    private.recursive(true).mode(0o700).create(folder)?;
+    let mut access = File::options();
+    let access = access.read(true).write(true).create(true).truncate(false);
+    let mut list = access.open(folder.join(LIST))?;
+    // Other commands may write at the same time. Some file systems have no locks.
+    let _ = list.lock();
+    let text = read(&list)?;
+    if text.lines().next_back() == Some(entry) {
+        return Ok(());
+    }
+    let others = text.lines().filter(|line| *line != entry);
+    let lines: Vec<&str> = others.chain([entry]).collect();
+    let text = lines[lines.len().saturating_sub(MOST_ENTRIES)..].join("\n") + "\n";
+    list.rewind()?;
+    list.write_all(text.as_bytes())?;
+    list.set_len(text.len() as u64)
+}
+
+/// Returns whether the user has named the programs of the run in `dir`, which has this case.
+pub(crate) fn is_own(dir: &Path, case: &Case) -> bool {
+    is_listed(&entry(case)) || is_earlier_run_of_user(dir).unwrap_or(false)
+}
+
+/// Returns whether an earlier Glomer, which kept no list, created the folder for this user on this
+/// machine. Then the folder was created at the time in its name, and its schedule never moved. Neither
+/// an archive nor a copy can set these times.
+fn is_earlier_run_of_user(dir: &Path) -> Option<bool> {
+    let dir = dir.canonicalize().ok()?;
+    if RunSummary::open(&dir)
+        .ok()?
+        .is_some_and(|it| it.glomer.is_some())
+    {
+        return Some(false);
+    }
+    // The smallest run and the original of a comparison are within the folder of their run.
+    let (top, named) = dir.ancestors().take(2).find_map(|folder| {
+        let time = Zoned::strptime(NAME, folder.file_name()?.to_str()?).ok()?;
+        Some((folder, SystemTime::from(time.timestamp())))
+    })?;
+    let folder = top.metadata().ok()?;
+    let created = folder.created().ok()?;
+    let distance = created
+        .duration_since(named)
+        .unwrap_or_else(|it| it.duration());
+    let schedule = fs::symlink_metadata(dir.join(SCHEDULE)).ok()?;
+    let is_unmoved =
+        (schedule.ctime(), schedule.ctime_nsec()) == (schedule.mtime(), schedule.mtime_nsec());
+    let is_of_user = folder.uid() == tempfile::tempfile().ok()?.metadata().ok()?.uid();
+    Some(distance <= CREATION && schedule.is_file() && is_unmoved && is_of_user)
+}
+
+/// Shows what the run in `dir` would start, and asks the user in the terminal.
+///
+/// # Errors
+/// If the user does not agree, or the command has no terminal.
+pub(crate) fn ask(dir: &Path, case: &Case) -> io::Result<()> {
+    let said = format!(
+        "{} names a program or arguments that you have not used with Glomer on this machine:\n  {}\n\
+         The program would run with your permissions.",
+        dir.display(),
+        programs(case)
+    );
+    if !io::stdin().is_terminal() || !io::stderr().is_terminal() {
+        return Err(io::Error::other(format!("{said} To start it, add --yes.")));
+    }
+    write!(io::stderr(), "{said} Start it? [y/N] ")?;
+    let mut answer = String::new();
+    io::stdin().read_line(&mut answer)?;
+    match answer.trim().to_lowercase().as_str() {
+        "y" | "yes" => Ok(()),
+        _ => Err(io::Error::other("no program was started")),
+    }
+}

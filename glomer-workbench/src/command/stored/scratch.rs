@@ -1,0 +1,32 @@
+//! Temporary folders.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use tempfile::TempDir;
+
+/// A folder in the temporary directory. When this value is dropped, the folder is deleted, and so
+/// are those beside it that differ in their extension.
+pub(crate) struct Scratch {
+    _outer: TempDir,
+    folder: PathBuf,
+}
+
+impl Scratch {
+    /// Returns a new folder. The first writer creates it.
+    ///
+    /// # Errors
+    /// If the temporary directory is not writable.
+    pub(crate) fn new() -> io::Result<Scratch> {
+        let outer = TempDir::with_prefix("glomer-")?;
+        Ok(Scratch {
+            folder: outer.path().join("logs"),
+            _outer: outer,
+        })
+    }
+
+    /// Returns the path of the folder.
+    pub(crate) fn path(&self) -> &Path {
+        &self.folder
+    }
+}

@@ -1,0 +1,110 @@
+//! Prints the result of a run.
+
+use std::io;
+
+use crate::command::options::Output;
+use crate::command::terminal::brief::{Paint, brief};
+use crate::command::terminal::layout::{fitted, print};
+use crate::drivers::progress::Progress;
+use crate::drivers::run::Timing;
+use crate::drivers::terminal;
+use crate::edn::Edn;
+use crate::outcome::results::Ending;
+use crate::outcome::results::failures::Failures;
+use crate::outcome::results::tested::Tested;
+use crate::outcome::search::summary::Summary;
+
+/// Prints the verdict of a run in a line, because storing and shrinking it take time and may fail.
+pub(super) fn announce(tested: &Tested, progress: &Progress) {
+    if let Some(reason) = tested.reasons().next() {
+        let (seed, verdict, what) = (tested.seed, tested.validity(), reason.headline());
+        progress.print(&fitted(format!(
+            "The run with seed {seed} is {verdict}: {what}."
+        )));
+    }
+}
+
+/// Prints the verdict of a run and its reasons, before an error ends the command.
+pub(super) fn print_verdict(tested: &Tested, progress: &Progress) {
+    let (seed, verdict) = (tested.seed, tested.validity());
+    progress.print_always(&fitted(format!("The run with seed {seed} is {verdict}.")));
+    progress.print_unless_empty(&fitted(tested.why()));
+}
+
+/// Prints why the seed may not repeat a run, if there is a reason.
+pub(crate) fn warn_of_unrepeatable(timing: &Timing, progress: &Progress) {
+    if let Some(why) = timing.unrepeatable() {
+        progress.print_always(&fitted(format!("The seed may not repeat this run: {why}")));
+    }
+}
+
+/// Prints the result of a run.
+pub(super) fn show(
+    options: &Output,
+    number: u64,
+    tested: &Tested,
+    progress: &Progress,
+) -> io::Result<()> {
+    let (run, ending, results) = (&tested.run, tested.ending(), &tested.results.map);
+    // The first warnings appeared during the run. Caught panics are known only from the logs, after the run.
+    let caught = run.node_errors.caught_panics.len();
+    let printed: &[String] = &run.warnings[..run.warnings.len().saturating_sub(caught)];
+    for warning in tested
+        .results
+        .warnings
+        .iter()
+        .filter(|it| !printed.contains(it))
+    {
+        progress.print_always(&fitted(warning));
+    }
+    let summary = Summary::of(tested);
+    if ending == Ending::Valid {
+        for warning in summary
+            .warnings()
+            .into_iter()
+            .chain(summary.needless_faults())
+        {
+            progress.print_always(&fitted(warning));
+        }
+    }
+    if let Some(problem) = tested.detailed_problem() {
+        progress.print_always(&fitted(format!("\n{problem}")));
+    }
+    if !tested.case.drawn.is_empty() {
+        progress.print(&fitted(format!(
+            "drawn for this seed: {}",
+            tested.case.drawn.join(", ")
+        )));
+    }
+    warn_of_unrepeatable(&run.timing, progress);
+    if options.json {
+        // Print one line for each run.
+        return terminal::print(&serde_json::to_string(results)?);
+    }
+    // Print valid runs after the first in one line.
+    if number == 0 || ending != Ending::Valid {
+        if options.results {
+            print(&format!("{}\n\n", results.shown(Edn::RESULTS_WIDTH)))?;
+        } else {
+            print(&brief(tested))?;
+        }
+    }
+    if ending != Ending::Valid {
+        progress.print_unless_empty(&fitted(Failures::of(&run.history)));
+    }
+    // The explanation of any other run starts with the errors.
+    if ending == Ending::Valid {
+        progress.print_unless_empty(&fitted(&run.node_errors));
+    }
+    Ok(())
+}
+
+/// Prints the reasons of a run, and the closing line.
+pub(super) fn explain(tested: &Tested) -> io::Result<()> {
+    let why = tested.results.why.brief();
+    let paint = Paint::of_stdout();
+    if !why.is_empty() {
+        print(&format!("{}\n", paint.why(&why)))?;
+    }
+    print(&paint.closing(&Summary::of(tested)))
+}

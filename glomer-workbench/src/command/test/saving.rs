@@ -1,0 +1,329 @@
+//! Stores a run of the command, with the command that repeats it.
+
+use std::path::{Path, PathBuf};
+use std::{fs, io};
+
+use glomer_runtime::driver::NodeName;
+use jiff::Zoned;
+
+use super::job::{Job, Logs};
+use super::output::{announce, print_verdict};
+use super::processes::remove;
+use crate::command::explain;
+use crate::command::stored::consent;
+use crate::command::stored::page_cache;
+use crate::command::terminal::shell::{shell_command, this_program};
+use crate::drivers::disks::Disks;
+use crate::drivers::logs::{LOG, TIMES};
+use crate::drivers::{NodeKind, node_names, spool, states};
+use crate::internal::ScheduleExt;
+use crate::outcome::case::{Case, option};
+use crate::outcome::results::tested::Tested;
+use crate::outcome::search::shrink::{Shrunk, Smallest};
+use crate::outcome::search::{Nodes, Observer, Step, locked};
+use crate::report::store::{self, NODE_LOGS, RunDir, SCHEDULE, SMALLEST};
+use crate::report::summary::RunSummary;
+use crate::report::{self, ReportInput, compare, save};
+
+/// Stores the runs of a search, and remembers the last one.
+pub(crate) struct Saver<'a> {
+    pub(crate) job: &'a Job<'a>,
+    /// The folder of the run.
+    pub(crate) dir: PathBuf,
+    /// Description of the smallest run that fails in the same way.
+    pub(crate) smallest: Option<String>,
+    /// Where the run differs from the original one, if it has changed messages.
+    pub(super) difference: Option<String>,
+    /// Whether the user has seen the reasons of the run, so that an error need not print them.
+    pub(super) is_explained: bool,
+}
+
+impl<'a> Saver<'a> {
+    pub(crate) fn new(job: &'a Job<'a>) -> Saver<'a> {
+        Saver {
+            job,
+            dir: PathBuf::new(),
+            smallest: None,
+            difference: None,
+            is_explained: false,
+        }
+    }
+}
+
+impl Observer for Saver<'_> {
+    fn ran(&mut self, step: &mut Step) -> io::Result<()> {
+        let progress = &self.job.progress;
+        if step.is_shrunk {
+            announce(&step.tested, progress);
+        }
+        progress.set_activity("drawing the report");
+        let stored = self.job.store(&mut step.tested, step.thread);
+        (self.dir, self.difference) = stored.inspect_err(|_| self.stopped(step))?;
+        progress.set_activity("shrinking the run");
+        Ok(())
+    }
+
+    fn examined(&mut self, step: &mut Step) -> io::Result<()> {
+        let described = step
+            .smallest
+            .take()
+            .map(|it| self.job.store_smallest(&step.tested, it, &self.dir));
+        self.job.progress.clear();
+        self.smallest = described
+            .transpose()
+            .inspect_err(|_| self.stopped(step))?
+            .flatten();
+        Ok(())
+    }
+
+    fn stopped(&mut self, step: &Step) {
+        self.job.progress.clear();
+        if !self.is_explained {
+            print_verdict(&step.tested, &self.job.progress);
+        }
+    }
+}
+
+impl Job<'_> {
+    /// Creates the folder of a run. If the command replays a smallest run, copies its schedule:
+    /// the path that the user gave may begin with `latest`, and must still lead to the schedule.
+    pub(super) fn create_dir(&self) -> io::Result<PathBuf> {
+        if !self.is_stored {
+            consent::remember(&self.case);
+        }
+        let dir = RunDir::create(&self.output.store, self.workload.name(), &Zoned::now())?;
+        store::mark_unfinished(dir.path())?;
+        if let Some(schedule) = self
+            .case
+            .schedule
+            .as_ref()
+            .filter(|_| self.case.rules.is_shrunk)
+        {
+            let small = RunDir::within(dir.path().join(SMALLEST))?;
+            small.write_with(SCHEDULE, |file| {
+                schedule.write_json(schedule.command(), true, file)
+            })?;
+        }
+        Ok(dir.path().to_owned())
+    }
+
+    /// Stores the last run of a thread. Returns its folder, and where it differs from its original run.
+    pub(super) fn store(
+        &self,
+        tested: &mut Tested,
+        thread: usize,
+    ) -> io::Result<(PathBuf, Option<String>)> {
+        let dir: PathBuf = match &self.logs {
+            Logs::InStore(dir) => locked(dir).clone(),
+            Logs::Temporary(_) => {
+                let dir: PathBuf = self.create_dir()?;
+                adopt_logs(tested, &self.logs.of_thread(thread), &dir)?;
+                dir
+            }
+        };
+        let (original, is_shrunk) = (
+            locked(&self.originals).remove(&thread),
+            self.case.rules.is_shrunk,
+        );
+        let warning: Option<String> = original.as_ref().and_then(|it| self.changed_verdict(it));
+        self.write(tested, &dir, is_shrunk, warning.clone())?;
+        let Some(mut original) = original else {
+            return Ok((dir, None));
+        };
+        let (inner, logs) = (
+            RunDir::within(dir.join(compare::ORIGINAL))?,
+            self.logs.of_original(thread),
+        );
+        adopt_logs(&mut original, &logs, inner.path())?;
+        self.write(&original, inner.path(), is_shrunk, None)?;
+        remove(&logs)?;
+        let difference: String = compare::write(&dir, &self.case.what_if, warning.as_deref())?;
+        let lines: Vec<String> = warning.into_iter().chain([difference]).collect();
+        Ok((dir, Some(lines.join("\n"))))
+    }
+
+    /// Returns a warning if the original run has another verdict than the one beside its schedule.
+    fn changed_verdict(&self, original: &Tested) -> Option<String> {
+        let now: String = original.validity().to_string();
+        let stored = RunSummary::read(self.schedule_file.as_deref()?.parent()?);
+        let then: String = stored.verdict.filter(|then| *then != now)?;
+        Some(format!(
+            "The original run was {then} when it was stored, and is {now} now: the program or the \
+             schedule has changed since."
+        ))
+    }
+
+    /// Stores the smallest run in the folder of the whole one, and describes the result of shrinking.
+    pub(crate) fn store_smallest(
+        &self,
+        whole: &Tested,
+        smallest: Smallest,
+        dir: &Path,
+    ) -> io::Result<Option<String>> {
+        let text: Option<String> = match smallest {
+            Ok(found) => Some(self.store_found(found, dir)?),
+            Err(_) if self.is_interrupted() => None,
+            Err(why) => Some(format!(
+                "{why}\n{}{}\n{}\nTo repeat this run:\n  {}",
+                whole.why(),
+                explain::diagram(whole, dir),
+                self.way_to_smaller(why.is_smallest, dir),
+                self.command(whole, dir)
+            )),
+        };
+        remove(&self.logs.of_shrinking())?;
+        Ok(text)
+    }
+
+    fn store_found(&self, found: Shrunk<Tested>, dir: &Path) -> io::Result<String> {
+        let (size, mut tested) = (found.to_string(), found.outcome);
+        let small = RunDir::within(dir.join(SMALLEST))?;
+        let small: &Path = small.path();
+        adopt_logs(&mut tested, &self.logs.of_shrinking(), small)?;
+        self.write(&tested, small, true, None)?;
+        report::link_smallest(dir, &size)?;
+        let mut text: String = format!(
+            "{size}\n{}{}\n{}\nReport: {}\nTo repeat this run:\n  {}",
+            tested.why(),
+            explain::diagram(&tested, small),
+            self.way_to_smaller(found.is_smallest, dir),
+            small.join("index.html").display(),
+            self.command(&tested, small)
+        );
+        // A test cannot run the program of `--always` or `--eventually`, and would pass.
+        if let NodeKind::Processes(launch) = self.nodes
+            && is_built_by_cargo(&launch.program)
+            && self.case.state_checks().next().is_none()
+            && let Some(test) = tested
+                .case
+                .to_record(&tested.plan)
+                .as_test(&self.workload, &small.join(SCHEDULE).canonicalize()?)
+        {
+            text += &format!("\nTo repeat it in `cargo test`:\n  {test}");
+        }
+        Ok(text)
+    }
+
+    /// Returns the lines with the command that shrinks a run further, if that is possible.
+    fn way_to_smaller(&self, is_smallest: bool, dir: &Path) -> String {
+        if is_smallest || self.is_interrupted() {
+            return String::new();
+        }
+        let limit: u64 = self.output.shrink_limit.saturating_mul(4).max(30);
+        let words = vec!["shrink".to_owned(), dir.display().to_string()];
+        let command: String =
+            shell_command(&[this_program(), words, option("limit", limit)].concat());
+        format!("\nTo shrink it with a higher limit:\n  {command}")
+    }
+
+    /// Returns the command that repeats the run in `dir`.
+    pub(crate) fn command(&self, tested: &Tested, dir: &Path) -> String {
+        command(tested, dir, &self.kept_options)
+    }
+
+    fn write(
+        &self,
+        tested: &Tested,
+        dir: &Path,
+        is_shrunk: bool,
+        comparison_warning: Option<String>,
+    ) -> io::Result<()> {
+        let (mut case, plan) = (with_drawn_choices(tested), &tested.plan);
+        case.turn_latency = case.turn_latency_of(plan);
+        let further: Vec<String> =
+            [self.kept_options.clone(), option("seed", tested.seed)].concat();
+        save::schedule(
+            dir,
+            &tested.run.schedule,
+            &case.arguments(&self.workload, &further),
+            is_shrunk,
+        )?;
+        let summary = RunSummary {
+            comparison_warning,
+            ..RunSummary::of(tested, tested.case.listed(plan))
+        };
+        let (options, replay) = (case.described(plan), self.command(tested, dir));
+        save::run(dir, &ReportInput::of(tested, &options, &replay), &summary)?;
+        page_cache::keep(dir);
+        Ok(())
+    }
+}
+
+/// Returns the command that repeats the run in `dir`, with further options. The seed alone does not repeat a
+/// replay, whose schedule has all but its programs.
+pub(crate) fn command(tested: &Tested, dir: &Path, kept: &[String]) -> String {
+    let case: Case = with_drawn_choices(tested);
+    let (case, source) = match case.schedule {
+        None => (case, option("seed", tested.seed)),
+        Some(_) => {
+            let Case {
+                program,
+                args,
+                always,
+                eventually,
+                clock,
+                ..
+            } = case;
+            let rest = Case {
+                program,
+                args,
+                always,
+                eventually,
+                clock,
+                ..Case::default()
+            };
+            (rest, option("schedule", dir.join(SCHEDULE).display()))
+        }
+    };
+    let arguments = case.arguments(&tested.plan.workload, &[kept, &source].concat());
+    shell_command(&[this_program(), arguments].concat())
+}
+
+/// Returns the case of a run with the options of nodes that its seed drew, which a single run would not draw.
+fn with_drawn_choices(tested: &Tested) -> Case {
+    let mut case: Case = tested.case.clone();
+    for (name, value) in tested.run.schedule.choices() {
+        case.choices
+            .entry(name.to_owned())
+            .or_insert(value.to_owned());
+    }
+    case
+}
+
+/// Returns whether a program is in the folder where Cargo builds programs or examples.
+fn is_built_by_cargo(program: &Path) -> bool {
+    let folders = program.ancestors().skip(1).take(2);
+    folders
+        .into_iter()
+        .any(|folder| folder.join(".cargo-lock").exists())
+}
+
+/// Copies the logs and disks of a run into its folder, and points its problem to the copy.
+fn adopt_logs(tested: &mut Tested, from: &Path, dir: &Path) -> io::Result<()> {
+    let (nodes, to) = (node_names(&tested.plan)?, dir.join(NODE_LOGS));
+    if let Some(problem) = &mut tested.run.problem
+        && let Some(node) = nodes
+            .iter()
+            .find(|it| problem.node.as_deref() == Some(it.as_str()))
+    {
+        problem.log = Some(node.file(&to, LOG).display().to_string());
+    }
+    copy_logs(&nodes, from, &to)
+}
+
+fn copy_logs(nodes: &[NodeName], from: &Path, to: &Path) -> io::Result<()> {
+    fs::create_dir_all(to)?;
+    Disks::new(from, nodes)?.copy(&Disks::new(to, nodes)?)?;
+    for name in spool::FILES.iter().filter(|name| from.join(name).exists()) {
+        fs::copy(from.join(name), to.join(name))?;
+    }
+    for node in nodes {
+        for ending in [LOG, TIMES, states::FILE] {
+            let file = node.file(from, ending);
+            if file.exists() {
+                fs::copy(file, node.file(to, ending))?;
+            }
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,249 @@
+//! Prints a search of many seeds in virtual time, and stores the runs that fail.
+
+use std::io;
+use std::time::Instant;
+
+use super::job::Job;
+use super::saving::Saver;
+use super::seeds::Seeds;
+use crate::command::options::Selection;
+use crate::command::terminal::brief::Paint;
+use crate::command::terminal::layout::{fitted, print};
+use crate::drivers::progress::Progress;
+use crate::drivers::terminal;
+use crate::outcome::judge::Shortfall;
+use crate::outcome::results::Ending;
+use crate::outcome::results::failures::Failures;
+use crate::outcome::results::tested::Tested;
+use crate::outcome::search::summary::{Repeated, Summary, by_frequency};
+use crate::outcome::search::{Nodes, Observer, Purpose, Search, Step};
+
+/// Maximum number of runs in the store for each kind of failure. The others can be repeated from
+/// their seeds.
+const MOST_OF_A_KIND: u64 = 10;
+
+/// A search until the first failure ends after this many runs if a function has succeeded in none.
+const RUNS_WITHOUT_SUCCESS: u64 = 30;
+
+/// Maximum number of kinds of warnings that are shown.
+const WARNINGS_SHOWN: usize = 5;
+
+pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Result<Ending> {
+    let faults = job.case.nemesis.clone().unwrap_or_default();
+    let search = job.search(
+        Summary::allowing_unreached(&selection.allow_unreached).drawing(&faults),
+        selection.until_failure,
+    );
+    let is_in_vain = |runs: &Summary| {
+        runs.total() >= RUNS_WITHOUT_SUCCESS && runs.tally.shows_too_little().is_some()
+    };
+    let places = seeds
+        .places()
+        .take_while(|_| !selection.until_failure || !is_in_vain(&search.summary()));
+    let mut printer = Printer {
+        saver: Saver::new(job),
+        search: &search,
+        total: seeds.total(),
+        began: Instant::now(),
+        shown: Instant::now(),
+        needs_advice: false,
+    };
+    let ended = search.run(places, &|place| job.input(seeds.at(place)), &mut printer);
+    job.progress.clear();
+    ended?;
+    let summary = search.summary();
+    if summary.tally.is_interrupted {
+        job.progress
+            .print_always("\nThe search was interrupted. Its results until then:");
+    }
+    job.progress
+        .print_always(&fitted(totals(&summary, printer.began).join("\n")));
+    let (ending, shortfall) = summary.verdict();
+    if let Some(shortfall) = shortfall {
+        printer.explain(&shortfall)?;
+    }
+    if printer.needs_advice {
+        job.advise_on_workload()?;
+    }
+    if !job.output.json {
+        print(&Paint::of_stdout().closing(&summary))?;
+    }
+    Ok(ending)
+}
+
+struct Printer<'a> {
+    saver: Saver<'a>,
+    search: &'a Search<'a>,
+    /// Number of runs; `None` without a limit.
+    total: Option<u64>,
+    began: Instant,
+    /// When the progress line last changed.
+    shown: Instant,
+    /// Whether the nodes may speak another workload.
+    needs_advice: bool,
+}
+
+fn is_stored(step: &Step) -> bool {
+    (1..=MOST_OF_A_KIND).contains(&step.of_its_kind)
+}
+
+impl Observer for Printer<'_> {
+    fn ran(&mut self, step: &mut Step) -> io::Result<()> {
+        if is_stored(step) {
+            self.saver.ran(step)?;
+        }
+        Ok(())
+    }
+
+    fn examined(&mut self, step: &mut Step) -> io::Result<()> {
+        let job: &Job<'_> = self.saver.job;
+        if job.output.json {
+            terminal::print(&serde_json::to_string(&step.tested.results.map)?)?;
+        }
+        if step.tested.has_failed() {
+            self.saver.examined(step)?;
+            self.needs_advice |= job.may_speak_another_workload(&step.tested);
+            self.print_failure(step);
+        }
+        if self.shown.elapsed() >= Progress::INTERVAL || step.tested.has_failed() {
+            self.shown = Instant::now();
+            job.progress.set_activity(self.progress_line());
+        }
+        Ok(())
+    }
+
+    fn stopped(&mut self, step: &Step) {
+        self.saver.stopped(step);
+    }
+}
+
+impl Printer<'_> {
+    fn print_failure(&self, step: &Step) {
+        let (
+            Saver {
+                job, dir, smallest, ..
+            },
+            tested,
+        ) = (&self.saver, &step.tested);
+        let place = is_stored(step).then(|| format!(", in {}", dir.display()));
+        let problem = tested
+            .run
+            .problem
+            .as_ref()
+            .filter(|_| tested.fails_with_any_seed());
+        // The first run of each kind has its reason, also if it could not be shrunk.
+        let why = (step.of_its_kind == 1 && problem.is_none()).then(|| tested.why());
+        let texts = [
+            problem.map(|problem| format!("\n{problem}")),
+            (!job.output.quiet).then(|| {
+                format!(
+                    "{}: {}{}",
+                    seed(tested),
+                    tested.main_failure(),
+                    place.unwrap_or_default()
+                )
+            }),
+            smallest
+                .clone()
+                .or(why)
+                .filter(|_| !job.output.json)
+                .map(|text| format!("\n{text}\n")),
+            tested
+                .run
+                .timing
+                .unrepeatable()
+                .map(|why| format!("seed {}: {why}", tested.seed)),
+        ];
+        for text in texts.into_iter().flatten() {
+            job.progress.print_always(&fitted(text));
+        }
+    }
+
+    /// Prints why the search fails although no run did, and stores a run that shows it.
+    fn explain(&mut self, shortfall: &Shortfall) -> io::Result<()> {
+        let job: &Job<'_> = self.saver.job;
+        let mut lines = vec![format!("\nThe search fails because {shortfall}.")];
+        if let Some(number) = shortfall.seed() {
+            let (case, plan) = job.input(number).map_err(io::Error::other)?;
+            let mut tested: Tested = job.run(case, plan, Purpose::Search(0))?;
+            let (dir, _) = job.store(&mut tested, 0)?;
+            self.needs_advice |= job.may_speak_another_workload(&tested);
+            lines.push(format!("{}, in {}", seed(&tested), dir.display()));
+            lines.extend([Failures::of(&tested.run.history).to_string(), tested.why()]);
+        }
+        for line in lines {
+            job.progress.print_unless_empty(&fitted(line));
+        }
+        Ok(())
+    }
+
+    fn progress_line(&self) -> String {
+        let runs = self.search.summary();
+        let (done, counts) = (runs.total(), runs.counts());
+        let rate: f64 = done as f64 / self.began.elapsed().as_secs_f64();
+        let Some(total) = self.total else {
+            return format!("{done} runs | {counts} | {rate:.1} per s");
+        };
+        let left: f64 = total.saturating_sub(done) as f64 / rate;
+        format!("{done} of {total} runs | {counts} | {rate:.1} per s | {left:.0} s left")
+    }
+}
+
+/// Names the seed of a run, with what it drew.
+fn seed(tested: &Tested) -> String {
+    let drawn = tested.case.drawn.iter().cloned();
+    match Vec::from_iter(drawn.chain(tested.run.described_choices())).join(", ") {
+        drawn if drawn.is_empty() => format!("seed {}", tested.seed),
+        drawn => format!("seed {} ({drawn})", tested.seed),
+    }
+}
+
+/// Returns the lines with the number of runs, the effects of faults, the warnings, and the kinds of failures.
+fn totals(summary: &Summary, began: Instant) -> Vec<String> {
+    let seconds: f64 = began.elapsed().as_secs_f64();
+    let rate: f64 = summary.total() as f64 / seconds;
+    let mut lines = vec![
+        format!("{summary} ({seconds:.1} s, {rate:.1} per s)"),
+        format!("Faults struck: {}", summary.hits),
+    ];
+    // The first failure may have ended the search before a fault could strike.
+    if summary.failures.is_empty() {
+        lines.push(summary.evidence());
+        lines.extend(summary.warnings().iter().map(|it| format!("Warning: {it}")));
+    }
+    let warnings: Vec<String> = summary.warnings_of_runs();
+    lines.extend(
+        warnings
+            .iter()
+            .take(WARNINGS_SHOWN)
+            .map(|it| format!("Warning {it}")),
+    );
+    if let more @ 1.. = warnings.len().saturating_sub(WARNINGS_SHOWN) {
+        lines.push(format!(
+            "{more} more warnings; run a single seed with --seed to see all of its warnings"
+        ));
+    }
+    if let Some(Repeated {
+        runs, seed, text, ..
+    }) = &summary.unrepeatable
+    {
+        lines.push(format!(
+            "Seeds that may not repeat their runs: {runs}, first {seed}: {text}"
+        ));
+    }
+    if !summary.failures.is_empty() {
+        lines.push("\n  runs  smallest seed  kind of failure".to_owned());
+    }
+    for kind in by_frequency(&summary.failures) {
+        let others: Vec<String> = kind.others.iter().map(u64::to_string).collect();
+        let also = (!others.is_empty()).then(|| format!(" (also {})", others.join(", ")));
+        lines.push(format!(
+            "{:>6}  {:<14} {}{}",
+            kind.runs,
+            kind.seed,
+            kind.text,
+            also.unwrap_or_default()
+        ));
+    }
+    lines
+}
