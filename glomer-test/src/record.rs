@@ -13,6 +13,8 @@
 
 #[doc(inline)]
 pub use glomer_runtime::log::{CaughtPanic, UnhandledError};
+#[doc(inline)]
+pub use glomer_runtime::sim::{Crash, CrashCause};
 
 #[doc(inline)]
 pub use crate::drivers::node_errors::{Cause, NodeErrors, OtherLines};
@@ -25,7 +27,9 @@ pub use crate::engine::Hits;
 #[doc(inline)]
 pub use crate::engine::epilogue::{Epilogue, Late, Stuck};
 #[doc(inline)]
-pub use crate::engine::journal::{Counts, EventKind, Journal, MissingReply, NetEvent, TimerEvent};
+pub use crate::engine::journal::{
+    Counts, CrashEvent, EventKind, Journal, MissingReply, NetEvent, TimerEvent,
+};
 #[doc(inline)]
 pub use crate::engine::problem::{FirstTurnFailure, NonReply, Problem, ProblemKind};
 #[doc(inline)]

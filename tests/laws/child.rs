@@ -145,7 +145,8 @@ fn with_option(test: Test, case: &Case, option: &str, value: &str) -> Test {
         "max-writes-per-key" => test.max_writes_per_key(number() as u64),
         "consistency-models" => test.consistency_models([value.parse().unwrap()]),
         "availability" => test.availability(value.parse().unwrap()),
-        "shrink-limit" => test.shrink(seconds()),
+        // A test gets ten times as many turns for a second as the command.
+        "shrink-limit" => test.shrink(seconds() / 10),
         other => panic!("a `Test` has no method for --{other}"),
     }
 }

@@ -43,7 +43,7 @@ fn search_finds(
     faults: usize,
 ) -> Schedule {
     // Enough time to finish shrinking on any machine, so that the result is always the same.
-    let searched = test.clone().shrink(secs(600)).seeds(0..seeds);
+    let searched = test.clone().shrink(secs(60)).seeds(0..seeds);
     let tests = searched.run_programs(node(name, false));
     let refused = tests.refused().unwrap_or_else(|| panic!("{name}: {tests}"));
     let smallest = tests.smallest();

@@ -6,7 +6,7 @@ use std::time::Duration;
 use std::{env, fs};
 
 use glomer_runtime::Rng;
-use glomer_runtime::sim::secs;
+use glomer_runtime::sim::{Latency, ms, secs};
 use glomer_workbench::edn::Edn;
 use glomer_workbench::faults::plan::Plan;
 use glomer_workbench::faults::{self, Effect, Fault, Kill, LateCopy, Needs, Partition, Strike};
@@ -251,7 +251,7 @@ fn invariants_find(protocol: &str) {
     for planted in PLANTED.iter().filter(of_protocol) {
         let test = (planted.add_invariants)((planted.test)());
         let test = test.time_limit(secs(20)).tolerate_unknown();
-        let search = test.clone().shrink(secs(5)).seeds(0..200);
+        let search = test.clone().shrink(ms(500)).seeds(0..200);
         // The printed command of a failure runs this test again, with one correct node.
         if let Some(fixed) = nodes::fixed() {
             if fixed == planted.name {
@@ -410,5 +410,25 @@ fn correct_nodes_pass() {
         let test = test.tolerate_unknown().seeds(0..limit());
         test.run_programs(node(planted.name, true)).assert_valid();
         println!("{}: {} valid runs", planted.name, limit());
+    }
+}
+
+/// A single node notes an acknowledgement at once, while its reply still waits for the disk.
+#[test]
+fn the_invariants_of_a_correct_primary_forget_a_turn_that_a_crash_undid() {
+    let test = Test::new(LinKv::default())
+        .nodes(1)
+        .rate(20.0)
+        .time_limit(secs(30))
+        .seeds(0..10);
+    let test = nodes::primary::invariants::add(test)
+        .nemesis_interval(secs(3))
+        .disk_latency(Latency::constant(ms(50)));
+    for test in [
+        test.clone().nemesis(faults::FailingDisk),
+        test.nemesis(Kill),
+    ] {
+        test.run_programs(node("primary-restarts-empty", true))
+            .assert_valid();
     }
 }

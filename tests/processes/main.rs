@@ -1,6 +1,7 @@
 //! Tests of nodes as real processes, alone and under the `glomer` command.
 
 mod always;
+mod causes;
 mod clock;
 mod cluster;
 mod diagrams;

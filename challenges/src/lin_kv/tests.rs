@@ -367,7 +367,7 @@ fn a_node_without_a_majority_replies_before_its_client_gives_up() {
 }
 
 fn invariants(seen: &mut Seen, turn: &Turn<'_, State>) {
-    seen.check(turn.node, &turn.state.raft);
+    seen.check(turn.node, &turn.state.raft, turn.is_durable);
 }
 
 searches!(storm(LinKv::default(), sparing_a_majority()).always(invariants));

@@ -45,7 +45,7 @@ fn strictly_serializable_with_partitions_and_kills() {
 }
 
 fn invariants(seen: &mut Seen, turn: &Turn<'_, State>) {
-    seen.check(turn.node, &turn.state.raft);
+    seen.check(turn.node, &turn.state.raft, turn.is_durable);
 }
 
 searches!(storm(TxnListAppend::default(), sparing_a_majority()).always(invariants));

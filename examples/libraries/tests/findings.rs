@@ -135,7 +135,7 @@ impl Finding {
 
     /// Fails as the test of a user would, with the smallest run.
     fn fail(self) {
-        let search: Test = self.search.seeds(0..MOST_RUNS).shrink(secs(60));
+        let search: Test = self.search.seeds(0..MOST_RUNS).shrink(secs(6));
         (self.run)(search).assert_valid();
     }
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use glomer_runtime::internal::{HostExt, HostInvariants, StateBudget};
 use glomer_runtime::log::Level;
 use glomer_runtime::sim::{
-    DiskUse, Health, Host, Invariant, Latency, MessageChange, Program, Violation,
+    Crash, DiskUse, Health, Host, Invariant, Latency, MessageChange, Program, Violation,
 };
 use glomer_runtime::{Action as NodeAction, Output};
 
@@ -62,6 +62,8 @@ pub fn run_with(
         host,
         turns: Vec::new(),
         stopped: Vec::new(),
+        killed: Vec::new(),
+        crashes: Vec::new(),
         output: Output::default(),
         timers: Timers::default(),
         unhandled: UnhandledErrors::default(),
@@ -86,6 +88,10 @@ pub fn run_with(
         unrepeatable: None,
     };
     let mut run = Run::of(engine, node_errors, timing);
+    for (now, node, crash) in nodes.crashes {
+        let name: String = nodes.host.names()[node].clone();
+        run.journal.add_crash(run.time_of(now), name, crash);
+    }
     nodes.timers.finish(&mut run);
     nodes.unhandled.finish(&mut run);
     run.cases = nodes.host.take_cases();
@@ -113,6 +119,10 @@ struct InProcess<'a> {
     turns: Vec<(usize, Option<Vec<u8>>)>,
     /// The nodes whose disks failed in the last round.
     stopped: Vec<usize>,
+    /// The nodes that faults ended just before the next round, which knows the time.
+    killed: Vec<(usize, Crash)>,
+    /// The ends of nodes, with times since the start of the run.
+    crashes: Vec<(Duration, usize, Crash)>,
     /// Errors that each node reported.
     errors: Vec<NodeErrors>,
     /// The panics that handlers caught, and the nodes that ended after a panic.
@@ -142,11 +152,15 @@ impl VirtualNodes for InProcess<'_> {
 
     fn kill(&mut self, node: usize) {
         self.host.kill(node);
+        self.killed
+            .extend(self.host.take_crash(node).map(|it| (node, it)));
         self.turns.retain(|(other, _)| *other != node);
     }
 
     fn wipe(&mut self, node: usize) -> Result<(), ProblemKind> {
         self.host.wipe(node);
+        self.killed
+            .extend(self.host.take_crash(node).map(|it| (node, it)));
         Ok(())
     }
 
@@ -195,6 +209,9 @@ impl VirtualNodes for InProcess<'_> {
         now: Duration,
         sent: &mut dyn FnMut(usize, &[u8]),
     ) -> Result<Vec<usize>, Box<Problem>> {
+        for (node, crash) in self.killed.drain(..) {
+            self.crashes.push((now, node, crash));
+        }
         // The same order as in each turn of a `Node`.
         self.turns.sort_by_key(|(node, _)| *node);
         let mut nodes: Vec<usize> = Vec::new();
@@ -280,6 +297,8 @@ impl InProcess<'_> {
         self.host.swap_output(now, node, &mut self.output);
         if was_running && !self.host.is_running(node) {
             self.stopped.push(node);
+            self.crashes
+                .extend(self.host.take_crash(node).map(|it| (now, node, it)));
             let name = &self.host.names()[node];
             if self.host.ended_after_panic(node) && !self.panics.ended.contains(name) {
                 self.panics.ended.push(name.clone());

@@ -12,7 +12,7 @@ use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::{Arc, OnceLock};
 
 use glomer_runtime::driver::is_client;
-use glomer_runtime::sim::Dropped;
+use glomer_runtime::sim::{Crash, Dropped};
 use serde::{Deserialize, Serialize};
 
 use crate::faults::period::FaultPeriod;
@@ -57,6 +57,18 @@ pub struct TimerEvent {
     pub node: String,
     /// The timer and the function that ran, in words.
     pub what: String,
+}
+
+/// The end of a simulated node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct CrashEvent {
+    /// Time in ns, on the scale of [`NetEvent::time`].
+    pub time: i64,
+    /// Name of the node.
+    pub node: String,
+    /// The reason, and the writes and messages that the node lost.
+    pub crash: Crash,
 }
 
 /// Numbers of messages of one kind, by the rules of Maelstrom's `net.checker`.
@@ -141,6 +153,7 @@ pub struct Journal {
     missing_replies: Vec<MissingReply>,
     verdict: Option<Verdict>,
     timers: Vec<TimerEvent>,
+    crashes: Vec<CrashEvent>,
     faults: Vec<FaultPeriod>,
     /// The numbers of the requests of operations in ascending order, each with the index of its invocation.
     requests: Vec<(u64, usize)>,
@@ -275,6 +288,17 @@ impl Journal {
         if self.timers.len() < Journal::MOST_TIMERS {
             self.timers.push(timer);
         }
+    }
+
+    /// Returns the ends of nodes, in order. Only a run of nodes in this process has them.
+    pub fn crashes(&self) -> &[CrashEvent] {
+        &self.crashes
+    }
+
+    /// Adds the end of a node.
+    #[doc(hidden)]
+    pub fn add_crash(&mut self, time: i64, node: String, crash: Crash) {
+        self.crashes.push(CrashEvent { time, node, crash });
     }
 
     /// Returns the faults, in the order in which they began.

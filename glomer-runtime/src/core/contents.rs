@@ -38,6 +38,16 @@ pub enum Write<'a> {
     },
 }
 
+impl<'a> Write<'a> {
+    /// Returns the name of the key or the log.
+    pub(crate) fn name(&self) -> &'a str {
+        match self {
+            Write::Put { key, .. } | Write::Remove { key } => key,
+            Write::Append { log, .. } | Write::Cut { log, .. } => log,
+        }
+    }
+}
+
 /// The contents of a disk: a key-value store and logs.
 ///
 /// Drivers and simulators keep the durable contents of a node's disk. When the node starts, they

@@ -22,6 +22,8 @@ pub(crate) struct Life {
     pub(crate) ends_on_panic: Cell<bool>,
     /// Whether the node has ended itself.
     pub(crate) is_over: Cell<bool>,
+    /// The keys and logs whose writes the last panic undid.
+    pub(crate) undone: RefCell<Vec<String>>,
 }
 
 impl Life {

@@ -313,9 +313,11 @@ impl Core {
         self.timers.abort_step();
         self.output.borrow_mut().abort_step();
         self.held.borrow_mut().abort_step();
+        self.life.undone.borrow_mut().clear();
         if let Some(contents) = self.storage.borrow_mut().contents_mut() {
             for (name, before) in self.undo.borrow_mut().drain(..).rev() {
                 contents.restore(&name, before);
+                self.life.undone.borrow_mut().push(name.to_string());
             }
         }
         if self.life.ends_on_panic.get() {

@@ -14,6 +14,7 @@ pub use self::running::log_to_running_node;
 pub use self::states::StateBudget;
 pub(crate) use self::states::StateChanges;
 pub(crate) use self::trigger::Trigger;
+pub use self::trigger::timed_out_request;
 
 use std::any::Any;
 use std::fmt;
@@ -267,6 +268,11 @@ impl<S: 'static> Node<S> {
     /// Returns the type of the state.
     pub(crate) fn state_type(&self) -> StateType {
         self.registry.state
+    }
+
+    /// Takes the names of the keys and logs whose writes the last panic undid.
+    pub(crate) fn take_undone_writes(&self) -> Vec<String> {
+        self.core.life.undone.take()
     }
 
     /// Returns whether the waiting output has writes.

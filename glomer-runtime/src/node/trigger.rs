@@ -9,6 +9,14 @@ const BODY: usize = 120;
 /// The maximum number of timers that wait for the driver.
 const MOST_TIMERS: usize = 1_000;
 
+/// The start of the description of a timeout. Processes and stored runs give timers only as text, so it must stay.
+const TIMEOUT: &str = "the timeout of its request with msg_id ";
+
+/// Returns the `msg_id` of the request that timed out, if a timer is such a timeout.
+pub fn timed_out_request(timer: &str) -> Option<u64> {
+    timer.strip_prefix(TIMEOUT)?.parse().ok()
+}
+
 /// A message or a timer that made a node run.
 pub(crate) enum Trigger {
     /// It handled this line.
@@ -53,7 +61,7 @@ impl<S: 'static> Node<S> {
                 "the periodic function {}",
                 self.registry.every[*index].function
             ),
-            Trigger::Timeout(msg_id) => format!("the timeout of its request with msg_id {msg_id}"),
+            Trigger::Timeout(msg_id) => format!("{TIMEOUT}{msg_id}"),
             Trigger::Sleep => "the end of a sleep".to_owned(),
         }
     }

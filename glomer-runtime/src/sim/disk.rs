@@ -1,5 +1,6 @@
 //! The disk of a simulated node: memory that survives a crash of the node.
 
+use super::crash::{Crash, CrashCause};
 use super::latency::Latency;
 use crate::core::{Action, Contents, Output};
 use crate::rng::Rng;
@@ -46,6 +47,10 @@ pub(super) struct SimulatedDisk {
     /// The writes that are not durable yet, one entry for each step, with the messages that depend
     /// on them.
     held: VecDeque<Output>,
+    /// The output of the turn in which an earlier sync failed.
+    refused: Output,
+    /// The number of held steps that invariants have seen.
+    seen: usize,
     sync: Option<PendingSync>,
     pub(super) latency: Latency,
     pub(super) health: Health,
@@ -72,6 +77,8 @@ impl SimulatedDisk {
             durable: Contents::default(),
             cached: VecDeque::new(),
             held: VecDeque::new(),
+            refused: Output::default(),
+            seen: 0,
             sync: None,
             latency,
             health: Health::default(),
@@ -91,7 +98,11 @@ impl SimulatedDisk {
             return Ok(());
         }
         let wanted = std::mem::take(output);
-        self.end_sync(now, output)?;
+        // After a failure, the crash must know the new writes and messages, too.
+        if let Err(failed) = self.end_sync(now, output) {
+            self.refused = wanted;
+            return Err(failed);
+        }
         for action in wanted.actions() {
             match action {
                 Action::Send(batch) => self.held.back_mut().unwrap_or(output).push_messages(batch),
@@ -129,6 +140,7 @@ impl SimulatedDisk {
             self.used.failures += 1;
             return Err(Failed);
         }
+        self.seen = self.seen.saturating_sub(sync.steps);
         for step in self.held.drain(..sync.steps) {
             for action in step.actions() {
                 if let Action::Send(batch) = action {
@@ -163,25 +175,42 @@ impl SimulatedDisk {
         self.sync.is_some()
     }
 
+    /// Notes that invariants have seen the node. `has_more` says whether it has writes that it has not passed yet.
+    pub(super) fn note_seen(&mut self, has_more: bool) {
+        self.seen = self.held.len() + usize::from(has_more);
+    }
+
     /// Crashes the node. Of the writes that are not durable, a random number survives, always the
     /// first ones.
-    pub(super) fn crash(&mut self) {
+    pub(super) fn crash(&mut self, cause: CrashCause) -> Crash {
+        let mut crash = Crash::new(cause);
+        let refused: Output = std::mem::take(&mut self.refused);
+        for step in self.held.iter().chain([&refused]) {
+            crash.lose_messages(step);
+        }
+        let reported: usize = self.cached.len();
         self.sync = None;
         self.used.crashes_after_lies += u64::from(!self.cached.is_empty());
         let mut written = std::mem::take(&mut self.cached);
         written.append(&mut self.held);
-        if !written.is_empty() {
-            let kept = self.rng.below(written.len() as u64 + 1) as usize;
-            for step in written.iter().take(kept) {
-                keep(&mut self.durable, step);
-            }
+        let kept: usize = match written.len() {
+            0 => 0,
+            steps => self.rng.below(steps as u64 + 1) as usize,
+        };
+        for step in written.drain(..kept) {
+            keep(&mut self.durable, &step);
         }
+        for step in written.iter().chain([&refused]) {
+            crash.lose_writes(step);
+        }
+        crash.disk_lied = kept < reported;
+        crash.was_seen = std::mem::take(&mut self.seen) > kept.saturating_sub(reported);
+        crash
     }
 
-    /// Erases all data.
-    pub(super) fn wipe(&mut self) {
-        self.crash();
-        self.durable = Contents::default();
+    /// Erases all data after a crash, and returns it.
+    pub(super) fn wipe(&mut self) -> Contents {
+        std::mem::take(&mut self.durable)
     }
 }
 

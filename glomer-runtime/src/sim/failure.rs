@@ -3,6 +3,7 @@
 use std::panic::{self, AssertUnwindSafe};
 use std::time::Duration;
 
+use super::crash::Crash;
 use super::history::Operation;
 use super::invariant::Violation;
 use super::journal::Journal;
@@ -28,6 +29,8 @@ pub struct FailedCluster<'a> {
     pub states: Vec<(Duration, usize, String)>,
     /// The last timers that nodes ran: their time, the index of the node, and the timer in words.
     pub timers: Vec<(Duration, usize, String)>,
+    /// The last ends of nodes: their time, the index of the node, and what they undid.
+    pub crashes: Vec<(Duration, usize, Crash)>,
     /// The invariant that broke, if one did.
     pub violation: Option<&'a Violation>,
     /// The message of the panic with its place, unless the test has replaced the panic hook.

@@ -303,5 +303,6 @@ impl<S> Cluster<S> {
         self.simulation.fault(format!("wipe: {node}"));
         self.simulation.kill(index);
         self.simulation.host.wipe(index);
+        self.simulation.record_crash(index);
     }
 }

@@ -1,6 +1,7 @@
 //! Runs nodes in virtual time, for any simulation of the rest of the world.
 
 use super::clock::Clock;
+use super::crash::{Crash, CrashCause};
 use super::disk::{DiskUse, Failed, Health, SimulatedDisk};
 use super::latency::Latency;
 use super::program::Program;
@@ -132,6 +133,8 @@ struct Member {
     disk: SimulatedDisk,
     /// The log records of a node that ended itself.
     final_log: Vec<Record>,
+    /// The last end of the node, until the driver takes it.
+    crash: Option<Crash>,
     states: Option<StateChanges>,
 }
 
@@ -171,6 +174,7 @@ impl Host {
                     waiting: false,
                     disk: SimulatedDisk::new(Latency::default(), disk_seed(seed, &name)),
                     final_log: Vec::new(),
+                    crash: None,
                     states: None,
                 };
                 (name, member)
@@ -263,13 +267,26 @@ impl Host {
     /// Durable data on its disk survives. Of the later writes, a random number survives, always the
     /// first ones in order.
     pub fn kill(&mut self, node: usize) {
+        self.crash(node, CrashCause::Kill);
+    }
+
+    fn crash(&mut self, node: usize, cause: CrashCause) {
         self.set_waiting(node, false);
         self.clear_alarm(node);
         let member = &mut self.members[node];
-        member.node = None;
         member.paused = false;
         member.inbox.clear();
-        member.disk.crash();
+        let mut crash: Crash = member.disk.crash(cause);
+        if let Some(mut ended) = member.node.take() {
+            let mut waiting = Output::default();
+            ended.swap_output(&mut waiting);
+            crash.lose_writes(&waiting);
+            crash.lose_messages(&waiting);
+            if cause == CrashCause::Panic {
+                crash.lost.extend(ended.take_undone_writes());
+            }
+            member.crash = Some(crash);
+        }
     }
 
     /// Returns whether a node runs. A paused node does.
@@ -406,22 +423,22 @@ impl Host {
             Err(Failed) => {
                 let text = "cannot write to the disk, which has failed; \
                             the node stops and does not send the messages that depend on the write";
-                return self.end(node, text);
+                return self.end(node, CrashCause::FailedDisk, text);
             }
         }
         if is_over {
             self.members[node].ended_after_panic = true;
-            self.end(node, OVER);
+            self.end(node, CrashCause::Panic, OVER);
         }
     }
 
     /// Ends a node that cannot continue.
-    fn end(&mut self, node: usize, why: &str) {
+    fn end(&mut self, node: usize, cause: CrashCause, why: &str) {
         let member = &mut self.members[node];
         let log = member.node.as_mut().map(|running| running.take_log());
         member.final_log.extend(log.unwrap_or_default());
         member.final_log.push(Record::new(Level::Warn, why));
-        self.kill(node);
+        self.crash(node, cause);
     }
 
     /// Takes the new log records of a node.
@@ -453,7 +470,13 @@ impl Host {
     /// Crashes a node if it runs, and erases its disk.
     pub fn wipe(&mut self, node: usize) {
         self.kill(node);
-        self.members[node].disk.wipe();
+        let member = &mut self.members[node];
+        let erased: Contents = member.disk.wipe();
+        let crash = member.crash.get_or_insert(Crash::new(CrashCause::Wipe));
+        crash.cause = CrashCause::Wipe;
+        crash
+            .lost
+            .extend(erased.writes().map(|it| it.name().to_owned()));
     }
 
     /// Returns the durable contents of a node's disk.
@@ -599,6 +622,10 @@ impl Host {
 
     fn show(&mut self, now: Duration, node: usize, trigger: Option<&Trigger>) {
         if let Some(mut observer) = self.observer.take() {
+            let member = &mut self.members[node];
+            member
+                .disk
+                .note_seen(member.node.as_ref().is_some_and(AnyNode::has_writes));
             observer.observe(self, now, node, trigger);
             self.observer = Some(observer);
         }
@@ -654,6 +681,9 @@ pub trait HostExt {
     /// Returns whether a node is down because it [ended after a panic](crate::Context::end_on_panic).
     fn ended_after_panic(&self, node: usize) -> bool;
 
+    /// Takes the last end of a node.
+    fn take_crash(&mut self, node: usize) -> Option<Crash>;
+
     /// Takes the descriptions of the timers that a node has run, if the host follows states.
     fn take_timers(&mut self, node: usize) -> Vec<String>;
 
@@ -674,6 +704,10 @@ impl HostExt for Host {
 
     fn ended_after_panic(&self, node: usize) -> bool {
         self.members[node].ended_after_panic
+    }
+
+    fn take_crash(&mut self, node: usize) -> Option<Crash> {
+        self.members[node].crash.take()
     }
 
     fn take_timers(&mut self, node: usize) -> Vec<String> {

@@ -20,7 +20,8 @@ pub struct Turn<'a, S> {
     pub now: Duration,
     /// The state of the node.
     pub state: &'a S,
-    /// Whether the node's disk has made all its writes durable.
+    /// Whether the node's disk has made all its writes durable. If not, a crash can undo this turn, so an
+    /// invariant must not expect later states to follow from it.
     pub is_durable: bool,
     host: &'a Host,
 }

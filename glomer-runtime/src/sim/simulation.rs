@@ -10,6 +10,7 @@ use serde_json::json;
 
 use super::caller::Caller;
 use super::changes::MessageChange;
+use super::crash::Crash;
 use super::failure::{self, FailedCluster};
 use super::history::{Operation, Pending};
 use super::host::Host;
@@ -53,7 +54,7 @@ const TRACE: usize = 60;
 
 /// The number of log records that a cluster keeps.
 const KEPT_LOG: usize = 10_000;
-/// The number of changes of states, and of timers, that a cluster keeps.
+/// The number of changes of states, of timers, and of crashes that a cluster keeps.
 const KEPT_STATES: usize = 1_000;
 
 /// The settings of a cluster.
@@ -113,6 +114,8 @@ pub(super) struct Simulation {
     changed_states: VecDeque<(Duration, usize, String)>,
     /// The last timers that nodes ran, with the indices of their nodes.
     timers: VecDeque<(Duration, usize, String)>,
+    /// The last ends of nodes, with the indices of the nodes.
+    crashes: VecDeque<(Duration, usize, Crash)>,
     violation: Option<Violation>,
     /// A buffer that each node reuses.
     pub(super) output: Output,
@@ -193,6 +196,7 @@ impl Simulation {
             log: VecDeque::new(),
             changed_states: VecDeque::new(),
             timers: VecDeque::new(),
+            crashes: VecDeque::new(),
             violation: None,
             output: Output::default(),
             idle_faults: IdleFaults::default(),
@@ -461,6 +465,7 @@ impl Simulation {
         if let Err(error) = self.host.start(index) {
             panic!("{error}");
         }
+        self.record_crash(index);
         let dest = self.members[index];
         self.network.bring_up(dest);
         self.outages.end(self.now, &OutageKind::Down(index));
@@ -481,8 +486,27 @@ impl Simulation {
         self.note_down(index);
     }
 
+    /// Records the end of a node, if it has just ended.
+    pub(super) fn record_crash(&mut self, index: usize) {
+        let Some(crash) = self.host.take_crash(index) else {
+            return;
+        };
+        if crash.undid_something() {
+            let (node, record) = (
+                self.members[index],
+                Record::new(Level::Warn, crash.to_string()),
+            );
+            self.record(RecordedEvent::Logged { node, record });
+        }
+        if self.crashes.len() == KEPT_STATES {
+            self.crashes.pop_front();
+        }
+        self.crashes.push_back((self.now, index, crash));
+    }
+
     /// Notes that a node is down.
     fn note_down(&mut self, index: usize) {
+        self.record_crash(index);
         self.network.take_down(self.members[index]);
         self.outages.end(self.now, &OutageKind::Paused(index));
         self.outages.begin(self.now, OutageKind::Down(index));
@@ -544,8 +568,16 @@ impl Simulation {
             ..
         } = violation;
         let step = step.map(|step| format!("\n{node} had just handled {step}"));
+        let seen = self.crashes.iter().rfind(|(.., crash)| crash.was_seen);
+        let undone: String = seen.map_or(String::new(), |(at, index, crash)| {
+            format!(
+                "\nAt {at:?}, {} {crash}.\n{}",
+                self.host.names()[*index],
+                Crash::ADVICE
+            )
+        });
         panic!(
-            "{message} (an invariant at {place}, after a turn of {node} at {:?}, with seed {}){}",
+            "{message} (an invariant at {place}, after a turn of {node} at {:?}, with seed {}){}{undone}",
             self.now,
             self.seed,
             step.unwrap_or_default()
@@ -730,6 +762,7 @@ impl Drop for Simulation {
                 outages: self.outages.to_vec(),
                 states: states.collect(),
                 timers: self.timers.iter().cloned().collect(),
+                crashes: self.crashes.iter().cloned().collect(),
                 violation: self.violation.as_ref(),
                 panic: crate::panic::take_uncaught(),
             });

@@ -1,7 +1,7 @@
 //! `events.jsonl.gz`: the messages, timers, faults, logs and states of a run, one line of JSON for each event.
 //!
 //! `docs/formats.md` describes the lines. The file has the faults, the messages in their order, the
-//! timers, and then the log and the states of one node after the other. So a reader holds only one
+//! timers, the crashes, and then the log and the states of one node after the other. So a reader holds only one
 //! node in memory.
 
 use std::borrow::Cow;
@@ -16,7 +16,7 @@ use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
 use glomer_engine::internal::version;
 use glomer_runtime::driver::NodeName;
-use glomer_runtime::sim::Dropped;
+use glomer_runtime::sim::{Crash, Dropped};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
@@ -81,6 +81,8 @@ struct Line<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     node: Option<Cow<'a, str>>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    crash: Option<Crash>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     replaces: Option<(usize, usize)>,
     #[serde(skip_serializing_if = "Option::is_none")]
     text: Option<Cow<'a, str>>,
@@ -126,6 +128,16 @@ pub fn write(dir: &Path, journal: &Journal, nodes: &[String], logs: &Path) -> io
                 time: Some(timer.time),
                 node: Some(timer.node.as_str().into()),
                 text: Some(timer.what.as_str().into()),
+                ..Line::default()
+            };
+            write_line(&mut out, &line)?;
+        }
+        for event in journal.crashes() {
+            let line = Line {
+                event: "crash",
+                time: Some(event.time),
+                node: Some(event.node.as_str().into()),
+                crash: Some(event.crash.clone()),
                 ..Line::default()
             };
             write_line(&mut out, &line)?;
@@ -293,6 +305,14 @@ impl Reader<'_> {
                     node: needed(line.node, "node")?.into_owned(),
                     what: needed(line.text, "text")?.into_owned(),
                 });
+            }
+            "crash" => {
+                self.held += bytes;
+                self.loader.journal.add_crash(
+                    needed(line.time, "time")?,
+                    needed(line.node, "node")?.into_owned(),
+                    needed(line.crash, "crash")?,
+                );
             }
             "log" | "state" | "states-end" => self.add_to_node(line)?,
             _ => self.add_to_journal(&line)?,

@@ -52,6 +52,8 @@ pub struct ReportInput<'a> {
     pub nodes: &'a [String],
     /// The turn at which the page opens.
     pub failed: Option<FailedTurn>,
+    /// The node whose process exited and so ended the run. The page opens at the end of its log.
+    pub exited: Option<&'a str>,
 }
 
 /// The turn of a node that the first reason of a verdict is about.
@@ -86,8 +88,11 @@ impl<'a> ReportInput<'a> {
     pub fn new(workload: &'a AnyWorkload, run: &'a Run, results: &'a Results) -> ReportInput<'a> {
         let first = results.why.reasons().first();
         let incident = first.and_then(|it| incident::explained_by(run, it));
+        // A stored problem has only the name of its kind.
+        let exit = run.problem.as_ref().filter(|it| it.name() == "");
         ReportInput {
             workload,
+            exited: exit.and_then(|it| it.node.as_deref()),
             options: &[],
             seed: 0,
             replay: "",

@@ -27,7 +27,7 @@ use crate::outcome::case::{
 };
 use crate::outcome::judge::rules::{ErrorRule, Role, Rules};
 use crate::outcome::results::tested::Tested;
-use crate::outcome::search::shrink::{TURNS, turns_within};
+use crate::outcome::search::shrink::USUAL_LIMIT;
 use crate::stored::schedule::StoredSchedule;
 use crate::workloads::{Topology, Workload};
 
@@ -96,7 +96,7 @@ pub struct Test {
     optional_cases: Vec<String>,
     seeds: Option<Vec<u64>>,
     /// Maximum number of turns of nodes that shrinking may take.
-    shrink_turns: u64,
+    shrink_limit: Duration,
     checks: Vec<RunCheck>,
     invariants: Vec<NewInvariant>,
     /// Whether one of the invariants must hold after each turn.
@@ -142,7 +142,7 @@ impl Test {
             defaults: Case::default(),
             optional_cases: Vec::new(),
             seeds: None,
-            shrink_turns: TURNS,
+            shrink_limit: USUAL_LIMIT,
             checks: Vec::new(),
             invariants: Vec::new(),
             has_always: false,
@@ -374,9 +374,10 @@ impl Test {
     /// zero disables the search.
     ///
     /// The test measures work instead of time, so that a seed has the same smallest run on every
-    /// machine: 30 s allow a million turns of nodes, which take about that long.
+    /// machine: 30 s allow ten million turns. Small nodes take about that long for them, and nodes
+    /// with large messages take longer.
     pub fn shrink(mut self, limit: Duration) -> Test {
-        self.shrink_turns = turns_within(limit);
+        self.shrink_limit = limit;
         self
     }
 

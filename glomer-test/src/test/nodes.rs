@@ -19,7 +19,7 @@ use crate::internal::ScheduleExt;
 use crate::outcome::case::Case;
 use crate::outcome::checks::FailedCheck;
 use crate::outcome::search::difference::{self, CAUSES};
-use crate::outcome::search::shrink::Limits;
+use crate::outcome::search::shrink::{Limits, TURNS_IN_PROCESS};
 use crate::outcome::search::{Nodes, Purpose};
 use crate::surroundings;
 
@@ -78,9 +78,8 @@ impl Nodes for InProcess<'_> {
             env::var(SHRINK_VARIABLE).as_deref(),
             Ok("0" | "false" | "no" | "off")
         );
-        let turns: u64 = self.test.shrink_turns;
-        (turns > 0 && !is_off && !self.is_slow.load(Ordering::Relaxed))
-            .then(|| Limits::of_turns(turns, cores()))
+        let limits = Limits::within(self.test.shrink_limit, TURNS_IN_PROCESS, cores());
+        (limits.turns > 0 && !is_off && !self.is_slow.load(Ordering::Relaxed)).then_some(limits)
     }
 
     fn cache(&self) -> Option<PathBuf> {

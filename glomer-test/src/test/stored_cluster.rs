@@ -217,6 +217,9 @@ fn journal(failed: &FailedCluster<'_>) -> Journal {
             what: what.clone(),
         });
     }
+    for (at, node, crash) in &failed.crashes {
+        journal.add_crash(nanos(*at), failed.nodes[*node].clone(), crash.clone());
+    }
     for outage in &failed.outages {
         let (kind, changes, detail) = described(&outage.kind, failed.nodes);
         journal.faults_mut().push(FaultPeriod {

@@ -56,6 +56,13 @@ pub(super) struct LogTail {
     tail: Option<String>,
 }
 
+impl LogTail {
+    /// Returns whether this log has the last words of the node that exited.
+    pub(super) fn is_traceback_of(&self, exited: Option<&str>) -> bool {
+        exited == Some(self.node.as_str()) && self.tail.as_ref().is_some_and(|it| !it.is_empty())
+    }
+}
+
 /// Returns the logs at `paths` within `dir`. A node that never started has none.
 pub(super) fn tails(dir: &Path, paths: &[(String, String)]) -> io::Result<Vec<LogTail>> {
     let mut logs = Vec::new();
@@ -382,13 +389,13 @@ fn cell(value: Option<&Edn>) -> Markup {
     }
 }
 
-pub(super) fn logs(logs: &[LogTail]) -> Markup {
+pub(super) fn logs(logs: &[LogTail], exited: Option<&str>) -> Markup {
     html! {
         p.note { "The standard error of each node." }
         @for log in logs {
             @match &log.tail {
                 Some(tail) if !tail.is_empty() => {
-                    details {
+                    details open[log.is_traceback_of(exited)] {
                         summary { (log.node) " " a href=(address(&log.path)) { (log.path) } " " span.size { (count(log.bytes as usize)) " bytes" } }
                         pre { (printable(tail)) }
                     }

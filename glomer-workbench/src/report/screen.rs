@@ -95,9 +95,14 @@ fn keys() -> Markup {
 fn panes(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
     let sections = sections(run, shown);
     let tabs = tabs(&sections);
-    let has_conflict = !shown.opening.conflict.is_empty();
-    let mut conflict = (tabs.iter()).filter(|tab| has_conflict && tab.name == "operations");
-    let first = conflict.next().unwrap_or(&tabs[0]);
+    let wanted: Option<&str> = match shown.logs.iter().any(|it| it.is_traceback_of(run.exited)) {
+        true => Some("logs"),
+        false => (!shown.opening.conflict.is_empty()).then_some("operations"),
+    };
+    let first = tabs
+        .iter()
+        .find(|tab| Some(tab.name) == wanted)
+        .unwrap_or(&tabs[0]);
     html! {
         div.panes.wide[first.is_wide] {
             div.side {
@@ -153,7 +158,7 @@ fn sections(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Vec<(&'static str, 
         sections.push(("faults", page::faults(shown)));
     }
     sections.push(("results", page::results(run, shown.clients)));
-    sections.push(("logs", page::logs(shown.logs)));
+    sections.push(("logs", page::logs(shown.logs, run.exited)));
     sections
 }
 

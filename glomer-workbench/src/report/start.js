@@ -78,5 +78,9 @@
   });
 
   recallTab();
+  // A traceback is at the end of its log.
+  const traceback = find("#logs details[open] pre");
+  traceback?.scrollTo(0, traceback.scrollHeight);
+  traceback?.scrollIntoView({ block: "end" });
   player.open();
 }

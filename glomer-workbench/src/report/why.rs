@@ -1,22 +1,27 @@
 //! The first pane of the page: problems, warnings, and why the run is not valid.
 
+use std::collections::BTreeMap;
+
 use maud::{Markup, html};
 
 use super::ReportInput;
 use super::clients::ClientNames;
 use super::edn_view;
 use super::lamport;
+use super::operations::Ended;
 use super::page::PageParts;
 use super::text::{count, printable};
 use crate::checker::Validity;
 use crate::drivers::node_errors::Cause;
 use crate::edn::Edn;
 use crate::faults::MessageChange;
-use crate::internal::{AnyWorkload, ReasonExt, Subject};
+use crate::internal::{AnyWorkload, ReasonExt, Subject, counted};
 use crate::verdict::Reason;
 
 /// Maximum number of parts of the results that are shown as not valid.
 const MAX_DOUBTS: usize = 5;
+/// Maximum number of functions, and of kinds of faults, in the evidence.
+const MAX_KINDS: usize = 20;
 
 /// Returns the reasons for the verdict, and the warnings.
 pub(super) fn view(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
@@ -34,8 +39,8 @@ pub(super) fn view(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
     }
     let mut reasons: Vec<Markup> = Vec::new();
     for reason in why.reasons() {
-        // The change that saves the run is about the first reason. Its button copies the command.
-        let has_remedy = reasons.is_empty() && !run.replay.is_empty();
+        // The change that saves the run is about the decisive reason. Its button copies the command.
+        let has_remedy = reasons.len() == why.decisive && !run.replay.is_empty();
         let remedy = why.remedy.as_ref().filter(|_| has_remedy);
         reasons.push(reason_view(reason, shown, remedy));
     }
@@ -56,6 +61,7 @@ pub(super) fn view(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
         @if results.validity == Validity::True && run.problem.is_none() {
             div.verdict {
                 h2 { "The run is valid" }
+                (evidence(run, shown))
                 p { "See its " a href="#overview" { "figures" } " and the " a href="#results" { "results" } " of its checkers." }
             }
         }
@@ -70,6 +76,33 @@ pub(super) fn view(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
                 h2 { "Errors of nodes" }
                 (node_errors(&run.node_errors.causes))
             }
+        }
+    }
+}
+
+/// Returns what a valid run examined: the operations of each function, the faults and the messages.
+fn evidence(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
+    let (operations, probes) = shown.operations.split_at(shown.cut);
+    let mut functions: BTreeMap<String, (usize, usize)> = BTreeMap::new();
+    for operation in operations {
+        let (ok, all) = functions
+            .entry(operation.invocation.f.to_string())
+            .or_default();
+        *ok += usize::from(operation.outcome() == Ended::Ok);
+        *all += 1;
+    }
+    let mut faults: BTreeMap<&str, usize> = BTreeMap::new();
+    for fault in shown.faults {
+        *faults.entry(&fault.kind).or_default() += 1;
+    }
+    let sent: u64 = run.journal.clients().sent + run.journal.servers().sent;
+    html! {
+        ul.examined {
+            @for (f, (ok, all)) in functions.iter().take(MAX_KINDS) { li { (printable(f)) ": " (count(*ok)) " of " (count(*all)) " succeeded" } }
+            @for (kind, times) in faults.iter().take(MAX_KINDS) { li { (printable(kind)) ": " (counted(*times, "fault")) } }
+            @if faults.is_empty() { li { "no faults" } }
+            @if sent > 0 { li { (counted(sent as usize, "message")) ", " (count(run.journal.dropped() as usize)) " dropped" } }
+            @if !probes.is_empty() { li { (counted(probes.len(), "probe")) " on a calm network" } }
         }
     }
 }

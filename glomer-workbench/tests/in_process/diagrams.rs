@@ -388,7 +388,7 @@ fn a_message_from_before_the_cited_operations_is_no_remedy() {
 fn the_search_for_a_saving_message_shares_the_limit_of_shrinking() {
     let runs = AtomicUsize::new(0);
     // One turn, so one run of shrinking counts.
-    let test = sets().shrink(Duration::from_micros(40));
+    let test = sets().shrink(Duration::from_micros(4));
     let tests = test.seeds([0]).run_programs(|node| {
         runs.fetch_add(usize::from(node == 0), Ordering::Relaxed);
         glomer_runtime::sim::Program::of::<Greeted>()
@@ -401,7 +401,7 @@ fn the_search_for_a_saving_message_shares_the_limit_of_shrinking() {
 
 #[test]
 fn a_line_says_that_the_limit_left_the_run_whole() {
-    let test = sets().seeds([0]).shrink(Duration::from_micros(40));
+    let test = sets().seeds([0]).shrink(Duration::from_micros(4));
     let test = test.judge(|tested| assert!(tested.run.schedule.operations.is_empty()));
     let parts = [
         "\nNot shrunk: the search reached its limit before it could remove anything (",

@@ -170,7 +170,7 @@ fn the_explanation_follows_the_lost_message() {
 fn a_higher_limit_shrinks_again_although_the_test_has_an_earlier_result() {
     let test: Test = Test::new(Queue::default()).nodes(3).rate(20.0);
     let test: Test = test.time_limit(secs(20)).nemesis(Loss);
-    let [hurried, patient] = [ms(1), secs(30)].map(|limit| {
+    let [hurried, patient] = [ms(1) / 10, secs(3)].map(|limit| {
         let tests = test.clone().shrink(limit).run::<Jobs>();
         tests.smallest().is_some_and(|found| found.is_smallest)
     });

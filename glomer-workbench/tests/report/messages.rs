@@ -196,11 +196,11 @@ fn each_copy_of_a_message_has_its_own_arrow(svg: &Document<'_>) {
     let classes: Vec<&str> = arrows.iter().map(|arrow| arrow.class.as_str()).collect();
     assert_eq!(
         classes,
-        ["message server", "message server", "message server lost"]
+        ["message server", "message server", "message server beyond"]
     );
     assert_eq!(arrows[0].start(), arrows[1].start());
     assert!(arrows[0].end().1 < arrows[1].end().1);
-    assert!(arrows[2].tooltip.contains("never received"));
+    assert!(arrows[2].tooltip.contains("still in flight at the end"));
 }
 
 fn to_itself() -> Report {
@@ -476,19 +476,19 @@ fn the_diagram_knows_what_became_of_each_message() {
             "[2510,9]",
             "in flight",
             "",
-            "in flight when the journal ends, 5.00 ms",
+            "still in flight at the end, 5.00 ms",
         ),
         (
             "[2510,9]",
             "in flight when the journal ends,",
             "",
-            "in flight when the journal ends, 5",
+            "still in flight at the end, 5",
         ),
         (
             "[2510,9]",
             "under way when the journal ends,",
             "",
-            "in flight when the journal ends, 5",
+            "still in flight at the end, 5",
         ),
     ];
     let reports = cases.map(|(end, fate, ..)| {

@@ -17,7 +17,11 @@ pub(crate) struct Seen {
 
 impl Seen {
     /// Checks a node after a message or a timer.
-    pub(crate) fn check<M: StateMachine>(&mut self, node: &str, raft: &Raft<M>) {
+    pub(crate) fn check<M: StateMachine>(&mut self, node: &str, raft: &Raft<M>, is_durable: bool) {
+        // A single node commits an entry before its disk has it, so a crash can undo that.
+        if raft.nodes == 1 && !is_durable {
+            return;
+        }
         self.all_apply_the_same_entries(node, raft);
         let (term, Role::Leader(leadership)) = (raft.term, &raft.role) else {
             return;

@@ -6,7 +6,9 @@ use std::collections::BTreeMap;
 use glomer_runtime::driver::is_client;
 use glomer_runtime::sim::Dropped;
 
+use super::crashes::with_crash;
 use super::journal_body::JournalBody;
+use super::seconds;
 use super::states::with_states;
 use super::wrap::shortened;
 use crate::drivers::run::{Incident, Run};
@@ -37,11 +39,8 @@ pub(crate) fn of_problem(run: &Run, problem: &Problem) -> Reason {
         Some(step) => format!("At {time}, {node} had just handled {step}."),
         None => format!("That turn of {node} was at {time}."),
     };
-    with_circumstances(
-        reason.because(when, []).about([Subject::FailedTurn]),
-        run,
-        incident,
-    )
+    let reason: Reason = reason.because(when, []).about([Subject::FailedTurn]);
+    with_circumstances(with_crash(reason, run), run, incident)
 }
 
 /// Returns the reason for the message of an assertion. The first paragraph becomes the headline, followed by
@@ -145,10 +144,6 @@ fn with_circumstances(mut reason: Reason, run: &Run, incident: &Incident) -> Rea
     let senders = last.iter().map(|event| &*event.src);
     reason.name_nodes(senders.filter(|it| !is_client(it)).chain([&*incident.node]));
     with_states(reason, &incident.states, run.schedule.nodes.len())
-}
-
-fn seconds(nanos: i64) -> String {
-    format!("{:.3} s", nanos as f64 / 1e9)
 }
 
 /// Removes the backtraces from the errors of nodes, since each has hundreds of lines.

@@ -11,6 +11,7 @@ use memchr::memmem;
 use super::fields::ValueFields;
 use super::journal_body::JournalBody;
 use super::neighbours::NeighbourGraph;
+use super::seconds;
 use crate::edn::Edn;
 use crate::engine::journal::{EventKind, Journal, NetEvent, involves_client};
 use crate::internal::period::{Change, FaultPeriod};
@@ -460,11 +461,22 @@ impl<'a> Messages<'a> {
             format!("No other node got it, either. {then}")
         } else {
             let nobody = too_late.unwrap_or(nobody);
-            let receivers: Vec<&str> = receivers.into_iter().collect();
+            let receivers: Vec<&str> = receivers.iter().copied().collect();
             format!("{} got it; {nobody}", listed(&receivers))
         };
         let arrived = carrying.iter().find(|it| !it.received.is_empty());
-        (text, arrived.unwrap_or(&carrying[0]).arrival())
+        // Nodes need not follow the topology, so any node that missed the value might have passed it on.
+        let missed = carrying.iter().find(|it| {
+            let dest: &str = &it.sent.dest;
+            !it.dropped.is_empty() && !receivers.contains(dest) && !path.origins.contains(dest)
+        });
+        let Some(missed) = missed else {
+            return (text, arrived.unwrap_or(&carrying[0]).arrival());
+        };
+        let mut in_vain: Vec<&ValueMessage<'_>> = carrying.clone();
+        in_vain.retain(|it| it.sent.dest == missed.sent.dest);
+        let attempts: String = self.attempts(&missed.sent.dest, until, &in_vain, named);
+        (format!("{attempts} {text}"), missed.sending())
     }
 
     /// Explains that the value did not reach a node which would have passed it on. Returns `None`
@@ -659,10 +671,6 @@ fn marked(node: &str, requests: &[&ValueMessage<'_>], carrying: &[&ValueMessage<
     ids
 }
 
-fn seconds(ns: i64) -> String {
-    format!("{:.3} s", ns as f64 / 1e9)
-}
-
 #[cfg(test)]
 mod tests {
     use std::time::Duration;
@@ -827,11 +835,11 @@ mod tests {
             net.explained(&[]).unwrap(),
             format!("{lost} So n2 could not pass it on to n1.")
         );
-        // A neighbour that has the value and does not send it explains more.
+        // A neighbour that has the value and does not send it is named, too.
         net.message(40, ("n0", "n3"), spread, (50, EventKind::Recv));
         assert_eq!(
             net.explained(&[]).unwrap(),
-            "n3 got it; nobody sent it to n1."
+            format!("{lost} n3 got it; nobody sent it to n1.")
         );
     }
 

@@ -4,12 +4,14 @@
 //! happened to the messages that carried a missing value.
 
 mod copied_requests;
+mod crashes;
 pub mod diagram;
 pub mod fields;
 mod findings;
 pub mod incident;
 pub mod journal_body;
 mod messages;
+mod mishaps;
 mod neighbours;
 mod replies;
 mod stale_reads;
@@ -22,6 +24,7 @@ pub mod wrap;
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::fmt::{self, Write};
+use std::ops::RangeInclusive;
 
 use self::copied_requests::{CopiedRequest, Handling};
 use self::fields::ValueFields;
@@ -48,6 +51,8 @@ const HEADLINES: (usize, usize) = (3, 200);
 const MOST: usize = 50;
 /// In a run with at most this many operations, as after shrinking, each of them may cause the failure.
 const FEW_OPERATIONS: usize = 10;
+/// Of a journal with more events, only the subjects are read.
+const MOST_EVENTS: usize = 50_000;
 
 /// The reasons why a run or a history is not valid, the most important first.
 ///
@@ -61,6 +66,12 @@ pub struct Explanation {
     left_out: usize,
     /// The errors that the first reason quotes.
     pub(crate) quoted: Vec<ErrorEvent>,
+    /// The index of the first reason that gives the run its verdict. Tolerated errors come before it.
+    #[doc(hidden)]
+    pub decisive: usize,
+    /// The write that undid another one, if that reason names it.
+    #[doc(hidden)]
+    pub race: Option<Subject>,
     /// A change to a message with which the run would have been valid.
     #[doc(hidden)]
     pub remedy: Option<MessageChange>,
@@ -77,10 +88,8 @@ impl Explanation {
         let mut reasons = wrong.flat_map(|verdict| verdict.reasons());
         Explanation {
             reasons: reasons.by_ref().take(MOST).cloned().collect(),
-            leading: 0,
             left_out: reasons.count(),
-            quoted: Vec::new(),
-            remedy: None,
+            ..Explanation::default()
         }
     }
 
@@ -239,10 +248,23 @@ impl Explanation {
         Some(())
     }
 
-    /// Adds nodes that the first reason is about.
-    pub(crate) fn name_nodes(&mut self, nodes: [&str; 2]) {
-        if let Some(first) = self.reasons.first_mut() {
-            first.name_nodes(nodes);
+    /// Names the crash that concerns the decisive reason. The reason of a broken invariant has its own.
+    pub(crate) fn name_crash(&mut self, run: &Run) {
+        if run.violation.is_none() {
+            self.amend(|reason| crashes::with_crash(reason, run));
+        }
+    }
+
+    /// Adds sentences to the decisive reason. A brief explanation does not cut them off.
+    pub(crate) fn amend(&mut self, add: impl FnOnce(Reason) -> Reason) {
+        let Some(reason) = self.reasons.get_mut(self.decisive) else {
+            return;
+        };
+        let before: usize = reason.lines().len();
+        *reason = add(reason.clone());
+        let after: usize = reason.lines().len();
+        if after > before && after + 1 >= LINES {
+            self.leading = self.leading.max(self.decisive + 1);
         }
     }
 
@@ -334,6 +356,25 @@ impl Explanation {
         }
         [leading, lines].concat().join("\n")
     }
+}
+
+fn is_small(run: &Run) -> bool {
+    !run.schedule.nodes.is_empty() && run.schedule.operations.len() <= FEW_OPERATIONS
+}
+
+/// Returns the times from the first to the last operation that a reason cites, or all times if it cites none.
+fn cited_times(reason: &Reason, run: &Run) -> RangeInclusive<i64> {
+    let mut cited = run.pairs();
+    cited.retain(|(begun, _)| reason.operations().contains(&begun.index));
+    let start = cited.iter().map(|(begun, _)| begun.time).min();
+    let ends = cited
+        .iter()
+        .map(|(_, ended)| ended.map_or(i64::MAX, |it| it.time));
+    start.unwrap_or(i64::MIN)..=ends.max().unwrap_or(i64::MAX)
+}
+
+fn seconds(ns: i64) -> String {
+    format!("{:.3} s", ns as f64 / 1e9)
 }
 
 fn paragraph(number: usize, reason: &Reason) -> String {

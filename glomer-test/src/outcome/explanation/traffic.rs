@@ -5,6 +5,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
 use glomer_runtime::driver::is_client;
+use glomer_runtime::internal::timed_out_request;
 
 use super::journal_body::JournalBody;
 use crate::drivers::run::Run;
@@ -46,7 +47,10 @@ pub(crate) struct Message<'a> {
     pub(crate) ends: Vec<End>,
     /// The index of the operation whose client sent or got the message.
     pub(crate) operation: Option<usize>,
+    /// Whether the message took unusually long, or arrived after the timeout of its request.
     pub(crate) is_late: bool,
+    /// The time at which the sender stopped waiting for a reply, if the journal has that timer.
+    pub(crate) timeout: Option<i64>,
     /// Whether a broken connection lost the message.
     pub(crate) is_disconnected: bool,
     /// The place of the message that this one replies to.
@@ -71,9 +75,10 @@ impl Message<'_> {
         !is_client(&self.sent.dest) && (self.is_dropped() || self.ends.len() > 1 || self.is_late)
     }
 
-    /// Returns whether another message made the sender send this one. Otherwise, a timer or a client did.
-    pub(crate) fn has_cause(&self) -> bool {
-        !self.causes.is_empty()
+    /// Returns the times at which the message and its copies were delivered.
+    pub(crate) fn arrivals(&self) -> impl Iterator<Item = i64> {
+        let delivered = self.ends.iter().filter(|end| end.kind == EventKind::Recv);
+        delivered.map(|end| end.time)
     }
 
     /// Returns the time of the last event of the message.
@@ -139,6 +144,16 @@ impl<'a> Traffic<'a> {
         for (order, event) in run.journal.all().enumerate() {
             while let Some(timer) = timers.next_if(|timer| timer.time <= event.time) {
                 turns.retain(|node, (time, _)| **node != timer.node || *time >= timer.time);
+                if let Some(id) =
+                    timed_out_request(&timer.what).and_then(|id| i64::try_from(id).ok())
+                    && let Some(&place) = requests.get(&(timer.node.as_str().into(), Edn::Int(id)))
+                {
+                    let request = &mut traffic.messages[place];
+                    request.timeout = Some(timer.time);
+                    // A retry follows from the request that timed out.
+                    let turn = turns.entry(request.sent.src.clone());
+                    turn.or_insert((timer.time, Vec::new())).1.push(place);
+                }
             }
             let (time, kind) = (event.time, event.kind);
             if kind != EventKind::Send {
@@ -187,6 +202,7 @@ impl<'a> Traffic<'a> {
                     ends: Vec::new(),
                     operation,
                     is_late: false,
+                    timeout: None,
                     request,
                     causes,
                 });
@@ -208,6 +224,12 @@ impl<'a> Traffic<'a> {
         for message in &mut self.messages {
             message.is_late = !message.is_dropped() && flight(message) > Some(most.max(LATE.1));
         }
+        for place in 0..self.messages.len() {
+            let request: usize = self.messages[place].request.unwrap_or(place);
+            let timeout: Option<i64> = self.messages[request].timeout;
+            let message = &mut self.messages[place];
+            message.is_late |= timeout.is_some() && message.arrivals().next() >= timeout;
+        }
         for (_, fate, place) in self.changed(run) {
             self.messages[place].is_late |= matches!(fate, ChangedFate::Delay(_));
         }
@@ -226,6 +248,12 @@ impl<'a> Traffic<'a> {
             Some((change.to_string(), change.fate, self.place(sent.id)?))
         });
         found.collect()
+    }
+
+    /// Returns whether a message to the sender made it send this one. Otherwise, a timer or a client did.
+    pub(crate) fn follows_a_delivery(&self, message: &Message<'_>) -> bool {
+        let mut causes = message.causes.iter();
+        causes.any(|it| self.messages[*it].sent.dest == message.sent.src)
     }
 
     /// Returns the place of the message with this number.

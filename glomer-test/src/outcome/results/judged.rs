@@ -125,6 +125,14 @@ impl Judged {
         for finding in leading.iter().rev() {
             why.lead(finding.reason(run, plan));
         }
+        let tolerated = self.judgement.reasons.iter().take(leading.len());
+        why.decisive = tolerated
+            .take_while(|it| !self.judgement.failures.contains(it))
+            .count();
+        if self.judgement.validity == Validity::False {
+            why.name_crash(run);
+            why.name_mishaps(run, plan);
+        }
         why.quote_errors(run);
         why
     }

@@ -6,7 +6,7 @@ use crate::drivers::run::Run;
 use crate::faults::plan::Plan;
 use crate::faults::{ChangedFate, MessageChange};
 use crate::history::OpType;
-use crate::internal::{Subject, quoted};
+use crate::internal::{ReasonExt, Subject, quoted};
 use crate::outcome::explanation::Explanation;
 use crate::outcome::explanation::traffic::{Message, Traffic};
 use crate::outcome::results::tested::Tested;
@@ -57,8 +57,12 @@ impl SavingChange {
         if is_of_command {
             sentence += &format!(" Try it: --what-if {}", quoted(&self.change.to_string()));
         }
-        why.name_nodes([&self.change.from, &self.change.to]);
-        why.explain(&sentence, Some(Subject::Sent(self.message)));
+        why.amend(|mut reason| {
+            reason.name_nodes([&*self.change.from, &*self.change.to]);
+            reason
+                .conclude(&sentence)
+                .about([Subject::Sent(self.message)])
+        });
         why.remedy = Some(self.change.clone());
     }
 }
@@ -69,7 +73,10 @@ impl SavingChange {
 /// failure: it carried the missing value, it led to a subject of the reason, or a fault struck it after the
 /// first cited operation began, at a node that the reason names.
 pub(crate) fn candidates(tested: &Tested) -> Vec<SavingChange> {
-    let (run, why) = (&tested.run, tested.reasons().next());
+    let (run, why) = (
+        &tested.run,
+        tested.reasons().nth(tested.results.why.decisive),
+    );
     // Each message takes about 1 kB here.
     const MOST_EVENTS: usize = 200_000;
     if run.journal.count() > MOST_EVENTS {

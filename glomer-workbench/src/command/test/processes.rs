@@ -21,7 +21,7 @@ use crate::outcome::case::Case;
 use crate::outcome::results::Ending;
 use crate::outcome::results::tested::Tested;
 use crate::outcome::search::difference::{self, CAUSES};
-use crate::outcome::search::shrink::{Limits, turns_within};
+use crate::outcome::search::shrink::{Limits, TURNS};
 use crate::outcome::search::{Nodes, Purpose, locked};
 
 impl Nodes for Job<'_> {
@@ -61,7 +61,7 @@ impl Nodes for Job<'_> {
             return None;
         }
         let limit = Duration::from_secs(self.output.shrink_limit);
-        let mut limits = Limits::of_turns(turns_within(limit), self.jobs.unwrap_or_else(cores));
+        let mut limits = Limits::within(limit, TURNS, self.jobs.unwrap_or_else(cores));
         // The start of such programs takes longer than their turns.
         if self.clock.takes_long() || self.case.traced == Some(true) {
             limits.time = limit;

@@ -16,13 +16,11 @@ use crate::engine::journal::{EventKind, Journal, NetEvent, involves_client};
 
 /// Kind of a message that had not ended when the journal did.
 const IN_FLIGHT: &str = "in flight";
-/// Kind of a message that never ended.
-const NOT_RECEIVED: &str = "not received";
 
 /// A message from its sending to one of its ends.
 ///
 /// The fields are: its number; the indices of sender and receiver among the names; the step and
-/// time at which it was sent; the step, the time and the kind of its end, if it ended; the part of
+/// time at which it was sent; the step, the time and the kind of its end; the part of
 /// its body that [resembles](Resembling) an earlier one, if any; and its number on the link between
 /// two nodes, or 0 for other messages.
 #[derive(Serialize)]
@@ -30,7 +28,7 @@ struct Arrow(
     u64,
     (usize, usize),
     (usize, i64),
-    Option<(usize, i64)>,
+    (usize, i64),
     &'static str,
     Option<Resembling>,
     u64,
@@ -49,10 +47,10 @@ struct Sent {
     number: u64,
 }
 
-/// A message with one of its ends, if it ended.
+/// A message with one of its ends. One in flight ends after the last step.
 struct Way {
     message: Rc<Sent>,
-    end: Option<(usize, i64)>,
+    end: (usize, i64),
     fate: &'static str,
 }
 
@@ -94,8 +92,7 @@ struct Open {
     left: usize,
 }
 
-/// Writes the parts in `wanted`, in any order. `ends_early` says whether messages without an end are still
-/// in flight.
+/// Writes the parts in `wanted`, in any order.
 ///
 /// # Errors
 /// If `write` fails.
@@ -103,7 +100,6 @@ pub(super) fn write(
     journal: &Journal,
     survey: &Survey<'_>,
     wanted: &BTreeSet<usize>,
-    ends_early: bool,
     mut write: impl FnMut(usize, [String; 2]) -> io::Result<()>,
 ) -> io::Result<()> {
     let places = survey.names.iter().enumerate();
@@ -135,7 +131,7 @@ pub(super) fn write(
                     &mut parts,
                     part,
                     &sent.message,
-                    Some((step, event.time)),
+                    (step, event.time),
                     fate(event.kind),
                 );
             }
@@ -166,13 +162,11 @@ pub(super) fn write(
                     left,
                 },
             );
-        } else if ends_early {
-            let end = Some((survey.steps, survey.last));
+        } else {
+            let end = (survey.steps, survey.last);
             for part in BTreeSet::from([part, last]) {
                 add(&mut parts, part, &message, end, IN_FLIGHT);
             }
-        } else {
-            add(&mut parts, part, &message, None, NOT_RECEIVED);
         }
     }
     parts
@@ -185,7 +179,7 @@ fn add(
     parts: &mut BTreeMap<usize, Part>,
     part: usize,
     message: &Rc<Sent>,
-    end: Option<(usize, i64)>,
+    end: (usize, i64),
     fate: &'static str,
 ) {
     if let Some(part) = parts.get_mut(&part) {

@@ -4,7 +4,7 @@
 //! that the reader selects. This module provides every message as an arrow between two steps, where
 //! each event is a step. The arrows are divided into parts. The first part is in the page. The
 //! others are scripts of their own, since a page that was opened from a disk can load nothing else.
-//! An arrow that crosses parts is in each of them. Timers and the failure of a node are steps, too, but
+//! An arrow that crosses parts is in each of them. Timers, crashes and the failure of a node are steps, too, but
 //! the page itself has all of them.
 
 mod arrows;
@@ -117,6 +117,8 @@ struct Head<'a> {
     /// The step, the index among the names, the time and the index of the description of each timer.
     timers: Vec<(usize, usize, i64, usize)>,
     descriptions: Vec<&'a str>,
+    /// The step, the index among the names, the time and the description of each end of a node.
+    crashes: Vec<(usize, usize, i64, String)>,
     failure: Option<Failure<'a>>,
 }
 
@@ -149,6 +151,10 @@ impl<'a> Head<'a> {
                         self.descriptions.len() - 1
                     });
                     self.timers.push((step, node, time, *description));
+                }
+                NodeEvent::Crash(event) => {
+                    self.crashes
+                        .push((step, node, time, event.crash.to_string()))
                 }
                 NodeEvent::Failure(incident) => {
                     let handled = incident.step.as_deref();
@@ -198,10 +204,7 @@ pub(super) fn diagram(
     let survey = Survey::of(journal, &of_nodes, faults, &marked);
     let wanted = survey.fitting(&marked, most);
     let mut first = Default::default();
-    // If the run or its journal ends early, the last messages are still in flight.
-    let ends_early =
-        (journal.count() as u64) < journal.total() || failed.is_some_and(|it| it.breaks_invariant);
-    arrows::write(journal, &survey, &wanted, ends_early, |number, texts| {
+    arrows::write(journal, &survey, &wanted, |number, texts| {
         if number == 0 {
             first = texts;
             return Ok(());
@@ -242,6 +245,7 @@ pub(super) fn diagram(
         cut: survey.cut,
         timers: Vec::new(),
         descriptions: Vec::new(),
+        crashes: Vec::new(),
         failure: None,
     };
     head.add_node_events(&survey.of_nodes, failed);

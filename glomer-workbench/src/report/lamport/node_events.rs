@@ -1,9 +1,9 @@
-//! The events of the diagram that are not messages: timers, and the turn in which a node failed.
+//! The events of the diagram that are not messages: timers, crashes, and the turn in which a node failed.
 
 use std::collections::HashSet;
 
 use crate::drivers::run::Incident;
-use crate::engine::journal::{EventKind, Journal, TimerEvent};
+use crate::engine::journal::{CrashEvent, EventKind, Journal, TimerEvent};
 
 /// The start of the description of a timer that `#[every]` runs.
 const PERIODIC: &str = "the periodic function ";
@@ -12,6 +12,7 @@ const PERIODIC: &str = "the periodic function ";
 #[derive(Clone, Copy)]
 pub(super) enum NodeEvent<'a> {
     Timer(&'a TimerEvent),
+    Crash(&'a CrashEvent),
     Failure(&'a Incident),
 }
 
@@ -19,6 +20,7 @@ impl<'a> NodeEvent<'a> {
     pub(super) fn time(self) -> i64 {
         match self {
             Self::Timer(timer) => timer.time,
+            Self::Crash(event) => event.time,
             Self::Failure(incident) => incident.time,
         }
     }
@@ -26,15 +28,17 @@ impl<'a> NodeEvent<'a> {
     pub(super) fn node(self) -> &'a str {
         match self {
             Self::Timer(timer) => &timer.node,
+            Self::Crash(event) => &event.node,
             Self::Failure(incident) => &incident.node,
         }
     }
 
     /// Returns whether this event precedes a network event of this time. A timer comes before the
-    /// messages of its moment, which it may have sent, and a failure after them.
+    /// messages of its moment, which it may have sent, and a crash or a failure after them.
     pub(super) fn is_before(self, time: i64) -> bool {
         match self {
             Self::Timer(timer) => timer.time <= time,
+            Self::Crash(event) => event.time < time,
             Self::Failure(incident) => incident.time < time,
         }
     }
@@ -63,6 +67,8 @@ pub(super) fn of<'a>(journal: &'a Journal, failed: Option<&'a Incident>) -> Vec<
     let timers = journal.timers().iter();
     let timers = timers.filter(|timer| timer.time <= end && !is_idle(timer));
     let mut events: Vec<NodeEvent<'_>> = timers.map(NodeEvent::Timer).collect();
+    let crashes = journal.crashes().iter().filter(|it| it.time <= end);
+    events.extend(crashes.map(NodeEvent::Crash));
     events.extend(failed.map(NodeEvent::Failure));
     events.sort_by_key(|event| event.time());
     events

@@ -25,9 +25,10 @@ class Parts {
   // `starts` are the first steps of the parts, `times` their times, and `missing` the numbers of the
   // parts that a large run leaves out; earlier versions have neither. `steps` is the number of all
   // steps, `first` is the first part, and `folder` leads to the run.
-  constructor({ starts, steps, times, missing = [], timers = [], descriptions, failure }, first, folder) {
+  constructor({ starts, steps, times, missing = [], timers = [], descriptions, crashes = [], failure }, first, folder) {
     const atNode = (sent, node, sentAt, fate, body) => ({ id: null, src: node, dest: node, sent, sentAt, ended: null, endedAt: null, fate, body });
     this.#ofNodes = timers.map(([step, node, time, text]) => atNode(step, node, time, "timer", descriptions[text]));
+    for (const [step, node, time, text] of crashes) this.#ofNodes.push(atNode(step, node, time, "crash", text));
     if (failure) this.#ofNodes.push(atNode(failure.step, failure.node, failure.time, "failure", failure.what));
     this.#starts = starts;
     this.#steps = steps;
@@ -231,7 +232,7 @@ const FATES = {
   partition: "dropped by a partition",
   down: "lost, since the receiver was down",
   "not received": "never received",
-  "in flight": "in flight when the journal ends",
+  "in flight": "still in flight at the end",
 };
 
 // Data of earlier versions have these words instead of the kind.
@@ -248,10 +249,10 @@ function isLost(arrow) {
   return arrow.fate !== "received" && arrow.fate !== "in flight" && isMessage(arrow);
 }
 
-// A timer that fired and the failure of a node are arrows without an end, from the node to itself. Their
+// A timer that fired, a crash and the failure of a node are arrows without an end, from the node to itself. Their
 // bodies describe them.
 function isMessage({ fate }) {
-  return fate !== "timer" && fate !== "failure";
+  return fate !== "timer" && fate !== "crash" && fate !== "failure";
 }
 
 function isTimer({ fate }) {

@@ -52,6 +52,7 @@ function shorten(text, most) {
 function way(arrow, names) {
   const [src, dest] = [names[arrow.src], names[arrow.dest]];
   if (isTimer(arrow)) return `Timer of ${src}, fired at ${moment(arrow.sentAt)}`;
+  if (arrow.fate === "crash") return `At ${moment(arrow.sentAt)}, ${src} ${arrow.body}`;
   if (!isMessage(arrow)) return `${src} ${arrow.body} at ${moment(arrow.sentAt)}`;
   const later = arrow.ended === null || arrow.endedAt === arrow.sentAt ? "" : `${arrow.fate === "in flight" ? "," : ""} ${moment(arrow.endedAt - arrow.sentAt)} later`;
   return `${src} → ${dest}, sent at ${moment(arrow.sentAt)}, ${FATES[arrow.fate]}${later}`;

@@ -73,9 +73,10 @@ class Inspector {
     if (isNew) this.#showChanges(arrow);
   }
 
-  // Returns the details of a timer, or of a failure with the message or timer that led to it.
+  // Returns the details of a timer, of a crash, or of a failure with the message or timer that led to it.
   #ofNode(arrow) {
     const { names, failure } = this.#run;
+    if (arrow.fate === "crash") return [element("h3", "crash"), element("p", `${way(arrow, names)}.`)];
     const handled = isTimer(arrow) ? arrow.body : failure.handled;
     const heading = element("h3", isTimer(arrow) ? "timer" : `${names[arrow.src]} ${arrow.body}`);
     const line = element("p", `${way(arrow, names)}. Event ${count(arrow.sent)}.${handled ? " The node handled" : ""}`);

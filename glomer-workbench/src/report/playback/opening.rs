@@ -35,7 +35,9 @@ impl<'a> Opening<'a> {
         let lines = reason.lines_with_subjects();
         let event_of = |(_, subjects): &(String, &[Subject])| diagram.step_of(*subjects.first()?);
         let on_value = (reason.missing()).and_then(|(_, line)| event_of(lines.get(line?)?));
+        let race = run.results.why.race.and_then(|it| diagram.step_of(it));
         match reason.operations() {
+            _ if race.is_some() => at(race),
             _ if on_value.is_some() => at(on_value),
             [] => at(lines.iter().find_map(event_of).or(last)),
             conflict => Opening {

@@ -33,7 +33,10 @@ fn members_have_all_acknowledged_operations(newest: &mut Newest, turn: &Turn<'_,
     if replica.view.number > newest.view.number {
         newest.view = replica.view.clone();
     }
-    newest.acknowledged = newest.acknowledged.max(replica.acknowledged);
+    // The reply waits for the disk, so a crash before that takes the acknowledgement back.
+    if turn.is_durable {
+        newest.acknowledged = newest.acknowledged.max(replica.acknowledged);
+    }
     turn.each_state(|node, replica| {
         assert!(
             !newest.view.members.contains(node) || replica.data.version >= newest.acknowledged,

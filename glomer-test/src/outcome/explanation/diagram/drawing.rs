@@ -4,10 +4,9 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::fmt::Write;
 
 use glomer_runtime::driver::is_client;
-use glomer_runtime::internal::{Lanes, Mark};
+use glomer_runtime::internal::{Lanes, Mark, timed_out_request};
 
-use super::listing::seconds;
-use super::{Diagram, selection, words};
+use super::{Diagram, seconds, selection, words};
 use crate::engine::journal::EventKind;
 use crate::internal::period::{Change, FaultPeriod};
 use crate::internal::{ReasonExt, Subject};
@@ -179,6 +178,7 @@ impl Diagram<'_> {
     fn repetitions(&self, shown: &BTreeSet<usize>) -> HashMap<usize, (usize, i64)> {
         let messages = &self.traffic.messages;
         let kinds: HashSet<&str> = shown.iter().map(|it| &*messages[*it].kind).collect();
+        let timeouts: Vec<i64> = self.named_timeouts();
         let (mut last, mut counts) = (HashMap::new(), HashMap::new());
         for (place, message) in messages.iter().enumerate() {
             if message.involves_client() || !kinds.contains(&*message.kind) {
@@ -190,6 +190,7 @@ impl Diagram<'_> {
                 &sent.dest,
                 words::likeness(&self.traffic, message),
                 selection::fate(message),
+                timeouts.iter().filter(|it| **it <= sent.time).count(),
             );
             if shown.contains(&place) {
                 last.insert(key, place);
@@ -295,7 +296,7 @@ impl Diagram<'_> {
         let shown = || shown.iter().map(|place| &self.traffic.messages[*place]);
 
         let timers = run.journal.timers();
-        let unasked = shown().filter(|message| !message.has_cause());
+        let unasked = shown().filter(|message| !self.traffic.follows_a_delivery(message));
         let turns = unasked.map(|it| (it.sent.time - SOON..=it.sent.time, &*it.sent.src));
         let turns = turns.chain(
             failures
@@ -314,7 +315,25 @@ impl Diagram<'_> {
             })
             .collect();
         let mut rows: Vec<Row> = Vec::new();
+        let mut timeouts: BTreeSet<(i64, &str)> = BTreeSet::new();
+        for (time, Message { sent, kind, .. }) in shown().filter_map(|it| Some((it.timeout?, it))) {
+            timeouts.insert((time, &sent.src));
+            let text = format!(
+                "{}: the timeout of its request #{} {kind}",
+                sent.src, sent.id
+            );
+            rows.push(Row {
+                time,
+                order: 1,
+                what: What::Sign(sent.src.to_string(), TIMER, text),
+            });
+        }
         for timer in ran.into_iter().map(|place| &timers[place]) {
+            if timed_out_request(&timer.what).is_some()
+                && timeouts.contains(&(timer.time, &timer.node))
+            {
+                continue;
+            }
             let text = format!(
                 "{}: {}",
                 timer.node,

@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use super::{Diagram, words};
+use super::{Diagram, seconds, words};
 use crate::edn::Edn;
 use crate::faults::ChangedFate;
 use crate::history::{Op, OpType, Process};
@@ -20,8 +20,16 @@ impl Diagram<'_> {
     pub(super) fn listing(&self, faults: &[&FaultPeriod]) -> String {
         let operations = self.operations();
         let of_operations = operations.iter();
-        let of_operations =
-            of_operations.map(|(begun, ended)| (begun.time, self.operation(begun, *ended)));
+        let of_operations = of_operations.map(|(begun, ended)| {
+            let same: String = match self.agreeing(begun, *ended).len() {
+                0 => String::new(),
+                count => format!(
+                    ", like {}",
+                    counted(count, &format!("other final {}", begun.f))
+                ),
+            };
+            (begun.time, self.operation(begun, *ended) + &same)
+        });
         let of_faults = faults.iter().map(|fault| {
             let until = fault.stop.map(|stop| format!(" until {}", seconds(stop)));
             let effect = words::effect(fault).map(|it| format!(": {it}"));
@@ -108,8 +116,4 @@ impl Diagram<'_> {
     pub(super) fn cut(&self, text: &str, most: usize) -> String {
         shortened(text, if self.is_whole { usize::MAX } else { most })
     }
-}
-
-pub(super) fn seconds(ns: i64) -> String {
-    format!("{:.3} s", ns as f64 / 1e9)
 }

@@ -12,21 +12,20 @@ use std::fmt::Write;
 
 use self::selection::Selection;
 use super::traffic::Traffic;
+use super::{MOST_EVENTS, is_small, seconds};
 use crate::engine::journal::{NetEvent, involves_client};
-use crate::history::Op;
+use crate::history::{Op, OpType};
 use crate::internal::counted;
 use crate::internal::period::FaultPeriod;
 use crate::outcome::results::tested::Tested;
 use crate::verdict::Reason;
 
-/// In a run with at most this many operations, each of them may be a part of the cause.
-const FEW_OPERATIONS: usize = 10;
-/// Of a journal with more events, only the subjects are read.
-const MOST_EVENTS: usize = 50_000;
 /// Maximum number of faults, unless the whole run is shown.
 const MOST_FAULTS: usize = 8;
 /// Maximum number of types by which the messages that are left out are counted.
 const MOST_TYPES: usize = 4;
+/// Number of lines by which the chains between the subjects may exceed the room of a diagram.
+const OVERFLOW: usize = 20;
 
 /// The operations, faults and messages of a run.
 #[derive(Debug)]
@@ -92,7 +91,11 @@ impl<'a> Diagram<'a> {
     /// chains between them. Further messages fill it up to this number of lines. `way_to_all` is the
     /// sentence that follows the messages that are left out.
     pub fn in_lines(&self, lines: usize, way_to_all: &str) -> String {
-        let Selection { mut shown, further } = Selection::of(self);
+        let Selection {
+            mut shown,
+            mut spare,
+            further,
+        } = Selection::of(self);
         let with_note = |shown: &BTreeSet<usize>| match self.left_out(shown) {
             Some(note) => format!("{}\n{note} {way_to_all}", self.text(shown)),
             None => self.text(shown),
@@ -106,6 +109,12 @@ impl<'a> Diagram<'a> {
             }
         }
         let mut text = with_note(&shown);
+        while rows(&text) > lines + OVERFLOW
+            && let Some(place) = spare.pop()
+        {
+            shown.remove(&place);
+            text = with_note(&shown);
+        }
         for place in further {
             shown.insert(place);
             let longer = with_note(&shown);
@@ -178,8 +187,32 @@ impl<'a> Diagram<'a> {
     }
 
     fn is_small(&self) -> bool {
-        let run = &self.tested.run;
-        !run.schedule.nodes.is_empty() && run.schedule.operations.len() <= FEW_OPERATIONS
+        is_small(&self.tested.run)
+    }
+
+    /// Returns the times of the timeouts that the first reason names. No message is folded across them.
+    fn named_timeouts(&self) -> Vec<i64> {
+        let named: Vec<u64> = self.why().map(Reason::named_messages).unwrap_or_default();
+        let places = self.traffic.places(&named).into_iter();
+        places
+            .filter_map(|it| self.traffic.messages[it].timeout)
+            .collect()
+    }
+
+    /// Returns the other final operations with the same result as this one. They share its line.
+    fn agreeing(&self, begun: &Op, ended: Option<&Op>) -> Vec<&'a Op> {
+        let Some(ended) =
+            ended.filter(|it| begun.is_final && it.kind == OpType::Ok && !self.is_whole)
+        else {
+            return Vec::new();
+        };
+        let cited = self.why().map(Reason::operations).unwrap_or_default();
+        let agrees = |it: &Op| (it.kind, &it.f, &it.value) == (ended.kind, &ended.f, &ended.value);
+        let pairs = self.tested.run.history.pairs().into_iter();
+        let same = pairs.filter(|(other, end)| {
+            other.is_final && !cited.contains(&other.index) && end.is_some_and(agrees)
+        });
+        same.map(|(other, _)| other).collect()
     }
 
     /// Returns the operations that the text has: those of the first reason, and all that a small run has

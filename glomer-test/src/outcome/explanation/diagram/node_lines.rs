@@ -1,12 +1,16 @@
-//! The rows with the words of nodes: errors that no client saw, and log lines.
+//! The rows with the words of nodes: errors that no client saw, crashes, and log lines.
 
 use std::collections::{BTreeSet, HashMap};
 
-use super::Diagram;
+use glomer_runtime::sim::CrashCause;
+
 use super::drawing::{FAILURE, Row, What};
-use crate::engine::journal::EventKind;
+use super::{Diagram, MOST_FAULTS};
+use crate::engine::journal::{CrashEvent, EventKind};
+use crate::outcome::explanation::crashes;
 
 const LOG: char = '»';
+const CRASH: char = '†';
 
 impl Diagram<'_> {
     /// Returns the errors that the first reason quotes, and those of these messages. The whole run has all errors,
@@ -42,7 +46,31 @@ impl Diagram<'_> {
             };
             rows.push(row(time, node, FAILURE, text));
         }
+        for CrashEvent {
+            time, node, crash, ..
+        } in self.crashes()
+        {
+            rows.push(row(*time, node, CRASH, format!("{node} {crash}")));
+        }
         rows
+    }
+
+    /// Returns the crash that the first reason names, and in a small run the last ones that say more than their faults.
+    fn crashes(&self) -> Vec<&CrashEvent> {
+        let run = &self.tested.run;
+        let most: usize = match (self.is_whole, self.is_small()) {
+            (true, _) => usize::MAX,
+            (false, true) => MOST_FAULTS,
+            (false, false) => 0,
+        };
+        let all = run.journal.crashes().iter();
+        let mut shown: Vec<&CrashEvent> = all
+            .filter(|it| it.crash.undid_something() || it.crash.cause != CrashCause::Kill)
+            .collect();
+        shown.drain(..shown.len().saturating_sub(most));
+        let named = self.why().and_then(|why| crashes::concerning(why, run));
+        shown.extend(named.filter(|it| !shown.contains(it)));
+        shown
     }
 
     /// Returns the order of the row of the last delivery, for each time and node. The words of the node follow it.

@@ -20,8 +20,10 @@ const PERIODIC: u32 = 6;
 
 /// The messages of a diagram, by their places.
 pub(super) struct Selection {
-    /// The messages that the diagram must have.
+    /// The messages that explain the failure.
     pub(super) shown: BTreeSet<usize>,
+    /// Those of them that are not subjects, the most important first. A long diagram does without the last ones.
+    pub(super) spare: Vec<usize>,
     /// The other messages that are worth a line, the most important first.
     pub(super) further: Vec<usize>,
 }
@@ -42,10 +44,18 @@ impl Selection {
         let marked = traffic.places(why.map(Reason::messages).unwrap_or_default());
         let mut related = traffic.with_consequences(&requests);
         let consequences: Vec<usize> = related.iter().copied().collect();
-        related.extend(marked);
+        related.extend(&marked);
         let is_small = diagram.is_small();
-        let mut struck = traffic.select(|it| it.is_struck() && !sets_up(it));
-        struck.retain(|it| news.is_first[*it]);
+        let agreeing = diagram
+            .operations()
+            .into_iter()
+            .flat_map(|(begun, ended)| diagram.agreeing(begun, ended));
+        let agreeing: Vec<usize> = agreeing.map(|it| it.index).collect();
+        let mut repeated = traffic.with_consequences(&traffic.of_operations(&agreeing));
+        repeated.retain(|it| !related.contains(it));
+        let is_timed_out = |it: &Message<'_>| it.timeout.is_some();
+        let mut struck = traffic.select(|it| (it.is_struck() || is_timed_out(it)) && !sets_up(it));
+        struck.retain(|it| news.is_first[*it] && !repeated.contains(it));
         sort_by_distance(diagram, &shown, &mut struck);
         let (struck, stray): (Vec<usize>, Vec<usize>) = struck
             .into_iter()
@@ -69,7 +79,7 @@ impl Selection {
             .chain(traffic.causes(&struck))
             .chain(first(with_effects.into_iter().collect()));
         let links = links.filter(|it| !sets_up(&messages[*it]));
-        add(
+        let mut spare: Vec<usize> = add(
             &mut shown,
             links,
             if is_small { MOST_LINKS } else { MOST_LINKS / 3 },
@@ -77,7 +87,9 @@ impl Selection {
 
         let mut further = traffic.select(|it| !sets_up(it));
         further.retain(|it| {
-            !shown.contains(it) && end.is_none_or(|end| messages[*it].sent.time <= end)
+            !shown.contains(it)
+                && !repeated.contains(it)
+                && end.is_none_or(|end| messages[*it].sent.time <= end)
         });
         sort_by_distance(diagram, &shown, &mut further);
         // The diagram has an example of each type, since the lack of a reply may be the cause.
@@ -91,9 +103,9 @@ impl Selection {
         let telling = [last_heard(diagram), recovery].concat();
         if is_small {
             let before = shown.len();
-            add(&mut shown, telling.iter().copied(), LEAST_OTHERS);
+            spare.extend(add(&mut shown, telling.iter().copied(), LEAST_OTHERS));
             let room = LEAST_OTHERS - (shown.len() - before) / 2;
-            add(&mut shown, further.iter().copied(), room);
+            spare.extend(add(&mut shown, further.iter().copied(), room));
         } else {
             further.retain(|place| related.contains(place));
         }
@@ -102,6 +114,7 @@ impl Selection {
             let last = traffic.select(|it| !sets_up(it)).into_iter().rev();
             add(&mut shown, telling.iter().copied().chain(last), LAST_HEARD);
         }
+        spare.sort_by_key(|it| !marked.contains(it) && !telling.contains(it));
         further.splice(0..0, telling);
         further.retain(|it| !shown.contains(it));
         let also = diagram.tested.reasons().skip(1).take(1);
@@ -112,7 +125,11 @@ impl Selection {
             ]
         });
         further.splice(0..0, also.flatten());
-        Selection { shown, further }
+        Selection {
+            shown,
+            spare,
+            further,
+        }
     }
 }
 
@@ -175,14 +192,13 @@ pub(super) fn sets_up(message: &Message<'_>) -> bool {
     message.involves_client() && message.operation.is_none()
 }
 
-/// Adds up to this number of messages.
-fn add(shown: &mut BTreeSet<usize>, mut places: impl Iterator<Item = usize>, most: usize) {
-    let most = shown.len() + most;
-    while shown.len() < most
-        && let Some(place) = places.next()
-    {
-        shown.insert(place);
-    }
+/// Adds up to this number of messages, and returns them.
+fn add(
+    shown: &mut BTreeSet<usize>,
+    places: impl Iterator<Item = usize>,
+    most: usize,
+) -> Vec<usize> {
+    places.filter(|it| shown.insert(*it)).take(most).collect()
 }
 
 /// Sorts messages by their distance in time from those that are shown, or from the end of a fault.
@@ -200,7 +216,8 @@ fn sort_by_distance(diagram: &Diagram<'_>, shown: &BTreeSet<usize>, places: &mut
 
 /// For each message, whether it shows something that earlier ones did not.
 struct News {
-    /// Whether no earlier message has the same link, content and fate, since a fault last began or ended.
+    /// Whether no earlier message has the same link, content and fate, since a fault last began or ended,
+    /// or a named request timed out.
     is_first: Vec<bool>,
     /// Whether the message is no heartbeat: its type is not periodic, or its content has changed for once.
     is_notable: Vec<bool>,
@@ -214,6 +231,7 @@ impl News {
         // For each type on each link: its number of messages, and its different contents in order.
         let mut streams: HashMap<_, (usize, HashMap<String, usize>)> = HashMap::new();
         let mut seen = HashSet::new();
+        let timeouts: Vec<i64> = diagram.named_timeouts();
         let (mut is_first, mut versions) = (Vec::new(), Vec::new());
         for message in messages {
             let sent = &*message.sent;
@@ -229,7 +247,11 @@ impl News {
                 .faults
                 .iter()
                 .flat_map(|it| [Some(it.start), it.stop]);
-            let period = ends.flatten().filter(|it| *it <= sent.time).count();
+            let period = ends
+                .flatten()
+                .chain(timeouts.iter().copied())
+                .filter(|it| *it <= sent.time)
+                .count();
             is_first.push(seen.insert((stream, version, fate(message), period)));
             versions.push(version);
         }
@@ -247,6 +269,11 @@ impl News {
 }
 
 /// Returns a value that is equal for messages with the same fate.
-pub(super) fn fate(message: &Message<'_>) -> (bool, usize, bool) {
-    (message.is_dropped(), message.ends.len(), message.is_late)
+pub(super) fn fate(message: &Message<'_>) -> (bool, usize, bool, bool) {
+    (
+        message.is_dropped(),
+        message.ends.len(),
+        message.is_late,
+        message.timeout.is_some(),
+    )
 }

@@ -24,10 +24,12 @@ use crate::faults::schedule::Schedule;
 use crate::internal::{AnyWorkload, ScheduleExt, counted};
 use crate::outcome::results::tested::Tested;
 
-/// Default number of turns of nodes that shrinking may take. A core needs about 30 s for them.
+/// Number of turns that processes take within the default limit.
 pub const TURNS: u64 = 1_000_000;
-/// The limit in seconds that corresponds to [`TURNS`].
-const USUAL_LIMIT: Duration = Duration::from_secs(30);
+/// The same for nodes in this process, which need no pipes.
+pub(crate) const TURNS_IN_PROCESS: u64 = 10 * TURNS;
+/// The default limit.
+pub(crate) const USUAL_LIMIT: Duration = Duration::from_secs(30);
 /// Minimum limit of real time for nodes whose turns count. Shrinking reaches it only if handlers block or are
 /// slow.
 const PATIENCE: Duration = Duration::from_secs(300);
@@ -142,21 +144,15 @@ pub struct Limits {
 }
 
 impl Limits {
-    /// Returns the limits for this number of turns, with ten times the real time that they usually take.
-    pub fn of_turns(turns: u64, threads: usize) -> Limits {
-        let usual = USUAL_LIMIT.as_secs_f64() * turns as f64 / TURNS as f64;
-        let time = Duration::try_from_secs_f64(10.0 * usual).unwrap_or(Duration::MAX);
+    /// Returns the limits for a time that the user gave, and for nodes that take `usual_turns` within the default
+    /// limit. The real time may be ten times as long.
+    pub fn within(limit: Duration, usual_turns: u64, threads: usize) -> Limits {
         Limits {
-            turns,
-            time: time.max(PATIENCE),
+            turns: (usual_turns as f64 * limit.div_duration_f64(USUAL_LIMIT)) as u64,
+            time: limit.saturating_mul(10).max(PATIENCE),
             threads,
         }
     }
-}
-
-/// Returns the number of turns for a limit that the user gave in seconds.
-pub fn turns_within(limit: Duration) -> u64 {
-    (TURNS as f64 * limit.div_duration_f64(USUAL_LIMIT)) as u64
 }
 
 /// Shrinks a failing schedule. It leaves out operations, faults, clients, nodes, and the time after

@@ -1,0 +1,118 @@
+//! The end of a simulated node, and what it undid.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::core::{Action, Output};
+
+/// Maximum number of writes, and of messages, that a description names.
+const NAMED: usize = 3;
+
+/// The reason why a node ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum CrashCause {
+    /// A fault or the test killed the node.
+    Kill,
+    /// The disk failed during a write.
+    FailedDisk,
+    /// The node [ended after a panic](crate::Context::end_on_panic).
+    Panic,
+    /// A fault or the test erased the disk.
+    Wipe,
+}
+
+/// The end of a simulated node. As text, it is a sentence without the name of the node: `was killed`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Crash {
+    /// Why the node ended.
+    pub cause: CrashCause,
+    /// The keys and logs that lost a write.
+    pub lost: BTreeSet<String>,
+    /// The type and the receiver of each message that waited for the disk, and so never left.
+    pub unsent: Vec<(String, String)>,
+    /// Whether a lying disk had reported a lost write as durable.
+    pub disk_lied: bool,
+    /// Whether invariants saw the node while a lost write waited for the disk.
+    pub was_seen: bool,
+}
+
+impl Crash {
+    /// The advice for an invariant that broke after a crash that [`was_seen`](Crash::was_seen).
+    #[doc(hidden)]
+    pub const ADVICE: &str = "The invariant saw a turn that this crash undid. If it remembers states, \
+                              let it remember only turns with `Turn::is_durable`.";
+
+    pub(super) fn new(cause: CrashCause) -> Crash {
+        Crash {
+            cause,
+            lost: BTreeSet::new(),
+            unsent: Vec::new(),
+            disk_lied: false,
+            was_seen: false,
+        }
+    }
+
+    /// Returns whether the node lost a write or a message.
+    pub fn undid_something(&self) -> bool {
+        !self.lost.is_empty() || !self.unsent.is_empty()
+    }
+
+    pub(super) fn lose_writes(&mut self, output: &Output) {
+        for action in output.actions() {
+            if let Action::Write(writes) = action {
+                self.lost
+                    .extend(writes.iter().map(|it| it.name().to_owned()));
+            }
+        }
+    }
+
+    pub(super) fn lose_messages(&mut self, output: &Output) {
+        let messages = output.messages();
+        self.unsent
+            .extend(messages.map(|it| (it.kind.to_owned(), it.dest.to_owned())));
+    }
+}
+
+impl fmt::Display for Crash {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self.cause {
+            CrashCause::Kill => "was killed",
+            CrashCause::FailedDisk => "stopped because its disk failed",
+            CrashCause::Panic => "ended after a panic",
+            CrashCause::Wipe => "had its disk erased",
+        })?;
+        if !self.lost.is_empty() {
+            let writes: &str = if self.lost.len() == 1 {
+                "write"
+            } else {
+                "writes"
+            };
+            let names: String = first_of(self.lost.iter().map(|name| format!("`{name}`")));
+            write!(f, ", and lost its {writes} of {names}")?;
+        }
+        if self.disk_lied {
+            f.write_str(", which its lying disk had reported as durable")?;
+        }
+        if !self.unsent.is_empty() {
+            let messages = self
+                .unsent
+                .iter()
+                .map(|(kind, dest)| format!("{kind} to {dest}"));
+            write!(f, "; its {} never left", first_of(messages))?;
+        }
+        Ok(())
+    }
+}
+
+fn first_of(mut items: impl Iterator<Item = String>) -> String {
+    let named: String = Vec::from_iter(items.by_ref().take(NAMED)).join(", ");
+    match items.count() {
+        0 => named,
+        others => format!("{named} and {others} more"),
+    }
+}

@@ -1,0 +1,44 @@
+//! Names the crash that undid what a failure is about.
+
+use glomer_runtime::sim::{Crash, CrashCause};
+
+use super::{cited_times, is_small, seconds};
+use crate::drivers::run::Run;
+use crate::engine::journal::CrashEvent;
+use crate::internal::ReasonExt;
+use crate::verdict::Reason;
+
+/// Adds the crash that concerns a reason, if one does.
+pub(super) fn with_crash(reason: Reason, run: &Run) -> Reason {
+    let Some(CrashEvent {
+        time, node, crash, ..
+    }) = concerning(&reason, run)
+    else {
+        return reason;
+    };
+    let mut reason: Reason = reason.conclude(&format!("At {}, {node} {crash}.", seconds(*time)));
+    reason.name_nodes([node.as_str()]);
+    match run.violation.is_some() && crash.was_seen {
+        true => reason.conclude(Crash::ADVICE),
+        false => reason,
+    }
+}
+
+/// Returns the crash that most likely undid what a reason is about.
+pub(super) fn concerning<'a>(reason: &Reason, run: &'a Run) -> Option<&'a CrashEvent> {
+    // Correct nodes cope with the loss of writes that were not durable, and a long run has many such losses.
+    let is_suspect = |crash: &Crash| {
+        !crash.lost.is_empty()
+            && (is_small(run) || crash.disk_lied || crash.cause == CrashCause::Wipe)
+    };
+    let crashes = run.journal.crashes().iter();
+    if let Some(violation) = &run.violation {
+        let suspects = crashes.filter(|it| it.crash.was_seen || is_suspect(&it.crash));
+        return suspects.max_by_key(|it| (it.crash.was_seen, it.node == violation.node));
+    }
+    let mut suspects = crashes.filter(|it| is_suspect(&it.crash)).peekable();
+    suspects.peek()?;
+    let times = cited_times(reason, run);
+    let earlier = suspects.filter(|it| it.time <= *times.end());
+    earlier.min_by_key(|it| (it.time < *times.start(), !reason.nodes().contains(&it.node)))
+}

@@ -1,0 +1,235 @@
+//! Names the timeouts, copies and overtaken writes of a small run, in which each may be the cause.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use glomer_runtime::driver::is_service;
+
+use super::traffic::{Message, Traffic};
+use super::{Explanation, MOST_EVENTS, cited_times, is_small, seconds};
+use crate::drivers::run::Run;
+use crate::edn::Edn;
+use crate::faults::plan::Plan;
+use crate::internal::{Excerpt, ReasonExt, Sentence, Subject};
+use crate::verdict::Reason;
+
+impl Explanation {
+    /// Adds at most one mishap of each kind to the decisive reason.
+    pub(crate) fn name_mishaps(&mut self, run: &Run, plan: &Plan) {
+        let is_wanted: bool = is_small(run)
+            && run.journal.count() <= MOST_EVENTS
+            && !run.violation.as_ref().is_some_and(|it| it.explains_itself);
+        let Some(reason) = self.reasons.get(self.decisive).filter(|_| is_wanted) else {
+            return;
+        };
+        let suspects = Suspects::of(reason, run, plan);
+        let race: Option<Sentence> = suspects.lost_update().or_else(|| suspects.overtaken());
+        self.race = race.as_ref().map(|(_, subjects)| subjects[0]);
+        for (text, subjects) in [suspects.timeout(), suspects.copy(), race]
+            .into_iter()
+            .flatten()
+        {
+            self.amend(|reason| {
+                let mut reason: Reason = reason.conclude(&text).about(subjects.clone());
+                reason.mark(subjects.iter().filter_map(|it| it.message()));
+                reason
+            });
+        }
+    }
+}
+
+/// The messages that touch a failure.
+struct Suspects<'a> {
+    traffic: Traffic<'a>,
+    places: BTreeSet<usize>,
+    /// The place of the first reply to each request.
+    replies: BTreeMap<usize, usize>,
+    /// The time at which the failure showed.
+    end: i64,
+    /// The time at which the final operations began. They only read, so their order does not matter.
+    finale: i64,
+}
+
+impl<'a> Suspects<'a> {
+    fn of(reason: &Reason, run: &'a Run, plan: &Plan) -> Suspects<'a> {
+        let traffic = Traffic::of(run, plan, |_| true);
+        let end: i64 = *cited_times(reason, run).end();
+        let scheduled = run.pairs().into_iter().take(run.schedule.operations.len());
+        let mut operations: Vec<usize> = scheduled.map(|(begun, _)| begun.index).collect();
+        operations.extend(reason.operations());
+        let mut places = traffic.with_consequences(&traffic.of_operations(&operations));
+        places.extend(traffic.places(reason.messages()));
+        // A timer may write to a store what an operation left in the state.
+        places.extend(traffic.select(|it| is_service(&it.sent.dest) && it.kind != "read"));
+        places.retain(|place| {
+            let message = &traffic.messages[*place];
+            !message.involves_client() && message.sent.time <= end
+        });
+        // If a value never reached its node, the order of other messages between nodes does not matter.
+        if let Some((missing, _)) = reason.missing() {
+            let is_marked = |it: &Message<'_>| reason.messages().contains(&it.sent.id);
+            let has_got_it: bool = traffic.messages.iter().any(|it| {
+                is_marked(it)
+                    && !it.involves_client()
+                    && *it.sent.dest == missing.node
+                    && it.arrivals().next().is_some()
+            });
+            places.retain(|place| {
+                let it = &traffic.messages[*place];
+                is_service(&it.sent.dest)
+                    || has_got_it && *it.sent.dest == missing.node
+                    || is_marked(it) && it.timeout.is_some()
+            });
+        }
+        let replies = traffic.messages.iter().enumerate().rev();
+        let replies = replies
+            .filter_map(|(place, it)| Some((it.request?, place)))
+            .collect();
+        Suspects {
+            traffic,
+            places,
+            replies,
+            end,
+            finale: run
+                .history
+                .client_ops()
+                .find(|it| it.is_final)
+                .map_or(end, |it| it.time),
+        }
+    }
+
+    fn all(&self) -> impl Iterator<Item = (usize, &Message<'a>)> {
+        self.places
+            .iter()
+            .map(|it| (*it, &self.traffic.messages[*it]))
+    }
+
+    fn reply(&self, request: usize) -> Option<&Message<'a>> {
+        Some(&self.traffic.messages[*self.replies.get(&request)?])
+    }
+
+    /// Describes a timeout, preferably of a request that took effect nevertheless.
+    fn timeout(&self) -> Option<Sentence> {
+        let timed_out = self
+            .all()
+            .filter(|(_, it)| it.timeout.is_some_and(|time| time <= self.end));
+        let (place, request) = timed_out.min_by_key(|(place, it)| {
+            it.kind == "read" || self.reply(*place).is_none_or(|reply| reply.kind == "error")
+        })?;
+        let (dest, reply) = (&request.sent.dest, self.reply(place));
+        let fate: String = match (request.arrivals().next().map(seconds), reply) {
+            (None, _) => "It never arrived".to_owned(),
+            (Some(time), None) => format!("{dest} got it at {time}, and sent no reply"),
+            (Some(time), Some(reply)) => {
+                let late = reply
+                    .arrivals()
+                    .next()
+                    .map(|it| format!("arrived only at {}", seconds(it)));
+                let fate: &str = late.as_deref().unwrap_or("never arrived");
+                format!(
+                    "But {dest} handled it at {time}, and its {} #{} {fate}",
+                    reply.kind, reply.sent.id
+                )
+            }
+        };
+        let text = format!(
+            "The {} timed out at {}. {fate}.",
+            name(request),
+            seconds(request.timeout?)
+        );
+        Some((
+            text,
+            [request].into_iter().chain(reply).map(sending).collect(),
+        ))
+    }
+
+    /// Describes a message that a node handled twice. A second reply reaches no handler.
+    fn copy(&self) -> Option<Sentence> {
+        let mut to_handlers = self
+            .all()
+            .filter(|(_, it)| it.request.is_none() && !is_service(&it.sent.dest));
+        to_handlers.find_map(|(_, message)| {
+            let mut times = message
+                .arrivals()
+                .filter(|time| *time <= self.end)
+                .map(seconds);
+            let (first, second) = (times.next()?, times.next()?);
+            let text = format!(
+                "The network delivered the {} twice, at {first} and at {second}.",
+                name(message)
+            );
+            Some((text, vec![sending(message)]))
+        })
+    }
+
+    /// Describes a `write` that followed from a `read` of its key, although the key had changed in between.
+    fn lost_update(&self) -> Option<Sentence> {
+        let messages = &self.traffic.messages;
+        let mut writes = self
+            .all()
+            .filter(|(_, it)| is_service(&it.sent.dest) && it.kind == "write");
+        writes.find_map(|(place, write)| {
+            let has_key = |it: &Message<'_>| it.sent.dest == write.sent.dest && key(it) == key(write);
+            let mut causes = self.traffic.causes(&[place]).into_iter();
+            let read: usize = causes.find(|it| has_key(&messages[*it])).filter(|it| messages[*it].kind == "read")?;
+            let (answered, applied) = (self.reply(read)?, self.reply(place)?);
+            let between = messages.get(self.replies[&read]..self.replies[&place])?;
+            let changes = between.iter().filter(|it| matches!(&*it.kind, "write_ok" | "cas_ok"));
+            let lost = changes.filter_map(|it| Some(&messages[it.request?])).find(|it| has_key(it))?;
+            let text = format!(
+                "At {}, the {} overwrote the {} #{} of {}. {} had read key {} at {}, before that change.",
+                seconds(applied.sent.time), name(write), lost.kind, lost.sent.id, lost.sent.src,
+                write.sent.src, Excerpt(key(write)?), seconds(answered.sent.time),
+            );
+            Some((text, [write, lost, answered].map(sending).to_vec()))
+        })
+    }
+
+    /// Describes a message that arrived after a later one with the same link, type and key, and another content.
+    fn overtaken(&self) -> Option<Sentence> {
+        // A store refuses an outdated `cas`, and a `read` changes nothing.
+        let mut updates = self.all().filter(|(_, it)| {
+            it.sent.time < self.finale
+                && it.request.is_none()
+                && (it.kind == "write" || !is_service(&it.sent.dest))
+        });
+        updates.find_map(|(place, old)| {
+            let arrived: i64 = old.arrivals().next().filter(|time| *time <= self.end)?;
+            let later = self.traffic.messages[place + 1..].iter();
+            let new = later.take_while(|it| it.sent.time <= arrived).find(|new| {
+                (&new.sent.src, &new.sent.dest, &new.kind, key(new))
+                    == (&old.sent.src, &old.sent.dest, &old.kind, key(old))
+                    && new.arrivals().any(|time| time < arrived)
+                    && content(new).ne(content(old))
+            })?;
+            let text = format!(
+                "The {} arrived at {}, after the newer {} #{} had overtaken it.",
+                name(old),
+                seconds(arrived),
+                new.kind,
+                new.sent.id
+            );
+            Some((text, [old, new].map(sending).to_vec()))
+        })
+    }
+}
+
+/// Names a message: `cas #5 from n0 to seq-kv`.
+fn name(Message { kind, sent, .. }: &Message<'_>) -> String {
+    format!("{kind} #{} from {} to {}", sent.id, sent.src, sent.dest)
+}
+
+fn sending(message: &Message<'_>) -> Subject {
+    Subject::Sent(message.sent.id)
+}
+
+fn key<'m>(message: &'m Message<'_>) -> Option<&'m Edn> {
+    message.body.field("key")
+}
+
+fn content<'m>(message: &'m Message<'_>) -> impl Iterator<Item = &'m (String, Edn)> {
+    message
+        .body
+        .fields
+        .iter()
+        .filter(|(name, _)| name != "msg_id")
+}

@@ -1,0 +1,69 @@
+//! A failure shows its cause: in *Why*, in the diagram, and on the page.
+
+mod crashes;
+mod gossip;
+mod pages;
+mod stores;
+
+use std::fs;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::path::{Path, PathBuf};
+
+use glomer_tests::place::Place;
+use glomer_workbench::Tests;
+
+/// The output of a test that failed.
+struct Failure(String);
+
+impl Failure {
+    #[track_caller]
+    fn of(tests: Tests) -> Failure {
+        let text: String = panic_of(|| tests.assert_valid());
+        assert!(text.lines().count() <= 60, "the output is too long");
+        Failure(text)
+    }
+
+    /// Returns the folder of the smallest run.
+    fn folder(&self) -> PathBuf {
+        let page = self
+            .0
+            .lines()
+            .find_map(|line| line.strip_prefix("Report: "));
+        Path::new(page.unwrap()).with_file_name("smallest")
+    }
+
+    fn page(&self) -> String {
+        fs::read_to_string(self.folder().join("index.html")).unwrap()
+    }
+
+    /// Asserts that the diagram and the reasons have these parts in order, also those of the stored run.
+    #[track_caller]
+    fn assert_shows(&self, drawn: &[&str], said: &[&str]) {
+        let (_, stored) = Place::new().glomer(&["explain", self.folder().to_str().unwrap()]);
+        for text in [&self.0, &stored] {
+            let (_, why) = text.rsplit_once("Why: ").expect(text);
+            assert_in_order(text, drawn);
+            assert_in_order(why, said);
+        }
+    }
+}
+
+fn panic_of(fail: impl FnOnce()) -> String {
+    *catch_unwind(AssertUnwindSafe(fail))
+        .unwrap_err()
+        .downcast()
+        .unwrap()
+}
+
+/// Asserts that a text has these parts, each of which may be wrapped.
+#[track_caller]
+fn assert_in_order(text: &str, parts: &[&str]) {
+    let line: String = Vec::from_iter(text.replace('│', " ").split_whitespace()).join(" ");
+    let mut rest: &str = &line;
+    for part in parts {
+        let Some((_, after)) = rest.split_once(part) else {
+            panic!("{part:?} is missing in:\n{text}");
+        };
+        rest = after;
+    }
+}

@@ -1,0 +1,100 @@
+//! Counters in a key-value store.
+
+use glomer_runtime::prelude::*;
+use glomer_runtime::sim::{Latency, ms, secs};
+use glomer_workbench::{Test, faults, workloads};
+
+use super::Failure;
+
+#[derive(Clone, Copy, Debug)]
+enum Counter {
+    /// Tries again after any error, so an addition counts twice after a timeout.
+    Retrying,
+    /// Reads and then writes.
+    Racing,
+    /// Has the sum in memory, and writes it after each addition.
+    Caching(u64),
+}
+
+#[handler("add")]
+async fn add(counter: &Shared<Counter>, cx: &Context, delta: u64) -> Result<(), Error> {
+    let kv = cx.seq_kv();
+    let counter: Counter = counter.with(|counter| {
+        if let Counter::Caching(sum) = counter {
+            *sum += delta;
+        }
+        *counter
+    });
+    match counter {
+        Counter::Retrying => loop {
+            if let Ok(sum) = kv.read_or("n0", 0u64).await
+                && kv.cas_or_create("n0", sum, sum + delta).await.is_ok()
+            {
+                return Ok(());
+            }
+        },
+        Counter::Racing => kv.write("n0", kv.read_or("n0", 0u64).await? + delta).await,
+        Counter::Caching(sum) => kv.write("n0", sum).await,
+    }
+}
+
+#[handler("read", reply = "value")]
+async fn read(_: &Shared<Counter>, cx: &Context) -> Result<u64, Error> {
+    cx.seq_kv().write("sync", cx.rng().next_u64()).await?;
+    let mut sum: u64 = 0;
+    for node in cx.node_ids() {
+        sum += cx.seq_kv().read_or(node, 0u64).await?;
+    }
+    Ok(sum)
+}
+
+#[test]
+fn a_timeout_and_its_late_reply_are_drawn_and_named() {
+    let test = Test::new(workloads::GCounter)
+        .nodes(3)
+        .rate(10.0)
+        .time_limit(secs(20));
+    let failure = Failure::of(
+        test.nemesis(faults::network())
+            .run_with(|_| Counter::Retrying),
+    );
+    failure.assert_shows(
+        &[
+            "other final read",
+            "the timeout of its request #",
+            "cas_ok delivered after",
+        ],
+        &[
+            "The cas #",
+            "timed out at",
+            "But seq-kv handled it",
+            "arrived only at",
+        ],
+    );
+}
+
+fn busy() -> Test {
+    let test = Test::new(workloads::GCounter)
+        .nodes(1)
+        .concurrency(3)
+        .rate(100.0);
+    test.latency(Latency::exponential(ms(20)))
+        .time_limit(secs(1))
+}
+
+#[test]
+fn a_lost_update_names_both_writes_and_the_page_opens_there() {
+    let failure = Failure::of(busy().run_with(|_| Counter::Racing));
+    failure.assert_shows(&[], &["overwrote the write #", "had read key \"n0\""]);
+    let page: String = failure.page();
+    let (before, _) = page.split_once("overwrote").unwrap();
+    let (_, link) = before.rsplit_once("#moment-").unwrap();
+    let (step, _) = link.split_once('"').unwrap();
+    assert!(page.contains(&format!("\"opening\":{step},\"conflict\":[]")));
+}
+
+#[test]
+fn an_overtaken_write_is_named() {
+    let failure = Failure::of(busy().run_with(|_| Counter::Caching(0)));
+    failure.assert_shows(&[], &["The write #", "had overtaken it."]);
+}
