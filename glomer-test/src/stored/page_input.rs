@@ -89,7 +89,10 @@ impl<'a> ReportInput<'a> {
         let first = results.why.reasons().first();
         let incident = first.and_then(|it| incident::explained_by(run, it));
         // A stored problem has only the name of its kind.
-        let exit = run.problem.as_ref().filter(|it| it.name() == "");
+        let exit = run
+            .problem
+            .as_ref()
+            .filter(|it| it.name() == "node-crashed");
         ReportInput {
             workload,
             exited: exit.and_then(|it| it.node.as_deref()),
