@@ -39,9 +39,7 @@ fn never_goes_back(highest: &mut u64, turn: &Turn<'_, Ids>) {
 }
 
 fn search() -> Test {
-    let test = Test::new(workloads::UniqueIds::default())
-        .nodes(1)
-        .rate(20.0);
+    let test = Test::new(workloads::UniqueIds).nodes(1).rate(20.0);
     test.time_limit(secs(15)).nemesis_interval(secs(1))
 }
 
