@@ -22,6 +22,8 @@ pub(crate) const LINE: &str = "LAWS_LINE";
 pub(crate) const SCHEDULE: &str = "LAWS_SCHEDULE";
 /// The variable that asks for other words.
 pub(crate) const OTHER_WORDS: &str = "LAWS_OTHER_WORDS";
+/// The variable that asks for the conditions of processes: no invariants, and disks that take no time.
+pub(crate) const AS_PROCESSES: &str = "LAWS_AS_PROCESSES";
 /// The file in which the child leaves the verdict of the run that failed the test, or `valid`.
 pub(crate) const VERDICT_FILE: &str = "verdict.txt";
 
@@ -36,9 +38,13 @@ pub(crate) fn run(seed: u64) {
     let test = match (env::var(LINE), env::var(SCHEDULE)) {
         (Ok(line), _) => test_line::parse(&line),
         (_, Ok(file)) => {
-            case.options
-                .retain(|name, _| !["seed", "runs"].contains(name));
+            // The schedule has all settings, but not the code of the faults that only a test has.
+            case.options.retain(|name, _| *name == "nemesis");
             test_of(&case).schedule_file(file)
+        }
+        _ if env::var_os(AS_PROCESSES).is_some() => {
+            case.has_invariants = false;
+            test_of(&case).disk_latency(Latency::default())
         }
         _ => test_of(&case),
     };

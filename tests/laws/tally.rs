@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-const LAWS: [&str; 13] = [
+const LAWS: [&str; 15] = [
     "Glomer neither crashes nor hangs, and its files have their formats.",
     "A correct node is never invalid, and each warning about it is true.",
     "The record is what happened.",
@@ -16,6 +16,8 @@ const LAWS: [&str; 13] = [
     "A stuck node never looks good, and fails if progress is required.",
     "A node that is only slow breaks no promise.",
     "A fault that cannot affect a node changes no verdict and no doubt.",
+    "`Test` and the command agree for a seed, with any number of jobs.",
+    "Two mistakes give two kinds of failures.",
 ];
 
 macro_rules! checks {
@@ -50,6 +52,8 @@ checks! {
     10: StuckIsNamed StuckFailsIfRequired;
     11: SlowBreaksNoPromise;
     12: HarmlessFaultChangesNothing;
+    13: TestAgreesWithCommand JobsChangeNothing;
+    14: TwoMistakesAreTwoKinds;
 }
 
 impl Check {

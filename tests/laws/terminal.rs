@@ -194,3 +194,14 @@ fn fill<const N: usize>(pattern: &str, text: &str) -> Option<[String; N]> {
     };
     text.char_indices().find_map(|(start, _)| from(start))
 }
+
+/// Returns the number of rows in the table of failures of a search.
+pub(crate) fn kinds_of_failures(text: &str) -> usize {
+    let table = text
+        .lines()
+        .skip_while(|line| !line.ends_with("kind of failure"));
+    table
+        .skip(1)
+        .take_while(|line| line.starts_with(' '))
+        .count()
+}

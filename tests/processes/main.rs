@@ -14,6 +14,7 @@ mod machines;
 mod probes;
 mod replay;
 mod same_run;
+mod search;
 mod searched;
 mod stdio;
 mod surroundings;

@@ -49,7 +49,7 @@ fn a_search_stores_only_failing_runs() {
     let columns: Vec<&str> = row.split_whitespace().collect();
     let (count, smallest): (usize, u64) =
         (columns[0].parse().unwrap(), columns[1].parse().unwrap());
-    assert!(row.contains("workload: a value is lost"), "{row}");
+    assert!(row.contains(" is lost"), "{row}");
     assert!((1..12).contains(&count) && smallest < 13, "{row}");
     assert_eq!(place.stored_runs(), count);
     assert_eq!(place.kept("node-logs/n1.disk/in/was"), "n1");

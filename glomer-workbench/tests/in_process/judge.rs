@@ -361,7 +361,6 @@ fn settings_that_a_schedule_overrides_get_a_warning() {
         "`rate` has no effect with `schedule`",
         "`nemesis` has no effect with `schedule`",
         "`nemesis_interval` has no effect with `schedule`",
-        "recorded with --availability total; without `availability`, the replay may pass",
     ];
     assert_has(
         &warnings(other.nemesis(Kill).nemesis_interval(secs(1))),
@@ -373,6 +372,9 @@ fn settings_that_a_schedule_overrides_get_a_warning() {
         .time_limit(secs(1))
         .rate(3.0);
     assert_eq!(warnings(same.availability(Availability::Total)), "");
+    let takes_it =
+        replay().judge(|run| assert_eq!(run.case.availability, Some(Availability::Total)));
+    takes_it.run::<EchoNode>().assert_valid();
 }
 
 /// Returns the number of rows of a text on a screen with 100 columns.

@@ -174,5 +174,9 @@ fn seeds_draw_what_a_test_does_not_set() {
     assert_eq!(drawn(test()), runs);
 
     let set = drawn(test().concurrency(3).latency(Latency::default()));
-    assert!(set.values().all(|run| *run == (3, Vec::new())), "{set:?}");
+    assert!(
+        set.values()
+            .all(|run| run.0 == 3 && run.1[..2] == ["--latency", "0"]),
+        "{set:?}"
+    );
 }

@@ -124,7 +124,7 @@ fn a_node_that_stays_unavailable_fails_only_if_progress_is_required() {
 }
 
 #[test]
-fn a_replay_warns_if_it_lacks_the_links_or_the_progress_of_its_schedule() {
+fn a_replay_takes_the_links_and_the_progress_of_its_schedule() {
     let test = Test::new(LinKv::default()).nodes(1).rate(30.0);
     let test = test.time_limit(secs(1)).seeds([0]).tolerate_unknown();
     let tests = test.judge(|_| panic!("keep the run")).shrink(secs(0));
@@ -135,8 +135,17 @@ fn a_replay_warns_if_it_lacks_the_links_or_the_progress_of_its_schedule() {
         .into();
     let replay = Test::new(LinKv::default()).schedule(schedule);
 
-    let warnings = replay.clone().run::<Proxy>().warnings().join("\n");
-    assert!(warnings.contains("without `links`"), "{warnings}");
+    let takes_both = replay.clone().judge(|run| {
+        assert_eq!(run.plan.setting.links, LinkKind::Tcp);
+        assert!(run.plan.setting.requires_progress);
+    });
+    takes_both.run::<Proxy>().assert_valid();
+    let warnings = replay
+        .clone()
+        .probes(false)
+        .run::<Proxy>()
+        .warnings()
+        .join("\n");
     assert!(
         warnings.contains("without `require_progress`"),
         "{warnings}"

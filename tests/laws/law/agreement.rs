@@ -50,11 +50,11 @@ fn check_replay(trial: &Trial<'_>, run: &Stored, tally: &mut Tally) {
             let variables = format!("{NO_SHRINKING} {}={}", child::SCHEDULE, quoted(&schedule));
             trial.place.run_test(&variables)
         }
-        // The other ways add options of their own, and print them in the commands that another law runs.
-        Way::Run => {
+        // The schedule has all but the programs. A challenge has rules of its own.
+        Way::Run | Way::Search => {
             let mut case = trial.case.clone();
-            let dropped = ["seed", "what-if", "shrink-limit"];
-            case.options.retain(|name, _| !dropped.contains(name));
+            case.options
+                .retain(|name, _| ["bin", "always", "eventually"].contains(name));
             case.set("no-shrink", "");
             case.set("schedule", schedule);
             trial.place.run_case(&case)
@@ -84,7 +84,7 @@ fn check_replay(trial: &Trial<'_>, run: &Stored, tally: &mut Tally) {
     });
 }
 
-fn content(run: &Stored) -> Vec<impl PartialEq> {
+pub(super) fn content(run: &Stored) -> Vec<impl PartialEq> {
     run.operations
         .iter()
         .chain(&run.probes)

@@ -9,6 +9,7 @@ mod nats;
 mod printed;
 mod progress;
 mod record;
+mod searches;
 mod subjects;
 mod words;
 
@@ -74,6 +75,7 @@ pub(crate) fn check(case: &Case, place: &Place, tally: &mut Tally) {
     words::check(trial, tally);
     clocks::check(trial, tally);
     progress::check(trial, tally);
+    searches::check(trial, tally);
     agreement::check(trial, tally);
     // This law also applies to the commands of the others.
     idle::check(trial, tally);

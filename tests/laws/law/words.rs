@@ -27,7 +27,6 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
     other.set("store", "other/smallest/shows nothing");
     let other = trial.place.run_case(&other);
     let shown = || format!("{}\n{}", outcome.shown(), other.shown());
-    // Parallel runs may end in any order, and some may follow the first failure.
     let first = |outcome: &Outcome| {
         let run = outcome
             .runs
@@ -40,12 +39,7 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
         (first(outcome).unzip(), first(&other).unzip());
     let is_same = outcome.code == other.code && verdict == other_verdict;
     tally.check(Check::WordsKeepVerdict, is_same, shown);
-    // A search shrinks the failure that ends first, which may have another seed each time.
-    let is_compared: bool = match case.get("jobs").is_some_and(|jobs| jobs != "1") {
-        true => size.flatten().and(other_size.flatten()).is_some(),
-        false => size.flatten().or(other_size.flatten()).is_some(),
-    };
-    if is_compared {
+    if size.flatten().or(other_size.flatten()).is_some() {
         tally.check(Check::WordsKeepSmallestRun, size == other_size, || {
             format!(
                 "{}\nOperations and faults: {size:?} and {other_size:?}",

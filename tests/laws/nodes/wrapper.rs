@@ -1,4 +1,4 @@
-//! Runs a node that speaks the clock protocol, and makes it stuck or slow.
+//! Runs a node that speaks the clock protocol, and makes it stuck or slow, or lets it crash.
 //!
 //! Usage: `wrapper NODE FLAW PROGRAM [ARGS]`. The flaw applies to the node with this name, or to `all`.
 //!
@@ -6,6 +6,7 @@
 //! | --- | --- |
 //! | `stuck:N:SCOPE:CODE` | withholds its `N`th request, and all later ones of that `node`, `function` or `key`. It replies with an error code, or `never`. |
 //! | `slow:WHAT:MS` | delays its `replies` to clients, or its other `messages` |
+//! | `panic` | panics in the turn of its first request, at one of two places that the time chooses |
 //!
 //! The log has `wrapped` at each start, and `withheld` for each such request.
 
@@ -117,7 +118,15 @@ fn main() -> io::Result<()> {
         let mut lines: Vec<String> = Vec::new();
         for line in input.by_ref().take(count as usize) {
             let line: String = line?;
-            if !flaw.withholds(&serde_json::from_str(&line)?) {
+            let message: Value = serde_json::from_str(&line)?;
+            if flaw.parts == ["panic"] && is_client(&message["src"]) && !sets_up(&message) {
+                assert!(
+                    now.count_ones().is_multiple_of(2),
+                    "the first mistake: {line}"
+                );
+                panic!("the second mistake: {line}");
+            }
+            if !flaw.withholds(&message) {
                 lines.push(line + "\n");
             }
         }

@@ -1,0 +1,114 @@
+//! `Test` and the command agree for a seed, with any number of jobs, and two mistakes give two kinds of failures.
+
+use std::collections::BTreeSet;
+
+use glomer_workbench::faults;
+
+use super::Trial;
+use super::agreement::content;
+use super::printed::NO_SHRINKING;
+use crate::case::{Case, Way, pick};
+use crate::catalogue::{Behaviour, Source};
+use crate::place::Outcome;
+use crate::stored::Stored;
+use crate::tally::{Check, Tally};
+use crate::{child, terminal};
+
+pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
+    let case: &Case = trial.case;
+    match (case.way, case.node.behaviour) {
+        // Under `glomer-clock`, real time may limit shrinking.
+        _ if case.is_plain || case.has("traced") => {}
+        (Way::Test, Behaviour::Wrong) if case.node.source == Source::Planted => {
+            check_test(trial, tally)
+        }
+        (Way::Search, Behaviour::Wrong) if trial.rng("jobs").chance(0.3) => {
+            check_jobs(trial, tally)
+        }
+        (Way::Search, Behaviour::Correct) => check_kinds(trial, tally),
+        _ => {}
+    }
+}
+
+/// Returns the seeds, the identities and the operations of the stored runs and of their smallest runs.
+fn failures(outcome: &Outcome) -> Vec<impl PartialEq> {
+    let runs = outcome.runs.iter().flat_map(Stored::with_smallest);
+    runs.map(|it| (&it.summary["seed"], &it.summary["failure"], content(it)))
+        .collect()
+}
+
+fn check_jobs(trial: &Trial<'_>, tally: &mut Tally) {
+    let mut case: Case = trial.case.clone();
+    case.set("jobs", 3);
+    let (first, other) = (trial.outcome, trial.place.run_case(&case));
+    let is_same: bool = first.code == other.code && failures(first) == failures(&other);
+    tally.check(Check::JobsChangeNothing, is_same, || {
+        format!("{}\n{}", first.shown(), other.shown())
+    });
+}
+
+fn check_test(trial: &Trial<'_>, tally: &mut Tally) {
+    let mut case: Case = trial.case.clone();
+    let mut nemesis = trial
+        .case
+        .get("nemesis")
+        .into_iter()
+        .flat_map(|it| it.split(','));
+    if nemesis.any(|name| faults::set_or_fault(name).is_err()) {
+        return;
+    }
+    case.way = Way::Search;
+    case.set("bin", case.node.program());
+    case.set("clock", "virtual");
+    case.set("delivery", trial.case.get("delivery").unwrap_or("on-time"));
+    case.set("jobs", pick(&trial.rng("jobs"), "1 2 3"));
+    case.set("until-failure", "");
+    case.set("no-shrink", "");
+    case.options.remove("shrink-limit");
+    let test = trial
+        .place
+        .run_test(&format!("{NO_SHRINKING} {}=1", child::AS_PROCESSES));
+    let command = trial.place.run_case(&case);
+    // The rules differ for searches that show nothing.
+    if test
+        .runs
+        .iter()
+        .chain(&command.runs)
+        .any(Stored::is_invalid)
+    {
+        tally.check(
+            Check::TestAgreesWithCommand,
+            failures(&test) == failures(&command),
+            || format!("{}\n{}", test.shown(), command.shown()),
+        );
+    }
+}
+
+/// Lets a correct node panic at one of two places, with other data in each message.
+fn check_kinds(trial: &Trial<'_>, tally: &mut Tally) {
+    let mut case: Case = trial.case.clone();
+    case.options.remove("until-failure");
+    case.wrapper = vec![
+        case.nodes[0].clone(),
+        "panic".to_owned(),
+        case.node.program().to_owned(),
+    ];
+    case.set("bin", env!("CARGO_BIN_EXE_wrapper"));
+    let outcome = trial.place.run_case(&case);
+    let mistake = |run: &Stored| {
+        let log: String = run.read(&format!("node-logs/{}.log", case.nodes[0]));
+        ["first mistake", "second mistake"]
+            .into_iter()
+            .find(|it| log.contains(it))
+    };
+    let met: Option<BTreeSet<&str>> = outcome.runs.iter().map(mistake).collect();
+    if met.is_some_and(|met| met.len() == 2) {
+        let kinds: BTreeSet<String> = outcome
+            .runs
+            .iter()
+            .map(|it| it.summary["failure"].to_string())
+            .collect();
+        let holds: bool = kinds.len() == 2 && terminal::kinds_of_failures(&outcome.text) == 2;
+        tally.check(Check::TwoMistakesAreTwoKinds, holds, || outcome.shown());
+    }
+}

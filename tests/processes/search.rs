@@ -1,0 +1,113 @@
+//! What a search groups, explains and keeps, also when the user interrupts it.
+
+use std::fs;
+
+use glomer_tests::place::Place;
+
+const TEST: &str = "test -w broadcast --clock virtual --node-count 1 --time-limit 3 --rate 20 --seed 1 --probes false --bin node.py";
+
+fn glomer(place: &Place, line: &str) -> (Option<i32>, String) {
+    place.glomer(&line.split(' ').collect::<Vec<&str>>())
+}
+
+/// Writes a node that loses each value. In its run with this number, it interrupts the command.
+fn losing_node(place: &Place, interrupts_in: u32) {
+    let starts = place.0.path().join("starts");
+    fs::write(&starts, "").unwrap();
+    let trap = format!(
+        "import os, sys\nstarts = os.open({starts:?}, os.O_WRONLY | os.O_APPEND)\nos.write(starts, b'x')\n\
+         if os.lseek(starts, 0, os.SEEK_CUR) == {interrupts_in}: os.kill(os.getppid(), 2)"
+    );
+    place.node(&[
+        ("held.add(body[\"message\"])", "pass"),
+        ("import sys", &trap),
+    ]);
+}
+
+#[test]
+fn panics_at_two_places_are_two_kinds_and_each_is_explained_by_its_first_seed() {
+    let place = Place::new();
+    let panic = |file: &str| format!("sys.exit(\"thread 'main' panicked at src/{file}.rs:1:5:\")");
+    place.node(&[
+        ("held.add(body[\"message\"])", &panic("add")),
+        ("answer = {\"messages\": sorted(held)}", &panic("read")),
+    ]);
+    let [one, four] = [1, 4].map(|jobs| {
+        let (_, text) = glomer(
+            &place,
+            &format!("{TEST} --no-shrink --runs 8 --jobs {jobs}"),
+        );
+        let table: &str = text.split_once("kind of failure").expect(&text).1;
+        assert!(
+            table.contains("src/add.rs:1:5") && table.contains("src/read.rs:1:5"),
+            "{text}"
+        );
+        assert_eq!(text.matches("Why:").count(), 2, "{text}");
+        let lines = text
+            .lines()
+            .filter(|it| it.starts_with("seed ") || it.starts_with("Why:"));
+        Vec::from_iter(lines.map(|it| it[..6].to_owned()))
+    });
+    assert_eq!(one, four);
+}
+
+#[test]
+fn a_workload_in_joined_short_options_counts_as_given() {
+    let place = Place::new();
+    place.node(&[]);
+    let (code, text) = glomer(&place, &TEST.replace("-w", "-qw"));
+    assert!(
+        code == Some(0) && !text.contains("default workload"),
+        "{text}"
+    );
+}
+
+#[test]
+fn an_interrupt_during_shrinking_keeps_the_failure() {
+    for seeds in ["--until-failure", "--runs 9"] {
+        let place = Place::new();
+        losing_node(&place, 6);
+        let (code, text) = glomer(&place, &format!("{TEST} {seeds} --jobs 1"));
+        assert_eq!(code, Some(1), "{text}");
+        assert!(
+            text.contains("was interrupted") && !text.contains("its limit"),
+            "{text}"
+        );
+        assert!(text.ends_with("Analysis invalid!\n"), "{text}");
+    }
+}
+
+#[test]
+fn shrinking_again_keeps_a_smaller_run_that_still_fails() {
+    let place = Place::new();
+    losing_node(&place, 0);
+    glomer(&place, TEST);
+    let smallest: String = place.kept("smallest/schedule.json");
+    losing_node(&place, 7);
+    let (code, text) = glomer(&place, "shrink");
+    assert!(
+        code == Some(1) && text.contains("The stored smallest run stays"),
+        "{text}"
+    );
+    assert_eq!(place.kept("smallest/schedule.json"), smallest);
+}
+
+#[test]
+fn a_replay_needs_only_its_program() {
+    let place = Place::new();
+    place.node(&[]);
+    let options = "--node-count 2 --latency 30.5 --latency-dist uniform --p-loss 0.3 --topology line \
+        --recovery-time 2 --nemesis duplicate --p-duplicate 0.9 --turn-latency 7";
+    glomer(&place, &format!("{TEST} {options}"));
+    let kept = || (place.kept("history.edn"), place.results()["net"].clone());
+    let first = kept();
+    // The replay records the settings again.
+    for _ in 0..2 {
+        let (_, text) = glomer(
+            &place,
+            "test --bin node.py --schedule store/latest/schedule.json",
+        );
+        assert!(text.contains("recorded options: --latency 30.5"), "{text}");
+        assert_eq!(kept(), first);
+    }
+}
