@@ -24,7 +24,7 @@ use std::time::{Duration, Instant};
 use glomer_runtime::sim::Latency;
 use glomer_workbench::faults::Partition;
 use glomer_workbench::faults::plan::Plan;
-use glomer_workbench::internal::command::program::ProgramOptions;
+use glomer_workbench::internal::command::options::program::ProgramOptions;
 use glomer_workbench::internal::drivers::process::{Launch, stay_on_one_core};
 use glomer_workbench::internal::drivers::turn_latency;
 use glomer_workbench::internal::drivers::virtual_processes::{self, RunControl};

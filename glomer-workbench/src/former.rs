@@ -40,17 +40,19 @@ pub mod run {
     #[doc(hidden)]
     pub use crate::internal::threads;
     #[doc(hidden)]
-    pub use crate::outcome::diagram;
+    pub use crate::outcome::explanation::diagram;
     #[doc(hidden)]
     #[cfg(feature = "command")]
-    pub use crate::outcome::difference;
+    pub use crate::outcome::search::difference;
 }
 
 #[doc(hidden)]
 #[cfg(feature = "command")]
 pub use crate::command::cli;
 #[doc(hidden)]
-pub use crate::outcome::{explanation as why, failures, results, shrink, verdicts as checked};
+pub use crate::outcome::{
+    checks::verdicts as checked, explanation as why, results, results::failures, search::shrink,
+};
 #[doc(hidden)]
 #[cfg(feature = "command")]
 pub use crate::report::store;

@@ -3,3 +3,4 @@
 mod abort;
 mod memory;
 mod output;
+mod stored;

@@ -11,7 +11,7 @@ use glomer_tests::place::{Place, stdout};
 use glomer_tests::scenarios::{Broadcast, Scenario};
 use glomer_workbench::faults::schedule::Schedule;
 use glomer_workbench::faults::{Partition, Pause};
-use glomer_workbench::internal::ScheduleExt;
+use glomer_workbench::internal::outcome::case::Case;
 use glomer_workbench::{Test, Tests, workloads};
 
 const REFERENCE: &str = include_str!("../../docs/reference/verdicts.md");
@@ -354,25 +354,33 @@ fn no_option_that_adds_a_fault_or_a_check_is_silent_without_an_effect() {
     }
 }
 
+fn latency_of(schedule: &Schedule) -> u128 {
+    Case::recorded_in(schedule)
+        .unwrap()
+        .latency
+        .unwrap()
+        .as_millis()
+}
+
 #[test]
 fn a_replay_takes_the_drawn_latency_and_warns_of_other_options() {
     let place = Place::new();
     let run = |options: &str| glomer(&place, options, "is correct").1;
     run(&format!("{SHORT} --runs 1 --availability 0.5"));
     let kept = || Schedule::from_json(&place.kept("schedule.json")).unwrap();
-    let latency = kept().recorded("--latency").unwrap().to_owned();
-    assert_ne!(latency, "0");
+    let latency: u128 = latency_of(&kept());
+    assert_ne!(latency, 0);
     let replay = "test -w broadcast --clock virtual --schedule store/latest/schedule.json";
     let text = run(&format!("{replay} --availability 0.5 --node-count 1"));
     assert_has(
         &text,
-        &[&format!("the latency of the recorded run, {latency} ms")],
+        &[&format!("the recorded options: --latency {latency} ")],
     );
     assert!(
         !text.contains("no effect") && !text.contains("may pass"),
         "{text}"
     );
-    assert_eq!(kept().recorded("--latency"), Some(&*latency));
+    assert_eq!(latency_of(&kept()), latency);
 
     let options = [
         "--node-count 2",
@@ -388,10 +396,7 @@ fn a_replay_takes_the_drawn_latency_and_warns_of_other_options() {
         let (name, _) = option.split_once(' ').unwrap();
         assert_has(&text, &[&format!("{name} has no effect with --schedule")]);
     }
-    assert_has(
-        &text,
-        &["recorded with --availability 0.5; without --availability"],
-    );
+    assert_has(&text, &["--availability 0.5"]);
 }
 
 #[test]
@@ -415,7 +420,7 @@ fn a_seed_draws_the_same_run_in_a_test_and_in_a_search() {
         );
         glomer(&place, &options, "is correct");
         let found = Schedule::from_json(&place.kept("schedule.json")).unwrap();
-        assert_eq!(found.recorded("--latency"), expected.recorded("--latency"));
+        assert_eq!(latency_of(&found), latency_of(expected));
         let arguments = expected.arguments.clone();
         let json = |schedule: &Schedule| schedule.to_json().unwrap();
         assert_eq!(json(&Schedule { arguments, ..found }), json(expected));

@@ -306,6 +306,27 @@ impl Problem {
         )
     }
 
+    /// Returns whether an invariant did not hold.
+    #[doc(hidden)]
+    pub fn breaks_invariant(&self) -> bool {
+        match &self.kind {
+            ProblemKind::Stored { name, .. } => name == "invariant",
+            kind => matches!(kind, ProblemKind::Invariant { .. }),
+        }
+    }
+
+    /// Returns whether a node refused `init`, or a request that sets it up.
+    #[doc(hidden)]
+    pub fn is_refused_start(&self) -> bool {
+        match &self.kind {
+            ProblemKind::Stored { name, .. } => name == "init-failed" || name == "setup-failed",
+            kind => matches!(
+                kind,
+                ProblemKind::InitFailed { .. } | ProblemKind::SetupFailed { .. }
+            ),
+        }
+    }
+
     /// Reads the problem of a stored run from its results.
     pub fn of_results(problem: &Edn) -> Problem {
         let text = |key: &str| {

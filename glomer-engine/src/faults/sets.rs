@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 use std::fmt;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use glomer_runtime::Rng;
 
@@ -39,6 +39,29 @@ pub fn all() -> Faults {
 /// Returns the sets that `--nemesis` offers, with their names.
 pub(super) fn by_name() -> [(&'static str, Faults); 2] {
     [("network", network()), ("all", all())]
+}
+
+impl Faults {
+    /// Returns the words of `--nemesis` for those of the faults that it offers. A whole set keeps its name.
+    #[doc(hidden)]
+    pub fn words(&self) -> Vec<&str> {
+        let is_whole = |set: &Faults| {
+            let mut members = self.iter().filter(|it| it.is_of_set());
+            members.all(|it| set.named(it.name()).is_some())
+                && set.iter().all(|it| self.named(it.name()).is_some())
+        };
+        static SETS: LazyLock<[(&str, Faults); 2]> = LazyLock::new(by_name);
+        let set = SETS.iter().find(|(_, set)| is_whole(set));
+        let mut words: Vec<&str> = Vec::new();
+        for fault in self.iter().filter(|it| super::named(it.name()).is_ok()) {
+            match set.filter(|_| fault.is_of_set()) {
+                Some((name, _)) if words.contains(name) => {}
+                Some((name, _)) => words.push(name),
+                None => words.push(fault.name()),
+            }
+        }
+        words
+    }
 }
 
 fn set_of(faults: Faults) -> Faults {

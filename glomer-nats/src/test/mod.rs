@@ -42,10 +42,10 @@ mod output;
 use std::process::ExitCode;
 
 use glomer_runtime::driver::NodeName;
-use glomer_workbench::faults::LinkKind;
 use glomer_workbench::internal::Workloads;
-use glomer_workbench::internal::command::options::{ClockKind, GivenArguments, TestOptions};
-use glomer_workbench::internal::command::test::run_elsewhere;
+use glomer_workbench::internal::command::options::TestOptions;
+use glomer_workbench::internal::command::test::{fit, run_elsewhere};
+use glomer_workbench::internal::outcome::case::{Case, ClockKind, numbered_nodes};
 use glomer_workbench::internal::outcome::results::FAILURE;
 use tokio::runtime::Handle;
 
@@ -114,24 +114,22 @@ async fn tested(args: Args, workloads: Workloads) -> Result<ExitCode> {
         fresh,
         place,
     } = args;
+    let case: Case = options.given.case.to_case()?;
     let here = [
-        ("--clock virtual", options.clock == ClockKind::Virtual),
-        ("--turn-latency", options.turn_latency.is_some()),
-        ("--jobs", options.jobs.is_some()),
-        ("--traced", options.traced),
-        ("--links", options.links != LinkKind::Unordered),
-        ("--choose", !options.choose.is_empty()),
-        ("--always", !options.always.is_empty()),
-        ("--eventually", !options.eventually.is_empty()),
-        ("--what-if", !options.what_if.is_empty()),
-        ("--swarm", options.swarm),
-        ("--log-stderr", options.log_stderr),
+        ("--clock virtual", case.is_virtual()),
+        ("--jobs", options.selection.jobs.is_some()),
+        ("--swarm", options.selection.swarm),
+        ("--log-stderr", options.output.log_stderr),
+        ("--bin, --package and --example", !case.program.is_empty()),
         (
-            "--bin, --package and --example",
-            !options.program.to_args().is_empty(),
+            "an argument for the nodes",
+            !options.given.case.bare.is_empty(),
         ),
     ];
-    if let Some((name, _)) = here.iter().find(|(_, given)| *given) {
+    let refused = here
+        .into_iter()
+        .find_map(|(name, is_given)| is_given.then_some(name));
+    if let Some(name) = refused.or(fit::needing_virtual_time(&case)) {
         return Err(format!(
             "{name} is not possible here, because the nodes already run. It is for `glomer test`, \
              which starts the nodes itself"
@@ -141,12 +139,11 @@ async fn tested(args: Args, workloads: Workloads) -> Result<ExitCode> {
     let cluster = place.cluster();
     let nats = place.server.connect("glomer-nats test").await?;
     let nodes = Carriers::new(nats.clone(), cluster.clone()).nodes().await?;
-    let asked = options.nodes()?;
-    let is_asked = options.node_count.is_some()
-        || !options.nodes.is_empty()
-        || !options.node.is_empty()
-        || options.nodes_file.is_some();
-    if is_asked && asked != nodes {
+    let asked = case
+        .node_count
+        .map(|count| numbered_nodes(0..count))
+        .or(case.nodes);
+    if asked.is_some_and(|asked| asked != nodes) {
         return Err(format!(
             "the cluster {} has the nodes {}, and other ones cannot be selected: omit --node-count, \
              --nodes, --node and --nodes-file",
@@ -157,11 +154,13 @@ async fn tested(args: Args, workloads: Workloads) -> Result<ExitCode> {
     }
     NodeName::of_test(&nodes)
         .map_err(|(_, error)| format!("a node of the cluster {}: {error}", cluster.name()))?;
-    options.node_count = None;
-    options.nodes_file = None;
-    options.node = Vec::new();
-    options.nodes = nodes;
-    options.arguments = GivenArguments::of_this_process();
+    let given = &mut options.given.case;
+    (given.node_count, given.nodes_file, given.node) = (None, None, Vec::new());
+    match given.schedule {
+        // The schedule may be that of a run in virtual time.
+        Some(_) => given.clock = Some(ClockKind::Real),
+        None => given.nodes = nodes,
+    }
     let live = LiveCluster {
         runtime: Handle::current(),
         nats,

@@ -14,8 +14,9 @@ use crate::engine::journal::MissingReply;
 use crate::history::History;
 use crate::internal::{ReasonExt, Subject, Workloads};
 use crate::outcome::case::Case;
+use crate::outcome::judge::finding::Identity;
+use crate::outcome::results::tested::Tested;
 use crate::outcome::results::{self, Results};
-use crate::outcome::tested::Tested;
 use crate::stored::observations::Observations;
 use crate::verdict::Validity;
 
@@ -29,6 +30,9 @@ pub struct RunSummary {
     pub verdict: Option<String>,
     /// The main reason why the run is not valid, in a sentence.
     pub reason: Option<String>,
+    /// The identity of that failure. Earlier versions did not store it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub failure: Option<Identity>,
     /// Number of nodes.
     pub nodes: Option<usize>,
     /// The given options, with their values.
@@ -77,6 +81,9 @@ pub struct RunSummary {
     /// checked again, such as that of a `Cluster`.
     #[serde(default)]
     pub case: Option<Case>,
+    /// Whether the run has not ended yet.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_running: bool,
     /// Names of the nodes.
     #[serde(default)]
     pub node_names: Vec<String>,
@@ -105,11 +112,12 @@ impl RunSummary {
     /// Returns the summary of a run. `given` has the options that a list may show.
     pub fn of(tested: &Tested, mut given: Vec<(String, String)>) -> RunSummary {
         let (run, results, plan) = (&tested.run, &tested.results, &tested.plan);
-        let (case, nodes) = (tested.case(), &plan.setting.nodes);
-        let clock = case.settings.turn_latency.map_or("real", |_| "virtual");
+        let (case, nodes) = (tested.case.to_record(plan), &plan.setting.nodes);
+        let clock = case.turn_latency.map_or("real", |_| "virtual");
         given.retain(|(name, _)| !SHOWN_ELSEWHERE.contains(&name.as_str()));
         RunSummary {
             reason: reason(tested),
+            failure: tested.identity(),
             options: given,
             faults: plan.faults.iter().map(|it| it.name().to_owned()).collect(),
             clock: Some(clock.to_owned()),
@@ -146,14 +154,7 @@ impl RunSummary {
             warnings: results.warnings.clone(),
             marked: reasons.iter().map(|it| it.messages().to_vec()).collect(),
             subjects: subjects.collect(),
-            ..RunSummary::of_history(workload, history, results.validity)
-        }
-    }
-
-    /// Returns the summary of a history.
-    pub(crate) fn of_history(workload: &str, history: &History, validity: Validity) -> RunSummary {
-        RunSummary {
-            verdict: Some(validity.to_string()),
+            verdict: Some(results.validity.to_string()),
             seconds: Some(history.0.last().map_or(0, |op| op.time) as f64 / 1e9),
             glomer: Some(env!("CARGO_PKG_VERSION").to_owned()),
             workload: Some(workload.to_owned()),
@@ -170,24 +171,33 @@ impl RunSummary {
         }
     }
 
+    /// Returns the options for the page of a run without a schedule.
+    pub fn described(&self) -> Vec<(String, String)> {
+        let nodes = self
+            .nodes
+            .map(|count| ("nodes".to_owned(), count.to_string()));
+        let clock = self.clock.clone().map(|clock| ("clock".to_owned(), clock));
+        nodes
+            .into_iter()
+            .chain(clock)
+            .chain(self.options.clone())
+            .collect()
+    }
+
     /// Returns whether a command with these workloads has the one of the run, whose name this is.
     pub fn has_workload(&self, name: &str, workloads: &Workloads) -> bool {
         let found = workloads.get(name);
         found.is_ok_and(|workload| !self.own_workload || workload.is_own())
     }
 
-    /// Writes the summary to the directory of the run, which is then [whole](folder::mark_unfinished).
-    ///
-    /// # Errors
-    /// If the file cannot be written.
-    pub fn write(&self, dir: &Path) -> io::Result<()> {
+    /// Writes the summary to the directory of the run.
+    pub(super) fn write(&self, dir: &Path) -> io::Result<()> {
         let versioned = Versioned {
             version: Self::VERSION,
             object: self,
         };
         let json = serde_json::to_string_pretty(&versioned).map_err(io::Error::other)?;
-        folder::write(&dir.join(Self::FILE), &json)?;
-        folder::mark_finished(dir)
+        folder::write(&dir.join(Self::FILE), &json)
     }
 
     /// Reads `run.json` in `dir`. Returns `None` if it does not exist.

@@ -11,14 +11,14 @@ use glomer_runtime::sim::command_for;
 use super::screen::Screen;
 use super::stored_run;
 use crate::internal::without_numbers;
-use crate::outcome::diagram::Diagram;
-use crate::outcome::finding::Kind;
-use crate::outcome::incident::without_backtraces;
-use crate::outcome::rules::ErrorRule;
-use crate::outcome::shrink::{NotShrunk, Shrunk};
-use crate::outcome::summary::Summary;
-use crate::outcome::tested::{Tested, WIDTH};
-use crate::outcome::wrap::rows;
+use crate::outcome::explanation::diagram::Diagram;
+use crate::outcome::explanation::incident::without_backtraces;
+use crate::outcome::explanation::wrap::rows;
+use crate::outcome::judge::finding::Kind;
+use crate::outcome::judge::rules::ErrorRule;
+use crate::outcome::results::tested::{Tested, WIDTH};
+use crate::outcome::search::shrink::{Shrunk, Smallest};
+use crate::outcome::search::summary::Summary;
 use crate::verdict::Validity;
 
 /// Maximum number of lines with the figures of a checker that gives no reason.
@@ -49,23 +49,10 @@ pub struct Tests {
     /// The settings that the seed of the refused run drew.
     pub(super) drawn: Vec<String>,
     /// The result of shrinking, if the test tried it.
-    pub(super) shrunk: Option<Box<Result<Shrunk<Tested>, NotShrunk>>>,
+    pub(super) shrunk: Option<Box<Smallest>>,
 }
 
 impl Tests {
-    /// Creates the results of a test in which no run failed.
-    pub(super) fn new(name: &'static str, summary: Summary) -> Tests {
-        Tests {
-            name,
-            summary,
-            warnings: Vec::new(),
-            coverage: None,
-            refused: None,
-            drawn: Vec::new(),
-            shrunk: None,
-        }
-    }
-
     /// Returns one line that says what the runs examined, such as `100 runs: 18,204 operations, 412 faults
     /// (partition), 96,300 states checked by 2 invariants; 3 runs showed nothing`.
     pub fn evidence(&self) -> String {
@@ -120,19 +107,13 @@ impl Tests {
     pub fn assert_valid(self) {
         let Some(tested) = &self.refused else {
             self.warnings().iter().for_each(|warning| warn(warning));
-            assert!(
-                self.count(Validity::True) > 0 || self.summary.lacked_dependencies(),
-                "no run was valid, so the test shows nothing: {self}"
-            );
-            if let Some(unreached) = self.summary.unreached() {
+            if let (_, Some(shortfall)) = self.summary.verdict() {
                 fail(format!(
-                    "The test fails because {unreached}.\n{}",
+                    "The test fails because {shortfall}.\n{self}\n{}",
                     self.evidence()
                 ));
             }
-            if self.summary.total() > 0 {
-                eprintln!("{}", self.evidence());
-            }
+            eprintln!("{}", self.evidence());
             return;
         };
         // Backtraces come before the failure, so that the last screen has all of it.
@@ -166,6 +147,10 @@ impl Tests {
         let _ = writeln!(text, "{report}");
         let shown = self.smallest().map_or(tested, |it| &it.outcome);
         let _ = match self.shrunk.as_deref() {
+            Some(Ok(smallest)) if !smallest.is_smallest => writeln!(
+                text,
+                "\nSmallest run that fails in the same way: {smallest} Raise it with `Test::shrink`."
+            ),
             Some(Ok(smallest)) => writeln!(
                 text,
                 "\nSmallest run that fails in the same way: {smallest}"

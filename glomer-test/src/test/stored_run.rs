@@ -7,12 +7,12 @@ use glomer_runtime::internal::quoted;
 use glomer_runtime::sim::command_for;
 
 use super::Tested;
-use super::search_cache::place_of_test;
-use crate::outcome::shrink::Shrunk;
+use super::place::place_of_test;
+use crate::outcome::search::shrink::Shrunk;
 use crate::stored::folder::{self, NODE_LOGS, SMALLEST};
-use crate::stored::logs;
-use crate::stored::page_input::PageWriter;
+use crate::stored::page_input::{PageWriter, ReportInput};
 use crate::stored::summary::RunSummary;
+use crate::stored::{logs, save};
 
 const FOLDER: &str = "glomer-reports";
 
@@ -79,17 +79,18 @@ fn write_run(
     if let Some(records) = &tested.records {
         logs::write_records(records, &dir.join(NODE_LOGS), tested.run.startup)?;
     }
-    let (case, plan) = (tested.case(), &tested.plan);
+    let (case, plan) = (tested.case.to_record(&tested.plan), &tested.plan);
     let options = case.described(plan);
-    tested.export(dir, &case.arguments(&plan.workload), is_shrunk)?;
+    save::schedule(
+        dir,
+        &tested.run.schedule,
+        &case.arguments(&plan.workload, &[]),
+        is_shrunk,
+    )?;
     let summary = RunSummary {
         test_command: replay.clone(),
         ..RunSummary::of(tested, options.clone())
     };
-    summary.write(dir)?;
-    let Some(pages) = PageWriter::registered() else {
-        return Ok(());
-    };
     let command = replay.as_deref().unwrap_or_default();
-    tested.write_report(pages.write, dir, &tested.fault_periods(), &options, command)
+    save::run(dir, &ReportInput::of(tested, &options, command), &summary)
 }

@@ -12,7 +12,7 @@ use jiff::Zoned;
 use nix::sys::resource::{UsageWho, getrusage};
 use nix::sys::time::TimeValLike;
 
-use super::program::ProgramOptions;
+use crate::command::options::program::ProgramOptions;
 use crate::drivers::process::Launch;
 use crate::drivers::processes;
 use crate::drivers::progress::Progress;

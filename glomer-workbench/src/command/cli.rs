@@ -8,18 +8,15 @@ use clap::error::{ContextKind, ErrorKind};
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use clap_complete::Shell;
 
-use super::layout::print_error;
-use super::options::{GivenArguments, TestOptions, with_names};
-use super::program;
-use super::this_program::shell_command;
-use super::usage;
 use crate::command;
+use crate::command::options::program;
+use crate::command::options::with_names;
+use crate::command::terminal::layout::print_error;
+use crate::command::usage;
 use crate::drivers::terminal::print_all;
 use crate::internal::{AnyWorkload, Workloads};
 use crate::outcome::results::FAILURE;
 use crate::workloads::Workload;
-
-const EXAMPLE: &str = "Example: glomer test -w broadcast --bin path/to/node";
 
 /// Run and check nodes that speak Maelstrom's protocol, in any language.
 #[derive(Debug, Parser)]
@@ -111,19 +108,6 @@ pub fn grammar(workloads: &Workloads) -> clap::Command {
         .mut_subcommand("challenge", find_program)
 }
 
-/// Selects the only binary of the current crate, unless the options name a program.
-fn select_program(options: &mut TestOptions) -> io::Result<()> {
-    if options.program.is_empty() {
-        options.program =
-            program::of_crate().map_err(|error| io::Error::other(format!("{error}\n{EXAMPLE}")))?;
-        // Printed commands name the package, so that they work in the whole workspace.
-        for option in options.program.to_args().chunks_exact(2) {
-            options.arguments.add(&option[0], &option[1]);
-        }
-    }
-    Ok(())
-}
-
 /// Prints the completion script for a shell.
 fn completions(shell: Shell, workloads: &Workloads) -> io::Result<ExitCode> {
     let mut script = Vec::new();
@@ -167,9 +151,7 @@ fn run(workloads: &Workloads) -> ExitCode {
         print_error(&format!("error: {wrong}"));
         return ExitCode::from(FAILURE);
     }
-    let (grammar, mut words) = (grammar(workloads), env::args_os().collect());
-    let moved = usage::move_node_arguments(&mut words, &grammar);
-    let parsed = grammar.try_get_matches_from(&words).and_then(|matches| {
+    let parsed = grammar(workloads).try_get_matches().and_then(|matches| {
         let mut cli = Arguments::from_arg_matches(&matches)?;
         if let (Command::Check(args), Some((_, matches))) = (&mut cli.command, matches.subcommand())
         {
@@ -180,7 +162,7 @@ fn run(workloads: &Workloads) -> ExitCode {
     let cli = match parsed {
         Ok(cli) => cli,
         Err(mut error) => {
-            if let Some(right) = usage::with_bin(&error) {
+            if let Some(right) = usage::bare_program(&error) {
                 print_error(&format!("error: {right}"));
                 return ExitCode::from(FAILURE);
             }
@@ -205,19 +187,7 @@ fn run(workloads: &Workloads) -> ExitCode {
     let done = match cli.command {
         Command::Challenge(args) => command::challenge::run(&args, workloads),
         Command::New(args) => command::new::run(&args),
-        Command::Test(mut args) => {
-            if !moved.is_empty() {
-                print_error(&format!(
-                    "Arguments for the nodes: {}",
-                    shell_command(&moved)
-                ));
-            }
-            let words = words[1..]
-                .iter()
-                .map(|word| word.to_string_lossy().into_owned());
-            args.options.arguments = GivenArguments::read(words);
-            select_program(&mut args.options).and_then(|()| command::test::run(&args, workloads))
-        }
+        Command::Test(args) => command::test::run(*args, workloads),
         Command::Shrink(args) => command::shrink::run(&args, workloads),
         Command::Explain(args) => command::explain::run(&args, workloads),
         Command::Check(args) => command::check::run(&args, workloads),

@@ -1,35 +1,15 @@
 //! The commands of `glomer`, each with its options.
 
-mod attempt;
 pub mod bench;
-mod brief;
 pub mod challenge;
 pub mod check;
 pub mod cli;
-mod consent;
 pub mod explain;
-mod home;
-mod layout;
-mod live_page;
 pub mod new;
 pub mod options;
-mod other_workload;
-mod page_cache;
-pub mod program;
-mod recorded_messages;
-mod repeat;
-mod saving;
-mod scratch;
-mod search;
-mod search_summary;
-mod seeds;
 pub mod serve;
 pub mod shrink;
-mod smallest;
-mod stored_options;
-mod stored_page;
-mod stored_probes;
-mod stored_run;
+pub mod stored;
+mod terminal;
 pub mod test;
-mod this_program;
 mod usage;

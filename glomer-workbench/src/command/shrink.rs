@@ -5,21 +5,29 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use super::attempt::{CheckedRun, RunSetup};
-use super::layout::print;
-use super::options::{ClockKind, TestOptions};
-use super::program::{self, ProgramOptions};
-use super::scratch::Scratch;
-use super::{consent, stored_options, stored_run, test};
+use crate::command::options::Output;
+use crate::command::options::program::{self, ProgramOptions};
+use crate::command::stored;
+use crate::command::stored::consent;
+use crate::command::stored::scratch::Scratch;
+use crate::command::stored::settings;
+use crate::command::terminal::layout::print;
+use crate::command::test::job::{Job, Logs};
+use crate::command::test::{fit, signals};
 use crate::drivers::NodeKind;
-use crate::drivers::process::{Launch, cores};
-use crate::drivers::progress::Progress;
-use crate::drivers::virtual_processes::DetectedClock;
+use crate::drivers::process::Launch;
 use crate::faults::schedule::Schedule;
 use crate::internal::Workloads;
+use crate::outcome::case::{Case, ClockKind};
+use crate::outcome::judge::finding::Finding;
 use crate::outcome::results::Ending;
-use crate::report::store::{self, SCHEDULE};
+use crate::outcome::results::tested::Tested;
+use crate::outcome::search::shrink::parts;
+use crate::outcome::search::shrink::replays::Replays;
+use crate::outcome::search::{Nodes, Purpose};
+use crate::report::store::{self, SCHEDULE, SMALLEST};
 use crate::report::summary::RunSummary;
+use crate::verdict::Validity;
 
 const OTHER_PROGRAM: &str = "To name the program of the nodes, add --bin, --package or --example.";
 
@@ -43,7 +51,7 @@ pub struct Args {
     pub yes: bool,
 
     /// Limit of the search, in seconds. It works like --shrink-limit of `glomer test`
-    #[arg(long, value_name = "SECONDS", default_value_t = 30, value_parser = super::options::positive::<u64>)]
+    #[arg(long, value_name = "SECONDS", default_value_t = 30, value_parser = crate::command::options::positive::<u64>)]
     pub limit: u64,
 
     /// Do not show progress
@@ -60,15 +68,15 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     let dir = &without_links(&args.dir);
     store::require_finished(dir)?;
     let summary = RunSummary::read(dir);
-    if stored_run::is_run(dir) && summary.case.is_none() && !dir.join(SCHEDULE).exists() {
+    if stored::is_run(dir) && summary.case.is_none() && !dir.join(SCHEDULE).exists() {
         return Err(io::Error::other(format!(
             "{}: this run has no {SCHEDULE}, so it cannot be repeated. Only `glomer test` and `Test` \
              record one; a `Cluster`, `glomer check` and other tools do not",
             dir.display()
         )));
     }
-    let schedule = Arc::new(stored_options::schedule(dir)?.schedule);
-    if summary.verdict.as_deref() == Some("valid") {
+    let schedule = Arc::new(settings::schedule(dir)?.schedule);
+    if summary.verdict.as_deref() == Some(&Validity::True.to_string()) {
         return Err(io::Error::other(format!(
             "{}: this run was valid, so there is nothing to shrink. If a node is stuck, repeat the run with \
              --require-progress",
@@ -83,65 +91,66 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
             schedule.workload
         )));
     }
-    let mut options = TestOptions {
-        clock: ClockKind::Virtual,
-        no_shrink: false,
-        shrink_limit: args.limit,
-        ..stored_options::of_run(dir, &schedule, workloads)?
+    let (workload, recorded) = settings::of_run(dir, &schedule, workloads)?;
+    // The schedule has the changes to messages.
+    let mut case = Case {
+        clock: Some(ClockKind::Virtual),
+        schedule: Some(Arc::clone(&schedule)),
+        what_if: Vec::new(),
+        ..recorded
     };
     check_faults(dir, &schedule)?;
-    let is_of_test = options.program.is_empty();
-    let is_own = consent::is_own(dir, &options);
+    let is_of_test = case.program.is_empty();
+    let is_own = consent::is_own(dir, &case);
     // An argument may name a program, too, as for `python3`.
     let names_program = match args.program.is_empty() {
         true => !is_of_test,
-        false => options.state_checks().next().is_some() || !options.args.is_empty(),
+        false => case.state_checks().next().is_some() || !case.args.is_empty(),
     };
     if !args.program.is_empty() {
-        options.program = args.program.clone();
-        options
-            .arguments
-            .remove(&["--bin", "--package", "--example"]);
-        for option in args.program.to_args().chunks_exact(2) {
-            options.arguments.add(&option[0], &option[1]);
-        }
+        case.program = (&args.program).into();
     }
-    options
-        .fit(workloads, Some(&schedule))
-        .map_err(io::Error::other)?;
+    fit::checked_plan(&case, &workload, Some(&dir.join(SCHEDULE)))?;
     let stored = match summary.verdict {
         Some(_) => {
             let logs = Scratch::new()?;
-            Some(stored_run::read(dir, None, workloads, Some(logs.path()))?.attempt)
+            Some(stored::load(dir, None, workloads, Some(logs.path()))?.tested)
         }
         None => None,
     };
     if names_program && !is_own && !args.yes {
-        consent::ask(dir, &options)?;
+        consent::ask(dir, &case)?;
     }
     let advise = |error: io::Error| match args.program.is_empty() {
         true => io::Error::other(format!("{error}\n{OTHER_PROGRAM}")),
         false => error,
     };
     let launch = Launch {
-        program: options.program.find().map_err(advise)?,
-        args: options.args.clone(),
+        program: ProgramOptions::from(case.program.clone())
+            .find()
+            .map_err(advise)?,
+        args: case.args.clone(),
     };
-    let interrupt = test::interrupt()?;
-    let job = RunSetup {
-        options: &options,
-        workloads,
-        nodes: NodeKind::Processes(&launch),
-        schedule: Some(&schedule),
-        interrupt: &interrupt,
-        clock: DetectedClock::default(),
+    // In a challenge, the error of a node is the failure.
+    if let Some(stored) = stored.as_ref().filter(|_| !is_of_test) {
+        case.rules.errors = stored.case.rules.errors;
+    }
+    let output = Output {
+        shrink_limit: args.limit,
+        ..Output::new(PathBuf::new(), args.quiet)
     };
-    let mut progress = Progress::new(args.quiet);
-    let scratch = Scratch::new()?;
-    let logs = scratch.path();
-    let attempt = job.attempt(schedule.seed, logs, Some(&mut progress))?;
-    progress.clear();
-    if attempt.ending() == Ending::Valid {
+    let job = Job {
+        logs: Logs::temporary()?,
+        interrupt: signals::interrupt()?,
+        ..Job::new(workload, case, NodeKind::Processes(&launch), output)
+    };
+    let (case, plan) = job.input(schedule.seed).map_err(io::Error::other)?;
+    let tested: Tested = job.run(case, plan, Purpose::Search(0))?;
+    job.progress.clear();
+    if job.is_interrupted() {
+        return Err(io::Error::other("interrupted; the folder stays as it is"));
+    }
+    if tested.ending() == Ending::Valid {
         let is_unsettled = stored.is_some_and(|stored| stored.run.unsettled.is_some());
         let unsettled = summary.reason.as_ref().filter(|_| is_unsettled);
         let objection = summary.objections.first().or(unsettled);
@@ -158,33 +167,64 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
             dir.display()
         )));
     }
-    if let Some(stored) = stored.filter(|stored| !fails_alike(stored, &attempt)) {
+    if let Some(stored) = stored.filter(|stored| !fails_alike(stored, &tested)) {
         let then = summary.reason.unwrap_or_else(|| stored.main_failure());
-        let now = RunSummary::of(&attempt, Vec::new())
+        let now = RunSummary::of(&tested, Vec::new())
             .reason
             .unwrap_or_default();
         return Err(io::Error::other(format!(
             "{}: the program fails in another way than the stored run, so the folder stays as it is\n  \
              stored: {then}\n  now: {now}\nTo store and shrink the new failure:\n  {}",
             dir.display(),
-            attempt.command(Some(&dir.join(SCHEDULE)))
+            job.command(&tested, dir)
         )));
     }
-    let found = job.shrink(&attempt, logs, cores(), &progress)?;
-    progress.clear();
-    let smallest = job.save_smallest(&attempt, found, logs, dir)?;
+    let tested: Tested = job.repeat(tested, 0);
+    let smallest = shrink(&job, &tested, dir);
+    job.progress.clear();
+    let smallest: Option<String> = smallest?;
     print(smallest.as_deref().unwrap_or(
         "Not shrunk: the search was interrupted, or the failure does not depend on the schedule.",
     ))?;
-    Ok(attempt.ending().exit_code())
+    Ok(tested.ending().exit_code())
+}
+
+/// Shrinks the run in `dir`, and describes the result. An earlier smallest run stays if it is smaller, unless it
+/// no longer fails.
+fn shrink(job: &Job<'_>, whole: &Tested, dir: &Path) -> io::Result<Option<String>> {
+    let Some(replays) = Replays::of(whole, job) else {
+        return Ok(None);
+    };
+    job.progress.set_activity("shrinking the run");
+    let small: PathBuf = dir.join(SMALLEST);
+    // A damaged smallest run is not worth keeping.
+    let earlier: Option<Schedule> = match settings::schedule(&small) {
+        Ok(it) if replays.fails(&it.schedule)? || job.is_interrupted() => Some(it.schedule),
+        _ => None,
+    };
+    let found = replays.smallest()?;
+    let reached: &Schedule = found
+        .as_ref()
+        .map_or(&whole.run.schedule, |it| &it.schedule);
+    // An interrupted search has not recorded its run for a page.
+    match earlier.filter(|it| parts(it) + usize::from(!job.is_interrupted()) <= parts(reached)) {
+        None => job.store_smallest(whole, found, dir),
+        Some(earlier) => Ok(Some(format!(
+            "The stored smallest run stays ({}), because this search only reached {}.\nReport: {}",
+            earlier.size(),
+            reached.size(),
+            small.join("index.html").display()
+        ))),
+    }
 }
 
 /// Checks that the command has all faults of a schedule.
 fn check_faults(dir: &Path, schedule: &Schedule) -> io::Result<()> {
-    let mut names = schedule.faults.iter().map(|planned| &*planned.fault);
-    match names.find(|name| {
-        !["message", "choice"].contains(name) && crate::internal::replayed(name).is_err()
-    }) {
+    let faults = schedule.faults.iter().filter(|it| it.is_fault());
+    match faults
+        .map(|it| &it.fault)
+        .find(|name| crate::internal::replayed(name).is_err())
+    {
         None => Ok(()),
         Some(name) => Err(io::Error::other(format!(
             "{}: the command cannot inject the fault {name:?}. Faults of disks and faults of your own \
@@ -195,13 +235,12 @@ fn check_faults(dir: &Path, schedule: &Schedule) -> io::Result<()> {
 }
 
 /// Returns whether a replay has the main failure of the stored run.
-fn fails_alike(stored: &CheckedRun, replay: &CheckedRun) -> bool {
+fn fails_alike(stored: &Tested, replay: &Tested) -> bool {
     // The place of a panic moves with each change of the program.
-    if let (Some(then), Some(now)) = (&stored.run.problem, &replay.run.problem) {
-        return then.name() == now.name();
-    }
-    let main = stored.failures().next();
-    main.is_some_and(|main| replay.failures().any(|other| other.name == main.name))
+    let main = stored.failures().next().map(Finding::identity_anywhere);
+    replay
+        .failures()
+        .any(|it| Some(it.identity_anywhere()) == main)
 }
 
 /// Returns the path of a directory without links, since `latest` soon points to another run. The path

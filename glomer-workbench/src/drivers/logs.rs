@@ -1,10 +1,11 @@
 //! The files with the standard error of processes, one for each node.
 
 use std::fs::{self, File};
-use std::io;
+use std::io::{self, BufReader};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use glomer_engine::internal::drivers::unhandled::UnhandledErrors;
 use glomer_runtime::driver::NodeName;
 use glomer_test::internal::stored::folder::named;
 use glomer_test::internal::stored::logs::times_text;
@@ -14,6 +15,7 @@ use nix::sys::signal::Signal;
 use super::log_file::LogFile;
 use super::node_errors::NodeErrors;
 use super::process::NodeProcess;
+use super::run::{Run, Timing};
 use super::stderr::{FOLLOWED, last_lines, take_lines};
 use crate::engine::problem::Problem;
 
@@ -218,6 +220,27 @@ impl NodeLogs {
             errors.read(node, path)?;
         }
         Ok(errors)
+    }
+
+    /// Adds the errors that no client saw to the finished run.
+    pub(super) fn add_unhandled(&self, run: &mut Run) -> io::Result<()> {
+        let mut errors = UnhandledErrors::default();
+        for NodeLog {
+            node, path, marks, ..
+        } in &self.logs
+        {
+            // In real time, a mark may come long after its line.
+            let marks: &[(Duration, u64)] = match run.timing {
+                Timing::Virtual { .. } => marks,
+                Timing::Real { .. } | Timing::Elsewhere => &[],
+            };
+            match File::open(path) {
+                Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+                log => errors.read(node, BufReader::new(log?), marks)?,
+            }
+        }
+        errors.finish(run);
+        Ok(())
     }
 
     /// Adds the last lines of a node's log to the problem with that node.

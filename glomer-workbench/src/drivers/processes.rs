@@ -348,6 +348,7 @@ impl ProcessDriver<'_> {
         }
         self.spool.finish(&mut self.engine)?;
         let mut run = Run::of(self.engine, self.logs.errors()?, timing);
+        self.logs.add_unhandled(&mut run)?;
         if let Some(problem) = &mut run.problem {
             problem.add_unfinished(unfinished);
             self.logs.explain(problem);

@@ -57,14 +57,14 @@ impl Progress {
         }
     }
 
-    /// Returns the progress of one of several parallel runs. Its messages start with the seed and
+    /// Returns the progress of a run. With a seed, it is one of several parallel runs: its messages start with it, and
     /// appear above the common progress line.
     #[must_use]
-    pub fn of_seed(&self, seed: u64) -> Progress {
+    pub fn of_seed(&self, seed: Option<u64>) -> Progress {
         Progress {
             bar: self.bar.clone(),
             quiet: self.quiet,
-            prefix: Some(format!("seed {seed}: ")),
+            prefix: seed.map(|seed| format!("seed {seed}: ")),
             before: None,
             rate: 0.0,
             follower: None,

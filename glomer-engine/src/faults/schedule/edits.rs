@@ -4,17 +4,11 @@ use super::*;
 
 /// The methods of [`Schedule`] that are not part of the API.
 pub trait ScheduleExt {
-    /// Returns the value of an option, in its long form, of the command that created the schedule.
-    fn recorded(&self, option: &str) -> Option<&str>;
-
     /// Returns the arguments of the command that created the schedule, as its file has them.
     fn command(&self) -> &[String];
 
     /// Sets the arguments that [`command`](ScheduleExt::command) returns.
     fn set_command(&mut self, words: Vec<String>);
-
-    /// Returns whether the arguments are a whole command. A schedule of a test may have options alone.
-    fn has_command(&self) -> bool;
 
     /// Returns the schedule without these operations, and without the operations that depend on
     /// them.
@@ -67,29 +61,12 @@ pub trait ScheduleExt {
 }
 
 impl ScheduleExt for Schedule {
-    fn recorded(&self, option: &str) -> Option<&str> {
-        let words = self.command().split(|word| word == "--").next()?;
-        // The last value of a repeated option counts.
-        words.iter().enumerate().rev().find_map(|(place, word)| {
-            match word.strip_prefix(option)? {
-                "" => words.get(place + 1).map(String::as_str),
-                rest => rest.strip_prefix('='),
-            }
-        })
-    }
-
     fn command(&self) -> &[String] {
         &self.arguments[..self.arguments.len() - usize::from(self.keeps_order())]
     }
 
     fn set_command(&mut self, words: Vec<String>) {
         self.arguments.splice(..self.command().len(), words);
-    }
-
-    fn has_command(&self) -> bool {
-        self.arguments
-            .first()
-            .is_some_and(|word| !word.starts_with('-'))
     }
 
     fn without_operations(&self, removed: Range<usize>, workload: &AnyWorkload) -> Schedule {
@@ -129,8 +106,14 @@ impl ScheduleExt for Schedule {
     }
 
     fn with_choices_of(&self, other: &Schedule) -> Schedule {
-        let choices = other.faults.iter().filter(|it| it.fault == CHOICE);
-        let faults = self.faults.iter().filter(|it| it.fault != CHOICE);
+        let choices = other
+            .faults
+            .iter()
+            .filter(|it| it.meaning() == Meaning::Choice);
+        let faults = self
+            .faults
+            .iter()
+            .filter(|it| it.meaning() != Meaning::Choice);
         Schedule {
             faults: choices.chain(faults).cloned().collect(),
             ..self.clone()
@@ -174,10 +157,10 @@ impl ScheduleExt for Schedule {
         });
         let operations: Vec<Planned> = operations.collect();
         let faults = self.faults.iter().filter_map(|fault| {
-            if fault.fault == CHOICE {
+            if fault.meaning() == Meaning::Choice {
                 return Some(fault.clone());
             }
-            if fault.fault == MESSAGE {
+            if fault.meaning() == Meaning::Message {
                 return fault.renamed_message(renamed);
             }
             let effects = fault.effects.iter();
@@ -209,7 +192,9 @@ impl ScheduleExt for Schedule {
     }
 
     fn changes_messages(&self) -> bool {
-        self.faults.iter().any(|fault| fault.fault == MESSAGE)
+        self.faults
+            .iter()
+            .any(|fault| fault.meaning() == Meaning::Message)
     }
 
     fn is_empty(&self) -> bool {
@@ -233,12 +218,10 @@ impl ScheduleExt for Schedule {
             faults: Vec::new(),
         })?;
         // Older versions of Glomer can read the lower versions.
-        let versions = self.faults.iter().map(|fault| match &*fault.fault {
-            CHOICE => 3,
-            LATE_COPY => 3,
-            _ if fault.holds() => 3,
-            MESSAGE => 2,
-            _ => 1,
+        let versions = self.faults.iter().map(|fault| match fault.meaning() {
+            Meaning::Choice | Meaning::LateCopy | Meaning::Hold => 3,
+            Meaning::Message => 2,
+            Meaning::Plain => 1,
         });
         let version = versions.fold(if self.keeps_order() { 4 } else { 1 }, u64::max);
         writeln!(output, "{{\n  \"version\": {version},")?;

@@ -1,13 +1,13 @@
 //! Turns the verdicts of the checkers into findings.
 
+use super::expectations::Expectations;
+use super::verdicts::Verdicts;
 use crate::drivers::run::Run;
 use crate::edn::Edn;
 use crate::faults::plan::Plan;
-use crate::internal::period::{FaultPeriod, periods};
+use crate::internal::period::FaultPeriod;
 use crate::internal::{ReasonExt, VerdictExt, without_numbers};
-use crate::outcome::expectations::Expectations;
-use crate::outcome::finding::{Finding, Kind};
-use crate::outcome::verdicts::Verdicts;
+use crate::outcome::judge::finding::{Finding, Kind};
 use crate::verdict::{Reason, Validity, Verdict};
 
 /// The figures of checkers that name a failure, unless they are empty or 0.
@@ -39,7 +39,7 @@ pub(super) fn findings(
         _ if is_unreadable => Kind::Unreadable,
         _ => Kind::NothingChecked,
     };
-    let faults = periods(&run.history, &expected.faults);
+    let faults = run.journal.faults();
     let mut findings: Vec<Finding> = Vec::new();
     for (part, verdict, kind) in [
         ("workload", workload, of_workload),
@@ -52,22 +52,25 @@ pub(super) fn findings(
             (_, "") => part.to_owned(),
             _ => format!("{part}: {text}"),
         };
-        let all_dead = |span: (i64, i64)| all_dead(&faults, &expected.setting.nodes, span);
+        let all_dead = |span: (i64, i64)| all_dead(faults, &expected.setting.nodes, span);
         match verdict.reasons() {
             _ if verdict.validity() == Validity::True => {}
-            [] => findings.push(Finding {
+            [] => findings.push(Finding::Rejected {
+                kind,
                 name: name(&failed_figures(verdict).join(", ")),
                 all_dead: all_dead((i64::MIN, i64::MAX)),
-                ..Finding::new(kind, reason_of_figures(verdict))
+                place: None,
+                reason: Box::new(reason_of_figures(verdict)),
             }),
             reasons => findings.extend(reasons.iter().map(|reason| {
                 // The headlines of Glomer's own checkers differ only in numbers.
                 let is_own: bool = kind == of_workload && expected.workload.is_own();
-                Finding {
+                Finding::Rejected {
+                    kind,
                     name: name(&reason.kind()),
                     place: reason.place().filter(|_| is_own).map(ToString::to_string),
                     all_dead: !faults.is_empty() && all_dead(span(run, reason)),
-                    ..Finding::new(kind, reason.clone())
+                    reason: Box::new(reason.clone()),
                 }
             })),
         }
@@ -138,7 +141,7 @@ fn span(run: &Run, reason: &Reason) -> (i64, i64) {
 }
 
 /// Returns whether all nodes were dead at some moment of this time.
-fn all_dead(faults: &[FaultPeriod<'_>], nodes: &[String], (from, until): (i64, i64)) -> bool {
+fn all_dead(faults: &[FaultPeriod], nodes: &[String], (from, until): (i64, i64)) -> bool {
     let moments = faults.iter().map(|fault| fault.start);
     let mut moments = moments.filter(|time| (from..=until).contains(time));
     moments.any(|time| {

@@ -1,51 +1,29 @@
 //! Finds nodes that are late or stuck after the faults have ended.
 
-use crate::drivers::run::{Run, Unsettled};
+use crate::drivers::run::Run;
 use crate::edn::Edn;
-use crate::engine::epilogue::{Late, Stuck};
+use crate::engine::epilogue::Stuck;
 use crate::faults::plan::Plan;
 use crate::history::{Op, Process};
-use crate::internal::{Answer, Excerpt, ReasonExt, SettingExt, listed};
-use crate::outcome::finding::{Finding, Kind};
-use crate::outcome::incident::of_message;
-use crate::outcome::states::with_states;
-use crate::verdict::Reason;
-
-/// Maximum number of stuck nodes that a headline names.
-const NAMED: usize = 5;
+use crate::internal::{Answer, SettingExt};
+use crate::outcome::judge::finding::Finding;
 
 /// Returns the findings of late and stuck nodes, and of a check of the states that did not hold in the end.
 pub(super) fn findings(run: &Run, plan: &Plan) -> impl Iterator<Item = Finding> {
-    let nodes = plan.setting.nodes.len();
-    let unsettled = run.unsettled.as_ref().map(|it| unsettled(it, nodes));
+    let unsettled = run.unsettled.clone().map(Finding::Unsettled);
     // With a limit of the user, a late value breaks a promise.
     let tolerated = run
         .epilogue
         .late
         .as_ref()
         .filter(|_| plan.given_recovery_time().is_none());
-    [unsettled, stuck_nodes(run, plan), tolerated.map(late)]
-        .into_iter()
-        .flatten()
-}
-
-fn late(
-    Late {
-        node, lacked, time, ..
-    }: &Late,
-) -> Finding {
-    let reason = Reason::new(format!("{lacked} was late at {node}"));
-    let text: String = format!(
-        "The final read lacked it, which Maelstrom may reject, and a read on a calm network had it at {:.3} s.",
-        *time as f64 / 1e9
-    );
-    Finding::new(
-        Kind::Doubt,
-        reason.because(text, []).because(
-            "To fail such a run and see the cause, set the recovery time.",
-            [],
-        ),
-    )
+    [
+        unsettled,
+        stuck_nodes(run, plan),
+        tolerated.cloned().map(Finding::Late),
+    ]
+    .into_iter()
+    .flatten()
 }
 
 /// A request to a node.
@@ -71,51 +49,46 @@ fn requests<'a>(run: &'a Run, plan: &Plan, node: &str) -> Vec<Request<'a>> {
     requests.collect()
 }
 
-/// What a node is stuck on, and the sentences that show it.
-struct Symptom<'a> {
-    node: &'a str,
-    /// The function or the key, as the end of a headline; empty for the whole node.
-    scope: String,
+/// What shows that a node is stuck.
+#[derive(Clone, Debug)]
+pub struct Symptom {
+    pub(crate) node: String,
+    pub(crate) scope: Scope,
     /// The first request that the node did not serve.
-    first: &'a Op,
-    last: &'a Op,
-    lines: [String; 2],
+    pub(crate) first: Op,
+    /// Number of tries on a calm network, and the time of the first one in ns.
+    pub(crate) tries: usize,
+    pub(crate) first_try: i64,
+    /// The last try, and its error unless it timed out.
+    pub(crate) last: Op,
+    pub(crate) error: Option<Edn>,
+    /// The write that each try lacked.
+    pub(crate) lacks: Option<String>,
 }
 
-impl<'a> Symptom<'a> {
-    fn of(stuck: &'a Stuck, run: &'a Run, plan: &Plan) -> Option<Symptom<'a>> {
+/// What a node is stuck on.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Scope {
+    Node,
+    Function(String),
+    Key(Edn),
+    Write,
+}
+
+impl Symptom {
+    pub(crate) fn name_of_all(symptoms: &[Symptom]) -> &'static str {
+        match symptoms.iter().all(|it| it.scope == Scope::Write) {
+            true => "a node did not show a write",
+            false => "a node made no progress",
+        }
+    }
+
+    fn of(stuck: &Stuck, run: &Run, plan: &Plan) -> Option<Symptom> {
         let (node, tries) = (&stuck.node, &stuck.tries);
-        let requests: Vec<Request<'a>> = requests(run, plan, node);
+        let requests: Vec<Request<'_>> = requests(run, plan, node);
         let find = |index: &usize| requests.iter().find(|it| it.invoked.index == *index);
         let (begun, end) = (find(tries.first()?)?.invoked, find(tries.last()?)?);
         let (last, f) = (end.invoked, &end.invoked.f);
-        let cited = |op: &Op| {
-            format!(
-                "`{}` of {:.3} s (operation {})",
-                op.f,
-                op.time as f64 / 1e9,
-                op.index
-            )
-        };
-        let tried: String = format!(
-            "On a calm network, its client tried {} times in {:.0} s.",
-            tries.len(),
-            (last.time - begun.time) as f64 / 1e9
-        );
-        if let Some(lacks) = &stuck.lacks {
-            let lines = [
-                format!("The {} at {node} lacks {lacks}.", cited(begun)),
-                format!("{tried} The {} still lacks it.", cited(last)),
-            ];
-            let scope: String = " on a write that never shows".to_owned();
-            return Some(Symptom {
-                node,
-                scope,
-                first: begun,
-                last,
-                lines,
-            });
-        }
         let keys: Vec<Edn> = plan.workload.keys_of(last);
         let has_key = |op: &Op| {
             op.f == *f
@@ -142,33 +115,27 @@ impl<'a> Symptom<'a> {
         };
         let (of_function, of_key) = (since(&|op| op.f == *f), since(&has_key));
         let (scope, first) = match keys.first() {
+            _ if stuck.lacks.is_some() => (Scope::Write, begun),
             Some(key) if !is_probe(of_key) && serves(&|op| op.f == *f && is_probe(op)) => {
-                (format!(" on key {key}"), of_key)
+                (Scope::Key(key.clone()), of_key)
             }
             _ if serves(&|op| op.f != *f && (op.index > of_function.index || is_probe(op))) => {
-                (format!(" on `{f}`"), of_function)
+                (Scope::Function(f.clone()), of_function)
             }
-            _ => (String::new(), since(&|_| true)),
+            _ => (Scope::Node, since(&|_| true)),
         };
-        let ending: String = match end.completed.and_then(|it| it.error.as_ref()) {
-            Some(error) if Answer::of(last, end.completed) != Answer::Timeout => {
-                format!("ended with {}", Excerpt(error))
-            }
-            _ => "got no reply in time".to_owned(),
-        };
-        let lines = [
-            format!(
-                "The first request that {node} did not serve was the {}.",
-                cited(first)
-            ),
-            format!("{tried} The {} {ending}.", cited(last)),
-        ];
+        let replied = end
+            .completed
+            .filter(|_| Answer::of(last, end.completed) != Answer::Timeout);
         Some(Symptom {
-            node,
+            node: node.clone(),
             scope,
-            first,
-            last,
-            lines,
+            first: first.clone(),
+            tries: tries.len(),
+            first_try: begun.time,
+            last: last.clone(),
+            error: replied.and_then(|it| it.error.clone()),
+            lacks: stuck.lacks.clone(),
         })
     }
 }
@@ -180,50 +147,11 @@ fn stuck_nodes(run: &Run, plan: &Plan) -> Option<Finding> {
         .nodes
         .iter()
         .filter_map(|node| stuck.iter().find(|it| it.node == *node));
-    let symptoms: Vec<Symptom<'_>> = in_order
+    let symptoms: Vec<Symptom> = in_order
         .filter_map(|it| Symptom::of(it, run, plan))
         .collect();
-    // The others may only wait for the node that stopped first.
-    let earliest: &Symptom<'_> = symptoms.iter().min_by_key(|it| it.first.index)?;
-    let is_alike = |it: &&Symptom<'_>| it.scope == earliest.scope;
-    let (alike, others): (Vec<&Symptom<'_>>, Vec<&Symptom<'_>>) =
-        symptoms.iter().partition(is_alike);
-    let names: Vec<&str> = alike.iter().map(|it| it.node).collect();
-    let who: String = match names.len() {
-        1 => format!("{} is", earliest.node),
-        ..=NAMED => format!("{} are", listed(&names)),
-        count => format!("{count} nodes are"),
-    };
-    let mut reason = Reason::new(format!("{who} stuck{}", earliest.scope))
-        .of_kind(match stuck.iter().all(|it| it.lacks.is_some()) {
-            true => "a node did not show a write",
-            false => "a node made no progress",
-        })
-        .because(&earliest.lines[0], [earliest.first.index])
-        .because(&earliest.lines[1], [earliest.last.index]);
-    if !others.is_empty() {
-        let others = others.iter().map(|it| format!("{}{}", it.node, it.scope));
-        reason = reason.because(
-            format!("Also stuck: {}.", Vec::from_iter(others).join(", ")),
-            [],
-        );
-    }
-    reason.name_nodes([earliest.node]);
-    Some(match plan.setting.requires_progress {
-        true => Finding::new(
-            Kind::NoProgress,
-            with_states(reason, &run.last_states, plan.setting.nodes.len()),
-        ),
-        false => Finding::new(Kind::Stuck, reason),
+    (!symptoms.is_empty()).then_some(Finding::Stuck {
+        symptoms,
+        requires_progress: plan.setting.requires_progress,
     })
-}
-
-fn unsettled(check: &Unsettled, nodes: usize) -> Finding {
-    let place: &String = &check.place;
-    let origin = format!(" (`eventually` at {place}, after the faults ended)");
-    let reason = with_states(of_message(&check.message, &origin), &check.states, nodes);
-    Finding {
-        place: Some(place.clone()),
-        ..Finding::new(Kind::NoProgress, reason)
-    }
 }

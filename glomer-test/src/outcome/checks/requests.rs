@@ -2,21 +2,19 @@
 
 use std::time::Duration;
 
+use super::answers::Answers;
 use crate::drivers::run::Run;
 use crate::faults::plan::Plan;
 use crate::history::{Op, Process};
-use crate::internal::period::periods;
-use crate::internal::{Answer, ScheduleExt, SettingExt, counted};
-use crate::outcome::answers::Answers;
-use crate::outcome::finding::{Finding, Kind};
-use crate::verdict::Reason;
+use crate::internal::{Answer, ScheduleExt, SettingExt};
+use crate::outcome::judge::finding::{Finding, Requests};
 
 /// A correct node may need this many mean latencies for an operation.
 const LATENCIES: u32 = 20;
 
 pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding> {
     let cast = plan.setting.cast();
-    let (calm_until, is_own) = (first_fault(run, plan), plan.workload.is_own());
+    let (calm_until, is_own) = (first_fault(run), plan.workload.is_own());
     let explained: Duration = plan.latency.mean().saturating_mul(LATENCIES);
     // The reason of a stuck node, or of a run without any answer, says more.
     let doubts_timeouts: bool =
@@ -41,14 +39,14 @@ pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding
         }
     }
     let doubts = [
-        doubt(&timeouts, "timed out without a fault"),
-        doubt(&rejections, "failed as malformed or not supported"),
+        any(&timeouts).map(Finding::TimedOut),
+        any(&rejections).map(Finding::Unsupported),
     ];
     doubts.into_iter().flatten().collect()
 }
 
 /// Returns the time from which a fault may explain a timeout.
-fn first_fault(run: &Run, plan: &Plan) -> i64 {
+fn first_fault(run: &Run) -> i64 {
     let mut permanent = run.impact.faults.iter().filter(|it| it.began.is_none());
     if permanent.any(|it| it.disturbs()) || run.schedule.changes_messages() {
         return i64::MIN;
@@ -59,21 +57,19 @@ fn first_fault(run: &Run, plan: &Plan) -> i64 {
             .iter()
             .any(|it| it.name == name && !it.disturbs())
     };
-    let faults = periods(&run.history, &plan.faults).into_iter();
+    let faults = run.journal.faults().iter();
     faults
-        .filter(|it| !is_harmless(it.kind))
+        .filter(|it| !is_harmless(&it.kind))
         .map(|it| it.start)
         .min()
         .unwrap_or(i64::MAX)
 }
 
-fn doubt(requests: &[(&Op, &str)], what: &str) -> Option<Finding> {
-    let (first, node) = requests.first()?;
-    let reason = Reason::new(format!("{} {what}", counted(requests.len(), "operation")));
-    let (f, time) = (&first.f, first.time as f64 / 1e9);
-    let text: String = format!("The first was the `{f}` of {time:.3} s at {node}.");
-    Some(Finding::new(
-        Kind::Doubt,
-        reason.because(text, [first.index]),
-    ))
+fn any(requests: &[(&Op, &str)]) -> Option<Requests> {
+    let &(first, node) = requests.first()?;
+    Some(Requests {
+        count: requests.len(),
+        first: Box::new(first.clone()),
+        node: node.to_owned(),
+    })
 }

@@ -6,9 +6,9 @@ use std::sync::Arc;
 use glomer_runtime::driver::is_client;
 use serde::Serialize;
 
+use super::journal_body::JournalBody;
 use crate::edn::Edn;
 use crate::engine::journal::{EventKind, Journal};
-use crate::outcome::journal_body::JournalBody;
 
 /// Maximum number of events from which fields are inferred, from the start of the run.
 const EVENTS: usize = 50_000;

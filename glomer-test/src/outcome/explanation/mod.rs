@@ -4,12 +4,20 @@
 //! happened to the messages that carried a missing value.
 
 mod copied_requests;
+pub mod diagram;
 pub mod fields;
+mod findings;
+pub mod incident;
+pub mod journal_body;
 mod messages;
 mod neighbours;
 mod replies;
 mod stale_reads;
+pub(crate) mod states;
 mod store_calls;
+pub(crate) mod traffic;
+mod unhandled;
+pub mod wrap;
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -19,15 +27,16 @@ use self::copied_requests::{CopiedRequest, Handling};
 use self::fields::ValueFields;
 use self::messages::Messages;
 use self::stale_reads::StaleRead;
-use super::expectations::Expectations;
-use super::finding::{Finding, Kind};
-use super::traffic::Traffic;
-use super::wrap::shortened;
+use self::traffic::Traffic;
+use self::wrap::shortened;
 use crate::drivers::run::Run;
+use crate::drivers::unhandled::ErrorEvent;
 use crate::edn::Edn;
+use crate::faults::plan::Plan;
 use crate::faults::{Faults, MessageChange};
 use crate::history::Process;
-use crate::internal::{AnyWorkload, Cast, ReasonExt, SettingExt, Subject, period};
+use crate::internal::{AnyWorkload, Cast, ReasonExt, SettingExt, Subject};
+use crate::outcome::judge::finding::{Finding, Kind};
 use crate::verdict::{Reason, Validity, Verdict};
 use crate::workloads::Setting;
 
@@ -50,6 +59,8 @@ pub struct Explanation {
     leading: usize,
     /// Number of further reasons.
     left_out: usize,
+    /// The errors that the first reason quotes.
+    pub(crate) quoted: Vec<ErrorEvent>,
     /// A change to a message with which the run would have been valid.
     #[doc(hidden)]
     pub remedy: Option<MessageChange>,
@@ -68,6 +79,7 @@ impl Explanation {
             reasons: reasons.by_ref().take(MOST).cloned().collect(),
             leading: 0,
             left_out: reasons.count(),
+            quoted: Vec::new(),
             remedy: None,
         }
     }
@@ -86,31 +98,27 @@ impl Explanation {
         run: &Run,
         workload: &AnyWorkload,
         setting: &Setting,
-        faults: &Faults,
+        _: &Faults,
     ) -> Explanation {
         let verdicts: Vec<(&str, &Verdict)> = verdicts.into_iter().collect();
         let is_unavailable = verdicts
             .iter()
             .any(|(name, verdict)| *name == "availability" && verdict.validity() != Validity::True);
         let why = Explanation::of_history(verdicts);
-        why.with_messages(run, workload, setting, faults, is_unavailable)
+        why.with_messages(run, workload, setting, is_unavailable)
     }
 
     /// Explains the findings of the checkers in a run, and adds what happened to messages.
-    pub(super) fn of_findings(
-        findings: &[&Finding],
-        run: &Run,
-        expected: &Expectations,
-    ) -> Explanation {
-        let reasons = findings.iter().take(MOST).map(|it| it.reason.clone());
+    pub(super) fn of_findings(findings: &[&Finding], run: &Run, plan: &Plan) -> Explanation {
+        let reasons = findings.iter().take(MOST).map(|it| it.reason(run, plan));
         let why = Explanation {
             reasons: reasons.collect(),
             left_out: findings.len().saturating_sub(MOST),
             ..Explanation::default()
         };
-        let is_unavailable = findings.iter().any(|it| it.kind == Kind::TooFewSucceeded);
-        let (workload, setting) = (&expected.workload, &expected.setting);
-        why.with_messages(run, workload, setting, &expected.faults, is_unavailable)
+        let is_unavailable = findings.iter().any(|it| it.kind() == Kind::TooFewSucceeded);
+        let (workload, setting) = (&plan.workload, &plan.setting);
+        why.with_messages(run, workload, setting, is_unavailable)
     }
 
     /// `is_unavailable` says whether too few operations succeeded.
@@ -119,7 +127,6 @@ impl Explanation {
         run: &Run,
         workload: &AnyWorkload,
         setting: &Setting,
-        faults: &Faults,
         is_unavailable: bool,
     ) -> Explanation {
         let mut why = self;
@@ -133,7 +140,6 @@ impl Explanation {
         let unusable = missing.into_iter().chain(malformed);
         why.reasons
             .splice(0..0, unusable.filter(|_| run.problem.is_none()));
-        let periods = period::periods_of(run.entries(), faults);
         let fields = ValueFields::new(workload.value_fields(), &run.journal);
         let wanted = RefCell::new(Vec::new());
         for reason in &why.reasons {
@@ -143,9 +149,14 @@ impl Explanation {
             });
         }
         // One search for all values reads a long journal once.
-        let messages = Messages::new(&run.journal, &fields, &periods, wanted.into_inner());
+        let messages = Messages::new(
+            &run.journal,
+            &fields,
+            run.journal.faults(),
+            wanted.into_inner(),
+        );
         let cited = why.reasons.iter().flat_map(Reason::operations);
-        let numbers = Traffic::numbers_by_operation(run, setting, &cited.copied().collect());
+        let numbers = Traffic::numbers_by_operation(run, &cited.copied().collect());
         for reason in &mut why.reasons {
             let named = RefCell::new(Vec::new());
             let describe = |what: &_| messages.describe(what, &mut named.borrow_mut());
@@ -190,19 +201,19 @@ impl Explanation {
         self.reasons.iter_mut().for_each(Reason::forget_maelstrom);
     }
 
-    /// Names an old value that `seq-kv` returned during the read that the first reason is about.
+    /// Names an old value that `seq-kv` returned during the operation that the first reason is about.
     fn add_stale_read(&mut self, run: &Run, setting: &Setting) -> Option<()> {
         let first = self.reasons.first_mut()?;
         let index = *first.operations().first()?;
         let mut pairs = run.pairs().into_iter();
-        let (read, end) = pairs.find(|(op, _)| op.index == index && op.f == "read")?;
+        let (begun, end) = pairs.find(|(op, _)| op.index == index)?;
         let end = end?;
-        let Process::Client(process) = read.process else {
+        let Process::Client(process) = begun.process else {
             return None;
         };
         let cast = setting.cast();
         let node = cast.node(process)?;
-        let stale = StaleRead::find(&run.journal, node, read.time..=end.time)?;
+        let stale = StaleRead::find(&run.journal, node, begun.time..=end.time)?;
         first.mark([stale.message]);
         self.explain(&stale.describe(node), Some(Subject::Sent(stale.message)));
         Some(())

@@ -3,7 +3,6 @@
 use super::Kind::*;
 use super::Missing::*;
 use super::*;
-use crate::verdict::Reason;
 
 const ROLES: [Role; 3] = [Role::Alone, Role::Search, Role::Replay];
 
@@ -64,9 +63,7 @@ fn of_role(role: Role) -> Rules {
 }
 
 fn judged(kinds: &[Kind], answers: &Answers, rules: Rules) -> Judgement {
-    let finding = |kind: &Kind| Finding::new(*kind, Reason::new("any words"));
-    let findings: Vec<Finding> = kinds.iter().map(finding).collect();
-    judge(&findings, answers, rules)
+    judge(kinds, answers, rules)
 }
 
 fn verdict(kinds: &[Kind], answers: &Answers, rules: Rules) -> &'static str {

@@ -10,33 +10,35 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
-use clap::ValueEnum;
 use clap::builder::PossibleValuesParser;
 use serde::{Deserialize, Serialize};
 
 use self::table::{CHALLENGES, Challenge};
-use super::attempt::{CheckedRun, RunSetup};
-use super::layout::{fitted, print};
-use super::options::{ClockKind, TestOptions, positive};
-use super::program::{self, ProgramOptions};
-use super::scratch::Scratch;
-use super::seeds::Seeds;
-use super::test;
-use super::this_program::{shell_command, this_program};
+use crate::command::options::program::{self, ProgramOptions};
+use crate::command::options::{Output, positive};
+use crate::command::terminal::layout::{fitted, print};
+use crate::command::terminal::shell::{shell_command, this_program};
+use crate::command::test::job::{Job, Logs};
+use crate::command::test::output::warn_of_unrepeatable;
+use crate::command::test::saving::Saver;
+use crate::command::test::seeds::any_seed;
+use crate::command::test::{fit, signals};
 use crate::drivers::NodeKind;
 use crate::drivers::process::Launch;
-use crate::drivers::progress::Progress;
 use crate::drivers::terminal;
-use crate::drivers::virtual_processes::DetectedClock;
 use crate::internal::Workloads;
-use crate::outcome::incident::without_backtraces;
+use crate::outcome::case::{Case, ClockKind, NodeProgram, option};
+use crate::outcome::explanation::incident::without_backtraces;
+use crate::outcome::judge::judge_challenge;
+use crate::outcome::judge::rules::{ErrorRule, Rules};
 use crate::outcome::results::Ending;
-use crate::outcome::rules::{ErrorRule, Rules};
-use crate::outcome::search::{Step, Threads, search};
-use crate::outcome::summary::Summary;
+use crate::outcome::results::tested::Tested;
+use crate::outcome::search::summary::Summary;
+use crate::outcome::search::{Observer, Step};
 
 /// The options of `glomer challenge`.
 #[derive(Clone, Debug, clap::Args)]
@@ -90,9 +92,6 @@ const AFTER_HELP: &str = "\
     Exit codes: 0 done, 1 not done (invalid, or a target was missed), 2 unknown, 255 wrong usage \
     or a run that was cut short";
 
-/// The options with which a stuck node and a late value fail a run, also when the user repeats it.
-const DEMANDS: [&str; 3] = ["--require-progress", "--recovery-time", "10"];
-
 /// The value of the argument for all challenges.
 const ALL: &str = "all";
 
@@ -144,8 +143,7 @@ impl CompletedChallenges {
 /// Returns the workload of the challenge with this name, such as `broadcast` for `3c`.
 pub(super) fn workload_of(name: &str) -> Option<&'static str> {
     let challenge = CHALLENGES.iter().find(|it| it.name == name)?;
-    let mut words = challenge.options.split(' ');
-    words.find(|word| *word == "-w").and_then(|_| words.next())
+    Some(challenge.workload)
 }
 
 /// A challenge that was run.
@@ -219,7 +217,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         .collect();
     // Find all programs first, so that errors show before the first run.
     let programs = programs(args, &wanted)?;
-    let interrupt = test::interrupt()?;
+    let interrupt = signals::interrupt()?;
     let mut outcomes = Vec::new();
     let mut worst = Ending::Valid;
     for (challenge, program) in wanted.iter().zip(programs) {
@@ -279,126 +277,77 @@ impl Challenge {
         workloads: &Workloads,
         interrupt: &Arc<AtomicBool>,
     ) -> io::Result<ChallengeRun> {
-        let mut words = vec!["test".to_owned()];
-        words.extend(self.options.split(' ').map(str::to_owned));
-        words.extend(DEMANDS.map(str::to_owned));
-        let clock = args.clock.to_possible_value();
-        let clock = clock.map(|clock| clock.get_name().to_owned());
-        for (option, value) in [
-            ("--bin", Some(program.display().to_string())),
-            ("--clock", clock),
-            ("--store", Some(args.store.display().to_string())),
-            ("--seed", args.seed.map(|seed| seed.to_string())),
-        ] {
-            words.extend(
-                value
-                    .into_iter()
-                    .flat_map(|value| [option.to_owned(), value]),
-            );
-        }
-        if !args.args.is_empty() {
-            words.push("--".to_owned());
-            words.extend(args.args.iter().cloned());
-        }
-        let options = TestOptions {
-            quiet: args.quiet || args.json,
-            states: true,
+        let case = Case {
+            program: NodeProgram {
+                bin: Some(program.display().to_string()),
+                ..NodeProgram::default()
+            },
+            args: args.args.clone(),
+            clock: Some(args.clock),
+            // With these two, a stuck node and a late value fail a run, also when the user repeats it.
+            require_progress: Some(true),
+            recovery_time: Some(Duration::from_secs(10)),
             examines_replication: true,
             rules: Rules {
                 errors: ErrorRule::Fail,
                 ..Rules::default()
             },
-            ..test::options(&words, workloads)?
+            ..(self.case)()
         };
-        options.fit(workloads, None).map_err(io::Error::other)?;
+        let workload = workloads.get(self.workload).map_err(io::Error::other)?;
+        let plan = fit::checked_plan(&case, workload, None)?;
         let launch = Launch {
             program,
-            args: options.args.clone(),
+            args: args.args.clone(),
         };
-        let job = RunSetup {
-            options: &options,
-            workloads,
-            nodes: NodeKind::Processes(&launch),
-            schedule: None,
-            interrupt,
-            clock: DetectedClock::default(),
+        let output = Output::new(args.store.clone(), args.quiet || args.json);
+        let job = Job {
+            logs: Logs::temporary()?,
+            kept_options: option("store", args.store.display()),
+            interrupt: Arc::clone(interrupt),
+            ..Job::new(workload.clone(), case, NodeKind::Processes(&launch), output)
         };
-        let seed = Seeds::of(&options, None)?.get(0).unwrap_or_default();
-        let plan = options.plan(workloads, seed).map_err(io::Error::other)?;
-        let seed = args.seed.unwrap_or_else(|| seeds::next_split(&plan, seed));
+        let seed = args
+            .seed
+            .unwrap_or_else(|| seeds::next_split(&plan, any_seed()));
         let second = match seeds::ends_split(&plan, seed) {
             true => seed.wrapping_add(1),
             false => seeds::next_split(&plan, seed.wrapping_add(1)),
         };
-        let mut progress = Progress::new(options.quiet);
-        progress.print(&fitted(format!(
+        job.progress.print(&fitted(format!(
             "{}: {}, with seed {seed}",
             self.name, self.about
         )));
-        let (saved, summary) = self.several(&job, args, [seed, second], &mut progress)?;
-        progress.clear();
-        let outcome = self.outcome(&saved.attempt, &summary, saved.dir.path());
-        let ending = match saved.attempt.ending() {
-            Ending::Valid if !outcome.done => Ending::Invalid,
-            ending => ending,
+        let many: bool = args.clock == ClockKind::Virtual && args.seed.is_none();
+        let mut runs = Runs {
+            challenge: self,
+            saver: Saver::new(&job),
+            runs: 0,
+            turns: 0,
+            most_runs: args.runs.unwrap_or(if many { RUNS } else { 1 }),
+            most_turns: match (args.runs, self.has_faults()) {
+                (Some(_), _) => u64::MAX,
+                (None, true) => TURNS,
+                (None, false) => TURNS_WITHOUT_FAULTS,
+            },
         };
+        let search = job.search(Summary::default(), true);
+        let inputs = |place: u64| {
+            job.input(
+                place
+                    .checked_sub(1)
+                    .map_or(seed, |later| second.wrapping_add(later)),
+            )
+        };
+        let last = search.run(0.., &inputs, &mut runs)?;
+        let last: Tested = last
+            .ok_or_else(|| io::Error::other("the challenge was interrupted"))?
+            .tested;
         Ok(ChallengeRun {
-            outcome,
-            smallest: saved.smallest,
-            ending,
+            outcome: self.outcome(&last, &search.summary(), &runs.saver),
+            smallest: runs.saver.smallest,
+            ending: self.ending(&last),
         })
-    }
-
-    /// Runs one seed after the other until a run fails or there are enough. Keeps the last run, and
-    /// returns it with the summary of all.
-    fn several(
-        &self,
-        job: &RunSetup<'_>,
-        args: &Args,
-        [first, second]: [u64; 2],
-        progress: &mut Progress,
-    ) -> io::Result<(test::SavedRun, Summary)> {
-        let is_virtual = args.clock == ClockKind::Virtual;
-        let many = is_virtual && args.seed.is_none();
-        let most = args.runs.unwrap_or(if many { RUNS } else { 1 });
-        let most_turns = match (args.runs, self.has_faults()) {
-            (Some(_), _) => u64::MAX,
-            (None, true) => TURNS,
-            (None, false) => TURNS_WITHOUT_FAULTS,
-        };
-        let scratch = Scratch::new()?;
-        let logs = scratch.path();
-        let (summary, turns) = (Mutex::new(Summary::default()), AtomicU64::new(0));
-        let shown = Mutex::new(&mut *progress);
-        let last = search(&summary, Threads::This, 0..most, |_, earlier| {
-            if logs.exists() {
-                fs::remove_dir_all(logs)?;
-            }
-            let seed = match earlier {
-                0 => first,
-                _ => second.wrapping_add(earlier - 1),
-            };
-            let mut progress = shown.lock().unwrap_or_else(PoisonError::into_inner);
-            let attempt = job.attempt(seed, logs, Some(*progress))?;
-            let (runs, own) = (earlier + 1, attempt.run.timing.turns());
-            let turns: u64 = turns.fetch_add(own, Ordering::Relaxed) + own;
-            if runs == most || turns + turns / runs > most_turns || !self.is_done(&attempt) {
-                return io::Result::Ok(Step::Last(attempt));
-            }
-            progress.set_activity(format!("{runs} runs passed"));
-            Ok(Step::Next(attempt))
-        })?;
-        let (_, mut attempt) = last.expect("the last of at least one run ends the search");
-        let summary: Summary = summary.into_inner().unwrap_or_else(PoisonError::into_inner);
-        progress.clear();
-        test::warn_of_unrepeatable(&attempt.run.timing, progress);
-        let dir = job.create_dir().and_then(|dir| {
-            attempt.copy_logs_to(logs, &dir.logs())?;
-            Ok(dir)
-        });
-        let dir = dir.inspect_err(|_| test::print_verdict(&attempt, progress))?;
-        let saved = test::save(job, attempt, dir, progress, false)?;
-        Ok((saved, summary))
     }
 
     /// Returns how to try more runs, if one run in real time says little.
@@ -421,18 +370,21 @@ impl Challenge {
     }
 
     fn has_faults(&self) -> bool {
-        self.options.contains("--nemesis")
+        (self.case)().nemesis.is_some()
     }
 
-    fn is_done(&self, attempt: &CheckedRun) -> bool {
-        attempt.ending() == Ending::Valid && self.met(attempt).iter().all(|target| target.met)
+    fn ending(&self, last: &Tested) -> Ending {
+        judge_challenge(
+            last.ending(),
+            self.met(last).iter().all(|target| target.met),
+        )
     }
 
-    fn met(&self, attempt: &CheckedRun) -> Vec<TargetResult> {
+    fn met(&self, tested: &Tested) -> Vec<TargetResult> {
         self.targets
             .iter()
             .map(|target| {
-                let figure = (target.figure)(attempt);
+                let figure = (target.figure)(tested);
                 TargetResult {
                     what: target.what.to_owned(),
                     figure,
@@ -444,31 +396,67 @@ impl Challenge {
             .collect()
     }
 
-    fn outcome(&self, attempt: &CheckedRun, summary: &Summary, dir: &Path) -> ChallengeResult {
+    fn outcome(&self, tested: &Tested, summary: &Summary, saver: &Saver<'_>) -> ChallengeResult {
         let warnings = match summary.total() {
-            1 => attempt.results.warnings.clone(),
+            1 => tested.results.warnings.clone(),
             _ => summary.warnings_of_runs(),
         };
         ChallengeResult {
             challenge: self.name.to_owned(),
-            done: self.is_done(attempt),
-            verdict: match attempt.ending() {
+            done: self.ending(tested) == Ending::Valid,
+            verdict: match tested.ending() {
                 Ending::Broken => BROKEN.to_owned(),
-                _ => attempt.results.validity.to_string(),
+                _ => tested.results.validity.to_string(),
             },
-            targets: self.met(attempt),
-            messages_per_operation: attempt.results.messages_per_operation,
+            targets: self.met(tested),
+            messages_per_operation: tested.results.messages_per_operation,
             runs: summary.total(),
             evidence: summary.evidence(),
-            why: attempt.why().lines().map(str::to_owned).collect(),
-            errors: without_backtraces(&attempt.run.node_errors.to_string())
+            why: tested.why().lines().map(str::to_owned).collect(),
+            errors: without_backtraces(&tested.run.node_errors.to_string())
                 .lines()
                 .map(str::to_owned)
                 .collect(),
             warnings,
-            command: attempt.command(None),
-            results: dir.join("index.html").display().to_string(),
+            command: saver.job.command(tested, &saver.dir),
+            results: saver.dir.join("index.html").display().to_string(),
         }
+    }
+}
+
+/// Ends the search of a challenge when a run fails or there are enough, and stores that last run.
+struct Runs<'a> {
+    challenge: &'a Challenge,
+    saver: Saver<'a>,
+    runs: u64,
+    turns: u64,
+    most_runs: u64,
+    most_turns: u64,
+}
+
+impl Observer for Runs<'_> {
+    fn ends_with(&mut self, tested: &Tested) -> bool {
+        self.runs += 1;
+        self.turns += tested.run.timing.turns();
+        self.runs == self.most_runs
+            || self.turns + self.turns / self.runs > self.most_turns
+            || self.challenge.ending(tested) != Ending::Valid
+    }
+
+    fn ran(&mut self, step: &mut Step) -> io::Result<()> {
+        if step.is_last {
+            warn_of_unrepeatable(&step.tested.run.timing, &self.saver.job.progress);
+            self.saver.ran(step)?;
+        }
+        Ok(())
+    }
+
+    fn examined(&mut self, step: &mut Step) -> io::Result<()> {
+        self.saver.examined(step)
+    }
+
+    fn stopped(&mut self, step: &Step) {
+        self.saver.stopped(step);
     }
 }
 

@@ -11,8 +11,8 @@ use crate::history::{History, Op, Reader, Recording};
 use crate::internal::objects::requiring_reads;
 use crate::internal::{AnyWorkload, Workloads};
 use crate::objects::{Expected, Object};
+use crate::outcome::checks::verdicts::{Verdicts, check_history, with_verdict};
 use crate::outcome::explanation::Explanation;
-use crate::outcome::verdicts::{Verdicts, check_history, with_verdict};
 use crate::verdict::Validity;
 use crate::workloads::{LinKv, Setting, Workload};
 

@@ -10,8 +10,8 @@ use std::time::SystemTime;
 
 use tempfile::TempDir;
 
-use crate::command::page_cache;
-use crate::command::stored_page::PageOf;
+use crate::command::stored::page::PageOf;
+use crate::command::stored::page_cache;
 use crate::internal::Workloads;
 use crate::report::summary::RunSummary;
 use crate::report::{compare, store};
@@ -137,7 +137,7 @@ impl<'a> Pages<'a> {
         let run = page.write(None)?;
         match with_comparison {
             true => page.write_comparison(&run)?,
-            false => page.link_related(&run.attempt.options.what_if)?,
+            false => page.link_related(&run.tested.case.what_if)?,
         }
         Ok(folder)
     }

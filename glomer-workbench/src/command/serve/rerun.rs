@@ -2,22 +2,25 @@
 
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
-use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use maud::html;
 use tiny_http::Request;
 
 use super::responses::document;
-use crate::command::attempt::RunSetup;
-use crate::command::test::{self, SavedRun};
-use crate::command::{consent, stored_options};
+use crate::command::options::Output;
+use crate::command::options::program::ProgramOptions;
+use crate::command::stored::consent;
+use crate::command::stored::settings;
+use crate::command::test::fit;
+use crate::command::test::job::Job;
+use crate::command::test::saving::Saver;
 use crate::drivers::NodeKind;
 use crate::drivers::process::Launch;
-use crate::drivers::progress::Progress;
-use crate::drivers::virtual_processes::DetectedClock;
 use crate::faults::MessageChange;
 use crate::internal::Workloads;
+use crate::outcome::case::Case;
+use crate::outcome::search::summary::Summary;
 use crate::report::store::SCHEDULE;
 
 /// Maximum length of a form in bytes.
@@ -81,22 +84,24 @@ pub(super) fn run(
     let _running = RUNNING.lock().unwrap_or_else(PoisonError::into_inner);
 
     let change: MessageChange = form.change.parse().map_err(io::Error::other)?;
-    let stored = stored_options::schedule(dir)?;
+    let stored = settings::schedule(dir)?;
     let schedule = Arc::new(stored.schedule);
-    let mut options = stored_options::of_run(dir, &schedule, workloads)?;
-    options.arguments.add("--what-if", &change);
-    options.what_if.push(change);
-    options.store = PathBuf::from(store);
-    options.schedule = Some(dir.join(SCHEDULE));
-    options.is_smallest = stored.is_shrunk;
-    let programs = consent::programs(&options);
+    let seed: u64 = schedule.seed;
+    let (workload, recorded) = settings::of_run(dir, &schedule, workloads)?;
+    let mut case = Case {
+        schedule: Some(schedule),
+        ..recorded
+    };
+    case.what_if.push(change);
+    case.rules.is_shrunk = stored.is_shrunk;
+    let programs = consent::programs(&case);
     // As JSON, since a form changes line breaks.
     let agreed = serde_json::to_string(&programs)?;
-    let is_allowed = form.agreed.as_ref() == Some(&agreed) || consent::is_own(dir, &options);
-    if !is_allowed && !options.program.is_empty() {
+    let is_allowed = form.agreed.as_ref() == Some(&agreed) || consent::is_own(dir, &case);
+    if !is_allowed && !case.program.is_empty() {
         return Ok(Rerun::Question(question(form, &programs, &agreed)));
     }
-    let runs = store.join(&options.workload);
+    let runs = store.join(workload.name());
     if runs
         .canonicalize()
         .is_ok_and(|runs| !runs.starts_with(store))
@@ -104,25 +109,22 @@ pub(super) fn run(
         let text = format!("{}: a link leads out of the store", runs.display());
         return Err(io::Error::other(text));
     }
-    options
-        .fit(workloads, Some(&schedule))
-        .map_err(io::Error::other)?;
+    let file: PathBuf = dir.join(SCHEDULE);
+    fit::checked_plan(&case, &workload, Some(&file))?;
     let launch = Launch {
-        program: options.program.find()?,
-        args: options.args.clone(),
+        program: ProgramOptions::from(case.program.clone()).find()?,
+        args: case.args.clone(),
     };
-    let job = RunSetup {
-        options: &options,
-        workloads,
-        nodes: NodeKind::Processes(&launch),
-        schedule: Some(&schedule),
-        interrupt: &Arc::new(AtomicBool::new(false)),
-        clock: DetectedClock::default(),
+    let output = Output::new(store.to_owned(), true);
+    let job = Job {
+        schedule_file: Some(file),
+        is_stored: true,
+        ..Job::new(workload, case, NodeKind::Processes(&launch), output)
     };
-    let mut progress = Progress::new(true);
-    let SavedRun { dir, .. } =
-        test::run_and_save(&job, schedule.seed, &mut progress, |_, _| Ok(true))?;
-    Ok(Rerun::Stored(dir.path().to_owned()))
+    let mut saver = Saver::new(&job);
+    job.search(Summary::default(), true)
+        .run(0..1, &|_| job.input(seed), &mut saver)?;
+    Ok(Rerun::Stored(saver.dir))
 }
 
 /// Returns the page that asks whether to start these programs. Its button sends the form again.

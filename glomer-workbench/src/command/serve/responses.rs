@@ -8,7 +8,7 @@ use tiny_http::{Header, Response, ResponseBox};
 
 use crate::report::{self, address};
 
-const STYLE: &str = include_str!("../serve.css");
+const STYLE: &str = include_str!("serve.css");
 
 /// Returns a page of the server itself.
 pub(super) fn document(title: &str, main: &Markup) -> String {

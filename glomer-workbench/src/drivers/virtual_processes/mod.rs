@@ -192,6 +192,7 @@ fn run_as(
         unrepeatable: nodes.stray,
     };
     let mut run = Run::of(engine, errors, timing);
+    nodes.logs.add_unhandled(&mut run)?;
     run.doubts.extend(skipped);
     if let Some(node) = nodes
         .lines

@@ -201,21 +201,25 @@ impl VirtualNodes for ProcessNodes<'_> {
             let seed = node_seed(self.seed, &slot.name, slot.incarnation - 1);
             slot.begin_turn(now, seed, self.lines.is_some(), &self.chooser);
         }
+        // All these nodes have begun their turns, so the record needs their output also after a failed check.
+        let mut checked = Ok(());
         for node in &due {
             let ended = self.end_turn(now, *node, sent);
             self.update_due(*node);
             let logged = self.logs.mark(*node, now);
-            ended?;
-            self.see_state(now, *node, logged)?;
+            if let Err(problem) = ended {
+                return checked.and(Err(problem));
+            }
+            checked = checked.and_then(|()| self.see_state(now, *node, logged));
             if logged.is_some() {
                 self.logs.limit(*node).map_err(|error| self.fail(error))?;
             }
             let (slot, all) = (&self.slots[*node], self.slots.iter().map(NodeSlot::backlog));
             if let Some(problem) = backlog::check(&slot.name, slot.backlog(), all) {
-                return Err(Box::new(Problem::of(&slot.name, problem)));
+                return checked.and(Err(Box::new(Problem::of(&slot.name, problem))));
             }
         }
-        Ok(due)
+        checked.map(|()| due)
     }
 
     fn log(&mut self, line: &str) {

@@ -29,7 +29,7 @@ use super::text::{count, moment};
 use crate::engine::journal::{Journal, NetEvent};
 use crate::internal::period::FaultPeriod;
 use crate::internal::{ReasonExt, Subject};
-use crate::outcome::journal_body::JournalBody;
+use crate::outcome::explanation::journal_body::JournalBody;
 use crate::verdict::Reason;
 
 /// The script that the page runs for the diagram.
@@ -184,7 +184,7 @@ impl<'a> Head<'a> {
 /// If `write` fails.
 pub(super) fn diagram(
     journal: &Journal,
-    faults: &[FaultPeriod<'_>],
+    faults: &[FaultPeriod],
     reasons: &[Reason],
     failed: Option<&FailedTurn>,
     most: u64,

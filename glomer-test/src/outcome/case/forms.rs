@@ -1,0 +1,220 @@
+//! The values of settings as text and as Rust code. The command line and stored files share these readers, so a
+//! file of another person has the limits of the options.
+
+#![allow(
+    missing_docs,
+    reason = "the table of settings shows what each form is for"
+)]
+
+use std::fmt::{Debug, Display};
+use std::str::FromStr;
+use std::time::Duration;
+
+use clap::ValueEnum;
+use glomer_runtime::sim::Latency;
+
+use super::{Case, DeliveryOrder, LatencyDist};
+use crate::checker::ConsistencyModel;
+use crate::faults::{self, Faults};
+use crate::internal::limits::{LONGEST, MOST_KEYS, MOST_NODES, MOST_TXN_LENGTH};
+use crate::workloads::Topology;
+
+/// How to read and write a value.
+#[derive(Debug)]
+pub struct Form<T> {
+    /// Reads the value of an option.
+    pub read: fn(&str) -> Result<T, String>,
+    /// Writes the value of an option.
+    pub(super) text: fn(&T) -> String,
+    /// Writes the argument of a method of `Test`.
+    pub(super) code: fn(&T, &Case) -> Option<String>,
+}
+
+pub const NODE_COUNT: Form<usize> = literal(|text| positive_up_to(text, MOST_NODES));
+pub const KEY_COUNT: Form<usize> = literal(|text| positive_up_to(text, MOST_KEYS));
+pub const TXN_LENGTH: Form<usize> = literal(|text| positive_up_to(text, MOST_TXN_LENGTH));
+pub const POSITIVE: Form<u64> = literal(positive);
+pub const RATE: Form<f64> = literal(not_negative);
+pub const PROBABILITY: Form<f64> = literal(|text| up_to(text, 1.0));
+pub(super) const BOOL: Form<bool> = literal(parse);
+
+pub(super) const FLAG: Form<bool> = Form {
+    code: |is_on, _| is_on.then(String::new),
+    ..BOOL
+};
+
+pub(super) const COMMAND_FLAG: Form<bool> = Form {
+    code: |_, _| None,
+    ..BOOL
+};
+
+pub const SECONDS: Form<Duration> = Form {
+    read: |text| not_negative(text).map(duration),
+    text: |time| seconds(*time).to_string(),
+    code: |time, _| Some(duration_code(*time)),
+};
+
+pub const INTERVAL: Form<Duration> = Form {
+    read: |text| number(text, |it| it > 0.0, "a number above 0").map(duration),
+    // The nemesis waits at least this long.
+    text: |time| seconds(*time).max(0.001).to_string(),
+    ..SECONDS
+};
+
+pub const MILLIS: Form<Duration> = Form {
+    read: |text| Ok(duration(not_negative(text)? / 1e3)),
+    text: |time| millis(*time).to_string(),
+    ..SECONDS
+};
+
+pub const LATENCY: Form<Duration> = Form {
+    read: |text| Ok(duration(up_to(text, u32::MAX.into())? / 1e3)),
+    code: |mean, case| {
+        let dist: LatencyDist = case.latency_dist.unwrap_or(LatencyDist::Constant);
+        Some(latency_code(dist.around(*mean)))
+    },
+    ..MILLIS
+};
+
+pub(super) const SHAPED_LATENCY: Form<Latency> = Form {
+    read: |text| {
+        let (dist, mean) = text.split_once(':').ok_or("must be like uniform:5")?;
+        Ok((listed::<LatencyDist>().read)(dist)?.around((MILLIS.read)(mean)?))
+    },
+    text: |latency| format!("{}:{}", latency.shape(), millis(latency.mean())),
+    code: |latency, _| Some(latency_code(*latency)),
+};
+
+pub(super) const DELIVERY: Form<DeliveryOrder> = Form {
+    code: |it, _| (*it == DeliveryOrder::InTurn).then(|| "Delivery::InTurn".to_owned()),
+    ..listed()
+};
+
+pub(super) const TOPOLOGY: Form<Topology> = Form {
+    code: |it, _| Some(format!("Topology::{it:?}")),
+    ..listed()
+};
+
+pub(super) const NAMES: Form<Vec<String>> = Form {
+    read: |text| text.split(',').map(parse).collect(),
+    text: |names| names.join(","),
+    code: |_, _| None,
+};
+
+pub(super) const MODELS: Form<Vec<ConsistencyModel>> = Form {
+    read: |text| {
+        text.split_terminator(',')
+            .map(str::trim)
+            .map(parse)
+            .collect()
+    },
+    text: |models| Vec::from_iter(models.iter().map(|it| it.name())).join(","),
+    code: |models, _| {
+        let each: Vec<String> = models.iter().map(|it| parsing_code(it.name())).collect();
+        Some(format!("[{}]", each.join(", ")))
+    },
+};
+
+pub(super) const FAULTS: Form<Faults> = Form {
+    read: |text| {
+        let sets: Result<Vec<Faults>, String> = text
+            .split_terminator(',')
+            .map(faults::set_or_fault)
+            .collect();
+        Ok(sets?.iter().flat_map(Faults::iter).cloned().collect())
+    },
+    text: |faults| faults.words().join(","),
+    code: |_, _| None,
+};
+
+/// Returns the form of a value that Rust writes as a literal.
+const fn literal<T: Display + Debug>(read: fn(&str) -> Result<T, String>) -> Form<T> {
+    Form {
+        read,
+        text: T::to_string,
+        code: |it, _| Some(format!("{it:?}")),
+    }
+}
+
+pub(super) const fn parsed<T: FromStr<Err: Display> + Display>() -> Form<T> {
+    Form {
+        read: parse,
+        text: T::to_string,
+        code: |it, _| Some(parsing_code(&it.to_string())),
+    }
+}
+
+pub(super) const fn listed<T: ValueEnum>() -> Form<T> {
+    Form {
+        read: |text| T::from_str(text, false).map_err(|_| "unknown value".to_owned()),
+        text: |it| {
+            it.to_possible_value()
+                .unwrap_or_default()
+                .get_name()
+                .to_owned()
+        },
+        code: |_, _| None,
+    }
+}
+
+fn parse<T: FromStr<Err: Display>>(text: &str) -> Result<T, String> {
+    text.parse().map_err(|error: T::Err| error.to_string())
+}
+
+pub fn positive<T: FromStr + PartialOrd + From<u8>>(text: &str) -> Result<T, String> {
+    let number = text.parse().ok().filter(|number| *number >= T::from(1));
+    number.ok_or_else(|| "must be an integer above 0".to_owned())
+}
+
+pub fn positive_up_to(text: &str, most: usize) -> Result<usize, String> {
+    let number = positive(text).ok().filter(|number| *number <= most);
+    number.ok_or_else(|| format!("must be an integer above 0, and at most {most}"))
+}
+
+fn number(text: &str, fits: impl Fn(f64) -> bool, expected: &str) -> Result<f64, String> {
+    let number = text
+        .parse()
+        .ok()
+        .filter(|number: &f64| number.is_finite() && fits(*number));
+    number.ok_or_else(|| format!("must be {expected}"))
+}
+
+fn not_negative(text: &str) -> Result<f64, String> {
+    number(text, |number| number >= 0.0, "a number from 0 upwards")
+}
+
+fn up_to(text: &str, most: f64) -> Result<f64, String> {
+    let expected: String = format!("a number from 0 to {most}");
+    number(text, |it| (0.0..=most).contains(&it), &expected)
+}
+
+/// Converts seconds to a duration of at most [`LONGEST`].
+pub fn duration(seconds: f64) -> Duration {
+    Duration::from_secs_f64(seconds.min(LONGEST.as_secs_f64()))
+}
+
+/// Converts a duration with a single division, so that 1.14 s prints as 1.14.
+pub fn seconds(time: Duration) -> f64 {
+    time.as_nanos() as f64 / 1e9
+}
+
+/// Converts a duration to milliseconds in the same way.
+pub fn millis(time: Duration) -> f64 {
+    time.as_nanos() as f64 / 1e6
+}
+
+fn duration_code(time: Duration) -> String {
+    format!("Duration::from_secs_f64({:?})", seconds(time))
+}
+
+fn latency_code(latency: Latency) -> String {
+    let (mean, shape) = (millis(latency.mean()), latency.shape());
+    match mean.fract() == 0.0 {
+        true => format!("Latency::{shape}(ms({mean}))"),
+        false => format!("Latency::{shape}({})", duration_code(latency.mean())),
+    }
+}
+
+fn parsing_code(value: &str) -> String {
+    format!("{value:?}.parse().unwrap()")
+}

@@ -1,0 +1,191 @@
+//! Runs the nodes of a test in this process.
+
+use std::num::NonZero;
+use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+use std::{env, io, thread};
+
+use glomer_runtime::internal::{StateBudget, state_budget};
+use glomer_runtime::sim::{Program, catch_failure};
+
+use super::place::place_of_test;
+use super::{NewInvariant, Test, Tested};
+use crate::drivers::node_records::NodeRecords;
+use crate::drivers::{Run, in_process};
+use crate::faults::MessageChange;
+use crate::faults::plan::Plan;
+use crate::internal::ScheduleExt;
+use crate::outcome::case::Case;
+use crate::outcome::checks::FailedCheck;
+use crate::outcome::search::difference::{self, CAUSES};
+use crate::outcome::search::shrink::Limits;
+use crate::outcome::search::{Nodes, Purpose};
+use crate::surroundings;
+
+/// Environment variable that turns the shrinking of failed runs off.
+const SHRINK_VARIABLE: &str = "GLOMER_SHRINK";
+
+/// A failed run is not shrunk if it takes longer than this, in real time.
+const SLOW: Duration = Duration::from_secs(10);
+
+/// Folder of the smallest runs of earlier tests, beside the programs that Cargo built.
+const CACHE: &str = "glomer-smallest";
+
+/// The nodes of a test.
+pub(super) struct InProcess<'a> {
+    pub(super) test: &'a Test,
+    /// Returns the program of the node with a given number.
+    pub(super) program: &'a (dyn Fn(usize) -> Program + Sync),
+    /// Changes to single messages of runs that replay no schedule.
+    pub(super) changes: Vec<MessageChange>,
+    /// Whether the failed run took too long for shrinking.
+    pub(super) is_slow: AtomicBool,
+}
+
+impl Nodes for InProcess<'_> {
+    fn run(&self, case: Case, plan: Plan, purpose: Purpose) -> io::Result<Tested> {
+        Ok(self.judged(
+            case,
+            plan,
+            (purpose == Purpose::Page).then_some(StateBudget::FULL),
+        ))
+    }
+
+    fn repeat(&self, tested: Tested, _: usize) -> Tested {
+        if tested.has_failed() {
+            return self.repeat_for_page(tested);
+        }
+        // Invariants may count the runs that they see.
+        let again = || self.record(&tested.case, &tested.plan, &[], None).0;
+        let second: Run = again();
+        let mut difference: Option<String> = difference::between(&tested.run, &second);
+        // Each hash table of an invariant changes the keys of the tables that nodes create later.
+        if difference.is_some()
+            && cfg!(feature = "seeded-hashes")
+            && !self.test.invariants.is_empty()
+        {
+            difference = difference::between(&second, &again());
+        }
+        match difference {
+            Some(difference) => tested.unrepeatable(format!("{CAUSES}. {difference}")),
+            None => tested,
+        }
+    }
+
+    fn limits(&self) -> Option<Limits> {
+        let is_off: bool = matches!(
+            env::var(SHRINK_VARIABLE).as_deref(),
+            Ok("0" | "false" | "no" | "off")
+        );
+        let turns: u64 = self.test.shrink_turns;
+        (turns > 0 && !is_off && !self.is_slow.load(Ordering::Relaxed))
+            .then(|| Limits::of_turns(turns, cores()))
+    }
+
+    fn cache(&self) -> Option<PathBuf> {
+        let mut file = place_of_test(CACHE)?.into_os_string();
+        file.push(format!(".{}.json", self.test.workload));
+        Some(file.into())
+    }
+}
+
+impl InProcess<'_> {
+    /// Runs a plan and judges the run. With a budget for `states`, records the nodes for a page.
+    pub(super) fn judged(&self, case: Case, plan: Plan, states: Option<StateBudget>) -> Tested {
+        let (run, records) = self.record(&case, &plan, &self.test.invariants, states);
+        let mut tested = Tested::of(case, plan, run);
+        tested.records = records;
+        self.apply_checks(tested)
+    }
+
+    fn record(
+        &self,
+        case: &Case,
+        plan: &Plan,
+        invariants: &[NewInvariant],
+        states: Option<StateBudget>,
+    ) -> (Run, Option<NodeRecords>) {
+        let changes = plan.schedule.is_none().then(|| self.changes.clone());
+        let mut records = states.and_then(|_| NodeRecords::new(&plan.setting.nodes));
+        let recorded = records.as_mut().zip(states);
+        let mut run = surroundings::around(plan.seed, recorded.is_some(), || {
+            in_process::run_with(
+                plan.clone(),
+                case.turn_latency_of(plan).unwrap_or_default(),
+                self.program,
+                changes.unwrap_or_default(),
+                invariants.iter().map(|new| new()).collect(),
+                recorded,
+            )
+        });
+        run.schedule.set_command(case.to_record(plan).options());
+        if self
+            .test
+            .case
+            .disk_latency
+            .is_some_and(|it| !it.mean().is_zero())
+        {
+            run.impact.add_disk_latency();
+        }
+        (run, records)
+    }
+
+    /// Repeats a failed run, to record the logs, states and timers of its nodes.
+    fn repeat_for_page(&self, mut tested: Tested) -> Tested {
+        let began = Instant::now();
+        let (again, records) = self.record(
+            &tested.case,
+            &tested.plan,
+            &self.test.invariants,
+            Some(state_budget()),
+        );
+        let took: Duration = began.elapsed();
+        if took >= SLOW && self.limits().is_some() {
+            self.is_slow.store(true, Ordering::Relaxed);
+            tested = tested.noting(format!(
+                "this run takes {took:.0?} of real time, too long for shrinking; check whether its handlers block"
+            ));
+        }
+        if tested.run.entries().ne(again.entries()) {
+            let difference: String = difference::between(&tested.run, &again).unwrap_or_default();
+            let why: String = format!(
+                "a second run with this seed had a different history, so the nodes are not deterministic; \
+                 {CAUSES}. {difference}"
+            );
+            return tested
+                .unrepeatable(format!("{CAUSES}. {difference}"))
+                .noting(why);
+        }
+        tested.records = records;
+        tested.amended(|run, _| run.journal = again.journal)
+    }
+
+    /// Applies the checks of [`Test::judge`], which see the run with the verdict of all other checks.
+    fn apply_checks(&self, mut tested: Tested) -> Tested {
+        let run = &mut tested.run;
+        let before_cut: usize = run.history.0.len();
+        if tested.plan.setting.requires_progress {
+            run.history.0.append(&mut run.epilogue.history.0);
+        }
+        let failed = self.test.checks.iter().filter_map(|check| {
+            let (text, place) = catch_failure(|| check(&tested)).err()?;
+            let place = Some(place);
+            Some(FailedCheck { text, place })
+        });
+        let failed: Vec<FailedCheck> = failed.collect();
+        let run = &mut tested.run;
+        run.epilogue
+            .history
+            .0
+            .extend(run.history.0.drain(before_cut..));
+        match failed.is_empty() {
+            true => tested,
+            false => tested.amended(|_, remarks| remarks.failed_checks = failed),
+        }
+    }
+}
+
+pub(super) fn cores() -> usize {
+    thread::available_parallelism().map_or(1, NonZero::get)
+}

@@ -1,0 +1,302 @@
+//! `glomer serve`: shows the results of runs in a browser.
+//!
+//! The store may have runs of other people. So the server builds each page from the data of its run, and
+//! sends a stored file only as text.
+
+mod guard;
+mod list;
+mod pages;
+mod rerun;
+mod responses;
+
+use std::fs::File;
+use std::io;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::thread;
+
+use maud::html;
+use percent_encoding::percent_decode_str;
+use tiny_http::{Method, Request, Response, ResponseBox, Server};
+
+use self::guard::Guard;
+use self::pages::Pages;
+use self::rerun::{Rerun, WHAT_IF, WhatIfForm};
+use self::responses::{failed, html_page, redirect, refused};
+use crate::command::explain::EXPLAINED;
+use crate::command::stored::{self, live};
+use crate::drivers::terminal::print;
+use crate::internal::Workloads;
+use crate::report::address;
+use crate::report::compare::{self, ComparedRun};
+use crate::report::summary::RunSummary;
+
+/// Number of requests that the server answers at the same time.
+const THREADS: usize = 32;
+
+/// The options of `glomer serve`.
+#[derive(Clone, Debug, clap::Args)]
+pub struct Args {
+    /// Port on this machine's loopback address; 0 for any free port
+    #[arg(short, long, value_name = "NUM", default_value_t = 8080)]
+    pub port: u16,
+
+    /// Directory of the results
+    #[arg(long, value_name = "DIR", default_value = "store")]
+    pub store: PathBuf,
+
+    /// Name or address of this server besides localhost, for example that of a proxy in front of it.
+    /// May be repeated
+    #[arg(long, value_name = "NAME")]
+    pub host: Vec<String>,
+}
+
+/// Serves the store until the process is killed.
+///
+/// # Errors
+/// If the store does not exist, or the port is in use.
+pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
+    let store = args.store.canonicalize().map_err(|error| {
+        let store = args.store.display();
+        io::Error::new(
+            error.kind(),
+            format!("--store {store}: {error}; `glomer test` creates the directory"),
+        )
+    })?;
+    let server = Server::http(("127.0.0.1", args.port)).map_err(|error| {
+        io::Error::other(format!(
+            "--port {}: {error}; --port 0 selects a free port",
+            args.port
+        ))
+    })?;
+    let address = server.server_addr().to_ip();
+    let address = address.ok_or_else(|| io::Error::other("the server has no port"))?;
+    let site = Site {
+        store,
+        workloads,
+        guard: Guard::new(&args.host)?,
+        pages: Pages::new(workloads),
+    };
+    print(&format!("http://{address}/ shows the runs"))?;
+    // A slow download, or a run for a page, keeps one thread.
+    thread::scope(|scope| {
+        for _ in 0..THREADS {
+            scope.spawn(|| {
+                for mut request in server.incoming_requests() {
+                    // One run must not take the server from the others.
+                    let response = catch_unwind(AssertUnwindSafe(|| site.respond(&mut request)));
+                    let response = response.unwrap_or_else(|_| {
+                        let error =
+                            io::Error::other("a bug in Glomer; see the output of the server");
+                        failed(request.url(), &error)
+                    });
+                    // The browser may have closed the connection.
+                    let _ = request.respond(response);
+                }
+            });
+        }
+    });
+    Ok(ExitCode::SUCCESS)
+}
+
+/// The data for all responses.
+struct Site<'a> {
+    store: PathBuf,
+    workloads: &'a Workloads,
+    guard: Guard,
+    pages: Pages<'a>,
+}
+
+impl Site<'_> {
+    fn respond(&self, request: &mut Request) -> ResponseBox {
+        if let Err(why) = self.guard.check_host(request) {
+            return refused(&why);
+        }
+        if *request.method() == Method::Post {
+            let response = self.rerun(request);
+            return response.unwrap_or_else(|error| failed(request.url(), &error));
+        }
+        let (path, query) = request.url().split_once('?').unwrap_or((request.url(), ""));
+        let path = percent_decode_str(path).decode_utf8_lossy();
+        let response = self.get(&path, query);
+        response.unwrap_or_else(|error| failed(&path, &error))
+    }
+
+    /// Returns the response for a decoded path: a page of the server, or a file of the store.
+    fn get(&self, path: &str, query: &str) -> io::Result<ResponseBox> {
+        match path {
+            "/" => return Ok(html_page(list::page(&self.store, query)?)),
+            "/compare" => return self.compared(query),
+            // Browsers request an icon on their own.
+            "/favicon.ico" => return Ok(Response::empty(204).boxed()),
+            _ => {}
+        }
+        if let Some(response) = self.live(path)? {
+            return Ok(response);
+        }
+        let extension = Path::new(path).extension().and_then(|it| it.to_str());
+        if let Some("html" | "js" | "svg") = extension {
+            return self.built(path);
+        }
+        let file = self.in_store(path)?;
+        if file.is_dir() {
+            return Ok(redirect(
+                302,
+                &format!("{}/index.html", path.trim_end_matches('/')),
+            ));
+        }
+        if !file.is_file() {
+            return Err(io::Error::other("not a regular file"));
+        }
+        Ok(responses::file(
+            extension,
+            Response::from_file(File::open(&file)?),
+        ))
+    }
+
+    /// Returns the path of a file in the store.
+    ///
+    /// # Errors
+    /// If the file does not exist, or is not in the store.
+    fn in_store(&self, path: &str) -> io::Result<PathBuf> {
+        let file = self
+            .store
+            .join(path.trim_start_matches('/'))
+            .canonicalize()?;
+        match file.starts_with(&self.store) {
+            true => Ok(file),
+            false => Err(io::Error::new(io::ErrorKind::NotFound, "not in the store")),
+        }
+    }
+
+    /// Returns the directory of the run to which the path of a file belongs, and the rest of the path.
+    fn run_of<'p>(&self, path: &'p str) -> io::Result<(PathBuf, &'p str)> {
+        let mut ends = path.rmatch_indices('/').take(3).map(|(end, _)| end);
+        let found = ends.find_map(|end| {
+            let dir = self.in_store(&path[..end]).ok()?;
+            // The folder of `glomer explain` has links to the files of its run.
+            let is_run = stored::is_run(&dir) && !dir.ends_with(EXPLAINED);
+            is_run.then(|| (dir, &path[end + 1..]))
+        });
+        let text = "no run has this file. The server builds pages from the data of runs, and shows no \
+                    stored ones";
+        found.ok_or_else(|| io::Error::new(io::ErrorKind::NotFound, text))
+    }
+
+    /// Returns the response with a page of a run, or with a file that the page loads.
+    fn built(&self, path: &str) -> io::Result<ResponseBox> {
+        let (dir, file) = self.run_of(path)?;
+        if let Some(own) = file.strip_prefix(&format!("{EXPLAINED}/")) {
+            let run = &path[..path.len() - file.len()];
+            return Ok(redirect(302, &format!("{run}{own}")));
+        }
+        let content = self.pages.file(&dir, file)?;
+        Ok(match file.rsplit('.').next() {
+            Some("html") => self.run_page(&String::from_utf8_lossy(&content)),
+            extension => responses::built(extension, content),
+        })
+    }
+
+    /// Returns the response with a page that this server built. The page gets the secret, and a link to
+    /// the list.
+    fn run_page(&self, html: &str) -> ResponseBox {
+        let meta = html! { meta name="glomer-serve" content=(self.guard.token()); };
+        let html = html.replacen("<head>", &format!("<head>{}", meta.into_string()), 1);
+        let brand = "<p class=\"brand\">";
+        html_page(html.replacen(brand, &format!("{brand}<a href=\"/\">All runs</a> / "), 1))
+    }
+
+    /// Returns the response for the page of a run that has not ended, or that has just ended.
+    fn live(&self, path: &str) -> io::Result<Option<ResponseBox>> {
+        let Some(run) = path.strip_suffix("/index.html") else {
+            return Ok(None);
+        };
+        let (run, is_live) = match run.rsplit_once('/') {
+            Some((run, live::LIVE)) => (run, true),
+            _ => (run, false),
+        };
+        let Ok(dir) = self.in_store(run) else {
+            return Ok(None);
+        };
+        if !live::is_running(&dir) {
+            // The final page is beside the folder of the live one.
+            return Ok(is_live.then(|| redirect(302, &format!("{run}/index.html"))));
+        }
+        let live = format!("{run}/{}", live::LIVE);
+        if live::watch(&dir)? && !is_live {
+            return Ok(Some(redirect(302, &format!("{live}/index.html"))));
+        }
+        // While new data replaces the last, there is none.
+        let html = match self
+            .in_store(&live)
+            .and_then(|dir| self.pages.file(&dir, "index.html"))
+        {
+            Ok(page) => String::from_utf8_lossy(&page).into_owned(),
+            Err(_) => responses::document(
+                "Running",
+                &html! { p { "Waiting for the messages of the run." } },
+            ),
+        };
+        let reload = "<head><meta http-equiv=\"refresh\" content=\"2\">";
+        Ok(Some(self.run_page(&html.replacen("<head>", reload, 1))))
+    }
+
+    /// Returns the page that compares the two runs whose paths are in the query.
+    fn compared(&self, query: &str) -> io::Result<ResponseBox> {
+        let chosen = form_urlencoded::parse(query.as_bytes());
+        let chosen: Vec<String> = chosen
+            .filter(|(name, _)| name == "run")
+            .map(|(_, path)| path.into_owned())
+            .collect();
+        let [left, right] = &chosen[..] else {
+            return Err(io::Error::other(format!(
+                "choose two runs to compare, not {}; go back to the list",
+                chosen.len()
+            )));
+        };
+        let side = |path: &str| {
+            let dir = self.in_store(path)?;
+            let time = dir.file_name().and_then(|name| name.to_str());
+            let mut name = list::moment(time.unwrap_or_default());
+            if let Some(seed) = RunSummary::read(&dir).seed {
+                name += &format!(", seed {seed}");
+            }
+            // The page loads scripts from this address, so it must not come from the query.
+            let folder = self.path_of(&dir)?;
+            io::Result::Ok((self.pages.build(&dir, false)?, name, address(&folder)))
+        };
+        let sides = [side(left)?, side(right)?];
+        let sides = sides.each_ref().map(|(page, name, address)| ComparedRun {
+            dir: page.path(),
+            name,
+            address,
+        });
+        Ok(self.run_page(&compare::page("Two runs side by side", sides)?))
+    }
+
+    /// Returns the path under which the server has a directory of the store, with a slash at its end.
+    fn path_of(&self, dir: &Path) -> io::Result<String> {
+        let within = dir.strip_prefix(&self.store).map_err(io::Error::other)?;
+        Ok(Path::new("/").join(within).join("").display().to_string())
+    }
+
+    /// Repeats a run with a change to one message, if a page of this server asks for it. Redirects
+    /// to the page that compares the two runs.
+    fn rerun(&self, request: &mut Request) -> io::Result<ResponseBox> {
+        if request.url() != WHAT_IF {
+            return Err(io::ErrorKind::NotFound.into());
+        }
+        let form = WhatIfForm::read(request)?;
+        if let Err(why) = self.guard.check_origin(request, &form.token) {
+            return Ok(refused(why));
+        }
+        let (dir, _) = self.run_of(&percent_decode_str(&form.run).decode_utf8_lossy())?;
+        Ok(
+            match rerun::run(&self.store, &dir, self.workloads, &form)? {
+                Rerun::Stored(dir) => redirect(303, &(self.path_of(&dir)? + compare::FILE)),
+                Rerun::Question(page) => html_page(page),
+            },
+        )
+    }
+}

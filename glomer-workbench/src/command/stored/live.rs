@@ -1,0 +1,144 @@
+//! The data for the page of a run in real time, while the run goes on. `glomer serve` asks for it by a
+//! file in the directory of the run.
+
+use std::fs;
+use std::io;
+use std::path::Path;
+use std::process;
+use std::thread::{self, JoinHandle};
+
+use nix::sys::signal::kill;
+use nix::unistd::Pid;
+
+use crate::drivers::progress::RunFollower;
+use crate::drivers::run::Run;
+use crate::engine::Engine;
+use crate::engine::journal::Journal;
+use crate::faults::plan::Plan;
+use crate::history::History;
+use crate::outcome::case::Case;
+use crate::outcome::results::Ending;
+use crate::outcome::results::tested::Tested;
+use crate::report::store::{self, RunDir};
+use crate::report::summary::RunSummary;
+use crate::report::{ReportInput, save};
+use crate::verdict::Validity;
+
+/// Name of the file that asks for the page.
+const WATCHED: &str = "watched";
+/// Name of the file with the number of the process that performs the run. It exists until the run
+/// ends.
+const RUNNING: &str = "running";
+/// Name of the folder with the data, and of the one in which the next data is written.
+pub(in crate::command) const LIVE: &str = "live";
+const NEXT: &str = "live.next";
+
+/// Number of network events after which the page is no longer written anew, since that would take
+/// too long.
+const MOST_EVENTS: usize = 20_000;
+
+/// The thread that writes a page.
+#[derive(Default)]
+struct Writer(Option<JoinHandle<()>>);
+
+impl Drop for Writer {
+    fn drop(&mut self) {
+        if let Some(writing) = self.0.take() {
+            let _ = writing.join();
+        }
+    }
+}
+
+/// Notes that the run in `dir` begins. Returns a follower that writes its page when somebody watches
+/// it.
+///
+/// # Errors
+/// If a file cannot be written.
+pub(in crate::command) fn begin(case: &Case, dir: &Path) -> io::Result<RunFollower> {
+    store::write(&dir.join(RUNNING), &process::id().to_string())?;
+    let (case, dir) = (case.clone(), dir.to_owned());
+    let mut writer = Writer::default();
+    Ok(Box::new(move |engine: &Engine| {
+        let is_busy = writer
+            .0
+            .as_ref()
+            .is_some_and(|writing| !writing.is_finished());
+        if is_busy || engine.origin().is_none() || !dir.join(WATCHED).exists() {
+            return;
+        }
+        let (history, journal) = engine.snapshot();
+        if journal.count() > MOST_EVENTS {
+            return;
+        }
+        let (case, plan, dir) = (case.clone(), engine.plan().clone(), dir.clone());
+        // The run must not wait for the page. Without the page, it goes on.
+        writer.0 = Some(thread::spawn(move || {
+            let _ = write(plan, case, &dir, history, journal);
+        }));
+    }))
+}
+
+/// Removes the page after the run.
+///
+/// # Errors
+/// If a file cannot be removed.
+pub(in crate::command) fn end(dir: &Path) -> io::Result<()> {
+    for folder in [LIVE, NEXT].map(|name| dir.join(name)) {
+        if folder.exists() {
+            fs::remove_dir_all(folder)?;
+        }
+    }
+    for file in [WATCHED, RUNNING].map(|name| dir.join(name)) {
+        if file.exists() {
+            fs::remove_file(file)?;
+        }
+    }
+    Ok(())
+}
+
+/// Returns whether a process performs the run in `dir`.
+pub(in crate::command) fn is_running(dir: &Path) -> bool {
+    let process = store::read(dir, RUNNING).ok().flatten();
+    let process = process.and_then(|process| process.parse().ok());
+    process.is_some_and(|process| process > 0 && kill(Pid::from_raw(process), None).is_ok())
+}
+
+/// Asks for the page of the run in `dir`. Returns whether it is there.
+///
+/// # Errors
+/// If the file that asks for it cannot be written.
+pub(in crate::command) fn watch(dir: &Path) -> io::Result<bool> {
+    store::write(&dir.join(WATCHED), "")?;
+    Ok(dir.join(LIVE).exists())
+}
+
+fn write(plan: Plan, case: Case, dir: &Path, history: History, journal: Journal) -> io::Result<()> {
+    let run = Run {
+        lacks_final_phase: true,
+        ..Run::recorded(history, journal)
+    };
+    let tested = Tested::of(case, plan, run);
+    let options = tested.case.described(&tested.plan);
+    let summary = RunSummary {
+        verdict: Some(Validity::Unknown.to_string()),
+        case: None,
+        is_running: true,
+        ..RunSummary::of(&tested, options)
+    };
+    // The reasons so far give no verdict yet.
+    let mut results = tested.results.clone();
+    results.map.insert("valid?", Validity::Unknown.into());
+    let input = ReportInput {
+        results: &results,
+        ending: Ending::Unknown,
+        ..ReportInput::of(&tested, &[], "")
+    };
+    // A reader never sees a part of the data.
+    let next = RunDir::within(dir.join(NEXT))?;
+    save::data(next.path(), &dir.join(store::NODE_LOGS), &input, &summary)?;
+    let live = dir.join(LIVE);
+    if live.exists() {
+        fs::remove_dir_all(&live)?;
+    }
+    fs::rename(next.path(), live)
+}

@@ -1,0 +1,136 @@
+//! Summarizes a run in a few lines for a terminal.
+
+use std::env;
+use std::fmt::Write;
+use std::io::{self, IsTerminal};
+
+use clap::builder::styling::{AnsiColor, Style};
+
+use crate::history::OpType;
+use crate::internal::set_full;
+use crate::outcome::judge::ending::{Ending, Reader};
+use crate::outcome::results::tested::Tested;
+use crate::outcome::search::summary::Summary;
+
+/// Styles for text on standard output. Without a terminal, or if the user turned colors off, the
+/// text stays plain.
+#[derive(Clone, Copy)]
+pub(crate) struct Paint {
+    is_colored: bool,
+    reader: Reader,
+}
+
+impl Paint {
+    pub(crate) fn of_stdout() -> Paint {
+        let is_unwanted = env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty())
+            || env::var_os("TERM").is_some_and(|value| value == "dumb");
+        let is_terminal: bool = io::stdout().is_terminal();
+        Paint {
+            is_colored: is_terminal && !is_unwanted,
+            reader: if is_terminal {
+                Reader::Person
+            } else {
+                Reader::Script
+            },
+        }
+    }
+
+    fn style(self, style: Style, text: &str) -> String {
+        if self.is_colored {
+            format!("{style}{text}{style:#}")
+        } else {
+            text.to_owned()
+        }
+    }
+
+    /// Shows the headline of each reason in bold.
+    pub(crate) fn why(self, text: &str) -> String {
+        let lines = text.lines().map(|line| match line.starts_with(' ') {
+            true => line.to_owned(),
+            false => self.style(Style::new().bold(), line),
+        });
+        lines.collect::<Vec<_>>().join("\n")
+    }
+
+    /// Returns the last line of a run or a search, in the color of its verdict.
+    pub(crate) fn closing(self, summary: &Summary) -> String {
+        self.verdict(summary.ending(), summary.caveat().as_deref())
+    }
+
+    /// Returns the last line for an ending. `caveat` is what a valid verdict would hide.
+    pub(crate) fn verdict(self, ending: Ending, caveat: Option<&str>) -> String {
+        let color = match ending {
+            Ending::Valid if caveat.is_none() => AnsiColor::Green,
+            Ending::Valid | Ending::Unknown => AnsiColor::Yellow,
+            Ending::Invalid | Ending::Broken => AnsiColor::Red,
+        };
+        let style = Style::new().bold().fg_color(Some(color.into()));
+        self.style(style, &ending.closing(caveat, self.reader))
+    }
+}
+
+/// Returns the main figures of a run: the results of its operations, and the messages between
+/// nodes.
+pub(crate) fn brief(tested: &Tested) -> String {
+    let mut functions: Vec<(&str, [usize; 3])> = Vec::new();
+    for op in tested.run.history.client_ops() {
+        let outcome = match op.kind {
+            OpType::Invoke => continue,
+            OpType::Ok => 0,
+            OpType::Fail => 1,
+            OpType::Info => 2,
+        };
+        let known = functions.iter().position(|(name, _)| *name == op.f);
+        let place = known.unwrap_or_else(|| {
+            functions.push((&op.f, [0; 3]));
+            functions.len() - 1
+        });
+        functions[place].1[outcome] += 1;
+    }
+    let mut text = String::new();
+    let width = functions.iter().map(|(name, _)| name.len()).max();
+    let width = width.unwrap_or(0).max("messages".len());
+    for (name, [ok, failed, unknown]) in &functions {
+        let _ = write!(text, "  {name:width$}  {ok:>6} ok");
+        for (count, outcome) in [(failed, "failed"), (unknown, "unknown")] {
+            if *count > 0 {
+                let _ = write!(text, ", {count} {outcome}");
+            }
+        }
+        text.push('\n');
+    }
+    let operations: usize = functions.iter().flat_map(|(_, counts)| counts).sum();
+    let sent = tested.run.journal.servers().sent;
+    let each = sent as f64 / operations.max(1) as f64;
+    // A history alone says nothing about messages.
+    if tested.run.journal.total() > 0 {
+        let _ = writeln!(
+            text,
+            "  {:width$}  {sent:>6} between nodes, {each:.2} an operation",
+            "messages"
+        );
+    }
+    if tested.run.journal.total() > 0 && !tested.plan.has_probes() {
+        let _ = writeln!(
+            text,
+            "  {:width$}  {:>6} so progress was not examined",
+            "probes", "none,"
+        );
+    }
+    if let Some(states) = tested.run.checked_states.iter().flatten().max() {
+        let _ = writeln!(
+            text,
+            "  {:width$}  {states:>6} checked by an invariant",
+            "states"
+        );
+    }
+    let stable = |quantile| set_full::latency(&tested.results.checked.workload, quantile);
+    if let (Some(median), Some(most)) = (stable(0.5), stable(1.0)) {
+        let _ = writeln!(
+            text,
+            "  {:width$}  {median:>6} ms median, {most} ms maximum, until a value is in every read",
+            "latency"
+        );
+    }
+    text
+}

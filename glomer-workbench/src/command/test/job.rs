@@ -1,0 +1,128 @@
+//! What all runs of a command have in common.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::PathBuf;
+use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, Mutex};
+
+use crate::command::options::Output;
+use crate::command::stored::scratch::Scratch;
+use crate::drivers::NodeKind;
+use crate::drivers::progress::Progress;
+use crate::drivers::virtual_processes::DetectedClock;
+use crate::faults::plan::Plan;
+use crate::internal::{AnyWorkload, Workloads};
+use crate::outcome::case::Case;
+use crate::outcome::results::tested::Tested;
+use crate::outcome::search::summary::Summary;
+use crate::outcome::search::{Search, Threads, locked};
+use crate::report::store::NODE_LOGS;
+
+/// The nodes of a command, with their case and their files.
+pub(crate) struct Job<'a> {
+    pub(crate) workload: AnyWorkload,
+    pub(crate) case: Case,
+    pub(crate) nodes: NodeKind<'a>,
+    pub(crate) output: Output,
+    pub(crate) progress: Progress,
+    pub(crate) logs: Logs,
+    /// Number of parallel runs; `None` if the user follows one run after the other.
+    pub(crate) jobs: Option<usize>,
+    /// Options beside the case that each printed command has.
+    pub(crate) kept_options: Vec<String>,
+    /// The file of the case's schedule.
+    pub(crate) schedule_file: Option<PathBuf>,
+    /// Whether the case comes from a stored run, so that the user may not know its programs.
+    pub(crate) is_stored: bool,
+    /// The workloads that the nodes may speak instead, if the user named none.
+    pub(crate) other_workloads: Option<&'a Workloads>,
+    /// Set when the user interrupts the command.
+    pub(crate) interrupt: Arc<AtomicBool>,
+    /// How the nodes get their time in virtual time.
+    pub(crate) clock: DetectedClock,
+    /// For each thread, its last run without the changes of `--what-if`.
+    pub(crate) originals: Mutex<BTreeMap<usize, Tested>>,
+}
+
+/// The place where nodes write their logs and disks.
+pub(crate) enum Logs {
+    /// Each run gets its folder in the store before it begins. This is the folder of the current run.
+    InStore(Mutex<PathBuf>),
+    /// The command stores only some runs, and copies their logs from here.
+    Temporary(Scratch),
+}
+
+impl Logs {
+    pub(crate) fn in_store() -> Logs {
+        Logs::InStore(Mutex::default())
+    }
+
+    pub(crate) fn temporary() -> io::Result<Logs> {
+        Scratch::new().map(Logs::Temporary)
+    }
+
+    /// Returns the folder for the last run of a thread.
+    pub(super) fn of_thread(&self, thread: usize) -> PathBuf {
+        match self {
+            Logs::InStore(dir) => locked(dir).join(NODE_LOGS),
+            Logs::Temporary(scratch) => scratch.path().join(thread.to_string()),
+        }
+    }
+
+    /// Returns the folder for that run without its changes to messages.
+    pub(super) fn of_original(&self, thread: usize) -> PathBuf {
+        self.of_thread(thread).with_extension("original")
+    }
+
+    /// Returns the folder for the runs of shrinking. In the end, it has the logs of the smallest one.
+    pub(super) fn of_shrinking(&self) -> PathBuf {
+        self.of_thread(0).with_extension("shrink")
+    }
+}
+
+impl<'a> Job<'a> {
+    /// Returns a job that stores each of its runs, and that no signal interrupts.
+    pub(crate) fn new(
+        workload: AnyWorkload,
+        case: Case,
+        nodes: NodeKind<'a>,
+        output: Output,
+    ) -> Job<'a> {
+        Job {
+            workload,
+            case,
+            nodes,
+            progress: Progress::new(output.quiet),
+            output,
+            logs: Logs::in_store(),
+            jobs: None,
+            kept_options: Vec::new(),
+            schedule_file: None,
+            is_stored: false,
+            other_workloads: None,
+            interrupt: Arc::default(),
+            clock: DetectedClock::default(),
+            originals: Mutex::default(),
+        }
+    }
+
+    /// Returns a search with these nodes, which adds its runs to a summary.
+    pub(crate) fn search(&self, summary: Summary, ends_at_failure: bool) -> Search<'_> {
+        Search {
+            nodes: self,
+            threads: self.jobs.map_or(Threads::This, Threads::New),
+            ends_at_failure,
+            repeats_first: self.jobs.is_some(),
+            summary: Mutex::new(summary),
+        }
+    }
+
+    /// Returns the case and the plan of a seed.
+    pub(crate) fn input(&self, seed: u64) -> Result<(Case, Plan), String> {
+        let (case, mut plan) = self.case.of_seed(&self.workload, seed)?;
+        (plan.log_net_send, plan.log_net_recv) =
+            (self.output.log_net_send, self.output.log_net_recv);
+        Ok((case, plan))
+    }
+}

@@ -1,0 +1,204 @@
+//! `glomer test`: runs nodes, checks the history, and writes the results.
+
+pub mod fit;
+pub(super) mod job;
+mod other_workload;
+pub(super) mod output;
+mod processes;
+pub(super) mod saving;
+mod search;
+pub(super) mod seeds;
+mod series;
+pub(super) mod signals;
+
+use std::io;
+use std::process::ExitCode;
+use std::sync::Arc;
+
+use self::job::{Job, Logs};
+use self::seeds::Seeds;
+use crate::command::options::program;
+use crate::command::options::{DEFAULT_WORKLOAD, Ignored, TestOptions};
+use crate::command::terminal::layout::print_error;
+use crate::command::terminal::shell::shell_command;
+use crate::command::usage;
+use crate::drivers::process::{Launch, cores};
+use crate::drivers::{NodeKind, RemoteNodes};
+use crate::faults::plan::Plan;
+use crate::internal::stored::schedule::StoredSchedule;
+use crate::internal::{AnyWorkload, Workloads};
+use crate::outcome::case::{Case, Style};
+use crate::outcome::judge::rules::Role;
+use crate::report::store;
+
+const EXAMPLE: &str = "Example: glomer test -w broadcast --bin path/to/node";
+
+/// The options of `glomer test`.
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// Options that have an effect.
+    #[command(flatten)]
+    pub options: TestOptions,
+
+    /// Options of `maelstrom test` that have no effect here.
+    #[command(flatten)]
+    ignored: Ignored,
+}
+
+/// Runs the command.
+///
+/// # Errors
+/// If the options do not fit together, the program does not exist, or the results cannot be
+/// written.
+pub fn run(args: Args, workloads: &Workloads) -> io::Result<ExitCode> {
+    let Args {
+        mut options,
+        ignored,
+    } = args;
+    let given = &mut options.given.case;
+    match (given.program.is_empty(), given.bare.first()) {
+        (true, Some(word)) => return Err(io::Error::other(usage::with_bin(word))),
+        (true, None) => {
+            given.program = program::of_crate()
+                .map_err(|error| io::Error::other(format!("{error}\n{EXAMPLE}")))?
+        }
+        (false, Some(_)) => print_error(&format!(
+            "Arguments for the nodes: {}",
+            shell_command(&given.bare)
+        )),
+        (false, None) => {}
+    }
+    let (workload, case) = prepare(&options, workloads)?;
+    let launch = Launch {
+        program: options.given.case.program.find()?,
+        args: case.args.clone(),
+    };
+    if options.guesses_workload() {
+        print_error(&format!(
+            "Testing with the default workload, {workload}. Choose another one with -w, such as -w broadcast."
+        ));
+    }
+    let ignored = ignored.given();
+    if !ignored.is_empty() {
+        let verb = if ignored.len() == 1 { "has" } else { "have" };
+        print_error(&format!("{} {verb} no effect here", ignored.join(", ")));
+    }
+    runs(
+        &options,
+        workloads,
+        workload,
+        case,
+        NodeKind::Processes(&launch),
+    )
+}
+
+/// Runs the command with nodes that another crate runs.
+///
+/// # Errors
+/// If the options do not fit together, or the results cannot be written.
+pub fn run_elsewhere(
+    options: &TestOptions,
+    workloads: &Workloads,
+    nodes: &dyn RemoteNodes,
+) -> io::Result<ExitCode> {
+    let (workload, case) = prepare(options, workloads)?;
+    runs(options, workloads, workload, case, NodeKind::Remote(nodes))
+}
+
+/// Returns the workload and the case of the options and their schedule. Prints what it assumes and ignores.
+fn prepare(options: &TestOptions, workloads: &Workloads) -> io::Result<(AnyWorkload, Case)> {
+    let (typed, selection) = (&options.given.case, &options.selection);
+    let mut given: Case = typed.to_case().map_err(io::Error::other)?;
+    given.swarm = selection.swarm;
+    let file = typed.schedule.as_deref();
+    let stored: Option<StoredSchedule> = file.map(StoredSchedule::open).transpose()?;
+    let in_file = |error: String| match file {
+        Some(file) => store::named(file)(io::Error::other(error)),
+        None => io::Error::other(error),
+    };
+    let name = typed
+        .workload
+        .as_ref()
+        .or(stored.as_ref().map(|it| &it.schedule.workload));
+    let workload: &AnyWorkload = workloads
+        .get(name.map_or(DEFAULT_WORKLOAD, |it| it))
+        .map_err(in_file)?;
+    let (mut case, mut notes) = (given.clone(), Vec::<String>::new());
+    if let Some(StoredSchedule {
+        schedule,
+        is_shrunk,
+    }) = stored
+    {
+        let recorded: Case = Case::recorded_in(&schedule).map_err(in_file)?;
+        notes = given.replaced(
+            &given.unchecked_plan(workload, 0),
+            &schedule,
+            &recorded,
+            Style::Options,
+        );
+        case = case.replaying(Arc::new(schedule), recorded.clone());
+        case.rules.is_shrunk = is_shrunk;
+        notes.extend(case.lacking(&recorded, case.always.is_some(), Style::Options));
+        let taken: String = shell_command(&case.added_to(&given));
+        notes.extend(
+            (!taken.is_empty()).then(|| format!("Replaying with the recorded options: {taken}")),
+        );
+    }
+    case.rules.role = match (&case.schedule, selection.is_series() || case.swarm) {
+        // In real time, each of several runs keeps the verdict that it has alone, as under Maelstrom.
+        (_, true) if !case.is_virtual() => Role::Alone,
+        (Some(_), _) => Role::Replay,
+        (None, true) => Role::Search,
+        (None, false) => Role::Alone,
+    };
+    given.rules = case.rules;
+    let plan: Plan = fit::checked_plan(&case, workload, file)?;
+    if selection.jobs.is_some() && !case.is_virtual() {
+        return Err(fit::needs_virtual_time("--jobs"));
+    }
+    notes.extend(fit::size_warning(&plan).filter(|_| file.is_none()));
+    notes.extend(given.ignored(&plan, Style::Options));
+    notes.extend(typed.always.iter().rev().skip(1).map(|program| {
+        format!(
+            "--always {} has no effect, because a later --always replaces it",
+            program.display()
+        )
+    }));
+    if !selection.allow_unreached.is_empty() && case.rules.role != Role::Search {
+        notes
+            .push("--allow-unreached has no effect outside of a search in virtual time".to_owned());
+    }
+    notes.iter().for_each(print_error);
+    Ok((workload.clone(), case))
+}
+
+fn runs(
+    options: &TestOptions,
+    workloads: &Workloads,
+    workload: AnyWorkload,
+    case: Case,
+    nodes: NodeKind<'_>,
+) -> io::Result<ExitCode> {
+    let selection = &options.selection;
+    let seeds = Seeds::of(selection, case.schedule.as_ref().map(|it| it.seed))?;
+    let is_parallel: bool = seeds.total() != Some(1) && case.is_virtual();
+    let job = Job {
+        logs: if is_parallel {
+            Logs::temporary()?
+        } else {
+            Logs::in_store()
+        },
+        jobs: is_parallel.then(|| selection.jobs.unwrap_or_else(cores)),
+        kept_options: options.given.others.clone(),
+        schedule_file: options.given.case.schedule.clone(),
+        other_workloads: options.guesses_workload().then_some(workloads),
+        interrupt: signals::interrupt()?,
+        ..Job::new(workload, case, nodes, options.output.clone())
+    };
+    let run = if is_parallel {
+        search::run
+    } else {
+        series::run
+    };
+    Ok(run(&job, selection, &seeds)?.exit_code())
+}

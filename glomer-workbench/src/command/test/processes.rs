@@ -1,0 +1,243 @@
+//! Runs the nodes of a command for a search.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+use std::{fs, io};
+
+use super::job::{Job, Logs};
+use crate::command::stored::live;
+use crate::command::terminal::layout::fitted;
+use crate::drivers::disks::Disks;
+use crate::drivers::process::{cores, stay_on_one_core};
+use crate::drivers::progress::Progress;
+use crate::drivers::run::Run;
+use crate::drivers::virtual_processes::{self, RunControl, StateUse};
+use crate::drivers::{NodeKind, node_names, processes};
+use crate::faults::plan::Plan;
+use crate::faults::schedule::Schedule;
+use crate::outcome::case::Case;
+use crate::outcome::results::Ending;
+use crate::outcome::results::tested::Tested;
+use crate::outcome::search::difference::{self, CAUSES};
+use crate::outcome::search::shrink::{Limits, turns_within};
+use crate::outcome::search::{Nodes, Purpose, locked};
+
+impl Nodes for Job<'_> {
+    fn run(&self, case: Case, plan: Plan, purpose: Purpose) -> io::Result<Tested> {
+        let logs: PathBuf = match purpose {
+            Purpose::Search(thread) => return self.run_seed(case, plan, thread),
+            Purpose::Verdict(thread) => {
+                stay_on_one_core(thread);
+                self.logs.of_shrinking().join(thread.to_string())
+            }
+            Purpose::Page => self.logs.of_shrinking(),
+        };
+        self.judged(case, plan, &logs, purpose == Purpose::Page, None)
+    }
+
+    fn repeat(&self, tested: Tested, thread: usize) -> Tested {
+        if !tested.can_run_again() || tested.run.timing.unrepeatable().is_some() {
+            return tested;
+        }
+        self.progress_of(tested.seed)
+            .set_activity("repeating the run");
+        match self.difference(&tested, &self.logs.of_thread(thread)) {
+            Ok(None) => tested,
+            Ok(Some(difference)) => tested.unrepeatable(format!(
+                "a second run with this seed was different, so the nodes are not deterministic; {CAUSES}. In other \
+                 languages, look for std::random_device and the numbers of child processes. {difference}"
+            )),
+            // A full disk must not hide the failure.
+            Err(error) => tested.amended(|_, remarks| {
+                remarks.warnings.push(format!("the run could not be repeated, so its seed may not repeat it: {error}"));
+            }),
+        }
+    }
+
+    fn limits(&self) -> Option<Limits> {
+        if self.output.no_shrink || self.case.rules.is_shrunk {
+            return None;
+        }
+        let limit = Duration::from_secs(self.output.shrink_limit);
+        let mut limits = Limits::of_turns(turns_within(limit), self.jobs.unwrap_or_else(cores));
+        // The start of such programs takes longer than their turns.
+        if self.clock.takes_long() || self.case.traced == Some(true) {
+            limits.time = limit;
+        }
+        Some(limits)
+    }
+
+    fn is_interrupted(&self) -> bool {
+        self.interrupt.load(Ordering::Relaxed)
+    }
+}
+
+impl Job<'_> {
+    fn progress_of(&self, seed: u64) -> Progress {
+        self.progress.of_seed(self.jobs.map(|_| seed))
+    }
+
+    fn run_seed(&self, case: Case, plan: Plan, thread: usize) -> io::Result<Tested> {
+        let (mut progress, mut live_page) = (self.progress_of(plan.seed), None);
+        if self.jobs.is_some() {
+            stay_on_one_core(thread);
+        }
+        if let Logs::InStore(current) = &self.logs {
+            let dir: PathBuf = self.create_dir()?;
+            progress.print(&fitted(format!(
+                "{} with seed {}, in {}",
+                self.workload,
+                plan.seed,
+                dir.display()
+            )));
+            if !case.is_virtual() {
+                progress.set_follower(Some(live::begin(&case, &dir)?));
+                live_page = Some(dir.clone());
+            }
+            *locked(current) = dir;
+        }
+        let plan: Plan = self.with_changed_messages(&case, plan, thread)?;
+        // A search stores only a few of its runs, so it asks for no states.
+        let tested = self.judged(
+            case,
+            plan,
+            &self.logs.of_thread(thread),
+            self.jobs.is_none(),
+            Some(&mut progress),
+        )?;
+        progress.set_follower(None);
+        live_page.as_deref().map(live::end).transpose()?;
+        Ok(tested)
+    }
+
+    /// Returns the plan with the changes of `--what-if`, and keeps the run without them.
+    fn with_changed_messages(&self, case: &Case, plan: Plan, thread: usize) -> io::Result<Plan> {
+        if case.what_if.is_empty() {
+            return Ok(plan);
+        }
+        let unchanged = Case {
+            what_if: Vec::new(),
+            ..case.clone()
+        };
+        let (logs, kept) = (self.logs.of_thread(thread), self.logs.of_original(thread));
+        let original: Tested =
+            self.judged(unchanged, plan.clone(), &logs, self.jobs.is_none(), None)?;
+        remove(&kept)?;
+        fs::rename(logs, kept)?;
+        // A run without a schedule creates one.
+        let schedule: Schedule = plan
+            .schedule
+            .as_deref()
+            .unwrap_or(&original.run.schedule)
+            .clone();
+        locked(&self.originals).insert(thread, original);
+        let schedule: Schedule = case.what_if.iter().fold(schedule, Schedule::with_message);
+        Arc::new(schedule).plan(&plan).map_err(io::Error::other)
+    }
+
+    /// Repeats a run, and describes the first difference.
+    fn difference(&self, tested: &Tested, logs: &Path) -> io::Result<Option<String>> {
+        // Nodes may use or print the path of their disk, so both runs have the same one.
+        let (first, again) = (logs.with_extension("first"), logs.with_extension("again"));
+        fs::rename(logs, &first)?;
+        let plan = Plan {
+            log_net_send: false,
+            log_net_recv: false,
+            ..tested.plan.clone()
+        };
+        let second = self.record(&tested.case, plan, logs, false, None);
+        if logs.exists() {
+            fs::rename(logs, &again)?;
+        }
+        fs::rename(&first, logs)?;
+        let (second, nodes) = (second?, node_names(&tested.plan)?);
+        let found: Option<String> = match &second.problem {
+            Some(problem) if !problem.depends_on_the_seed() => None,
+            // An early end kills nodes while they may still write.
+            end => difference::between(&tested.run, &second)
+                .or_else(|| difference::between_logs(&nodes, logs, &again, end.is_some())),
+        };
+        remove(&again)?;
+        Ok(found)
+    }
+
+    /// Runs a plan, and judges the run. `states` says whether to record the states of nodes for a page.
+    pub(super) fn judged(
+        &self,
+        case: Case,
+        plan: Plan,
+        logs: &Path,
+        states: bool,
+        mut progress: Option<&mut Progress>,
+    ) -> io::Result<Tested> {
+        remove(logs)?;
+        fs::create_dir_all(logs)?;
+        let run: Run = self.record(&case, plan.clone(), logs, states, progress.as_deref_mut())?;
+        if let Some(progress) = progress {
+            progress.set_activity("checking the history");
+        }
+        let tested = Tested::of(case, plan, run);
+        Disks::new(logs, &node_names(&tested.plan)?)?.remove(tested.ending() == Ending::Valid)?;
+        Ok(tested)
+    }
+
+    fn record(
+        &self,
+        case: &Case,
+        plan: Plan,
+        logs: &Path,
+        states: bool,
+        progress: Option<&mut Progress>,
+    ) -> io::Result<Run> {
+        let (mut quiet, interrupt, log_stderr) =
+            (Progress::new(true), &self.interrupt, self.output.log_stderr);
+        match (self.nodes, case.turn_latency_of(&plan)) {
+            (NodeKind::Remote(nodes), _) => {
+                nodes.run(plan, interrupt, progress.unwrap_or(&mut quiet))
+            }
+            (NodeKind::Processes(launch), None) => processes::run(
+                plan,
+                launch,
+                logs,
+                log_stderr,
+                interrupt,
+                progress.unwrap_or(&mut quiet),
+            ),
+            (NodeKind::Processes(launch), Some(turn_latency)) => {
+                let control = RunControl {
+                    interrupt,
+                    progress,
+                    log_stderr,
+                };
+                let states = StateUse {
+                    recorded: states,
+                    always: case.always.as_ref().map(Path::new),
+                    eventually: case.eventually.as_ref().map(Path::new),
+                };
+                let run = match case.traced {
+                    Some(true) => virtual_processes::run_traced,
+                    _ => virtual_processes::run_any,
+                };
+                run(
+                    &self.clock,
+                    plan,
+                    turn_latency,
+                    launch,
+                    logs,
+                    control,
+                    states,
+                )
+            }
+        }
+    }
+}
+
+/// Removes a folder, if it exists.
+pub(super) fn remove(folder: &Path) -> io::Result<()> {
+    match folder.exists() {
+        true => fs::remove_dir_all(folder),
+        false => Ok(()),
+    }
+}

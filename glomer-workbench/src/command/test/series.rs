@@ -1,0 +1,108 @@
+//! Prints and stores each run: a single one, or a series in real time.
+
+use std::io;
+
+use super::job::Job;
+use super::output::{explain, show};
+use super::saving::Saver;
+use super::seeds::Seeds;
+use crate::command::options::Selection;
+use crate::command::terminal::brief::Paint;
+use crate::command::terminal::layout::{fitted, print, print_error};
+use crate::outcome::results::Ending;
+use crate::outcome::search::summary::Summary;
+use crate::outcome::search::{Observer, Step};
+
+pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Result<Ending> {
+    let search = job.search(
+        Summary::allowing_unreached(&selection.allow_unreached),
+        selection.until_failure,
+    );
+    let mut series = Series {
+        saver: Saver::new(job),
+        // A search draws settings that its seed alone does not repeat.
+        prints_command: selection.is_series()
+            || selection.seed.is_some()
+            || job.case.schedule.is_some(),
+    };
+    search.run(
+        seeds.places(),
+        &|place| job.input(seeds.at(place)),
+        &mut series,
+    )?;
+    let summary = search.summary();
+    if selection.is_series() {
+        print_error(&summary);
+    }
+    if summary.total() > 1 && summary.ending() == Ending::Valid {
+        print_error(&summary.evidence());
+    }
+    Ok(summary.ending())
+}
+
+struct Series<'a> {
+    saver: Saver<'a>,
+    /// Whether each run ends with the whole command that repeats it, and not only with its seed.
+    prints_command: bool,
+}
+
+impl Observer for Series<'_> {
+    fn ran(&mut self, step: &mut Step) -> io::Result<()> {
+        let Job {
+            output, progress, ..
+        } = self.saver.job;
+        progress.clear();
+        show(output, step.place, &step.tested, progress)?;
+        // The smallest run has the better explanation.
+        self.saver.is_explained = !output.json && !step.is_shrunk;
+        if self.saver.is_explained {
+            explain(&step.tested)?;
+        }
+        self.saver.ran(step)
+    }
+
+    fn examined(&mut self, step: &mut Step) -> io::Result<()> {
+        self.saver.examined(step)?;
+        let (Saver { job, dir, .. }, tested) = (&self.saver, &step.tested);
+        if job.output.json {
+            return Ok(());
+        }
+        if let Some(smallest) = &self.saver.smallest {
+            let paint = Paint::of_stdout();
+            print(&format!("{}\n", paint.why(smallest)))?;
+            print(&paint.closing(&Summary::of(tested)))?;
+        } else if step.is_shrunk {
+            explain(tested)?;
+        }
+        if let Some(difference) = &self.saver.difference {
+            job.progress.print_always(difference);
+        }
+        let repeat: String = match self.prints_command {
+            true => format!("\nTo repeat the whole run:\n  {}", job.command(tested, dir)),
+            false => format!(". To repeat the run, add --seed {}", tested.seed),
+        };
+        let lines = [
+            Some(format!(
+                "Full report: {}{repeat}",
+                dir.join("index.html").display()
+            )),
+            // The problem that ended the run is the first and the last message.
+            tested.run.problem.as_ref().map(|it| it.headline()),
+            tested
+                .results
+                .delivery
+                .map(|it| format!("Delivery was {it}.")),
+        ];
+        for line in lines.into_iter().flatten() {
+            job.progress.print_always(&fitted(line));
+        }
+        if step.place == 0 && job.may_speak_another_workload(tested) {
+            job.advise_on_workload()?;
+        }
+        Ok(())
+    }
+
+    fn stopped(&mut self, step: &Step) {
+        self.saver.stopped(step);
+    }
+}
