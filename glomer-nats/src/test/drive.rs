@@ -39,6 +39,7 @@ pub(super) struct LiveCluster {
     pub(super) runtime: Handle,
     pub(super) nats: Nats,
     pub(super) cluster: Cluster,
+    pub(super) carriers: Carriers,
     /// Whether a run may delete the data of services and of temporary disks.
     pub(super) may_delete: AtomicBool,
 }
@@ -70,28 +71,24 @@ impl LiveCluster {
             .iter()
             .map(|name| name.parse())
             .collect::<Result<_, _>>()?;
-        let carriers = Carriers::new(self.nats.clone(), self.cluster.clone());
-        let run = async {
-            self.reserve(&names, &carriers).await?;
-            let mut executing = JoinSet::new();
-            let run = self.run_engine(plan, &names, &carriers, &mut executing, interrupt, progress);
-            let run = run.await;
-            // Always end all faults, and send no orders after that.
-            executing.shutdown().await;
-            join_all(names.iter().map(|name| carriers.leave(name))).await;
-            run
-        };
+        self.reserve(&names).await?;
+        // Later runs find the data of this one.
+        self.may_delete.store(true, Ordering::Relaxed);
+        let mut executing = JoinSet::new();
+        let run = self.run_engine(plan, &names, &mut executing, interrupt, progress);
         let run = run.await;
-        join_all(names.iter().map(|name| carriers.release(name))).await;
+        // Always end all faults, and send no orders after that.
+        executing.shutdown().await;
+        join_all(names.iter().map(|name| self.carriers.leave(name))).await;
         run
     }
 
     /// Reserves all nodes, and checks that the run can begin without data. This disturbs no node.
-    async fn reserve(&self, names: &[Name], carriers: &Carriers) -> Result<()> {
+    pub(super) async fn reserve(&self, names: &[Name]) -> Result<()> {
         let mut records: Vec<NodeRecord> = Vec::new();
         // In order, so that one of two tests gets all nodes.
         for name in names {
-            let record = carriers.reserve(name).await;
+            let record = self.carriers.reserve(name).await;
             records.push(
                 record
                     .map_err(|error| format!("a test begins by killing each node, but {error}"))?,
@@ -102,8 +99,7 @@ impl LiveCluster {
             .iter()
             .map(|it| &*it.cached_info().config.name)
             .collect();
-        // Later runs find the data of this one.
-        let may_delete: bool = self.may_delete.swap(true, Ordering::Relaxed);
+        let may_delete: bool = self.may_delete.load(Ordering::Relaxed);
         leftovers::check(names, &records, &streams, may_delete)
     }
 
@@ -111,11 +107,11 @@ impl LiveCluster {
         &self,
         plan: Plan,
         names: &[Name],
-        carriers: &Carriers,
         executing: &mut JoinSet<()>,
         interrupt: &AtomicBool,
         progress: &mut Progress,
     ) -> Result<Run> {
+        let carriers: &Carriers = &self.carriers;
         let before = try_join_all(names.iter().map(|name| carriers.begin(name))).await?;
         for stream in services::streams_with_data(&self.nats, &self.cluster).await {
             stream.purge().await?;

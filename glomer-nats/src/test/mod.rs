@@ -41,6 +41,7 @@ mod output;
 
 use std::process::ExitCode;
 
+use futures_util::future::join_all;
 use glomer_runtime::driver::NodeName;
 use glomer_workbench::internal::Workloads;
 use glomer_workbench::internal::command::options::TestOptions;
@@ -51,8 +52,8 @@ use tokio::runtime::Handle;
 
 use self::carriers::Carriers;
 use self::drive::LiveCluster;
-use crate::Result;
 use crate::cluster_args::ClusterArgs;
+use crate::{Name, Result};
 
 /// The options of the test.
 #[derive(Debug, clap::Args)]
@@ -138,7 +139,8 @@ async fn tested(args: Args, workloads: Workloads) -> Result<ExitCode> {
     }
     let cluster = place.cluster();
     let nats = place.server.connect("glomer-nats test").await?;
-    let nodes = Carriers::new(nats.clone(), cluster.clone()).nodes().await?;
+    let carriers = Carriers::new(nats.clone(), cluster.clone());
+    let nodes = carriers.nodes().await?;
     let asked = case
         .node_count
         .map(|count| numbered_nodes(0..count))
@@ -154,6 +156,10 @@ async fn tested(args: Args, workloads: Workloads) -> Result<ExitCode> {
     }
     NodeName::of_test(&nodes)
         .map_err(|(_, error)| format!("a node of the cluster {}: {error}", cluster.name()))?;
+    let names: Vec<Name> = nodes
+        .iter()
+        .map(|it| it.parse())
+        .collect::<Result<_, _>>()?;
     let given = &mut options.given.case;
     (given.node_count, given.nodes_file, given.node) = (None, None, Vec::new());
     match given.schedule {
@@ -165,8 +171,16 @@ async fn tested(args: Args, workloads: Workloads) -> Result<ExitCode> {
         runtime: Handle::current(),
         nats,
         cluster,
+        carriers: carriers.clone(),
         may_delete: fresh.into(),
     };
-    let run = move || run_elsewhere(&options, &workloads, &live);
-    Ok(tokio::task::spawn_blocking(run).await??)
+    let test = async {
+        // Each run checks this again. A refusal here leaves no unfinished run in the store.
+        live.reserve(&names).await?;
+        let run = move || run_elsewhere(&options, &workloads, &live);
+        Ok(tokio::task::spawn_blocking(run).await??)
+    };
+    let code: Result<ExitCode> = test.await;
+    join_all(names.iter().map(|name| carriers.release(name))).await;
+    code
 }

@@ -11,9 +11,16 @@ pub(crate) fn test(server: &Server, options: &str) -> Output {
     let (store, url) = (TempDir::new().unwrap(), server.url());
     let words =
         format!("test --server {url} --cluster test --time-limit 1 --rate 30 {options} --store");
-    Output::of(&Vec::from_iter(
+    let output = Output::of(&Vec::from_iter(
         words.split(' ').chain(store.path().to_str()),
-    ))
+    ));
+    // A refused test stores nothing.
+    assert_eq!(
+        store.path().join("latest").exists(),
+        output.code != 255,
+        "{output:?}"
+    );
+    output
 }
 
 fn assert_refused(output: &Output, said: &str) {
