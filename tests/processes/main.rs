@@ -15,6 +15,7 @@ mod machines;
 mod probes;
 mod replay;
 mod same_run;
+mod search;
 mod searched;
 mod stdio;
 mod surroundings;
