@@ -110,4 +110,12 @@ fn a_replay_needs_only_its_program() {
         assert!(text.contains("recorded options: --latency 30.5"), "{text}");
         assert_eq!(kept(), first);
     }
+    let replay = "test --bin node.py --schedule store/latest/schedule.json";
+    // A refused change leaves `latest` as it is, and a fault that never begins does not turn the loss off.
+    assert_eq!(
+        glomer(&place, &format!("{replay} --what-if drop:n0:n9:1")).0,
+        Some(255)
+    );
+    glomer(&place, &format!("{replay} --nemesis loss"));
+    assert_eq!(kept(), first);
 }

@@ -55,12 +55,7 @@ fn a_failed_run_fits_into_the_terminal() {
         if args.starts_with("test -q") {
             // The diagram has its columns, and the command can be copied.
             let joined = text.replace(" \\\n    ", " ");
-            for part in [
-                "     seconds n",
-                "×",
-                "Why: value ",
-                " 10 --schedule store/",
-            ] {
+            for part in ["     seconds n", "×", "Why: value ", " --schedule store/"] {
                 assert!(joined.contains(part), "{part:?} is not in:\n{text}");
             }
         }

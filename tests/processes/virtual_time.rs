@@ -445,7 +445,7 @@ fn an_interrupted_search_reports_its_findings_and_all_nodes_end() {
     let output = interrupt(run);
     assert!(nodes.have_ended());
     let printed = stderr(&output);
-    assert_eq!(output.status.code(), Some(255), "{printed}");
+    assert_eq!(output.status.code(), Some(1), "{printed}");
     assert!(printed.contains("The search was interrupted"), "{printed}");
     let found = place.stored_runs();
     assert!((2..60).contains(&found), "{printed}");
@@ -453,7 +453,7 @@ fn an_interrupted_search_reports_its_findings_and_all_nodes_end() {
     assert!(printed.contains(&tally), "{printed}");
     let table = printed.split("smallest seed").nth(1).expect("a table");
     assert!(table.contains(" is lost"), "{printed}");
-    assert_eq!(stdout(&output), "The run could not be completed.\n");
+    assert_eq!(stdout(&output), "Analysis invalid!\n");
     assert_eq!(temporary_files(), 0);
 }
 

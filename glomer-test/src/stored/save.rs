@@ -94,7 +94,7 @@ pub fn schedule(
 }
 
 /// Writes the results as EDN, as JSON, and as the end of Maelstrom's log.
-fn write_results(dir: &Path, map: &Edn, ending: Ending) -> io::Result<()> {
+pub fn write_results(dir: &Path, map: &Edn, ending: Ending) -> io::Result<()> {
     let text = map.pretty(Edn::RESULTS_WIDTH);
     folder::write(&dir.join("results.edn"), &text)?;
     folder::write(&dir.join(results::FILE), &results::json(map)?)?;

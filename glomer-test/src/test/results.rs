@@ -14,6 +14,7 @@ use crate::internal::without_numbers;
 use crate::outcome::explanation::diagram::Diagram;
 use crate::outcome::explanation::incident::without_backtraces;
 use crate::outcome::explanation::wrap::rows;
+use crate::outcome::judge::Shortfall;
 use crate::outcome::judge::finding::Kind;
 use crate::outcome::judge::rules::ErrorRule;
 use crate::outcome::results::tested::{Tested, WIDTH};
@@ -108,6 +109,7 @@ impl Tests {
         let Some(tested) = &self.refused else {
             self.warnings().iter().for_each(|warning| warn(warning));
             if let (_, Some(shortfall)) = self.summary.verdict() {
+                assert!(shortfall != Shortfall::NoValidRun, "{shortfall}: {self}");
                 fail(format!(
                     "The test fails because {shortfall}.\n{self}\n{}",
                     self.evidence()

@@ -178,7 +178,7 @@ impl Test {
             .filter(|it| Some(it.seed) != explained)
             .map(|it| {
                 format!(
-                    "a second run with seed {} was different, so a failure may not repeat; {}",
+                    "a second run with seed {} was different, so the nodes are not deterministic; {}",
                     it.seed, it.text
                 )
             });

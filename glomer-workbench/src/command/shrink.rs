@@ -196,7 +196,11 @@ fn shrink(job: &Job<'_>, whole: &Tested, dir: &Path) -> io::Result<Option<String
         return Ok(None);
     };
     job.progress.set_activity("shrinking the run");
-    let small: PathBuf = dir.join(SMALLEST);
+    // The user may have shrunk the smallest run further.
+    let (mut small, mut is_nested) = (dir.join(SMALLEST), false);
+    while stored::has_related(&small, SMALLEST) {
+        (small, is_nested) = (small.join(SMALLEST), true);
+    }
     // A damaged smallest run is not worth keeping.
     let earlier: Option<Schedule> = match settings::schedule(&small) {
         Ok(it) if replays.fails(&it.schedule)? || job.is_interrupted() => Some(it.schedule),
@@ -206,11 +210,13 @@ fn shrink(job: &Job<'_>, whole: &Tested, dir: &Path) -> io::Result<Option<String
     let reached: &Schedule = found
         .as_ref()
         .map_or(&whole.run.schedule, |it| &it.schedule);
-    // An interrupted search has not recorded its run for a page.
-    match earlier.filter(|it| parts(it) + usize::from(!job.is_interrupted()) <= parts(reached)) {
+    // Of two equal runs, the new one has the better page, unless its search was interrupted.
+    let wins_tie: bool = is_nested || job.is_interrupted();
+    match earlier.filter(|it| parts(it) < parts(reached) || parts(it) == parts(reached) && wins_tie)
+    {
         None => job.store_smallest(whole, found, dir),
         Some(earlier) => Ok(Some(format!(
-            "The stored smallest run stays ({}), because this search only reached {}.\nReport: {}",
+            "The stored smallest run stays ({}), because this search found no smaller one ({}).\nReport: {}",
             earlier.size(),
             reached.size(),
             small.join("index.html").display()

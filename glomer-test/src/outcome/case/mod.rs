@@ -79,7 +79,6 @@ table! {
     clock: ClockKind, listed(), Applies;
     traced: bool, COMMAND_FLAG, Applies;
     turn_latency: Duration, MILLIS, Applies;
-    disk_latency: Latency, SHAPED_LATENCY, Applies, |plan, it| plan.disk_latency = it;
 
     nemesis: Faults, FAULTS, FaultKinds, |plan, it| plan.faults = it;
     nemesis_interval: Duration, INTERVAL, Faults, |plan, it| plan.nemesis_interval = it;
@@ -100,6 +99,8 @@ table! {
     require_progress: bool, FLAG, Applies, |plan, it| plan.setting.requires_progress = it;
     consistency_models: Vec<ConsistencyModel>, MODELS, Applies, |plan, it| plan.setting.consistency_models = it;
     availability: Availability, parsed(), Applies;
+
+    disk_latency: Latency, SHAPED_LATENCY, Applies, |plan, it| plan.disk_latency = it;
 }
 
 impl Case {

@@ -5,8 +5,8 @@ use std::path::Path;
 use glomer_runtime::sim::{Delivery, Latency};
 
 use super::{Case, InReplay, millis, seconds};
-use crate::faults::LinkKind;
 use crate::faults::plan::Plan;
+use crate::faults::{Duplicate, Fault, LinkKind, Loss};
 use crate::internal::{AnyWorkload, quoted};
 
 /// The way in which a user gives settings.
@@ -94,6 +94,11 @@ impl Case {
         };
         let case = Case {
             disk_latency: Some(Latency::default()),
+            // The faults of the schedule have their probabilities.
+            p_loss: self.p_loss.filter(|_| !self.has_fault(Loss.name())),
+            p_duplicate: self
+                .p_duplicate
+                .filter(|_| !self.has_fault(Duplicate.name())),
             ..self.clone()
         };
         let calls = case

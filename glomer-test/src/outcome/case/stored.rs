@@ -8,9 +8,9 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::{Case, DeliveryOrder, NodeProgram};
-use crate::faults::Needs;
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
+use crate::faults::{Duplicate, Fault, Loss, Needs};
 use crate::internal::ScheduleExt;
 
 /// The turn latency of a stored command that names none: the default of the versions that left it out.
@@ -93,6 +93,20 @@ impl Case {
         recorded
             .probes
             .take_if(|_| self.require_progress == Some(true));
+        // A fault that never begins would turn off a probability that applied during the whole recorded run.
+        for (fault, given, then) in [
+            (Loss.name(), self.p_loss, recorded.p_loss),
+            (Duplicate.name(), self.p_duplicate, recorded.p_duplicate),
+        ] {
+            if given.is_none() && then.is_some() && !recorded.has_fault(fault) {
+                self.nemesis = Some(
+                    self.faults()
+                        .filter(|it| it.name() != fault)
+                        .cloned()
+                        .collect(),
+                );
+            }
+        }
         let possible = recorded
             .faults()
             .filter(|it| self.is_virtual() || it.needs() == Needs::Nothing);

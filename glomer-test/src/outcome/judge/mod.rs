@@ -68,10 +68,16 @@ enum Weight {
 pub fn judge(findings: &[Kind], answers: &Answers, rules: Rules) -> Judgement {
     let has = |kinds: fn(Kind) -> bool| findings.iter().any(|it| kinds(*it));
     let ended_early: bool = has(Kind::ends_the_run);
+    // No replay passes in which nodes answered neither the operations nor the probes.
+    let is_dead: bool =
+        !answers.has_answer && answers.probes == Probes::Absent && has(|kind| kind == Kind::Stuck);
     let kind = |index: usize| findings[index];
     let weight = |index: usize| match ended_early && may_follow_from_early_end(kind(index), answers)
     {
         true => Weight::Nothing,
+        false if kind(index) == Kind::NeverSucceeded && is_dead => {
+            weigh(kind(index), answers, rules).max(Weight::Inconclusive)
+        }
         false => weigh(kind(index), answers, rules),
     };
     let mut ranked: Vec<usize> = (0..findings.len()).collect();

@@ -487,7 +487,7 @@ fn count<K: Ord>(
 /// Sorts what runs had, the most frequent first.
 pub fn by_frequency<K>(all: &BTreeMap<K, Repeated>) -> Vec<&Repeated> {
     let mut all: Vec<&Repeated> = all.values().collect();
-    all.sort_by_key(|it| (Reverse(it.runs), it.seed));
+    all.sort_by_key(|&it| (Reverse(it.runs), it.seed, &it.text));
     all
 }
 

@@ -5,6 +5,7 @@ use std::path::Path;
 
 use crate::drivers;
 use crate::faults::plan::Plan;
+use crate::faults::schedule::Schedule;
 use crate::faults::{LinkKind, Needs};
 use crate::internal::AnyWorkload;
 use crate::internal::limits::MOST_CLIENTS;
@@ -46,6 +47,12 @@ pub(in crate::command) fn checked_plan(
         Some(option) => return Err(needs_virtual_time(option)),
         None => drivers::fits(&plan, Needs::Nothing)?,
     }
+    let unchanged = Schedule {
+        nodes: plan.setting.nodes.clone(),
+        ..Schedule::default()
+    };
+    let changed: Schedule = case.what_if.iter().fold(unchanged, Schedule::with_message);
+    changed.messages().map_err(io::Error::other)?;
     Ok(plan)
 }
 

@@ -139,6 +139,12 @@ fn prepare(options: &TestOptions, workloads: &Workloads) -> io::Result<(AnyWorkl
         case = case.replaying(Arc::new(schedule), recorded.clone());
         case.rules.is_shrunk = is_shrunk;
         notes.extend(case.lacking(&recorded, case.always.is_some(), Style::Options));
+        if case.args.is_empty() && !recorded.args.is_empty() {
+            notes.push(format!(
+                "the recorded nodes had arguments; if this program needs them, add: {}",
+                shell_command(&recorded.node_arguments())
+            ));
+        }
         let taken: String = shell_command(&case.added_to(&given));
         notes.extend(
             (!taken.is_empty()).then(|| format!("Replaying with the recorded options: {taken}")),

@@ -232,6 +232,8 @@ impl Job<'_> {
         case.turn_latency = case.turn_latency_of(plan);
         let further: Vec<String> =
             [self.kept_options.clone(), option("seed", tested.seed)].concat();
+        // The schedule may fill the disk, and the results matter more.
+        save::write_results(dir, &tested.results.map, tested.ending())?;
         save::schedule(
             dir,
             &tested.run.schedule,
