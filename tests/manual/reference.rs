@@ -158,6 +158,7 @@ fn code_in_the_docs_is_part_of_a_program() {
         "challenges",
         "broadcast",
         "tests/manual/snippets",
+        "tests/processes/causes",
         // `tests/new` compiles and runs these.
         "glomer-workbench/src/command/new",
     ];

@@ -7,7 +7,7 @@ use std::process::Command;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-use glomer_runtime::sim::{Delivery, Latency, Program, ms, secs};
+use glomer_runtime::sim::{Latency, Program, ms, secs};
 use glomer_workbench::Test;
 use glomer_workbench::faults::plan::Plan;
 use glomer_workbench::faults::{Kill, Partition, Pause, Skew};
@@ -78,14 +78,13 @@ fn the_printed_line_replays_a_run_of_the_command() {
     let file = file.canonicalize().unwrap();
     let line = format!(
         "Test::new(workloads::Broadcast::default()).latency(Latency::constant(ms(50)))\
-         .delivery(Delivery::InTurn).turn_latency(Duration::from_secs_f64(0.002))\
+         .turn_latency(Duration::from_secs_f64(0.002))\
          .recovery_time(Duration::from_secs_f64(1.0)).disk_latency(Latency::constant(ms(0)))\
          .schedule_file({file:?}).run::<State>().assert_valid();"
     );
     assert!(text.contains(&line), "{line}\n{text}");
     let tests = Test::new(workloads::Broadcast::default())
         .latency(Latency::constant(ms(50)))
-        .delivery(Delivery::InTurn)
         .turn_latency(Duration::from_secs_f64(0.002))
         .recovery_time(Duration::from_secs_f64(1.0))
         .disk_latency(Latency::constant(ms(0)))
