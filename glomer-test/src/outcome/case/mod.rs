@@ -1,6 +1,6 @@
 //! The input of a run. The command, `Test`, a challenge and a stored run each fill a [`Case`].
 //!
-//! A seed [draws](Case::draw) what the user left open, and a [replay](Case::replaying) takes it from its
+//! A seed [draws](Case::of_seed) what the user left open, and a [replay](Case::replaying) takes it from its
 //! schedule. The complete case gives the [plan](Case::plan) of the engine.
 
 mod draw;
