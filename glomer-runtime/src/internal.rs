@@ -2,7 +2,6 @@
 //! version.
 
 pub use crate::node::{StateBudget, log_to_running_node, timed_out_request};
-pub use crate::sim::changes::MessageChangeExt;
 pub use crate::sim::changes::{LONGEST, up_to_a_year};
 pub use crate::sim::check::chosen_seed;
 pub use crate::sim::check::{quoted, state_budget};

@@ -278,6 +278,10 @@ fn shrinking_and_the_printed_command_keep_the_check_after_the_faults() {
     let (code, again) = place.glomer(&without);
     assert_eq!(code, Some(0), "{again}");
     assert!(again.contains("recorded with --eventually"), "{again}");
+    assert!(
+        again.contains("Valid, but the replay lacks the recorded --eventually."),
+        "{again}"
+    );
 }
 
 #[test]

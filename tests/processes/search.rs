@@ -3,6 +3,7 @@
 use std::fs;
 
 use glomer_tests::place::Place;
+use serde_json::{Value, json};
 
 const TEST: &str = "test -w broadcast --clock virtual --node-count 1 --time-limit 3 --rate 20 --seed 1 --probes false --bin node.py";
 
@@ -43,6 +44,7 @@ fn panics_at_two_places_are_two_kinds_and_each_is_explained_by_its_first_seed() 
             "{text}"
         );
         assert_eq!(text.matches("Why:").count(), 2, "{text}");
+        assert_eq!(text.matches("To repeat this run:").count(), 2, "{text}");
         let lines = text
             .lines()
             .filter(|it| it.starts_with("seed ") || it.starts_with("Why:"));
@@ -118,4 +120,55 @@ fn a_replay_needs_only_its_program() {
     );
     glomer(&place, &format!("{replay} --nemesis loss"));
     assert_eq!(kept(), first);
+}
+
+#[test]
+fn shrinking_again_deletes_no_file() {
+    let place = Place::new();
+    losing_node(&place, 0);
+    glomer(&place, TEST);
+    fs::write(place.0.path().join("store/latest/smallest/notes"), "mine").unwrap();
+    glomer(&place, "shrink");
+    assert_eq!(place.kept("smallest-1/notes"), "mine");
+    // `glomer shrink DIR/smallest` stores its result there.
+    let dir = place.0.path().join("store/latest");
+    fs::rename(dir.join("smallest-1"), dir.join("smallest/smallest")).unwrap();
+    let (_, text) = glomer(&place, "shrink");
+    assert!(text.contains("smallest/smallest/index.html"), "{text}");
+    place.node(&[]);
+    let (_, text) = glomer(&place, "shrink");
+    assert!(text.contains("does not fail with this program"), "{text}");
+}
+
+#[test]
+fn a_replay_names_each_input_that_it_ignores() {
+    let place = Place::new();
+    place.node(&[]);
+    glomer(
+        &place,
+        &format!("{TEST} --node-count 2 --nemesis pause --nemesis-interval 0.5 -- own"),
+    );
+    let mut schedule: Value = serde_json::from_str(&place.kept("schedule.json")).unwrap();
+    schedule["faults"] =
+        json!([{"fault": "pause", "value": "nil", "begin": 9, "effects": [{"pause": "n0"}]}]);
+    schedule["operations"][1]["at"] = json!(9);
+    schedule["arguments"]
+        .as_array_mut()
+        .unwrap()
+        .insert(1, json!("--latncy=5"));
+    fs::write(place.0.path().join("edited.json"), schedule.to_string()).unwrap();
+    let (_, text) = glomer(
+        &place,
+        "test --bin node.py --schedule edited.json --what-if deliver:n0:n1:1 --what-if drop:n0:n1:1",
+    );
+    for expected in [
+        "faults[0] of the schedule has no effect",
+        "operations[1] of the schedule has no effect",
+        "\"--latncy\" in \"arguments\"",
+        "drop:n0:n1:1 has no effect, since the run already has deliver:n0:n1:1",
+        "add: -- own",
+    ] {
+        assert!(text.contains(expected), "{expected}\n{text}");
+    }
+    assert_eq!(text.matches("in \"arguments\"").count(), 1, "{text}");
 }

@@ -335,10 +335,11 @@ fn why<Op, Output>(
         .iter()
         .flat_map(|(lower, upper)| [*lower, *upper]);
     let nearest = ends.min_by_key(|end| (end - read).abs())?;
-    let (by, way) = (
-        (nearest - read).abs(),
-        if read < nearest { "low" } else { "high" },
-    );
+    let by: i128 = (nearest - read).abs();
+    let (way, kind) = match read < nearest {
+        true => ("low", "the sum of n# is # too low"),
+        false => ("high", "the sum of n# is # too high"),
+    };
     let sum: i128 = added.iter().map(|(_, delta)| delta).sum();
     let mut right = acknowledged(added.len(), sum);
     if let ([(lowest, _), ..], [.., (_, highest)]) = (acceptable, acceptable)
@@ -347,6 +348,7 @@ fn why<Op, Output>(
         right += &format!(" Others may have taken effect, so {lowest} to {highest} are correct.");
     }
     let reason = Reason::new(format!("the sum of {who} is {by} too {way}"))
+        .of_kind(kind)
         .because(
             format!("{who} returned {read} at {at} (operation {index})."),
             [index],

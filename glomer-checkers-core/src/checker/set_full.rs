@@ -434,7 +434,7 @@ fn lost_or_never_read<Op, Output, E: Clone + Into<Edn>>(
         .last_present
         .and_then(|read| begun_at(history, read));
     let read = begun_at(history, *absent);
-    let mut reason = Reason::new(format!("value {shown} is lost"));
+    let mut reason = Reason::new(format!("value {shown} is lost")).of_kind("value # is lost");
     if let Some(known) = known {
         reason = reason.says(known);
     }

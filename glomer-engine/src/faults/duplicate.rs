@@ -20,6 +20,10 @@ impl Fault for Duplicate {
         "messages between nodes arrive twice"
     }
 
+    fn ignores_targets(&self) -> bool {
+        true
+    }
+
     fn begin(&self, plan: &Plan, _: &Rng) -> Strike {
         let p = plan.p_duplicate.unwrap_or(DEFAULT_PROBABILITY);
         Strike {

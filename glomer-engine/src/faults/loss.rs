@@ -20,6 +20,10 @@ impl Fault for Loss {
         "messages between nodes get lost"
     }
 
+    fn ignores_targets(&self) -> bool {
+        true
+    }
+
     fn begin(&self, plan: &Plan, _: &Rng) -> Strike {
         let p = plan.p_loss.unwrap_or(DEFAULT_PROBABILITY);
         Strike {

@@ -22,6 +22,10 @@ impl Fault for OneWayPartition {
         "some nodes do not receive the messages of others, or others do not receive theirs"
     }
 
+    fn ignores_targets(&self) -> bool {
+        true
+    }
+
     fn begin(&self, plan: &Plan, rng: &Rng) -> Strike {
         let nodes = &plan.setting.nodes;
         let deaf = rng.below(2) == 0;

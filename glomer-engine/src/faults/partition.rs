@@ -21,6 +21,10 @@ impl Fault for Partition {
         "nodes cannot reach each other"
     }
 
+    fn ignores_targets(&self) -> bool {
+        true
+    }
+
     fn begin(&self, plan: &Plan, rng: &Rng) -> Strike {
         let nodes = plan.setting.nodes.len();
         let mut split = Split::ALL[rng.below(Split::ALL.len() as u64) as usize];

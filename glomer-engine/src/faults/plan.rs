@@ -255,6 +255,12 @@ pub trait Fault: fmt::Debug + Send + Sync {
         self.begin(plan, rng)
     }
 
+    /// Returns whether the fault strikes the same nodes whether or not a run must keep a majority.
+    #[doc(hidden)]
+    fn ignores_targets(&self) -> bool {
+        false
+    }
+
     /// Returns whether the user asked for the fault only through a set, such as [`all`](super::all).
     #[doc(hidden)]
     fn is_of_set(&self) -> bool {

@@ -471,7 +471,7 @@ fn write_lines(items: &[impl Serialize], output: &mut impl Write) -> io::Result<
 /// so some names of faults are reserved.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Meaning {
-    /// A fault whose effects mean what they say.
+    /// A fault that applies its effects unchanged.
     Plain,
     /// A fault whose partition holds messages.
     Hold,

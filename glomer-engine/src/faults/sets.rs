@@ -103,6 +103,10 @@ impl Fault for Member {
         self.0.end(plan)
     }
 
+    fn ignores_targets(&self) -> bool {
+        self.0.ignores_targets()
+    }
+
     fn is_of_set(&self) -> bool {
         true
     }

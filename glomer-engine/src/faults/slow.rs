@@ -26,6 +26,10 @@ impl Fault for Slow {
         "messages between nodes take ten times as long"
     }
 
+    fn ignores_targets(&self) -> bool {
+        true
+    }
+
     fn begin(&self, plan: &Plan, _: &Rng) -> Strike {
         let effect = if plan.latency.mean().is_zero() {
             Effect::Latency(Latency::constant(LATENCY))

@@ -26,6 +26,10 @@ impl Fault for Wipe {
         ("wipe".into(), "start-wiped".into())
     }
 
+    fn ignores_targets(&self) -> bool {
+        true
+    }
+
     fn begin(&self, plan: &Plan, rng: &Rng) -> Strike {
         Strike::of_nodes(Target::Minority, plan, rng, Effect::Wipe)
     }

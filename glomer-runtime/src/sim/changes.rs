@@ -206,14 +206,27 @@ impl<T> Changes<T> {
         }
     }
 
-    /// Describes the changes to messages that no node sent.
+    /// Describes the changes to messages that no node sent, or that have another fate from an earlier change.
     pub(super) fn unused(&self) -> impl Iterator<Item = String> {
-        let unused = self.all.iter();
-        let unused = unused.filter(|(change, sent)| *sent < change.number);
-        unused.map(|(change, sent)| {
-            let MessageChange { from, to, .. } = change;
-            let messages = if *sent == 1 { "message" } else { "messages" };
-            format!("{change} has no effect, since {from} sent only {sent} {messages} to {to}")
+        self.all.iter().filter_map(|(change, sent)| {
+            let MessageChange {
+                from, to, number, ..
+            } = change;
+            if sent < number {
+                let messages = if *sent == 1 { "message" } else { "messages" };
+                return Some(format!(
+                    "{change} has no effect, since {from} sent only {sent} {messages} to {to}"
+                ));
+            }
+            let (first, _) = self
+                .all
+                .iter()
+                .find(|(it, _)| (&it.from, &it.to, &it.number) == (from, to, number))?;
+            (first != change).then(|| {
+                format!(
+                    "{change} has no effect, since the run already has {first}; remove one of them"
+                )
+            })
         })
     }
 
@@ -269,8 +282,3 @@ impl<T> Changes<T> {
         Some(passage)
     }
 }
-
-/// The methods of [`MessageChange`] that are not part of the API.
-pub trait MessageChangeExt {}
-
-impl MessageChangeExt for MessageChange {}

@@ -29,7 +29,7 @@ pub struct FailedCluster<'a> {
     pub states: Vec<(Duration, usize, String)>,
     /// The last timers that nodes ran: their time, the index of the node, and the timer in words.
     pub timers: Vec<(Duration, usize, String)>,
-    /// The last ends of nodes: their time, the index of the node, and what they undid.
+    /// The last crashes: their time, the index of the node, and its lost writes and messages.
     pub crashes: Vec<(Duration, usize, Crash)>,
     /// The invariant that broke, if one did.
     pub violation: Option<&'a Violation>,

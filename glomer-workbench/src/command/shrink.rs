@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use crate::command::options::Output;
 use crate::command::options::program::{self, ProgramOptions};
+use crate::command::options::{Output, SHRINK_LIMIT};
 use crate::command::stored;
 use crate::command::stored::consent;
 use crate::command::stored::scratch::Scratch;
@@ -51,7 +51,7 @@ pub struct Args {
     pub yes: bool,
 
     /// Limit of the search, in seconds. It works like --shrink-limit of `glomer test`
-    #[arg(long, value_name = "SECONDS", default_value_t = 30, value_parser = crate::command::options::positive::<u64>)]
+    #[arg(long, value_name = "SECONDS", default_value_t = SHRINK_LIMIT, value_parser = crate::command::options::positive::<u64>)]
     pub limit: u64,
 
     /// Do not show progress
@@ -92,6 +92,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         )));
     }
     let (workload, recorded) = settings::of_run(dir, &schedule, workloads)?;
+    let was_virtual: bool = recorded.is_virtual();
     // The schedule has the changes to messages.
     let mut case = Case {
         clock: Some(ClockKind::Virtual),
@@ -161,9 +162,14 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
                 dir.display()
             )));
         }
+        let how: &str = match was_virtual {
+            true => "with this program, so there is nothing to shrink",
+            false => {
+                "in virtual time. In real time, it may fail, since messages arrive in another order each time"
+            }
+        };
         return Err(io::Error::other(format!(
-            "the schedule of {} does not fail in virtual time. In real time, it may fail, \
-             since messages arrive in another order each time",
+            "the schedule of {} does not fail {how}",
             dir.display()
         )));
     }
@@ -214,7 +220,15 @@ fn shrink(job: &Job<'_>, whole: &Tested, dir: &Path) -> io::Result<Option<String
     let wins_tie: bool = is_nested || job.is_interrupted();
     match earlier.filter(|it| parts(it) < parts(reached) || parts(it) == parts(reached) && wins_tie)
     {
-        None => job.store_smallest(whole, found, dir),
+        None => {
+            if found.is_ok() && stored::has_related(dir, SMALLEST) {
+                job.progress.print(&format!(
+                    "The earlier smallest run is now in {}",
+                    set_aside(dir)?.display()
+                ));
+            }
+            job.store_smallest(whole, found, dir)
+        }
         Some(earlier) => Ok(Some(format!(
             "The stored smallest run stays ({}), because this search found no smaller one ({}).\nReport: {}",
             earlier.size(),
@@ -222,6 +236,16 @@ fn shrink(job: &Job<'_>, whole: &Tested, dir: &Path) -> io::Result<Option<String
             small.join("index.html").display()
         ))),
     }
+}
+
+/// Renames the folder of the smallest run, in which the user may have edited or added files. Returns its new path.
+fn set_aside(dir: &Path) -> io::Result<PathBuf> {
+    let mut names = (1..u64::MAX).map(|number| dir.join(format!("{SMALLEST}-{number}")));
+    let free: PathBuf = names
+        .find(|it| it.symlink_metadata().is_err())
+        .expect("a name is free");
+    std::fs::rename(dir.join(SMALLEST), &free).map_err(store::named(&free))?;
+    Ok(free)
 }
 
 /// Checks that the command has all faults of a schedule.

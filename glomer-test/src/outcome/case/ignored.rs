@@ -3,7 +3,7 @@
 use super::{Case, InReplay, Style, seconds};
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
-use crate::faults::{Duplicate, Fault, LinkKind, Loss, OneWayPartition, Partition, Slow, Wipe};
+use crate::faults::{Duplicate, Fault, LinkKind, Loss};
 use crate::internal::counted;
 use crate::outcome::judge::rules::Role;
 use crate::workloads::{Broadcast, Kafka, TxnListAppend, TxnRwRegister, Workload};
@@ -161,7 +161,9 @@ impl Case {
                 faults(),
             ),
         ];
-        warnings(rules, style)
+        let mut all: Vec<String> = warnings(rules, style);
+        all.extend(past_the_time_limit(schedule));
+        all
     }
 
     /// Returns a warning for each condition of the `recorded` run that this replay could not take from it.
@@ -198,18 +200,25 @@ impl Case {
     }
 }
 
+/// Returns a warning for the first operation and the first fault of an edited schedule that never begin.
+fn past_the_time_limit(schedule: &Schedule) -> impl Iterator<Item = String> {
+    let limit = schedule.time_limit;
+    let operation = schedule.operations.iter().position(|it| it.at >= limit);
+    let fault = schedule
+        .faults
+        .iter()
+        .position(|it| it.is_fault() && it.begin >= limit);
+    [("operations", operation), ("faults", fault)].into_iter().filter_map(move |(list, index)| {
+        Some(format!(
+            "{list}[{}] of the schedule has no effect, because the run ends at {} s; raise \"time-limit\" in the file",
+            index?, seconds(limit)
+        ))
+    })
+}
+
 /// Returns whether the plan has a fault that may strike either a minority of the nodes or more.
 pub(super) fn strikes_nodes(plan: &Plan) -> bool {
-    let others: [&dyn Fault; 6] = [
-        &Partition,
-        &OneWayPartition,
-        &Loss,
-        &Duplicate,
-        &Slow,
-        &Wipe,
-    ];
-    let mut faults = plan.faults.iter();
-    plan.setting.nodes.len() > 2 && faults.any(|it| others.iter().all(|o| o.name() != it.name()))
+    plan.setting.nodes.len() > 2 && plan.faults.iter().any(|it| !it.ignores_targets())
 }
 
 /// Returns whether the nodes get time to recover, because something examines them afterwards.

@@ -58,6 +58,8 @@ table! {
         pub swarm: bool,
         /// The operations and faults to replay.
         pub schedule: Option<Arc<Schedule>>,
+        /// The options with checks that the recorded run had, and that this replay lacks.
+        pub omitted_checks: Vec<&'static str>,
         /// The rules by which the run is judged.
         pub rules: Rules,
         /// What the seed drew, for people: `latency 17 ms`.

@@ -68,17 +68,12 @@ enum Weight {
 pub fn judge(findings: &[Kind], answers: &Answers, rules: Rules) -> Judgement {
     let has = |kinds: fn(Kind) -> bool| findings.iter().any(|it| kinds(*it));
     let ended_early: bool = has(Kind::ends_the_run);
-    // No replay passes in which nodes answered neither the operations nor the probes.
-    let is_dead: bool =
-        !answers.has_answer && answers.probes == Probes::Absent && has(|kind| kind == Kind::Stuck);
+    let is_stuck: bool = has(|kind| kind == Kind::Stuck);
     let kind = |index: usize| findings[index];
     let weight = |index: usize| match ended_early && may_follow_from_early_end(kind(index), answers)
     {
         true => Weight::Nothing,
-        false if kind(index) == Kind::NeverSucceeded && is_dead => {
-            weigh(kind(index), answers, rules).max(Weight::Inconclusive)
-        }
-        false => weigh(kind(index), answers, rules),
+        false => weigh(kind(index), answers, rules, is_stuck),
     };
     let mut ranked: Vec<usize> = (0..findings.len()).collect();
     ranked.sort_by_key(|index| kind(*index));
@@ -142,10 +137,10 @@ fn may_follow_from_early_end(kind: Kind, answers: &Answers) -> bool {
     }
 }
 
-fn weigh(kind: Kind, answers: &Answers, rules: Rules) -> Weight {
+fn weigh(kind: Kind, answers: &Answers, rules: Rules, is_stuck: bool) -> Weight {
     let is_alone: bool = rules.role == Role::Alone;
     let shows_nothing: Weight = match rules.role {
-        Role::Replay if passes_as_replay(answers, rules) => Weight::Caveat,
+        Role::Replay if passes_as_replay(answers, rules, is_stuck) => Weight::Caveat,
         _ => Weight::Inconclusive,
     };
     match kind {
@@ -188,10 +183,10 @@ fn is_hopeless(answers: &Answers, rules: Rules) -> bool {
 }
 
 /// Returns whether a replay that shows nothing passes, as a smallest run must once its failure is gone.
-fn passes_as_replay(answers: &Answers, rules: Rules) -> bool {
+fn passes_as_replay(answers: &Answers, rules: Rules, is_stuck: bool) -> bool {
     let is_small: bool = rules.is_shrunk || answers.operations <= SMALL;
-    let is_mute: bool =
-        !answers.has_answer && !answers.has_faults && answers.missing > Some(Missing::Refused);
+    let is_mute: bool = !answers.has_answer
+        && (is_stuck || !answers.has_faults && answers.missing > Some(Missing::Refused));
     match answers.probes {
         _ if answers.lacks_final => false,
         Probes::Passed => is_small || why_inconclusive(answers) != Inconclusive::Undecided,

@@ -102,6 +102,7 @@ fn each_role_gives_its_verdict() {
         (&[Stuck], all(), "but but but"),
         (&[Doubt], all(), "but but but"),
         (&[UnusedOption], all(), "but but but"),
+        (&[Stuck, NeverSucceeded], none(3, Failed).with_faults(), "nothing nothing nothing"),
         // An early end explains what is missing, but no broken promise.
         (&[CutShort], all(), "cut cut cut"),
         (&[RefusedStart, NodeError], none(0, None), "cut cut cut"),

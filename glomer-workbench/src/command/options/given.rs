@@ -99,7 +99,7 @@ mod tests {
         let workload = AnyWorkload::new(TxnListAppend::default());
         let [shown, mut used]: [Plan; 2] =
             [of_help, Case::default()].map(|it| it.plan(&workload, 1).unwrap());
-        // The help says in words what it means to omit these two.
+        // An omitted --concurrency or --recovery-time differs from a given default, as their help explains.
         (used.setting.concurrency, used.setting.limits_recovery) = (5, true);
         assert_eq!(format!("{shown:?}"), format!("{used:?}"));
     }

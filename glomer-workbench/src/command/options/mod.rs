@@ -7,6 +7,7 @@ pub mod program;
 use std::path::PathBuf;
 
 use clap::builder::{PossibleValue, PossibleValuesParser};
+use clap::{Args, Command};
 
 pub use self::case::CaseOptions;
 pub(super) use self::case::DEFAULT_WORKLOAD;
@@ -18,7 +19,7 @@ use crate::outcome::case::forms::positive_up_to;
 use crate::outcome::results::Ending;
 
 /// Default limit of shrinking, in seconds.
-const SHRINK_LIMIT: u64 = 30;
+pub(super) const SHRINK_LIMIT: u64 = 30;
 
 const USAGE: &str = "\
     glomer test [OPTIONS] --bin <PATH> [-- <ARGS>...]\n       \
@@ -49,6 +50,27 @@ pub struct TestOptions {
 }
 
 impl TestOptions {
+    /// Returns the long options of a stored command that this command does not know.
+    pub(super) fn unknown_in<'a>(&self, words: &'a [String]) -> impl Iterator<Item = &'a str> {
+        let command: Command = Ignored::augment_args(TestOptions::augment_args(Command::new("")));
+        let is_known = move |name: &str| {
+            let mut names = command.get_arguments().flat_map(|it| {
+                it.get_all_aliases()
+                    .into_iter()
+                    .flatten()
+                    .chain(it.get_long())
+            });
+            names.any(|it| it == name)
+        };
+        let options = words
+            .iter()
+            .take_while(|it| *it != "--")
+            .filter(|it| !self.given.others.contains(it));
+        options
+            .filter_map(|it| it.split('=').next())
+            .filter(move |it| it.strip_prefix("--").is_some_and(|name| !is_known(name)))
+    }
+
     /// Returns whether neither the user nor a schedule names the workload.
     pub(super) fn guesses_workload(&self) -> bool {
         self.given.case.workload.is_none() && self.given.case.schedule.is_none()

@@ -42,7 +42,7 @@ impl StoredRun {
     }
 }
 
-/// The folder of a run, and what is needed to read it.
+/// The folder of a run, with the known workloads and a place to unpack its logs.
 #[derive(Clone, Copy)]
 pub(super) struct Folder<'a> {
     pub(super) dir: &'a Path,

@@ -26,7 +26,7 @@ use crate::drivers::process::{Launch, cores};
 use crate::drivers::{NodeKind, RemoteNodes};
 use crate::faults::plan::Plan;
 use crate::internal::stored::schedule::StoredSchedule;
-use crate::internal::{AnyWorkload, Workloads};
+use crate::internal::{AnyWorkload, ScheduleExt, Workloads};
 use crate::outcome::case::{Case, Style};
 use crate::outcome::judge::rules::Role;
 use crate::report::store;
@@ -136,9 +136,14 @@ fn prepare(options: &TestOptions, workloads: &Workloads) -> io::Result<(AnyWorkl
             &recorded,
             Style::Options,
         );
+        notes.extend(options.unknown_in(schedule.command()).map(|it| format!("{it:?} in \"arguments\" of the schedule has no effect, because it is not an option of a run")));
         case = case.replaying(Arc::new(schedule), recorded.clone());
         case.rules.is_shrunk = is_shrunk;
         notes.extend(case.lacking(&recorded, case.always.is_some(), Style::Options));
+        let checks = recorded.state_checks().map(|(name, _)| name);
+        case.omitted_checks = checks
+            .filter(|name| given.state_checks().all(|it| it.0 != *name))
+            .collect();
         if case.args.is_empty() && !recorded.args.is_empty() {
             notes.push(format!(
                 "the recorded nodes had arguments; if this program needs them, add: {}",

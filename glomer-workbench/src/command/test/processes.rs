@@ -174,7 +174,13 @@ impl Job<'_> {
     ) -> io::Result<Tested> {
         remove(logs)?;
         fs::create_dir_all(logs)?;
-        let run: Run = self.record(&case, plan.clone(), logs, states, progress.as_deref_mut())?;
+        let mut run: Run =
+            self.record(&case, plan.clone(), logs, states, progress.as_deref_mut())?;
+        run.doubts.extend(
+            case.omitted_checks
+                .iter()
+                .map(|it| format!("the replay lacks the recorded --{it}")),
+        );
         if let Some(progress) = progress {
             progress.set_activity("checking the history");
         }

@@ -10,6 +10,7 @@ use super::job::{Job, Logs};
 use super::output::{announce, print_verdict};
 use super::processes::remove;
 use crate::command::explain;
+use crate::command::options::SHRINK_LIMIT;
 use crate::command::stored::consent;
 use crate::command::stored::page_cache;
 use crate::command::terminal::shell::{shell_command, this_program};
@@ -209,7 +210,7 @@ impl Job<'_> {
         if is_smallest || self.is_interrupted() {
             return String::new();
         }
-        let limit: u64 = self.output.shrink_limit.saturating_mul(4).max(30);
+        let limit: u64 = self.output.shrink_limit.saturating_mul(4).max(SHRINK_LIMIT);
         let words = vec!["shrink".to_owned(), dir.display().to_string()];
         let command: String =
             shell_command(&[this_program(), words, option("limit", limit)].concat());

@@ -132,7 +132,13 @@ impl Printer<'_> {
             .as_ref()
             .filter(|_| tested.fails_with_any_seed());
         // The first run of each kind has its reason, also if it could not be shrunk.
-        let why = (step.of_its_kind == 1 && problem.is_none()).then(|| tested.why());
+        let why = (step.of_its_kind == 1 && problem.is_none()).then(|| {
+            format!(
+                "{}\nTo repeat this run:\n  {}",
+                tested.why(),
+                job.command(tested, dir)
+            )
+        });
         let texts = [
             problem.map(|problem| format!("\n{problem}")),
             (!job.output.quiet).then(|| {
