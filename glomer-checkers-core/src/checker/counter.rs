@@ -281,9 +281,12 @@ pub(crate) fn impossible_sum<Op, Output>(
     what: impl Fn(&Operation<Op, Output>) -> Option<CounterOp>,
 ) -> Option<Reason> {
     let mut events: Vec<(Moment, CounterOp, &Operation<Op, Output>)> = Vec::new();
+    let mut refused: Vec<(&Operation<Op, Output>, i64)> = Vec::new();
     for operation in history {
         match what(operation) {
-            Some(CounterOp::Add(_)) if matches!(operation.outcome, Outcome::Fail) => {}
+            Some(CounterOp::Add(delta)) if matches!(operation.outcome, Outcome::Fail) => {
+                refused.push((operation, delta))
+            }
             Some(add @ CounterOp::Add(_)) => events.push((operation.invoked, add, operation)),
             Some(read @ CounterOp::Read(_)) => {
                 events.extend(operation.completed.map(|end| (end, read, operation)));
@@ -306,7 +309,19 @@ pub(crate) fn impossible_sum<Op, Output>(
                      allowed {least} to {most}."
                 );
                 let reason = Reason::new("a read returned an impossible sum");
-                let reason = reason.because(text, [index]);
+                let mut reason = reason.because(text, [index]);
+                let explains = |delta: i64| (least..=most).contains(&(sum - i128::from(delta)));
+                if let Some((addition, delta)) = refused
+                    .iter()
+                    .find(|(it, delta)| it.invoked < at && explains(*delta))
+                {
+                    let text = format!(
+                        "An addition of {delta} would explain it, but {} refused it with a definite error, which \
+                         promises that nothing changed.",
+                        history.who(addition.process)
+                    );
+                    reason = reason.because(text, [addition.invoked.index]);
+                }
                 return Some(if history.is_foreign() {
                     reason
                 } else {

@@ -45,7 +45,7 @@ impl Crash {
     /// The advice for an invariant that broke after a crash that [`was_seen`](Crash::was_seen).
     #[doc(hidden)]
     pub const ADVICE: &str = "The invariant saw a turn that this crash undid. If it remembers states, \
-                              let it remember only turns with `Turn::is_durable`.";
+                              let it remember only `Turn::state`, in turns with `Turn::is_durable`.";
 
     pub(super) fn new(cause: CrashCause) -> Crash {
         Crash {

@@ -44,7 +44,8 @@ impl<S: 'static> Turn<'_, S> {
     }
 
     /// Passes the state of each running node to `look`, with the name of the node, in the order of
-    /// the nodes. This node is among them.
+    /// the nodes. This node is among them. A crash may undo the states of the others, whatever
+    /// [`is_durable`](Turn::is_durable) says.
     pub fn each_state(&self, mut look: impl FnMut(&str, &S)) {
         for (index, name) in self.host.names().iter().enumerate() {
             self.host.look_at(index, &mut |state| {

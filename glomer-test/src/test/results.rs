@@ -173,7 +173,7 @@ impl Tests {
         let _ = write!(end, "To repeat this run: {}", command_for(tested.seed));
         let way_to_all = match (&self.shrunk, screen.is_endless) {
             (Some(_), false) => "The command below prints all.",
-            (Some(_), true) => "All messages are above.",
+            (Some(_), true) => "The first diagram has all.",
             (None, _) => "The report has all.",
         };
         let diagram = Diagram::of(shown, WIDTH);

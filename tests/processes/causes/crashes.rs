@@ -1,5 +1,7 @@
 //! Each way in which a simulated node loses a write.
 
+use std::collections::BTreeMap;
+
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Cluster, Health, Latency, Turn, ms, secs};
 use glomer_workbench::{Test, faults, workloads};
@@ -14,11 +16,15 @@ struct Ids {
     last: u64,
     never_writes: bool,
     panics: bool,
+    loads_text: bool,
 }
 
 #[handler("init")]
 fn init(ids: &mut Ids, cx: &Context) -> Result<(), Error> {
     cx.end_on_panic();
+    if ids.loads_text {
+        cx.disk().load::<String>("last")?;
+    }
     ids.last = cx.disk().load("last")?.unwrap_or(0);
     Ok(())
 }
@@ -82,7 +88,8 @@ fn a_kill_undoes_a_turn() {
 
 #[test]
 fn the_guard_of_the_manual_is_enough() {
-    let guarded = |highest: &mut u64, turn: &Turn<'_, Ids>| {
+    let guarded = |by_node: &mut BTreeMap<String, u64>, turn: &Turn<'_, Ids>| {
+        let highest = by_node.entry(turn.node.to_owned()).or_default();
         assert!(turn.state.last >= *highest, "the counter went back");
         if turn.is_durable {
             *highest = turn.state.last;
@@ -90,6 +97,7 @@ fn the_guard_of_the_manual_is_enough() {
     };
     let test = slow_disk()
         .nemesis((faults::Kill, faults::FailingDisk))
+        .nodes(2)
         .seeds(0..10);
     test.always(guarded).run::<Ids>().assert_valid();
 }
@@ -137,6 +145,10 @@ fn a_node_that_never_writes_gets_no_hint() {
         ..Ids::default()
     }));
     assert!(!text.contains(HINT) && !text.contains("lost its"));
+    assert_in_order(
+        &text,
+        &["Why: ", "n0 was killed. It kept only what was on its disk."],
+    );
 }
 
 #[test]
@@ -163,4 +175,14 @@ fn a_cluster_names_the_undone_turn() {
             HINT,
         ],
     );
+}
+
+#[test]
+fn a_broken_invariant_does_not_hide_the_error_of_its_turn() {
+    let test = search().nemesis(faults::Kill).always(never_goes_back);
+    let tests = test.run_with(|_| Ids {
+        loads_text: true,
+        ..Ids::default()
+    });
+    Failure::of(tests).assert_shows(&[], &["n0 replied with an error", "the value of `last`"]);
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use glomer_runtime::prelude::*;
-use glomer_runtime::sim::secs;
+use glomer_runtime::sim::{Latency, ms, secs};
 use glomer_workbench::{Test, faults, workloads};
 
 use super::Failure;
@@ -15,6 +15,8 @@ struct Node {
     seen: BTreeSet<u64>,
     /// For each peer and value: the time of the next try, and the number of tries.
     pending: BTreeMap<String, BTreeMap<u64, (Duration, u32)>>,
+    /// Whether a confirmation counts for all values.
+    confirms_all: bool,
 }
 
 #[handler("topology")]
@@ -49,7 +51,7 @@ fn gossip(node: &mut Node, cx: &Context, values: Vec<u64>) {
 #[handler("confirm")]
 fn confirm(node: &mut Node, cx: &Context, values: Vec<u64>) {
     let pending = node.pending.entry(cx.sender().to_owned()).or_default();
-    pending.retain(|value, _| !values.contains(value));
+    pending.retain(|value, _| !node.confirms_all && !values.contains(value));
 }
 
 #[every("100ms")]
@@ -76,6 +78,20 @@ fn slow_the_default_limit_lets_a_small_node_shrink_to_the_end() {
     let tests = test.nemesis(faults::network()).run::<Node>();
     assert!(tests.smallest().unwrap().is_smallest);
     Failure::of(tests).assert_shows(&[], &[" sent it to ", "2 more messages followed"]);
+}
+
+#[test]
+fn an_answer_to_an_older_message_is_named() {
+    let test = Test::new(workloads::Broadcast::default())
+        .nodes(2)
+        .rate(50.0)
+        .latency(Latency::constant(ms(40)))
+        .time_limit(secs(1));
+    let tests = test.run_with(|_| Node {
+        confirms_all: true,
+        ..Node::default()
+    });
+    Failure::of(tests).assert_shows(&[], &["The confirm #", "had sent before it got the value"]);
 }
 
 /// A counter that does not recognise copies.

@@ -14,6 +14,8 @@ enum Counter {
     Racing,
     /// Has the sum in memory, and writes it after each addition.
     Caching(u64),
+    /// Takes a timeout for a definite failure.
+    Refusing,
 }
 
 #[handler("add")]
@@ -33,6 +35,11 @@ async fn add(counter: &Shared<Counter>, cx: &Context, delta: u64) -> Result<(), 
                 return Ok(());
             }
         },
+        Counter::Refusing => {
+            let sum: u64 = kv.read_or("n0", 0).await?;
+            let swapped = kv.cas_or_create("n0", sum, sum + delta).await;
+            swapped.map_err(|_| Error::temporarily_unavailable("try again"))
+        }
         Counter::Racing => kv.write("n0", kv.read_or("n0", 0u64).await? + delta).await,
         Counter::Caching(sum) => kv.write("n0", sum).await,
     }
@@ -97,4 +104,14 @@ fn a_lost_update_names_both_writes_and_the_page_opens_there() {
 fn an_overtaken_write_is_named() {
     let failure = Failure::of(busy().run_with(|_| Counter::Caching(0)));
     failure.assert_shows(&[], &["The write #", "had overtaken it."]);
+}
+
+#[test]
+fn the_timeout_of_a_refused_addition_is_named() {
+    let test = busy()
+        .rate(3.0)
+        .time_limit(secs(8))
+        .latency(Latency::exponential(ms(300)));
+    let failure = Failure::of(test.run_with(|_| Counter::Refusing));
+    failure.assert_shows(&[], &["definite error", "The cas #", "timed out at"]);
 }

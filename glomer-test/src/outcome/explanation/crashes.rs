@@ -14,13 +14,41 @@ pub(super) fn with_crash(reason: Reason, run: &Run) -> Reason {
         time, node, crash, ..
     }) = concerning(&reason, run)
     else {
-        return reason;
+        return with_restart(reason, run);
     };
     let mut reason: Reason = reason.conclude(&format!("At {}, {node} {crash}.", seconds(*time)));
     reason.name_nodes([node.as_str()]);
     match run.violation.is_some() && crash.was_seen {
         true => reason.conclude(Crash::ADVICE),
         false => reason,
+    }
+}
+
+/// Adds a crash that lost no write, if a node of a small run had one during the failure. The node may have
+/// written too little.
+fn with_restart(reason: Reason, run: &Run) -> Reason {
+    // The way of a missing value already names the kills.
+    if !is_small(run) || reason.missing().is_some() {
+        return reason;
+    }
+    let times = cited_times(&reason, run);
+    let is_concerned = |node: &String| match &run.violation {
+        Some(violation) => violation.node == *node,
+        None => reason.nodes().contains(node) && !reason.operations().is_empty(),
+    };
+    match run
+        .journal
+        .crashes()
+        .iter()
+        .rfind(|it| times.contains(&it.time) && is_concerned(&it.node))
+    {
+        Some(CrashEvent {
+            time, node, crash, ..
+        }) => reason.conclude(&format!(
+            "At {}, {node} {crash}. It kept only what was on its disk.",
+            seconds(*time)
+        )),
+        None => reason,
     }
 }
 

@@ -116,7 +116,8 @@ fn late(late: &Late) -> Reason {
         "The final read lacked it, which Maelstrom may reject, and a read on a calm network had it at {:.3} s.",
         late.time as f64 / 1e9
     );
-    let remedy: &str = "To fail such a run and see the cause, set the recovery time.";
+    let remedy: &str =
+        "To fail such a run and see the cause, set --recovery-time or `Test::recovery_time`.";
     Reason::new(format!("{} was late at {}", late.lacked, late.node))
         .because(text, [])
         .because(remedy, [])

@@ -39,7 +39,28 @@ pub(crate) fn of_problem(run: &Run, problem: &Problem) -> Reason {
         Some(step) => format!("At {time}, {node} had just handled {step}."),
         None => format!("That turn of {node} was at {time}."),
     };
-    let reason: Reason = reason.because(when, []).about([Subject::FailedTurn]);
+    let mut reason: Reason = reason.because(when, []).about([Subject::FailedTurn]);
+    // A handler that fails halfway, such as that of `init`, leaves a state that invariants do not expect.
+    let of_turn = run
+        .journal
+        .since(incident.time)
+        .filter(|it| it.kind == EventKind::Send && *it.src == **node);
+    if let Some((id, body)) = of_turn
+        .map(|it| (it.id, JournalBody::parse(&it.body)))
+        .find(|(_, body)| body.kind == "error")
+    {
+        let text: String = shortened(
+            &body.field("text").unwrap_or(&Edn::Nil).to_string(),
+            2 * BODY,
+        );
+        reason = reason
+            .because(
+                format!("In that turn, {node} replied with an error: {text}."),
+                [],
+            )
+            .about([Subject::Sent(id)]);
+        reason.mark([id]);
+    }
     with_circumstances(with_crash(reason, run), run, incident)
 }
 

@@ -22,7 +22,10 @@ impl Explanation {
             return;
         };
         let suspects = Suspects::of(reason, run, plan);
-        let race: Option<Sentence> = suspects.lost_update().or_else(|| suspects.overtaken());
+        let race: Option<Sentence> = suspects
+            .lost_update()
+            .or_else(|| suspects.overtaken())
+            .or_else(|| suspects.outdated_answer(reason));
         self.race = race.as_ref().map(|(_, subjects)| subjects[0]);
         for (text, subjects) in [suspects.timeout(), suspects.copy(), race]
             .into_iter()
@@ -41,6 +44,8 @@ impl Explanation {
 struct Suspects<'a> {
     traffic: Traffic<'a>,
     places: BTreeSet<usize>,
+    /// The places of the messages that follow from the operations of the reason.
+    cited: BTreeSet<usize>,
     /// The place of the first reply to each request.
     replies: BTreeMap<usize, usize>,
     /// The time at which the failure showed.
@@ -59,7 +64,9 @@ impl<'a> Suspects<'a> {
         let mut places = traffic.with_consequences(&traffic.of_operations(&operations));
         places.extend(traffic.places(reason.messages()));
         // A timer may write to a store what an operation left in the state.
-        places.extend(traffic.select(|it| is_service(&it.sent.dest) && it.kind != "read"));
+        let of_clients = traffic.with_consequences(&traffic.select(|it| it.operation.is_some()));
+        let writes = traffic.select(|it| is_service(&it.sent.dest) && it.kind != "read");
+        places.extend(writes.into_iter().filter(|it| !of_clients.contains(it)));
         places.retain(|place| {
             let message = &traffic.messages[*place];
             !message.involves_client() && message.sent.time <= end
@@ -85,6 +92,7 @@ impl<'a> Suspects<'a> {
             .filter_map(|(place, it)| Some((it.request?, place)))
             .collect();
         Suspects {
+            cited: traffic.with_consequences(&traffic.of_operations(reason.operations())),
             traffic,
             places,
             replies,
@@ -107,13 +115,15 @@ impl<'a> Suspects<'a> {
         Some(&self.traffic.messages[*self.replies.get(&request)?])
     }
 
-    /// Describes a timeout, preferably of a request that took effect nevertheless.
+    /// Describes a timeout, preferably of a request that took effect nevertheless, and of a cited operation.
     fn timeout(&self) -> Option<Sentence> {
         let timed_out = self
             .all()
             .filter(|(_, it)| it.timeout.is_some_and(|time| time <= self.end));
         let (place, request) = timed_out.min_by_key(|(place, it)| {
-            it.kind == "read" || self.reply(*place).is_none_or(|reply| reply.kind == "error")
+            let is_harmless: bool =
+                it.kind == "read" || self.reply(*place).is_none_or(|reply| reply.kind == "error");
+            (is_harmless, !self.cited.contains(place))
         })?;
         let (dest, reply) = (&request.sent.dest, self.reply(place));
         let fate: String = match (request.arrivals().next().map(seconds), reply) {
@@ -181,6 +191,28 @@ impl<'a> Suspects<'a> {
                 write.sent.src, Excerpt(key(write)?), seconds(answered.sent.time),
             );
             Some((text, [write, lost, answered].map(sending).to_vec()))
+        })
+    }
+
+    /// Describes an answer to an older message, which reached a node after a value that the node never passed on.
+    fn outdated_answer(&self, reason: &Reason) -> Option<Sentence> {
+        let (traffic, messages) = (&self.traffic, &self.traffic.messages);
+        let carriers: Vec<usize> = traffic.places(reason.messages());
+        if reason.missing().is_none() || !carriers.iter().all(|it| messages[*it].involves_client())
+        {
+            return None;
+        }
+        let request = &messages[*self.cited.first()?];
+        let (node, added) = (&request.sent.dest, request.arrivals().next()?);
+        let to_node = traffic.select(|it| it.sent.dest == *node && !it.involves_client());
+        to_node.into_iter().find_map(|place| {
+            let (answer, older) = (&messages[place], &messages[*traffic.causes(&[place]).first()?]);
+            let arrived: i64 = answer.arrivals().find(|time| (added..self.finale).contains(time))?;
+            let text = format!(
+                "The {} arrived at {}, after the value. It answers #{}, which {node} had sent before it got the value.",
+                name(answer), seconds(arrived), older.sent.id
+            );
+            (older.sent.src == *node && older.sent.time < added).then(|| (text, [answer, older].map(sending).to_vec()))
         })
     }
 

@@ -264,6 +264,12 @@ impl Tested {
         self.failures().next().map(Finding::identity)
     }
 
+    /// Returns the reason that gives the run its verdict. Errors of nodes may come before it.
+    #[doc(hidden)]
+    pub fn decisive_reason(&self) -> Option<&Reason> {
+        self.results.why.reasons().get(self.results.why.decisive)
+    }
+
     /// Names the most important failure in a few words.
     #[doc(hidden)]
     pub fn main_failure(&self) -> String {

@@ -16,7 +16,7 @@ use crate::outcome::search::summary::Summary;
 
 /// Prints the verdict of a run in a line, because storing and shrinking it take time and may fail.
 pub(super) fn announce(tested: &Tested, progress: &Progress) {
-    if let Some(reason) = tested.reasons().next() {
+    if let Some(reason) = tested.decisive_reason() {
         let (seed, verdict, what) = (tested.seed, tested.validity(), reason.headline());
         progress.print(&fitted(format!(
             "The run with seed {seed} is {verdict}: {what}."

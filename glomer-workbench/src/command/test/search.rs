@@ -158,6 +158,7 @@ impl Printer<'_> {
                 .run
                 .timing
                 .unrepeatable()
+                .filter(|_| step.of_its_kind == 1)
                 .map(|why| format!("seed {}: {why}", tested.seed)),
         ];
         for text in texts.into_iter().flatten() {

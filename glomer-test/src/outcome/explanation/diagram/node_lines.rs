@@ -63,7 +63,19 @@ impl Diagram<'_> {
             (false, true) => MOST_FAULTS,
             (false, false) => 0,
         };
-        let all = run.journal.crashes().iter();
+        // The probes may repeat the error after a restart that the diagram leaves out.
+        let is_about_error: bool =
+            !self.is_whole && self.why().is_some_and(|it| it.operations().is_empty());
+        let error = run
+            .violation
+            .as_ref()
+            .or(run.first_error.as_ref())
+            .filter(|_| is_about_error);
+        let all = run
+            .journal
+            .crashes()
+            .iter()
+            .filter(|it| error.is_none_or(|error| it.time <= error.time));
         let mut shown: Vec<&CrashEvent> = all
             .filter(|it| it.crash.undid_something() || it.crash.cause != CrashCause::Kill)
             .collect();
