@@ -56,6 +56,11 @@ const FOURTH: Release = Release {
     packages: THIRD.packages,
 };
 
+const FIFTH: Release = Release {
+    commit: "8bc24369",
+    packages: THIRD.packages,
+};
+
 /// The package that compares today's commands with the lists.
 const COMMANDS: &str = "tests/released/commands";
 
@@ -143,7 +148,7 @@ fn for_each_release(args: &[&str]) {
     // One after the other, because their programs have the same names.
     static PLACE: Mutex<()> = Mutex::new(());
     let _alone = PLACE.lock().unwrap_or_else(PoisonError::into_inner);
-    for release in [SECOND, THIRD, FOURTH] {
+    for release in [SECOND, THIRD, FOURTH, FIFTH] {
         run_cargo(&release, args);
     }
 }

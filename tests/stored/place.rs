@@ -117,7 +117,12 @@ impl Drop for Server {
 }
 
 /// The stores with the same runs. Only the first has no events.
-pub(super) const WHOLE: [&str; 3] = ["version-3/whole", "version-4/whole", "daa55856/whole"];
+pub(super) const WHOLE: [&str; 4] = [
+    "version-3/whole",
+    "version-4/whole",
+    "daa55856/whole",
+    "8bc24369/whole",
+];
 
 /// Returns the text between two others.
 pub(super) fn between<'a>(text: &'a str, before: &str, after: &str) -> &'a str {
