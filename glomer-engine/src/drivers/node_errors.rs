@@ -19,7 +19,7 @@ use std::io::{self, BufRead, BufReader};
 use std::path::Path;
 
 use glomer_runtime::log::CaughtPanic;
-use memchr::memchr;
+use memchr::{memchr, memchr_iter, memmem, memrchr_iter};
 
 use crate::edn::Edn;
 
@@ -105,9 +105,13 @@ impl NodeErrors {
     /// If it cannot be read.
     #[doc(hidden)]
     pub fn take(&mut self, node: &str, mut stderr: impl BufRead) -> io::Result<()> {
-        let mut line = Vec::new();
+        let (mut line, mut skipped) = (Vec::new(), 0);
         while next_line(&mut stderr, &mut line)? {
             self.add_line(node, &String::from_utf8_lossy(&line));
+            skipped += skip_plain_lines(&mut stderr, TAIL_LINES).0;
+        }
+        if let Some(lines) = self.others.iter_mut().find(|it| it.node == node) {
+            lines.count += skipped;
         }
         Ok(())
     }
@@ -286,6 +290,20 @@ fn is_place(word: &str) -> bool {
     !number.is_empty() && file.contains('.')
 }
 
+/// Skips the buffered lines before the next error or warning, except for the last `kept`. Returns the number of
+/// skipped lines and of their bytes. A log may have 30 million lines, which take seconds one by one.
+pub(super) fn skip_plain_lines(log: &mut dyn BufRead, kept: usize) -> (u64, u64) {
+    // The next read reports an error.
+    let bytes: &[u8] = log.fill_buf().unwrap_or_default();
+    let plain: &[u8] = &bytes[..memmem::find(bytes, b"glomer ").unwrap_or(bytes.len())];
+    let length: usize = memrchr_iter(b'\n', plain)
+        .nth(kept)
+        .map_or(0, |end| end + 1);
+    let lines: usize = memchr_iter(b'\n', &plain[..length]).count();
+    log.consume(length);
+    (lines as u64, length as u64)
+}
+
 /// Reads the start of a line, and skips the rest. Returns false at the end of the input.
 fn next_line(input: &mut impl BufRead, line: &mut Vec<u8>) -> io::Result<bool> {
     line.clear();
@@ -373,6 +391,20 @@ mod tests {
         assert_eq!((lines.count, lines.tail.len()), (4, 3));
         assert_eq!(lines.tail, ["two", "glomer warn: three", "four"]);
         assert_eq!(read("").to_edn(), None);
+    }
+
+    #[test]
+    fn plain_lines_are_skipped_at_once_and_still_counted() {
+        let log: String = "\n".repeat(1_000) + "a\nb\nc\nglomer error: broken\n";
+        assert_eq!(skip_plain_lines(&mut log.as_bytes(), 1), (1_002, 1_004));
+        for capacity in [1, 7, 1_009, 8_192] {
+            let mut errors = NodeErrors::default();
+            errors
+                .take("n1", BufReader::with_capacity(capacity, log.as_bytes()))
+                .unwrap();
+            assert_eq!((errors.total(), errors.others[0].count), (1, 1_003));
+            assert_eq!(errors.others[0].tail, ["a", "b", "c"]);
+        }
     }
 
     #[test]

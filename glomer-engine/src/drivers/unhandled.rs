@@ -7,6 +7,7 @@ use std::time::Duration;
 use glomer_runtime::log::UnhandledError;
 use serde::{Deserialize, Serialize};
 
+use super::node_errors::skip_plain_lines;
 use super::run::Run;
 use crate::engine::journal::NetEvent;
 
@@ -78,6 +79,7 @@ impl UnhandledErrors {
                 self.add(mark.map(|(time, _)| *time), node, error);
             }
             line.clear();
+            end += skip_plain_lines(&mut log, 0).1;
         }
         Ok(())
     }

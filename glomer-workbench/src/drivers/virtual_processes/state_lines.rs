@@ -81,7 +81,11 @@ impl StateLines {
             return Ok((!bytes.is_empty()).then(Vec::new));
         };
         let mut states = Vec::new();
-        for line in String::from_utf8_lossy(&unread[..end]).lines() {
+        let text = String::from_utf8_lossy(&unread[..end]);
+        // Millions of short lines would take seconds one by one.
+        let may_have_state: bool =
+            text.contains('{') || self.takes_bare && text.to_lowercase().contains("state");
+        for line in text.lines().take_while(|_| may_have_state) {
             let count = states.len();
             match state_of(line) {
                 Some(Found::Wrapped(state)) => {
