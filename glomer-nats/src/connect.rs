@@ -197,6 +197,16 @@ impl ServerArgs {
         !self.server.is_empty()
     }
 
+    /// Returns whether a client needs more than the [`urls`](Self::urls) to connect in the same way.
+    pub(crate) fn has_access_options(&self) -> bool {
+        let files = [&self.creds, &self.nkey, &self.tls_ca, &self.tls_cert];
+        files.iter().any(|it| it.is_some())
+            || self.user.is_some()
+            || self.tls_first
+            || self.inbox_prefix != "_INBOX"
+            || self.server.iter().any(|it| it.username().is_some())
+    }
+
     /// Sets the server.
     pub(crate) fn use_server(&mut self, server: ServerAddr) {
         self.server = vec![server];

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use async_nats::connection::State;
 use async_nats::{Message, Subscriber};
 use futures_util::{SinkExt, StreamExt};
-use tokio::time::{sleep_until, timeout};
+use tokio::time::sleep_until;
 
 use crate::Result;
 use crate::carrier::{Carrier, Identity, Order};
@@ -38,6 +38,8 @@ pub(crate) struct Connection {
     inbox: Subscriber,
     inbox_subject: String,
     state: State,
+    /// How often the client had connected at the last control request.
+    connects: u64,
     settles: Option<Instant>,
     /// The time zero of the carrier.
     start: Instant,
@@ -70,6 +72,7 @@ impl Connection {
             presence: client.subscribe(cluster.presence()).await?,
             inbox: client.subscribe(inbox_subject.clone()).await?,
             inbox_subject,
+            connects: nats.connects(),
             nats,
             has_stopped: false,
             published_since_stop: 0,
@@ -114,7 +117,13 @@ impl Connection {
                 }
                 None
             }
-            ConnectionEvent::Control(message) => carrier.handle_control(now, message),
+            ConnectionEvent::Control(message) => {
+                let connects: u64 = self.nats.connects();
+                if std::mem::replace(&mut self.connects, connects) != connects {
+                    carrier.note_lost_connection();
+                }
+                carrier.handle_control(now, message)
+            }
             ConnectionEvent::Presence(message) => {
                 if carrier.handle_presence(message)? {
                     // Now the server has processed the subscriptions of this carrier.
@@ -140,6 +149,7 @@ impl Connection {
                 carrier.tick(now)
             }
         };
+        carrier.check_unread();
         self.publish(carrier)?;
         Ok(order)
     }
@@ -164,6 +174,7 @@ impl Connection {
                 && let Err(error) = self.nats.client.start_send_unpin(message)
             {
                 tracing::warn!("a message was dropped: {error}");
+                carrier.note_drop(|| format!("a message: {error}"));
             }
         }
         Ok(())
@@ -221,6 +232,7 @@ impl Connection {
     pub(crate) async fn close(mut self, carrier: &mut Carrier) {
         let (now, connects) = (self.now(), self.nats.connects());
         let count = self.published_since_stop + carrier.unsent_count();
+        let nats: Nats = self.nats.clone();
         let last = async {
             while self.nats.client.connection_state() == State::Connected
                 && let Some(message) = carrier.next_unsent()
@@ -230,7 +242,11 @@ impl Connection {
             carrier.drop_unsent(now);
             self.nats.round_trip().await.ok()
         };
-        let is_confirmed = matches!(timeout(CLOSE_TIMEOUT, last).await, Ok(Some(())));
+        let is_confirmed = nats
+            .while_connected(CLOSE_TIMEOUT, last)
+            .await
+            .flatten()
+            .is_some();
         if !is_confirmed || self.nats.connects() != connects {
             let id = &carrier.identity().id;
             tracing::warn!(

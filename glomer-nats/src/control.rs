@@ -143,7 +143,7 @@ pub struct Entry {
     pub at: u64,
     /// The event.
     pub event: Event,
-    /// The message: its `src`, `dest` and `body`.
+    /// The message: its `src`, `dest` and `body`. A body that fits into no page has only `type` and `omitted_bytes`.
     pub message: Box<RawValue>,
 }
 

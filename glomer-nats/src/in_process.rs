@@ -98,6 +98,9 @@ fn serve(start: &dyn Fn(u64) -> Result<AnyNode>) -> ExitCode {
             started: Instant::now(),
         };
         let done = node.run().await;
+        if let Err(error) = &done {
+            node.carrier.note_crash(error.to_string());
+        }
         node.connection.close(&mut node.carrier).await;
         done.map(|()| ExitCode::SUCCESS)
     })
@@ -181,7 +184,7 @@ impl InProcessNode<'_> {
         node.set_log_level(self.level);
         node.warn_of_other_states();
         node.set_waker(self.waker.clone().into());
-        if let Some(Disk { folder, .. }) = self.carrier.disk() {
+        if let Some(folder) = self.carrier.disk() {
             let (store, contents) = Directory::open(folder).and_then(Store::open)?;
             node.set_disk(contents);
             self.store = Some(store);

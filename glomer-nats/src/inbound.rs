@@ -14,7 +14,6 @@ use std::pin::pin;
 use async_nats::{Message, Subscriber};
 use futures_util::{FutureExt, StreamExt};
 use tokio::task::unconstrained;
-use tokio::time::timeout;
 
 use crate::Result;
 use crate::nats::{CLOSE_TIMEOUT, Nats};
@@ -77,7 +76,10 @@ impl Inbound {
                 }
             }
         };
-        let in_time = timeout(CLOSE_TIMEOUT, leave).await.ok().transpose()?;
+        let in_time = nats
+            .while_connected(CLOSE_TIMEOUT, leave)
+            .await
+            .transpose()?;
         while let Some(message) = self.arrived() {
             take(message);
         }

@@ -48,6 +48,13 @@ impl Metrics {
         self.dropped.get_or_create(&[("why", why.name())]).inc();
     }
 
+    /// Returns the number of messages that were dropped for this reason.
+    pub(crate) fn count_dropped(&self, why: Drop) -> u64 {
+        self.dropped
+            .get(&[("why", why.name())])
+            .map_or(0, |it| it.get())
+    }
+
     /// Serves the metrics of the node `id` at `http://address/metrics`.
     ///
     /// # Errors

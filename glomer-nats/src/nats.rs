@@ -9,12 +9,13 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use async_nats::connection::State;
 use async_nats::{Client, ServerError};
 use bytes::Bytes;
 use futures_util::StreamExt;
 use tokio::sync::broadcast::error::RecvError;
 use tokio::sync::{Notify, broadcast};
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
 use crate::Result;
 
@@ -24,6 +25,9 @@ const ROUND_TRIP: Duration = Duration::from_secs(1);
 /// The timeout for each of the two round trips with which a process ends: after it stops receiving,
 /// and after its last message.
 pub(crate) const CLOSE_TIMEOUT: Duration = Duration::from_secs(4);
+
+/// The time between two checks whether the connection is lost.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The number of refusals that are kept for a slow receiver.
 const UNREAD: usize = 256;
@@ -49,6 +53,28 @@ impl Nats {
     /// Returns how often the client has connected. Each lost connection may lose messages.
     pub(crate) fn connects(&self) -> u64 {
         self.client.statistics().connects.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn is_connected(&self) -> bool {
+        self.client.connection_state() == State::Connected
+    }
+
+    /// Waits for `work`. Returns `None` after the `limit`, or as soon as the client has no connection.
+    pub(crate) async fn while_connected<T>(
+        &self,
+        limit: Duration,
+        work: impl Future<Output = T>,
+    ) -> Option<T> {
+        let lost = async {
+            while self.is_connected() {
+                sleep(POLL_INTERVAL).await;
+            }
+        };
+        tokio::select! {
+            biased;
+            done = timeout(limit, work) => done.ok(),
+            () = lost => None,
+        }
     }
 
     /// Returns all refusals from now on.

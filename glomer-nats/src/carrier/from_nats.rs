@@ -105,6 +105,10 @@ impl Carrier {
         let is_client = !message::is_service(src)
             && !self.identity.nodes.iter().any(|node| node.as_str() == src);
         self.node_is_new &= !is_client;
+        // In a run, the messages of nodes have a clock. One without is from a process before the run.
+        if self.life == Life::Starting && sent.is_none() && !message::is_service(src) {
+            return self.drop_message(now, &line, sent, Drop::Down);
+        }
         match self.links.outcome(src, is_client) {
             LinkOutcome::Lost(why) => self.drop_message(now, &line, sent, why),
             LinkOutcome::Arrives(after, again) => {
@@ -139,7 +143,13 @@ impl Carrier {
 
     /// Passes a message to the node.
     pub(super) fn deliver(&mut self, now: Duration, line: &[u8], sent: Option<u64>) {
-        if self.life != Life::Ready {
+        // A run loses no message only because one node starts later than another. The message waits behind `init`.
+        let accepts: bool = match (self.life, &self.run) {
+            (Life::Ready, _) | (Life::Starting, Some(_)) => true,
+            (Life::Down, Some(run)) => !run.has_started && sent.is_some(),
+            (_, None) => false,
+        };
+        if !accepts {
             return self.drop_message(now, line, sent, Drop::Down);
         }
         if self.is_full(line.len()) {

@@ -41,8 +41,9 @@ impl Carrier {
             let request = self.pending.take(&reply);
             let body = line.slice_ref(envelope.body.get().as_bytes());
             if body.len() > self.max_payload {
-                let error = Error::crash(self.too_long("the reply", body.len()));
-                self.drop_line(now, &line, Drop::TooLong);
+                let text: String = self.too_long("the reply", body.len(), 0);
+                self.drop_long_line(now, &line, &text);
+                let error = Error::crash(text);
                 let msg_id = request
                     .as_ref()
                     .and_then(|request| request.msg_id.as_deref());
@@ -63,7 +64,8 @@ impl Carrier {
             }
         };
         if line.len() + HEADER > self.max_payload {
-            return self.drop_line(now, &line, Drop::TooLong);
+            let text: String = self.too_long("a line", line.len(), HEADER);
+            return self.drop_long_line(now, &line, &text);
         }
         let headers = self.note_sent(now, &line).map(|clock| {
             let mut headers = HeaderMap::new();
@@ -77,12 +79,16 @@ impl Carrier {
     }
 
     /// Handles a line that is too long to read. `start` is its beginning.
-    pub(crate) fn send_too_long(&mut self, now: Duration, start: &[u8]) {
-        self.drop_line(now, start, Drop::TooLong);
+    pub(crate) fn send_too_long(&mut self, now: Duration, start: &[u8], limit: usize) {
+        let (id, limit) = (&self.identity.id, limit >> 20);
+        let text =
+            format!("a line from {id} exceeds the limit of {limit} MiB: send shorter messages");
+        self.drop_long_line(now, start, &text);
     }
 
     /// Handles a message that the server refused.
     pub(crate) fn refused(&mut self, now: Duration, refusal: &Refusal) {
+        self.note_drop(|| format!("a message: {refusal}"));
         let id = &self.identity.id;
         self.metrics.dropped(Drop::Invalid);
         self.throttle.warn(now, Drop::Invalid, || {
@@ -125,6 +131,12 @@ impl Carrier {
 
     fn refuse_line(&mut self, now: Duration, line: &[u8], why: &str) {
         self.remarks.add_dropped(line);
+        self.note_drop(|| {
+            format!(
+                "a line, because {why}. Write strict JSON in UTF-8: {}",
+                excerpt(line)
+            )
+        });
         let id = &self.identity.id;
         self.metrics.dropped(Drop::Invalid);
         self.throttle.warn(now, Drop::Invalid, || {
@@ -135,8 +147,9 @@ impl Carrier {
         });
     }
 
-    fn drop_line(&mut self, now: Duration, line: &[u8], why: Drop) {
-        let text = self.too_long("a line", line.len());
+    fn drop_long_line(&mut self, now: Duration, line: &[u8], text: &str) {
+        let why = Drop::TooLong;
+        self.note_drop(|| format!("a message, because {text}"));
         self.metrics.dropped(why);
         self.throttle.warn(now, why, || {
             format!("{text}. It was dropped: {}", excerpt(line))
@@ -147,11 +160,12 @@ impl Carrier {
         }
     }
 
-    fn too_long(&self, what: &str, length: usize) -> String {
+    fn too_long(&self, what: &str, length: usize, header: usize) -> String {
         format!(
             "{what} from {} has {length} bytes, but the server accepts at most {}: raise \
              `max_payload` in its configuration, or send shorter messages",
-            self.identity.id, self.max_payload
+            self.identity.id,
+            self.max_payload.saturating_sub(header)
         )
     }
 }

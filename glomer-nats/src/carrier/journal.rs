@@ -2,8 +2,10 @@
 
 use std::collections::VecDeque;
 
-use serde_json::value::RawValue;
+use serde_json::json;
+use serde_json::value::{RawValue, to_raw_value};
 
+use super::message::Envelope;
 use crate::control::{Entry, Event, Page};
 
 /// The maximum size of the journal, in bytes of messages.
@@ -11,6 +13,26 @@ const MAX_BYTES: usize = 64 << 20;
 
 /// The approximate size of an entry without its message.
 const ENTRY: usize = 128;
+
+/// The maximum size of a reply with one entry, without its message.
+const PAGE: usize = 256;
+
+/// Maximum length of the type of a message whose body is left out, in characters.
+const TYPE: usize = 100;
+
+/// Returns a message for the journal. If no page could carry the message, its body has only the type and the length.
+pub(super) fn fitted(message: &RawValue, max_payload: usize) -> Box<RawValue> {
+    let line: &[u8] = message.get().as_bytes();
+    if line.len() + PAGE > max_payload
+        && let Ok(whole) = Envelope::read(line)
+    {
+        let kind: Option<String> = whole.kind().map(|it| it.chars().take(TYPE).collect());
+        let body = json!({"type": kind, "omitted_bytes": whole.body.get().len()});
+        let short = json!({"src": whole.src, "dest": whole.dest, "body": body});
+        return to_raw_value(&short).expect("values are JSON");
+    }
+    message.to_owned()
+}
 
 /// The newest entries.
 #[derive(Debug, Default)]
@@ -22,13 +44,13 @@ pub(super) struct Journal {
 }
 
 impl Journal {
-    pub(super) fn add(&mut self, clock: u64, at: u64, event: Event, message: &RawValue) {
-        self.size += size(message);
+    pub(super) fn add(&mut self, clock: u64, at: u64, event: Event, message: Box<RawValue>) {
+        self.size += size(&message);
         self.entries.push_back(Entry {
             clock,
             at,
             event,
-            message: message.to_owned(),
+            message,
         });
         while self.size > MAX_BYTES
             && let Some(oldest) = self.entries.pop_front()

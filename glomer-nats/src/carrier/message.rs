@@ -14,13 +14,13 @@ use crate::subject::SERVICES;
 const CLIENT: &str = "c:";
 
 /// The sender of `init`.
-pub(super) const CARRIER: &str = "carrier";
+pub(crate) const CARRIER: &str = "carrier";
 
 /// A message, as nodes send and read it.
 #[derive(Deserialize)]
-pub(super) struct Envelope<'a> {
+pub(crate) struct Envelope<'a> {
     #[serde(borrow)]
-    pub(super) src: Cow<'a, str>,
+    pub(crate) src: Cow<'a, str>,
     #[serde(borrow)]
     pub(super) dest: Cow<'a, str>,
     #[serde(borrow)]
@@ -29,7 +29,7 @@ pub(super) struct Envelope<'a> {
 
 impl<'a> Envelope<'a> {
     /// Parses a line.
-    pub(super) fn read(line: &'a [u8]) -> Result<Self, serde_json::Error> {
+    pub(crate) fn read(line: &'a [u8]) -> Result<Self, serde_json::Error> {
         serde_json::from_slice(line)
     }
 

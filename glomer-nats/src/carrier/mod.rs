@@ -10,6 +10,7 @@ mod from_node;
 mod identity;
 mod journal;
 pub(crate) mod message;
+pub(crate) mod mishap;
 mod pending;
 mod presence;
 mod requests;
@@ -19,6 +20,9 @@ mod throttle;
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, HashMap, VecDeque};
 use std::hash::{BuildHasher, RandomState};
+use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::time::{Duration, SystemTime};
 
 use async_nats::message::OutboundMessage;
@@ -27,6 +31,7 @@ use bytes::Bytes;
 use glomer_runtime::Error;
 use serde_json::json;
 use serde_json::value::RawValue;
+use tempfile::TempDir;
 
 use self::delayed::Delayed;
 use self::faults::LinkFaults;
@@ -34,6 +39,7 @@ pub(crate) use self::from_nats::{UNREAD, warn_of_unread};
 pub(crate) use self::identity::Identity;
 use self::journal::Journal;
 use self::message::CARRIER;
+use self::mishap::TestRun;
 use self::pending::PendingRequests;
 pub(crate) use self::presence::Presence;
 use self::testing::SharedRemarks;
@@ -76,6 +82,11 @@ pub(crate) struct Carrier {
     disk: Option<Disk>,
     /// The test that uses the node, and until when.
     reservation: Option<(String, Duration)>,
+    run: Option<TestRun>,
+    /// The empty folder that replaces a disk of the user in a later run of that test.
+    spare_disk: Option<TempDir>,
+    /// Whether the services are known to have begun without data, and to have had no client.
+    pub(crate) services_are_new: Arc<AtomicBool>,
     remarks: SharedRemarks,
     /// Whether the node began without data, and has heard of no client.
     node_is_new: bool,
@@ -129,6 +140,9 @@ impl Carrier {
             life: Life::Down,
             disk: None,
             reservation: None,
+            run: None,
+            spare_disk: None,
+            services_are_new: Arc::default(),
             remarks: SharedRemarks::default(),
             node_is_new: true,
             links: LinkFaults::new(random),
@@ -155,8 +169,10 @@ impl Carrier {
         self.disk = Some(disk);
     }
 
-    pub(crate) fn disk(&self) -> Option<&Disk> {
-        self.disk.as_ref()
+    /// Returns the folder for the next start of the node.
+    pub(crate) fn disk(&self) -> Option<&Path> {
+        let spare = self.spare_disk.as_ref().map(TempDir::path);
+        spare.or(self.disk.as_ref().map(|it| &*it.folder))
     }
 
     pub(crate) fn remarks(&self) -> &SharedRemarks {
@@ -247,8 +263,10 @@ impl Carrier {
             "dest": id.as_str(),
             "body": {"type": "init", "msg_id": 1, "node_id": id.as_str(), "node_ids": nodes},
         });
-        self.unread = init.to_string().into_bytes();
-        self.unread.push(b'\n');
+        self.unread.splice(..0, format!("{init}\n").into_bytes());
+        if let Some(run) = &mut self.run {
+            run.has_started = true;
+        }
     }
 
     /// Notes that the node has ended, and replies to the waiting clients with an error.
@@ -329,7 +347,9 @@ impl Carrier {
         read.clear();
         // Release the memory of a burst.
         read.shrink_to(READ);
-        std::mem::swap(&mut self.unread, read);
+        if self.life != Life::Down {
+            std::mem::swap(&mut self.unread, read);
+        }
         self.reading = read.len();
     }
 
@@ -348,6 +368,7 @@ impl Carrier {
             self.links.deadline(),
             self.paused_until,
             self.killed_until,
+            self.reservation.as_ref().map(|(_, until)| *until),
         ]
         .into_iter()
         .flatten()
@@ -366,6 +387,18 @@ impl Carrier {
         {
             self.delayed_bytes -= line.len();
             self.deliver(now, &line, sent);
+        }
+        if self
+            .reservation
+            .take_if(|(_, until)| *until <= now)
+            .is_some()
+        {
+            self.run = None;
+            if self.spare_disk.take().is_some() {
+                // The node restarts with its own disk.
+                self.killed_until = Some(now);
+                return Some(Order::Kill);
+            }
         }
         let over = |until: &mut Option<Duration>| until.take_if(|until| *until <= now).is_some();
         if over(&mut self.killed_until) {
@@ -393,7 +426,12 @@ impl Carrier {
         if let Some(journal) = &mut self.journal
             && let Ok(message) = serde_json::from_slice(line)
         {
-            journal.add(self.clock, at, event, message);
+            journal.add(
+                self.clock,
+                at,
+                event,
+                journal::fitted(message, self.max_payload),
+            );
         }
     }
 }

@@ -6,7 +6,7 @@ use async_nats::{Message, Subject};
 use serde::Serialize;
 
 use super::journal::Journal;
-use super::testing::TestReply;
+use super::testing::{Step, TestReply, TestRequest};
 use super::{Carrier, Order, faults, outbound};
 use crate::control::{Reply, Request, Status};
 
@@ -15,8 +15,13 @@ impl Carrier {
     /// before anything else.
     pub(crate) fn handle_control(&mut self, now: Duration, message: Message) -> Option<Order> {
         let reply = message.reply?;
-        if let Ok(request) = serde_json::from_slice(&message.payload) {
+        if let Ok(request) = serde_json::from_slice::<TestRequest>(&message.payload) {
+            let step: Step = request.step;
             let result = match self.serve_test(now, request) {
+                Ok(_) if step == Step::Watch => {
+                    self.watch(reply);
+                    return None;
+                }
                 Ok(record) => TestReply::Reserved(record),
                 Err(text) => TestReply::Denied { text },
             };
@@ -34,7 +39,7 @@ impl Carrier {
         order
     }
 
-    fn reply(&mut self, subject: Subject, result: &impl Serialize) {
+    pub(super) fn reply(&mut self, subject: Subject, result: &impl Serialize) {
         let payload = serde_json::to_vec(result).expect("replies are JSON");
         self.push(outbound(subject, payload));
     }
@@ -83,7 +88,7 @@ impl Carrier {
                 None
             }
             Request::StopJournal => {
-                self.journal = None;
+                (self.journal, self.run) = (None, None);
                 None
             }
             Request::Faults(faults) => {

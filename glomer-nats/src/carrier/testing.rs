@@ -1,13 +1,16 @@
 //! The requests of `glomer-nats test` to a carrier, which are not part of the public control protocol.
 
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use tempfile::TempDir;
 
 use super::journal::Journal;
+use super::mishap::{Mishap, TestRun};
 use super::{Carrier, faults};
-use crate::control::Life;
+use crate::control::{Drop, Life};
 
 /// The starts of the lines on standard error that matter for a verdict.
 const ERROR: &str = "glomer error: ";
@@ -28,13 +31,17 @@ pub(crate) struct TestRequest {
     pub(crate) step: Step,
 }
 
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Step {
     /// Only reserve the node.
     Reserve,
     /// Prepare the killed node for a run: empty a temporary disk, and start the journal and the [`Remarks`].
     Begin,
+    /// The same for a later run. If a folder of the user has data, the node gets an empty one until the test ends.
+    BeginAgain,
+    /// Reply with the first [`Mishap`] of the run, when it happens.
+    Watch,
 }
 
 /// The reply to a [`TestRequest`].
@@ -50,12 +57,15 @@ pub(crate) enum TestReply {
 pub(crate) struct NodeRecord {
     /// Whether the node began without data, and has heard of no client.
     pub(crate) is_new: bool,
+    /// Whether the same is known of the services.
+    pub(crate) services_are_new: bool,
     /// Whether its disk has a file.
     pub(crate) has_data: bool,
     pub(crate) has_temporary_disk: bool,
     /// How often the node ended by itself.
     pub(crate) restarts: u64,
     pub(crate) remarks: Remarks,
+    pub(crate) mishap: Option<Mishap>,
 }
 
 /// The output of a node that is not in the journal, since the start of the run.
@@ -124,7 +134,7 @@ impl Carrier {
             ));
         }
         self.reservation = Some((request.test, faults::end(now, request.for_ms)));
-        if let Step::Begin = request.step {
+        if let Step::Begin | Step::BeginAgain = request.step {
             if self.life != Life::Down {
                 return Err(format!(
                     "{id} has started again before the test began; try again"
@@ -133,7 +143,19 @@ impl Carrier {
             if let Some(disk) = &self.disk {
                 let failed = |error| format!("cannot empty {}: {error}", disk.folder.display());
                 disk.empty_if_temporary().map_err(failed)?;
+                if request.step == Step::BeginAgain && !disk.is_empty() {
+                    let failed = |error| format!("cannot create a disk for {id}: {error}");
+                    self.spare_disk =
+                        Some(TempDir::with_prefix_in("glomer-run.", &disk.folder).map_err(failed)?);
+                }
             }
+            self.run = Some(TestRun {
+                has_started: false,
+                unread_before: self.metrics.count_dropped(Drop::Unread),
+                mishap: None,
+                watcher: None,
+            });
+            self.unread.clear();
             self.delayed.clear();
             self.delayed_bytes = 0;
             self.journal = Some(Journal::default());
@@ -142,10 +164,12 @@ impl Carrier {
         }
         Ok(NodeRecord {
             is_new: self.node_is_new,
+            services_are_new: self.services_are_new.load(Ordering::Relaxed),
             has_data: self.disk.as_ref().is_some_and(|disk| !disk.is_empty()),
             has_temporary_disk: self.disk.as_ref().is_some_and(|disk| disk.is_temporary),
             restarts: self.metrics.restarts.get(),
             remarks: self.remarks.lock().clone(),
+            mishap: self.run.as_ref().and_then(|it| it.mishap.clone()),
         })
     }
 }

@@ -3,7 +3,7 @@
 use bytes::{Bytes, BytesMut};
 
 /// The maximum length of a line in bytes. The nodes have the same limit.
-const LONGEST: usize = 16 << 20;
+pub(super) const LONGEST: usize = 16 << 20;
 
 /// The number of bytes of a longer line that are kept for the log.
 const SHOWN: usize = 256;

@@ -174,6 +174,9 @@ impl Node {
                     if ends.is_some() {
                         return Ok(());
                     }
+                    if let Some(status) = process::crash(status) {
+                        self.carrier.note_crash(status);
+                    }
                     self.ended(&status.to_string())?;
                 }
                 LoopEvent::Start => self.start()?,
@@ -214,6 +217,7 @@ impl Node {
         self.process = Some(Process::start(
             &self.program,
             id,
+            self.carrier.disk(),
             self.carrier.remarks().clone(),
         )?);
         self.started = Instant::now();
@@ -233,7 +237,7 @@ impl Node {
         {
             match line {
                 Line::Whole(line) => self.carrier.send(now, line),
-                Line::TooLong(start) => self.carrier.send_too_long(now, &start),
+                Line::TooLong(start) => self.carrier.send_too_long(now, &start, lines::LONGEST),
             }
         }
         self.connection.publish(&mut self.carrier)

@@ -1,5 +1,7 @@
 //! The process of a node.
 
+use std::os::unix::process::ExitStatusExt;
+use std::path::Path;
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
@@ -45,12 +47,17 @@ pub(super) enum ProcessEvent {
 
 impl Process {
     /// Starts a program as the node `id`.
-    pub(super) fn start(program: &Program, id: &str, remarks: SharedRemarks) -> Result<Self> {
+    pub(super) fn start(
+        program: &Program,
+        id: &str,
+        disk: Option<&Path>,
+        remarks: SharedRemarks,
+    ) -> Result<Self> {
         let [name, args @ ..] = &*program.program else {
             return Err("missing program: give it after `--`".into());
         };
         let mut command = Command::new(name);
-        if let Some(disk) = &program.disk {
+        if let Some(disk) = disk {
             command.env("GLOMER_DISK", disk);
         }
         let mut child = command
@@ -171,6 +178,16 @@ impl Drop for Process {
     /// Also ends all processes that it started.
     fn drop(&mut self) {
         self.signal(Signal::SIGKILL);
+    }
+}
+
+/// Describes the crash of a process. Returns `None` for the signals with which a user ends a process on purpose.
+pub(super) fn crash(status: ExitStatus) -> Option<String> {
+    match (status.code(), status.signal().map(Signal::try_from)) {
+        (Some(code), _) => Some(format!("exit code {code}")),
+        (_, Some(Ok(Signal::SIGKILL | Signal::SIGTERM | Signal::SIGINT | Signal::SIGHUP))) => None,
+        (_, Some(Ok(signal))) => Some(format!("signal {signal}")),
+        _ => Some(status.to_string()),
     }
 }
 

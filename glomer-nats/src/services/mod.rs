@@ -95,9 +95,7 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout};
 
-#[cfg(feature = "test")]
-use self::jetstream::API;
-use self::jetstream::{JetStreamLog, Read};
+use self::jetstream::{API, JetStreamLog, Read};
 use self::key::escaped;
 use self::linear::Linear;
 use self::lww::LastWrite;
@@ -188,7 +186,6 @@ fn stream(cluster: &Cluster, service: &str) -> String {
 }
 
 /// Returns the streams of a cluster's services that contain values.
-#[cfg(feature = "test")]
 pub(crate) async fn streams_with_data(
     nats: &Nats,
     cluster: &Cluster,
@@ -296,8 +293,13 @@ impl Services {
                 Err(error) => done = done.and(Err(error)),
             }
         }
-        let flushed = timeout(CLOSE_TIMEOUT, self.nats.round_trip()).await;
-        if !(is_confirmed && matches!(flushed, Ok(Ok(()))) && self.nats.connects() == connects) {
+        // Only replies are worth the wait for a new connection.
+        let is_flushed: bool = (remaining > 0 || self.nats.is_connected())
+            && matches!(
+                timeout(CLOSE_TIMEOUT, self.nats.round_trip()).await,
+                Ok(Ok(()))
+            );
+        if !(is_confirmed && is_flushed && self.nats.connects() == connects) {
             tracing::warn!(
                 "the server did not confirm the end of the services: their last {remaining} replies \
                  may be lost, and so may requests and replies that were in flight"

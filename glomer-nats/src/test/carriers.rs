@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use async_nats::{Message, Request as Ask, RequestError};
+use async_nats::{Message, Request as Ask, RequestError, RequestErrorKind};
+use glomer_workbench::internal::engine::problem::ProblemKind;
 use serde::Serialize;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep};
@@ -24,6 +25,10 @@ const START: Duration = Duration::from_secs(9);
 
 /// The time between two checks whether a node is ready.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// The error of a test without its server.
+pub(super) const NO_SERVER: &str =
+    "the test lost its connection to NATS: check the server, and run the test again";
 
 /// All carriers of a cluster.
 #[derive(Clone)]
@@ -55,16 +60,21 @@ impl Carriers {
         subject: String,
         request: Ask,
     ) -> Result<Result<Message, RequestError>> {
-        let request = request.timeout(Some(REPLY_TIMEOUT));
+        let request = request.timeout(None);
         let answer = self.nats.client.send_request(subject.clone(), request);
-        Ok(self.nats.unless_refused(&subject, answer).await?)
+        let answer = self.nats.unless_refused(&subject, answer);
+        match self.nats.while_connected(REPLY_TIMEOUT, answer).await {
+            Some(answer) => Ok(answer?),
+            None if self.nats.is_connected() => Ok(Err(RequestErrorKind::TimedOut.into())),
+            None => Err(NO_SERVER.into()),
+        }
     }
 
     /// Returns the nodes of the cluster.
     pub(super) async fn nodes(&self) -> Result<Vec<String>> {
         let answer = self.request(self.cluster.presence(), Ask::new()).await?;
         let answer = answer.map_err(|error| {
-            let name = self.cluster.name();
+            let (name, error) = (self.cluster.name(), error.kind());
             format!(
                 "no node of the cluster {name} runs ({error}): start its nodes with \
                  `glomer-nats node --cluster {name} …`, or select another cluster with --cluster"
@@ -77,7 +87,12 @@ impl Carriers {
     async fn send(&self, node: &Name, request: &impl Serialize) -> Result<Message> {
         let ask = Ask::new().payload(serde_json::to_vec(request)?.into());
         let answer = self.request(self.cluster.control(node), ask).await?;
-        Ok(answer.map_err(|error| format!("the carrier of {node} does not reply: {error}"))?)
+        Ok(answer.map_err(|error| {
+            format!(
+                "the carrier of {node} does not reply ({}): see its log, and start it again",
+                error.kind()
+            )
+        })?)
     }
 
     async fn ask(&self, node: &Name, request: &Request) -> Result<Reply> {
@@ -108,14 +123,34 @@ impl Carriers {
     }
 
     /// Ends the reservation of a node, if this test has one.
-    pub(super) async fn release(&self, node: &Name) {
-        let _ = self.step(node, Step::Reserve, 0).await;
+    pub(super) async fn release(&self, node: &Name) -> Option<NodeRecord> {
+        self.step(node, Step::Reserve, 0).await.ok()
     }
 
     /// Kills a node, and prepares it for a run.
-    pub(super) async fn begin(&self, node: &Name) -> Result<NodeRecord> {
+    pub(super) async fn begin(&self, node: &Name, is_first: bool) -> Result<NodeRecord> {
         self.ask(node, &Request::Kill { for_ms: LEASE }).await?;
-        self.step(node, Step::Begin, LEASE).await
+        let step = if is_first {
+            Step::Begin
+        } else {
+            Step::BeginAgain
+        };
+        self.step(node, step, LEASE).await
+    }
+
+    /// Asks the carrier of a node to send the first mishap of the run to the subject `reply`.
+    async fn watch(&self, node: &Name, reply: String) -> Result<()> {
+        let request = TestRequest {
+            test: self.test.clone(),
+            for_ms: LEASE,
+            step: Step::Watch,
+        };
+        let (subject, request) = (self.cluster.control(node), serde_json::to_vec(&request)?);
+        Ok(self
+            .nats
+            .client
+            .publish_with_reply(subject, reply, request.into())
+            .await?)
     }
 
     /// Waits until a node runs and has replied to `init`.
@@ -169,6 +204,11 @@ impl Carriers {
     }
 }
 
+/// Returns the problem of a run that cannot reach its server or a carrier.
+pub(super) fn out_of_reach(text: String) -> ProblemKind {
+    ProblemKind::past_limit("cluster-unreachable", text)
+}
+
 /// An order for a carrier. Orders are executed in sequence.
 #[derive(Debug)]
 pub(super) enum Order {
@@ -176,6 +216,8 @@ pub(super) enum Order {
     Ask(Request),
     /// Extend the reservation.
     Reserve,
+    /// Let the carrier send the first mishap of the run to this subject.
+    Watch(String),
     /// Make sure that the node runs, and report it to this client as the answer to `msg_id`.
     Start { client: String, msg_id: u64 },
 }
@@ -190,7 +232,7 @@ pub(super) enum Report {
         msg_id: u64,
     },
     /// The order failed.
-    Failed { node: usize, error: String },
+    Failed { node: usize, kind: ProblemKind },
 }
 
 /// Executes the orders for a node in sequence.
@@ -201,7 +243,9 @@ pub(super) async fn execute(
     reports: mpsc::UnboundedSender<Report>,
 ) {
     while let Some(order) = orders.recv().await {
+        let is_start: bool = matches!(order, Order::Start { .. });
         let done = match order {
+            Order::Watch(reply) => carriers.watch(&node, reply).await.map(|()| None),
             Order::Ask(request) => carriers.ask(&node, &request).await.map(|_| None),
             Order::Reserve => carriers.reserve(&node).await.map(|_| None),
             Order::Start { client, msg_id } => {
@@ -218,7 +262,10 @@ pub(super) async fn execute(
             },
             Err(error) => Report::Failed {
                 node: number,
-                error: error.to_string(),
+                kind: match error.to_string() {
+                    error if is_start => ProblemKind::NotStarted { error },
+                    error => out_of_reach(error),
+                },
             },
         };
         // The run may have ended.

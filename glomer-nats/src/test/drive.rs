@@ -20,12 +20,14 @@ use serde_json::json;
 use tokio::runtime::Handle;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
-use tokio::time::sleep_until;
+use tokio::time::{sleep, sleep_until};
 
-use super::carriers::{Carriers, LEASE, Order, Report, execute};
+use super::carriers::{Carriers, LEASE, NO_SERVER, Order, Report, execute, out_of_reach};
 use super::journal::{self, Exchanges};
 use super::leftovers;
 use super::output::{self, KnownNames};
+use crate::carrier::message::CARRIER;
+use crate::carrier::mishap::Mishap;
 use crate::carrier::testing::NodeRecord;
 use crate::control::{Faults, Request};
 use crate::nats::Nats;
@@ -40,8 +42,10 @@ pub(super) struct LiveCluster {
     pub(super) nats: Nats,
     pub(super) cluster: Cluster,
     pub(super) carriers: Carriers,
-    /// Whether a run may delete the data of services and of temporary disks.
-    pub(super) may_delete: AtomicBool,
+    /// Whether the first run may delete the data of services and of temporary disks.
+    pub(super) may_delete: bool,
+    /// Whether a run has begun, so that all data is that of this test.
+    pub(super) has_begun: AtomicBool,
 }
 
 impl RemoteNodes for LiveCluster {
@@ -72,8 +76,6 @@ impl LiveCluster {
             .map(|name| name.parse())
             .collect::<Result<_, _>>()?;
         self.reserve(&names).await?;
-        // Later runs find the data of this one.
-        self.may_delete.store(true, Ordering::Relaxed);
         let mut executing = JoinSet::new();
         let run = self.run_engine(plan, &names, &mut executing, interrupt, progress);
         let run = run.await;
@@ -89,18 +91,36 @@ impl LiveCluster {
         // In order, so that one of two tests gets all nodes.
         for name in names {
             let record = self.carriers.reserve(name).await;
-            records.push(
-                record
-                    .map_err(|error| format!("a test begins by killing each node, but {error}"))?,
-            );
+            records
+                .push(record.map_err(|error| format!("cannot restart {name} for a run: {error}"))?);
+        }
+        if self.has_begun.load(Ordering::Relaxed) {
+            return Ok(());
         }
         let streams = services::streams_with_data(&self.nats, &self.cluster).await;
         let streams: Vec<&str> = streams
             .iter()
             .map(|it| &*it.cached_info().config.name)
             .collect();
-        let may_delete: bool = self.may_delete.load(Ordering::Relaxed);
-        leftovers::check(names, &records, &streams, may_delete)
+        leftovers::check(names, &records, &streams, self.may_delete)
+    }
+
+    /// Waits until the user interrupts the run, or the test loses its connection.
+    async fn disturbance(&self, interrupt: &AtomicBool) -> Problem {
+        let connects: u64 = self.nats.connects();
+        while !interrupt.load(Ordering::Relaxed) {
+            if !self.nats.is_connected() || self.nats.connects() != connects {
+                let kind: ProblemKind = out_of_reach(NO_SERVER.to_owned());
+                return Problem {
+                    node: None,
+                    kind,
+                    stderr: Vec::new(),
+                    log: None,
+                };
+            }
+            sleep(Progress::INTERVAL).await;
+        }
+        Problem::interrupted()
     }
 
     async fn run_engine(
@@ -112,7 +132,8 @@ impl LiveCluster {
         progress: &mut Progress,
     ) -> Result<Run> {
         let carriers: &Carriers = &self.carriers;
-        let before = try_join_all(names.iter().map(|name| carriers.begin(name))).await?;
+        let is_first: bool = !self.has_begun.swap(true, Ordering::Relaxed);
+        let before = try_join_all(names.iter().map(|name| carriers.begin(name, is_first))).await?;
         for stream in services::streams_with_data(&self.nats, &self.cluster).await {
             stream.purge().await?;
         }
@@ -139,9 +160,16 @@ impl LiveCluster {
             inbox,
             engine: Engine::new(plan),
             reports,
+            has_lost_messages: false,
         };
+        driver.watch();
         driver.engine.start(Duration::ZERO);
-        driver.drive(&mut answers, interrupt, progress).await?;
+        // Without a server, the driver may wait for ever to send a request.
+        tokio::select! {
+            done = driver.drive(&mut answers, progress) => done?,
+            problem = self.disturbance(interrupt) => driver.engine.stop(problem),
+        }
+        let after = join_all(names.iter().map(|name| carriers.reserve(name))).await;
         let origin = driver.engine.origin().unwrap_or_default();
         let zero = i64::try_from((zero + origin).as_nanos())?;
         let read = join_all(names.iter().map(|name| carriers.journal(name))).await;
@@ -162,12 +190,14 @@ impl LiveCluster {
                 driver.engine.warn(text);
             }
         }
-        let after = join_all(names.iter().map(|name| carriers.reserve(name))).await;
         let known = KnownNames::of(names, &journals);
         let (mut errors, mut doubts, mut violation) = (NodeErrors::default(), Vec::new(), None);
         for (node, (name, after)) in names.iter().zip(after).enumerate() {
             let NodeRecord {
-                restarts, remarks, ..
+                restarts,
+                remarks,
+                mishap,
+                ..
             } = match after {
                 Ok(record) => record,
                 Err(error) => {
@@ -184,14 +214,15 @@ impl LiveCluster {
             output::add_errors(&mut errors, name, &remarks);
             if let Some(kind) = known.violation(&remarks, &journals[node]) {
                 violation.get_or_insert(Problem::of(name.as_str(), kind));
-            } else if let Some(line) = remarks.dropped.first() {
-                doubts.push(format!(
-                    "the carrier of {name} dropped a line that is not strictly a message: {line}"
-                ));
+            }
+            if let Some(mishap) = mishap {
+                driver.handle_mishap(node, mishap);
             }
         }
         let mut run = Run::of(driver.engine, errors, Timing::Elsewhere);
         run.doubts.extend(doubts);
+        // The final reads may lack a value only because of the loss.
+        run.lacks_final_phase |= driver.has_lost_messages;
         // Under `glomer test`, the line would have ended the run before any other problem.
         run.problem = violation.or(run.problem);
         let exchanges = Exchanges::of(run.journal.events());
@@ -218,6 +249,8 @@ struct LiveDriver {
     /// The subject for requests to each node.
     subjects: Vec<String>,
     inbox: String,
+    /// Whether a carrier lost a message that no fault asked for.
+    has_lost_messages: bool,
 }
 
 /// The faults that the run requested from a carrier.
@@ -245,7 +278,6 @@ impl LiveDriver {
     async fn drive(
         &mut self,
         answers: &mut async_nats::Subscriber,
-        interrupt: &AtomicBool,
         progress: &mut Progress,
     ) -> Result<()> {
         let mut refusals = self.nats.refusals();
@@ -255,10 +287,6 @@ impl LiveDriver {
             self.renew();
             if self.engine.is_over() {
                 return Ok(());
-            }
-            if interrupt.load(Ordering::Relaxed) {
-                self.engine.stop(Problem::interrupted());
-                continue;
             }
             if progress.is_live() {
                 let status = self.engine.status(self.clock.elapsed());
@@ -345,6 +373,7 @@ impl LiveDriver {
             return;
         }
         self.renewed = now;
+        self.watch();
         for (node, requested) in self.requested.iter().enumerate() {
             self.order(node, Order::Reserve);
             let kill = requested
@@ -357,6 +386,31 @@ impl LiveDriver {
                 self.order(node, Order::Ask(request));
             }
         }
+    }
+
+    /// Asks all carriers for mishaps. They arrive among the replies to clients, so the run ends before their effects.
+    fn watch(&self) {
+        for node in 0..self.orders.len() {
+            self.order(
+                node,
+                Order::Watch(format!("{}.{node}.{CARRIER}", self.inbox)),
+            );
+        }
+    }
+
+    fn handle_mishap(&mut self, node: usize, mishap: Mishap) {
+        let kind = match mishap {
+            // The advice for a node that is not ready is about the directory of `glomer test`.
+            Mishap::Crashed { status } => ProblemKind::Crashed {
+                status,
+                ready: true,
+            },
+            Mishap::Dropped { text } => {
+                self.has_lost_messages = true;
+                ProblemKind::past_limit("dropped-by-carrier", text)
+            }
+        };
+        self.engine.failed(node, kind);
     }
 
     fn order(&self, node: usize, order: Order) {
@@ -374,13 +428,11 @@ impl LiveDriver {
                 let body = json!({"type": "init_ok", "in_reply_to": msg_id});
                 self.line(node, &client, &body.to_string());
             }
-            Report::Failed { node, error } => {
-                self.engine.failed(node, ProblemKind::NotStarted { error });
-            }
+            Report::Failed { node, kind } => self.engine.failed(node, kind),
         }
     }
 
-    /// Handles a message to a client.
+    /// Handles a message to a client, or the mishap of a carrier.
     fn handle_reply(&mut self, answer: &Message) {
         let mut names = answer.subject.rsplit('.');
         let (client, node) = (names.next(), names.next());
@@ -388,8 +440,11 @@ impl LiveDriver {
         // Without a subscriber, NATS itself answers with a status.
         let is_answer = answer.status.is_none();
         if let (Some(client), Some(node), true) = (client, node, is_answer) {
-            let body = String::from_utf8_lossy(&answer.payload);
-            self.line(node, client, &body);
+            if client != CARRIER {
+                self.line(node, client, &String::from_utf8_lossy(&answer.payload));
+            } else if let Ok(mishap) = serde_json::from_slice(&answer.payload) {
+                self.handle_mishap(node, mishap);
+            }
         }
     }
 

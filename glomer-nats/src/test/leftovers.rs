@@ -10,7 +10,8 @@ pub(super) fn check(
     streams: &[&str],
     may_delete: bool,
 ) -> Result<()> {
-    // One node may have passed its data on to all others. New nodes have only written what they write at any start.
+    // Until a node has a client or starts with old data, all data comes from the start of the nodes, and is harmless.
+    // After that, the data of every node counts, because nodes pass values on to each other.
     let is_used: bool = records.iter().any(|it| !it.is_new);
     let with_data = |is_temporary: bool| -> Vec<String> {
         let nodes = names.iter().zip(records);
@@ -26,14 +27,16 @@ pub(super) fn check(
     );
     if places.is_empty() && !may_delete {
         places = with_data(true);
-        places.extend(streams.iter().map(|name| format!("the stream {name}")));
+        if is_used || !records.iter().all(|it| it.services_are_new) {
+            places.extend(streams.iter().map(|name| format!("the stream {name}")));
+        }
         advice = "Add --fresh to delete the data";
     }
     if places.is_empty() {
         return Ok(());
     }
     Err(format!(
-        "a test needs an empty cluster, but data of earlier runs or requests is in {}. {advice}",
+        "a test needs an empty cluster, but found data in {}. {advice}",
         places.join(", ")
     )
     .into())

@@ -19,19 +19,19 @@
 //! | --- | --- |
 //! | Another test runs. | Wait for its end, or for 15 s after it was killed. |
 //! | A service or a disk of `glomer-nats up` has data. | `--fresh` deletes the data. Each later run of `--runs` does so by itself. |
-//! | A folder in `GLOMER_DISK` has data. | Start the nodes with empty folders. No test deletes a folder of yours. |
+//! | A folder in `GLOMER_DISK` has data. | Start the nodes with empty folders. No test deletes your files: later runs of `--runs` use a temporary folder within yours. |
 //!
 //! A test does not see data elsewhere, or that of services if its user may not publish to `$JS.API.>`.
 //!
 //! # The verdict
 //!
-//! Errors that nodes log and lines that are not messages count as under `glomer test`, but such a line does not end
-//! the run early. Neither does a node that ends by itself: its carrier restarts it, and the verdict says so.
+//! Errors that nodes log, lines that are not messages, and crashes count as under `glomer test`. A node that SIGKILL,
+//! SIGTERM, SIGINT or SIGHUP ends is only a doubt, and restarts. After a [drop](crate#delivery) that no fault asked for, or
+//! a lost connection, the run is not completed.
 //!
-//! The history, the results and the report are those of `glomer test`. The messages in
-//! them come from the carriers' journals, in the order of the Lamport clocks that carriers attach
-//! to messages. Requests and answers of the clients show by how much a machine's clock differs from
-//! that of the run, and the report corrects it.
+//! The history, the results and the report are those of `glomer test`. Their messages come from the carriers' journals,
+//! in the order of the Lamport clocks that carriers attach to messages. Requests and answers of the clients show by how
+//! much a machine's clock differs from that of the run, and the report corrects it.
 
 mod carriers;
 mod drive;
@@ -167,12 +167,17 @@ async fn tested(args: Args, workloads: Workloads) -> Result<ExitCode> {
         Some(_) => given.clock = Some(ClockKind::Real),
         None => given.nodes = nodes,
     }
+    if !fresh {
+        // The command that repeats a run finds the data of that run.
+        options.given.others.push("--fresh".to_owned());
+    }
     let live = LiveCluster {
         runtime: Handle::current(),
         nats,
         cluster,
         carriers: carriers.clone(),
-        may_delete: fresh.into(),
+        may_delete: fresh,
+        has_begun: false.into(),
     };
     let test = async {
         // Each run checks this again. A refusal here leaves no unfinished run in the store.
@@ -181,6 +186,16 @@ async fn tested(args: Args, workloads: Workloads) -> Result<ExitCode> {
         Ok(tokio::task::spawn_blocking(run).await??)
     };
     let code: Result<ExitCode> = test.await;
-    join_all(names.iter().map(|name| carriers.release(name))).await;
+    let records = join_all(names.iter().map(|name| carriers.release(name))).await;
+    if code.is_ok()
+        && records
+            .iter()
+            .flatten()
+            .any(|it| it.has_data && !it.has_temporary_disk)
+    {
+        eprintln!(
+            "Before the next test, end the nodes, and start them with empty folders in GLOMER_DISK."
+        );
+    }
     code
 }

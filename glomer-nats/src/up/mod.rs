@@ -1,5 +1,6 @@
 //! `glomer-nats up`: runs a server, the services and several nodes on this machine.
 
+mod first_client;
 mod folder;
 mod server;
 
@@ -9,6 +10,7 @@ use std::time::Duration;
 
 use async_nats::RequestErrorKind;
 use futures_util::StreamExt;
+use futures_util::future::OptionFuture;
 use futures_util::stream::FuturesUnordered;
 use glomer_runtime::driver::NodeName;
 use tokio::sync::watch;
@@ -19,6 +21,7 @@ use self::server::Server;
 use crate::carrier::Identity;
 use crate::cluster_args::ClusterArgs;
 use crate::control::{Life, Reply, Request};
+use crate::disk::Disk;
 use crate::metrics::Metrics;
 use crate::nats::Nats;
 use crate::node::{self, Program};
@@ -54,15 +57,30 @@ pub(crate) async fn run(args: Args) -> Result<ExitCode> {
         mut place,
         program,
     } = args;
+    if let Some(Disk { folder, .. }) = Disk::of_environment() {
+        eprintln!(
+            "GLOMER_DISK={} has no effect, because `up` gives each node a temporary disk and deletes it in the \
+             end. To keep the data, run each node with `glomer-nats node` and a folder of its own.",
+            folder.display()
+        );
+    }
     let folder = Folder::create()?;
-    let server = if place.server.is_given() {
+    let mut server = if place.server.is_given() {
         None
     } else {
         let server = Server::start(folder.path()).await?;
         place.server.use_server(server.url.parse()?);
         Some(server)
     };
-    let done = run_on(&place, &services, nodes, &program, folder.path()).await;
+    let done = run_on(
+        &place,
+        &services,
+        nodes,
+        &program,
+        folder.path(),
+        server.as_mut(),
+    )
+    .await;
     if let Some(server) = server {
         server.end().await;
     }
@@ -76,20 +94,25 @@ async fn run_on(
     nodes: u16,
     program: &Program,
     folder: &Path,
+    own_server: Option<&mut Server>,
 ) -> Result<()> {
     let cluster = place.cluster();
     let nats = place.server.connect("glomer-nats up").await?;
     let mut services = Services::start(&nats, &cluster, options).await?;
     let names = (1..=nodes).map(|number| format!("n{number}").parse());
     let names = names.collect::<Result<Vec<Name>, _>>()?;
+    // With `allow_responses`, the server refuses the reply of a connection that received the request twice.
+    let watching = place.server.connect("glomer-nats up").await?;
+    let services_are_new = first_client::watch(&watching, &cluster, names.clone()).await?;
 
     let (stop, stopped) = watch::channel(false);
     let mut running = FuturesUnordered::new();
     for id in &names {
         let identity = Identity::new(cluster.clone(), id.clone(), names.clone())?;
         let nats = place.server.connect_unlimited(format!("node {id}")).await?;
-        let (connection, carrier) =
+        let (connection, mut carrier) =
             node_args::connect_carrier(nats, identity, true, Metrics::default()).await?;
+        carrier.services_are_new = services_are_new.clone();
         let disk = id.as_str().parse::<NodeName>()?.file(folder, "disk");
         let program = program.with_disk(disk);
         let mut stopped = stopped.clone();
@@ -111,6 +134,7 @@ async fn run_on(
     let mut done = tokio::select! {
         signal = signals::wait() => signal,
         failed = introduced => failed,
+        Some(failed) = OptionFuture::from(own_server.map(Server::failed)) => failed,
         // Each of them runs until an error occurs.
         Some(ended) = running.next() => ended,
         error = services.failed() => Err(error),
@@ -153,13 +177,18 @@ fn print_usage(place: &ClusterArgs, names: &[Name]) {
     let me = std::env::args().next();
     let me = me.as_deref().unwrap_or("glomer-nats");
     let me = shlex::try_quote(me).unwrap_or(me.into());
+    let access: &str = match place.server.has_access_options() {
+        true => " Each command also needs your options for login, inboxes and TLS.",
+        false => "",
+    };
     println!(
         "{count} nodes and the services run as the cluster {cluster} at {url}. In another terminal:
 
     {me} call {first} '{{\"type\": \"read\"}}' --server {url} --cluster {cluster}
     nats request glomer.{cluster}.node.{first} '{{\"type\": \"read\"}}' --server {url}
-    {me} test -w broadcast --nemesis partition --server {url} --cluster {cluster}
+    {me} test -w broadcast --nemesis partition --fresh --server {url} --cluster {cluster}
 
+--fresh deletes the data of the nodes and the services.{access}
 Press Ctrl-C to end all of them."
     );
 }

@@ -58,6 +58,15 @@ impl Server {
         Err(format!("{} does not start: {log}", program.display()).into())
     }
 
+    /// Waits until the server ends by itself, and returns that as an error.
+    pub(super) async fn failed(&mut self) -> Result<()> {
+        let (status, url) = (self.process.wait().await?, &self.url);
+        Err(
+            format!("the server at {url} ended ({status}), so the nodes end, too: run `up` again")
+                .into(),
+        )
+    }
+
     /// Ends the server, so that it no longer writes to its folder.
     pub(super) async fn end(mut self) {
         // It may have ended already.

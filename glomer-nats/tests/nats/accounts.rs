@@ -55,6 +55,7 @@ fn users_with_inboxes_of_their_own_run_nodes_and_call_them() {
     let mut up =
         Running::start(&[&["up", "--nodes", "2"], &node[..], &["--"], &PLAIN[..]].concat());
     up.prints("Press Ctrl-C to end all of them");
+    up.prints("also needs your options for login");
     let ann = as_user(&url, "ann", "_INBOX_ann");
     for (node, body, reply) in [
         ("n2", r#"{"type": "echo", "echo": 5}"#, "echo_ok"),

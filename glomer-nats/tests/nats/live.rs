@@ -167,18 +167,6 @@ fn errors_and_malformed_lines_have_the_verdict_of_glomer_test() {
 }
 
 #[test]
-fn a_node_that_ends_by_itself_does_not_look_good() {
-    let Some(server) = Server::start() else {
-        return;
-    };
-    let _nodes = carriers(&server, &["n1"], &[&PLAIN[..], &["fragile"]].concat());
-    let (output, _store, results) = tested(&server, "echo", &[]);
-    let warnings: String = results["warnings"].to_string();
-    assert!(warnings.contains("n1 ended by itself"), "{output:?}");
-    assert!(!output.stdout.contains("looks good"), "{output:?}");
-}
-
-#[test]
 fn a_node_that_is_killed_in_a_pause_is_not_paused_again() {
     let Some(server) = Server::start() else {
         return;

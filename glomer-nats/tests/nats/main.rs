@@ -5,6 +5,8 @@ mod bursts;
 mod call;
 mod credentials;
 mod deployment;
+#[cfg(feature = "test")]
+mod early_end;
 mod faults;
 mod in_process;
 mod limits;

@@ -4,7 +4,9 @@ use nix::sys::signal::Signal;
 use serde_json::json;
 use tempfile::TempDir;
 
-use crate::support::{Output, PLAIN, Running, Server, TestClient, carriers, example, glomer_nats};
+use crate::support::{
+    Output, PLAIN, Running, Server, TestClient, carriers, example, glomer_nats, scripted,
+};
 
 /// Runs a short test with these options.
 pub(crate) fn test(server: &Server, options: &str) -> Output {
@@ -104,4 +106,97 @@ fn a_test_is_refused_while_another_one_runs() {
     assert_eq!(nodes[0].prints("").matches("Kill n1").count(), 1);
     let output = test(&server, "-w echo");
     assert_eq!(output.code, 0, "{output:?}");
+}
+
+/// Starts `up` with a node that writes to lin-kv at its start, and waits for the write.
+fn up_with_a_write(server: &Server) -> Running {
+    let mut command = glomer_nats(&[
+        "up",
+        "--server",
+        &server.url(),
+        "--cluster",
+        "test",
+        "--nodes",
+        "1",
+        "--",
+    ]);
+    let at_init = "send(message['src'], type='init_ok', in_reply_to=1); \
+        send('lin-kv', type='write', key=1, value=0, msg_id=1)";
+    command.args(scripted(at_init, ""));
+    let up = Running::of(command);
+    up.prints("n1: received write_ok");
+    up
+}
+
+#[test]
+fn a_test_deletes_without_fresh_only_what_new_nodes_wrote() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let mut up = up_with_a_write(&server);
+    let output = test(&server, "-w echo");
+    assert_eq!(output.code, 0, "{output:?}");
+    up.signal(Signal::SIGINT);
+    up.ends();
+    let _next = up_with_a_write(&server);
+    assert_refused(&test(&server, "-w echo"), "lin-kv. Add --fresh");
+
+    let server = Server::start().unwrap();
+    let _up = up_with_a_write(&server);
+    TestClient::new(&server).call("lin-kv", &json!({"type": "write", "key": 2, "value": 1}));
+    assert_refused(&test(&server, "-w echo"), "lin-kv. Add --fresh");
+}
+
+#[test]
+fn printed_commands_are_not_refused() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let (up, store) = (up_with_a_write(&server), TempDir::new().unwrap());
+    let run = |printed: &str| {
+        let line: &str = printed
+            .lines()
+            .find(|it| it.contains(" test -w "))
+            .expect(printed);
+        let words: Vec<String> = shlex::split(line).unwrap();
+        let mut words: Vec<&str> = words[1..].iter().map(String::as_str).collect();
+        words.extend([
+            "-w",
+            "echo",
+            "--time-limit",
+            "1",
+            "--store",
+            store.path().to_str().unwrap(),
+        ]);
+        let output = Output::of(&words);
+        assert_ne!(output.code, 255, "{line}: {output:?}");
+    };
+    run(&test(&server, "-w echo").stderr);
+    run(&up.prints("Press Ctrl-C"));
+}
+
+#[test]
+fn later_runs_leave_the_folder_of_the_user_alone() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let disk = TempDir::new().unwrap();
+    let mut command = glomer_nats(&["node", "--server", &server.url(), "--cluster", "test"]);
+    // The node crashes if the file exists.
+    let program = scripted(
+        "disk = os.environ['GLOMER_DISK']; print('has', os.listdir(disk), file=sys.stderr)",
+        "open(disk + '/data', 'x')",
+    );
+    command
+        .args(["--id", "n1", "--nodes", "n1", "--"])
+        .args(program)
+        .env("GLOMER_DISK", disk.path());
+    let node = Running::of(command);
+    node.prints("n1 is ready");
+    let output = test(&server, "-w echo --runs 3");
+    assert!(
+        output.code == 0 && output.stderr.contains("Before the next test"),
+        "{output:?}"
+    );
+    node.prints("n1: has ['data']");
 }

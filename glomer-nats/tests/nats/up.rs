@@ -5,7 +5,8 @@ use std::fs;
 use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 
-use nix::sys::signal::Signal;
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
 use tempfile::TempDir;
 
 use crate::support::{Output, PLAIN, Running, Server, glomer_nats, until};
@@ -205,4 +206,42 @@ fn the_commands_of_the_manual_work() {
     // The server ends with the command, unless the command is killed.
     up.signal(Signal::SIGINT);
     assert_eq!(up.ends(), Some(0));
+}
+
+#[test]
+fn up_says_that_it_ignores_a_disk_and_ends_by_a_signal_without_its_server() {
+    let Some(mut server) = Server::start() else {
+        return;
+    };
+    let disk = TempDir::new().unwrap();
+    let mut command = glomer_nats(&["up", "--server", &server.url(), "--"]);
+    command.args(PLAIN).env("GLOMER_DISK", disk.path());
+    let mut up = Running::of(command);
+    up.prints(&format!(
+        "GLOMER_DISK={} has no effect",
+        disk.path().display()
+    ));
+    up.prints("Press Ctrl-C");
+    server.kill();
+    up.signal(Signal::SIGTERM);
+    assert_eq!(up.ends(), Some(0));
+}
+
+#[test]
+fn up_ends_with_its_own_server() {
+    if Server::program().is_none() {
+        return;
+    }
+    let temporary = TempDir::new().unwrap();
+    let mut command = glomer_nats(&["up", "--nodes", "1", "--"]);
+    command.args(PLAIN).env("TMPDIR", temporary.path());
+    let mut up = Running::of(command);
+    up.prints("Press Ctrl-C");
+    // Each line of the server's log begins with the number of its process in brackets.
+    let log: String = fs::read_to_string(content(&temporary)[0].join("nats-server.log")).unwrap();
+    let last: &str = log.lines().last().unwrap();
+    let process: i32 = last[1..last.find(']').unwrap()].parse().unwrap();
+    kill(Pid::from_raw(process), Signal::SIGKILL).unwrap();
+    assert_eq!(up.ends(), Some(1));
+    up.prints("so the nodes end, too");
 }

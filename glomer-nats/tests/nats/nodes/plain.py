@@ -20,9 +20,6 @@ for line in sys.stdin:
         reply["echo"] = body["echo"]
         if sys.argv[1:2] in (["stdout"], ["stderr"]):
             print(sys.argv[2], file=getattr(sys, sys.argv[1]), flush=True)
-        counter += "fragile" in sys.argv
-        if "fragile" in sys.argv and counter == 5:
-            sys.exit(3)
     elif kind == "disk":
         reply["files"] = os.listdir(os.environ["GLOMER_DISK"])
     elif kind == "add":

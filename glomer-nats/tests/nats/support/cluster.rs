@@ -17,6 +17,13 @@ pub(crate) const PLAIN: [&str; 2] = [
     concat!(env!("CARGO_MANIFEST_DIR"), "/tests/nats/nodes/plain.py"),
 ];
 
+/// Returns the command of an echo node that runs these lines of Python.
+#[cfg(feature = "test")]
+pub(crate) fn scripted<'a>(at_init: &'a str, at_third_echo: &'a str) -> [&'a str; 4] {
+    let node = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/nats/nodes/scripted.py");
+    ["python3", node, at_init, at_third_echo]
+}
+
 /// Starts the carrier of a node. The options `more` precede the program.
 pub(crate) fn carrier(
     server: &Server,

@@ -9,6 +9,7 @@ use super::seeds::Seeds;
 use crate::command::options::Selection;
 use crate::command::terminal::brief::Paint;
 use crate::command::terminal::layout::{fitted, print, print_error};
+use crate::drivers::NodeKind;
 use crate::outcome::results::Ending;
 use crate::outcome::search::summary::Summary;
 use crate::outcome::search::{Observer, Step};
@@ -20,9 +21,10 @@ pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Re
     );
     let mut series = Series {
         saver: Saver::new(job),
-        // A search draws settings that its seed alone does not repeat.
+        // A search draws settings that its seed alone does not repeat, and remote nodes keep the data of a run.
         prints_command: selection.is_series()
             || selection.seed.is_some()
+            || matches!(job.nodes, NodeKind::Remote(_))
             || job.case.schedule.is_some(),
     };
     search.run(

@@ -1,0 +1,222 @@
+//! A run is not completed after a crash, or after a loss that no fault asked for.
+
+use std::fs;
+
+use nix::sys::signal::Signal;
+use serde_json::Value;
+use tempfile::TempDir;
+
+use crate::limits::configured;
+use crate::second_test::test;
+use crate::support::{PLAIN, Running, Server, carrier, carriers, glomer_nats, scripted};
+
+/// A test that outlasts each timeout of these tests, unless something ends it.
+struct LongTest {
+    command: Running,
+    folder: TempDir,
+}
+
+impl LongTest {
+    fn start(server: &Server) -> LongTest {
+        let folder = TempDir::new().unwrap();
+        let mut command = glomer_nats(&["test", "--server", &server.url(), "--cluster", "test"]);
+        command
+            .args(["-w", "echo", "--time-limit", "600", "--rate", "30"])
+            .current_dir(&folder);
+        LongTest {
+            command: Running::of(command),
+            folder,
+        }
+    }
+
+    /// Asserts that the run is not completed and blames no node. Returns its results.
+    fn ends_with(mut self, said: &str) -> Value {
+        assert_eq!(self.command.ends(), Some(255));
+        self.command.prints(said);
+        let results = fs::read(self.folder.path().join("store/latest/results.json")).unwrap();
+        let results: Value = serde_json::from_slice(&results).unwrap();
+        assert_eq!(results["valid?"], "unknown", "{results}");
+        results
+    }
+}
+
+#[test]
+fn a_drop_names_its_limit_and_keeps_the_journal() {
+    for (script, said) in [
+        ("send(me, type='x' * 1_100_000)", "raise `max_payload`"),
+        ("body['echo'] = 'x' * 1_100_000", "raise `max_payload`"),
+        ("send(me, type='x' * 17_000_000)", "limit of 16 MiB"),
+        (
+            "[send(me, type='x', data='x' * 400_000) for _ in range(90)]; signal.pause()",
+            "limit of 32 MiB",
+        ),
+    ] {
+        let Some(server) = Server::start() else {
+            return;
+        };
+        let _nodes = carriers(
+            &server,
+            &["n1"],
+            &scripted("send(me, type='hello')", script),
+        );
+        let results: Value = LongTest::start(&server).ends_with(said);
+        assert!(
+            results["net"]["servers"]["send-count"].as_u64() > Some(0),
+            "{results}"
+        );
+    }
+}
+
+#[test]
+fn a_message_just_below_the_limit_keeps_the_journal() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let _nodes = carriers(
+        &server,
+        &["n1"],
+        &scripted("", "send(me, type='x', data='x' * (2**20 - 130))"),
+    );
+    let output = test(&server, "-w echo");
+    assert!(
+        output.code == 0 && !output.stderr.contains("incomplete"),
+        "{output:?}"
+    );
+}
+
+#[test]
+fn a_message_without_permission_ends_the_run() {
+    let config = r#"no_auth_user: ann
+        authorization { users: [{user: ann, password: ann, permissions: {publish: {deny: "*.*.*.lin-kv"}}}] }"#;
+    let Some((server, _file)) = configured(config) else {
+        return;
+    };
+    let _nodes = carriers(
+        &server,
+        &["n1"],
+        &scripted("", "send('lin-kv', type='read')"),
+    );
+    LongTest::start(&server).ends_with("change the permissions");
+}
+
+#[test]
+fn a_node_receives_messages_before_it_replies_to_init() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let program = scripted(
+        "print('began', file=sys.stderr); send('n2', type='hello') if me == 'n1' else input()",
+        "",
+    );
+    let nodes = ["n1", "n2"].map(|id| carrier(&server, id, "n1,n2", &[], &program));
+    for node in &nodes {
+        node.prints("began");
+    }
+    let output = test(&server, "-w echo");
+    assert_eq!(output.code, 0, "{output:?}");
+}
+
+#[test]
+fn a_crash_ends_the_run_as_under_glomer_test() {
+    for (script, restarts, status) in [
+        ("sys.exit(3)", "10", "exit code 3"),
+        ("sys.exit(0)", "0", "exit code 0"),
+        ("os.kill(os.getpid(), 14)", "10", "signal SIGALRM"),
+    ] {
+        let Some(server) = Server::start() else {
+            return;
+        };
+        let node = carrier(
+            &server,
+            "n1",
+            "n1",
+            &["--restarts", restarts],
+            &scripted("", script),
+        );
+        node.prints("n1 is ready");
+        let results = LongTest::start(&server).ends_with(&format!("n1 ended by itself: {status}"));
+        assert!(results.to_string().contains("node-crashed"), "{results}");
+    }
+}
+
+#[test]
+fn a_kill_from_outside_is_only_a_doubt() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let folder = TempDir::new().unwrap();
+    let once = format!(
+        "if os.path.exists({0:?}): os.rmdir({0:?}); os.kill(os.getpid(), 9)",
+        folder.path()
+    );
+    let _nodes = carriers(&server, &["n1"], &scripted("", &once));
+    let output = test(&server, "-w echo");
+    assert_ne!(output.code, 255, "{output:?}");
+    assert!(
+        format!("{output:?}").contains("n1 ended by itself 1 time"),
+        "{output:?}"
+    );
+    assert!(!output.stdout.contains("looks good"), "{output:?}");
+}
+
+/// Starts a server, a node and a test, and waits until clients send requests.
+fn under_load() -> Option<(Server, Running, LongTest)> {
+    let server = Server::start()?;
+    let node = carriers(
+        &server,
+        &["n1"],
+        &[&PLAIN[..], &["stderr", "busy"]].concat(),
+    )
+    .remove(0);
+    let test = LongTest::start(&server);
+    node.prints("n1: busy");
+    Some((server, node, test))
+}
+
+#[test]
+fn a_test_ends_when_its_server_ends_or_falls_silent() {
+    for lose in [Server::kill, |server: &mut Server| server.pause()] {
+        let Some((mut server, _node, test)) = under_load() else {
+            return;
+        };
+        lose(&mut server);
+        test.ends_with("the test lost its connection to NATS");
+    }
+}
+
+#[test]
+fn a_signal_ends_a_test_whose_server_is_silent() {
+    let Some((server, _node, test)) = under_load() else {
+        return;
+    };
+    server.pause();
+    test.command.signal(Signal::SIGTERM);
+    test.ends_with("the run was interrupted");
+}
+
+#[test]
+fn a_carrier_that_ends_is_named() {
+    let Some((_server, node, test)) = under_load() else {
+        return;
+    };
+    node.signal(Signal::SIGTERM);
+    let results: Value = test.ends_with("the carrier of n1 does not reply (no responders)");
+    assert!(
+        results.to_string().contains("cluster-unreachable"),
+        "{results}"
+    );
+}
+
+#[test]
+fn a_carrier_that_loses_its_connection_ends_the_run() {
+    // The server closes the connection after a subject that is too long.
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let _nodes = carriers(
+        &server,
+        &["n1"],
+        &scripted("", "send('c:' + 'x' * 5_000, type='x')"),
+    );
+    LongTest::start(&server).ends_with("when it lost its connection to NATS");
+}
