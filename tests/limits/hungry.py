@@ -33,7 +33,7 @@ def on_request(reply):
     elif way == "log-thread" and is_first:
         threading.Thread(target=for_ever, args=(2, ("x" * 99 + "\n") * 10_000), daemon=True).start()
     elif way == "empty-lines" and is_first:
-        sys.stderr.write("\n" * 4_000_000)
+        sys.stderr.write("\n" * 30_000_000)
     elif way.startswith("turn-") and is_first and me == "n1":
         for _ in range(int(way[5:])):
             chunk(peer)
@@ -61,6 +61,16 @@ def on_request(reply):
     elif way.endswith("-kv"):
         for key in range(10):
             send(way, '{"type":"write","key":"%s %d %d","value":"%s"}' % (me, requests, key, MB))
+    elif way == "states" and requests <= 2:
+        turn["state"] = str(requests) * 50_000_000
+    elif way == "escaped-states" and requests <= 8:
+        turn["state"] = chr(requests % 2 + 1) * 4_000_000
+    elif way == "cases":
+        turn["sometimes"] = {f"{me} {requests} {MB}": True}
+    elif way == "options":
+        turn["chosen"] = {f"{me} {requests}": {"value": MB, "is_first": True}}
+    elif way == "timers":
+        turn["timers"] = ["t"] * 1_000_000
     elif way == "reads":
         send("lin-kv", '{"type":"write","key":0,"value":"%s"}' % MB)
         for _ in range(2_000):

@@ -213,3 +213,30 @@ fn services_neither_store_nor_send_without_a_limit() {
     }
     run("reads", PROTOCOL, "", 255, "in flight");
 }
+
+#[test]
+fn large_states_are_left_out_or_name_their_limit() {
+    run("states", PROTOCOL, "", 0, "looks good");
+    run(
+        "escaped-states",
+        PROTOCOL,
+        "--node-count 1",
+        0,
+        "looks good",
+    );
+    run(
+        "states",
+        PROTOCOL,
+        "--eventually /bin/cat",
+        255,
+        "limit of 32 MiB",
+    );
+}
+
+#[test]
+fn the_notes_of_the_clock_protocol_have_a_limit() {
+    for way in ["cases", "options", "timers"] {
+        run(way, PROTOCOL, "", 255, "limit of 4 MiB");
+    }
+    run("cases", PROTOCOL, "--traced", 255, "limit of 4 MiB");
+}

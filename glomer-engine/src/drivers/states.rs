@@ -67,7 +67,7 @@ impl StateRecorder {
         }
         let (from, to) = difference(&states.last, &text);
         let end = text.len() - (states.last.len() - to);
-        let bytes = states.bytes + end - from + OVERHEAD;
+        let bytes = states.bytes + json_length(&text[from..end]) + OVERHEAD;
         if bytes > self.most {
             states.left_out = Some(now);
             return;
@@ -115,6 +115,12 @@ impl StateRecorder {
         }
         Ok(())
     }
+}
+
+/// Returns the approximate length of a text in JSON, where most control characters take six bytes.
+pub fn json_length(text: &str) -> usize {
+    let escaped = text.bytes().filter(|byte| *byte < b' ' && *byte != b'\n');
+    text.len() + 5 * escaped.count()
 }
 
 fn json(value: &impl Serialize) -> io::Result<String> {

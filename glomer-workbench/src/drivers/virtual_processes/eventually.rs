@@ -7,6 +7,9 @@ use std::time::Duration;
 
 use super::state_checks::{StateChecker, start_of};
 use crate::drivers::run::{Run, Unsettled};
+use crate::drivers::states::json_length;
+use crate::engine::limits::memory_limit;
+use crate::engine::problem::ProblemKind;
 
 /// Maximum number of nodes whose states a failure keeps, as in a `Test`.
 const KEPT_STATES: usize = 5;
@@ -16,6 +19,8 @@ pub(super) struct Eventually {
     checker: StateChecker,
     /// The name and the latest state of each node; empty if it has shown none since its start.
     states: Vec<(String, String)>,
+    /// The size of these states together.
+    bytes: usize,
     has_checked: bool,
     /// Why the latest states are not known.
     unknown: Option<String>,
@@ -31,15 +36,33 @@ impl Eventually {
         Ok(Eventually {
             checker: StateChecker::start("--eventually", program)?,
             states: nodes.iter().map(|it| (it.clone(), String::new())).collect(),
+            bytes: 0,
             has_checked: false,
             unknown: None,
             unsettled: None,
         })
     }
 
-    /// Notes the new state of a node.
-    pub(super) fn note(&mut self, node: usize, state: &str) {
-        state.clone_into(&mut self.states[node].1);
+    /// Notes the new state of a node. Returns the problem if the latest states exceed their limit.
+    pub(super) fn note(&mut self, node: usize, state: &str) -> Result<(), ProblemKind> {
+        if self.has_checked {
+            return Ok(());
+        }
+        // The check needs several copies of the states.
+        let limit: usize = memory_limit(self.states.len()) / 4;
+        let (name, latest) = &mut self.states[node];
+        let bytes: usize = self.bytes - json_length(latest) + json_length(state);
+        if bytes > limit {
+            let headline = format!(
+                "the states for --eventually exceed their limit of {} MiB, with {} bytes of {name}; show only \
+                 the part of a state that the check needs",
+                limit >> 20,
+                state.len()
+            );
+            return Err(ProblemKind::past_limit("large-states", headline));
+        }
+        (*latest, self.bytes) = (state.to_owned(), bytes);
+        Ok(())
     }
 
     /// Asks the program about the latest states. `broken` is a node whose last state is not JSON, with that line.

@@ -29,7 +29,7 @@ use self::eventually::Eventually;
 use self::node::{CLOCK, NodeSlot};
 use self::nodes::ProcessNodes;
 use self::search_notes::SearchNotes;
-use self::state_checks::StateChecker;
+use self::state_checks::{StateChecker, start_of};
 use self::state_lines::StateLines;
 use super::disks::Disks;
 use super::logs::NodeLogs;
@@ -208,7 +208,8 @@ fn run_as(
     nodes.notes.finish(&nodes.chooser, &mut run);
     nodes.timers.finish(&mut run);
     if let Some(states) = nodes.states.as_ref().filter(|_| run.fails_in_the_end()) {
-        run.last_states = states.last();
+        let last = states.last().into_iter();
+        run.last_states = last.map(|(node, it)| (node, start_of(&it))).collect();
     }
     run.violation = nodes.violation.map(|(now, incident)| Incident {
         time: now.as_nanos() as i64 - origin.as_nanos() as i64,

@@ -5,8 +5,9 @@ use std::time::Duration;
 use glomer_runtime::sim::{Chooser, Clock};
 use memchr::memmem::Finder;
 use serde::Deserialize;
+use serde_json::value::RawValue;
 
-use super::search_notes::SearchNotes;
+use super::search_notes::{NOTES_LIMIT, SearchNotes};
 use super::traced::Traced;
 use crate::drivers::process::NodeProcess;
 use crate::engine::wire;
@@ -180,6 +181,19 @@ pub(super) enum TurnLine {
     Done(Option<Duration>, Option<String>, Vec<String>, SearchNotes),
     /// A message for the clock that does not end the turn.
     NotDone,
+    /// A message for the clock that exceeds [`NOTES_LIMIT`].
+    TooLarge,
+}
+
+/// Returns whether a body exceeds the limit without its state. Parsed lists take many times the memory of their text.
+fn is_too_large(body: &str) -> bool {
+    #[derive(Deserialize)]
+    struct OnlyState<'a> {
+        #[serde(borrow)]
+        state: &'a RawValue,
+    }
+    let state = || serde_json::from_str(body).map_or(0, |it: OnlyState<'_>| it.state.get().len());
+    body.len() > NOTES_LIMIT && body.len() - state() > NOTES_LIMIT
 }
 
 pub(super) fn read(line: &[u8], turn: u64, for_clock: &Finder<'_>) -> TurnLine {
@@ -190,6 +204,9 @@ pub(super) fn read(line: &[u8], turn: u64, for_clock: &Finder<'_>) -> TurnLine {
     let read = wire::read(line, |message| {
         if message.dest != CLOCK {
             return TurnLine::Message;
+        }
+        if is_too_large(message.body) {
+            return TurnLine::TooLarge;
         }
         match serde_json::from_str::<ClockReply>(message.body) {
             Ok(done) if done.kind == "clock_ok" && done.in_reply_to == turn => {

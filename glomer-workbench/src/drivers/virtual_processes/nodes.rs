@@ -17,7 +17,7 @@ use super::RunControl;
 use super::detect::{ClockSupport, is_clock_reply};
 use super::eventually::Eventually;
 use super::node::{NodeSlot, TurnLine, VirtualProcess, read};
-use super::search_notes::SearchNotes;
+use super::search_notes::{SearchNotes, too_many_notes};
 use super::state_checks::{StateChecker, start_of};
 use super::state_lines::StateLines;
 use super::traced::Traced;
@@ -351,14 +351,15 @@ impl ProcessNodes<'_> {
             };
             self.violation.get_or_insert((now, incident));
         }
-        if let Some(eventually) = &mut self.eventually {
-            eventually.note(node, &state);
-        }
+        let noted = self
+            .eventually
+            .as_mut()
+            .map_or(Ok(()), |it| it.note(node, &state));
         if let Some(states) = &mut self.states {
             states.record(node, now, state);
         }
         match checked {
-            Ok(None) => Ok(()),
+            Ok(None) => noted.map_err(|kind| Box::new(Problem::of(name, kind))),
             Ok(Some(message)) => {
                 let place = self.checker.as_ref().map(StateChecker::place);
                 let place = place.unwrap_or_default();
@@ -434,9 +435,13 @@ impl ProcessNodes<'_> {
                 }
                 match read(line, slot.turn, &self.for_clock) {
                     TurnLine::Done(next, state, timers, notes) => {
-                        self.notes.add(notes);
-                        done = Some((next, state, timers));
+                        done = Some(
+                            self.notes
+                                .add(&slot.name, notes)
+                                .map(|()| (next, state, timers)),
+                        );
                     }
+                    TurnLine::TooLarge => done = Some(Err(too_many_notes(&slot.name))),
                     TurnLine::Message | TurnLine::NotDone
                         if is_first_turn && wire::read(line, |_| ()).is_some() =>
                     {
@@ -452,7 +457,8 @@ impl ProcessNodes<'_> {
                 let instead = FirstTurnFailure::Wrote { line };
                 return failed(ProblemKind::NoVirtualTime { instead });
             }
-            if let Some((next, state, timers)) = done {
+            if let Some(done) = done {
+                let (next, state, timers) = done.map_err(|kind| Problem::of(&slot.name, kind))?;
                 self.timers.add(now, &slot.name, timers);
                 self.new_state = state;
                 slot.is_in_turn = false;
@@ -510,8 +516,9 @@ impl ProcessNodes<'_> {
             &mut self.logs,
             |line| match read(line, turn, &self.for_clock) {
                 TurnLine::Done(next, state, timers, notes) => {
-                    done = Some((next, state, timers, notes))
+                    done = Some(self.notes.add(name, notes).map(|()| (next, state, timers)));
                 }
+                TurnLine::TooLarge => done = Some(Err(too_many_notes(name))),
                 TurnLine::Message | TurnLine::NotDone => sent(node, line),
             },
         );
@@ -524,9 +531,10 @@ impl ProcessNodes<'_> {
         }
         // A node that sleeps inside its turn would never end it, since time stands still.
         let hangs = || Problem::of(name, ProblemKind::Hangs { after: TURN_LIMIT });
-        let (next, state, timers, notes) = done.ok_or_else(hangs)?;
+        let (next, state, timers) = done
+            .ok_or_else(hangs)?
+            .map_err(|kind| Problem::of(name, kind))?;
         self.timers.add(now, name, timers);
-        self.notes.add(notes);
         self.new_state = state;
         (slot.next, slot.is_in_turn) = (next, false);
         Ok(())

@@ -6,6 +6,22 @@ use glomer_runtime::sim::{Chooser, Chosen};
 use serde::Deserialize;
 
 use crate::drivers::run::Run;
+use crate::engine::problem::ProblemKind;
+
+/// Maximum size of the notes of a run, and of a `clock_ok` without its state, in bytes.
+pub(super) const NOTES_LIMIT: usize = 4 << 20;
+/// Approximate memory of a case or an option without its text, in bytes.
+const OVERHEAD: usize = 64;
+
+/// Returns the problem of a node that exceeds that limit.
+pub(super) fn too_many_notes(node: &str) -> ProblemKind {
+    let headline = format!(
+        "the cases, options and timers in `clock_ok` of {node} exceed their limit of {} MiB; give them \
+         short names that do not depend on data",
+        NOTES_LIMIT >> 20
+    );
+    ProblemKind::past_limit("large-notes", headline)
+}
 
 /// The fields of `clock_ok` for a search: of one turn, or of all turns so far.
 #[derive(Default, Deserialize)]
@@ -15,15 +31,31 @@ pub(super) struct SearchNotes {
     sometimes: BTreeMap<String, bool>,
     /// The options that nodes asked for.
     chosen: BTreeMap<String, Chosen>,
+    /// The size of the notes that were added.
+    #[serde(skip)]
+    bytes: usize,
 }
 
 impl SearchNotes {
-    /// Adds the notes of a turn.
-    pub(super) fn add(&mut self, turn: SearchNotes) {
+    /// Adds the notes of a turn of this node. Returns the problem if all notes exceed their limit.
+    pub(super) fn add(&mut self, node: &str, turn: SearchNotes) -> Result<(), ProblemKind> {
         for (case, is_reached) in turn.sometimes {
+            if !self.sometimes.contains_key(&case) {
+                self.bytes += case.len() + OVERHEAD;
+            }
             *self.sometimes.entry(case).or_default() |= is_reached;
         }
-        self.chosen.extend(turn.chosen);
+        for (name, chosen) in turn.chosen {
+            let size = |it: &Chosen| name.len() + it.value.len() + OVERHEAD;
+            self.bytes = self.bytes + size(&chosen) - self.chosen.get(&name).map_or(0, size);
+            self.chosen.insert(name, chosen);
+        }
+        if self.bytes > NOTES_LIMIT {
+            // The output and the commands of the run would list all of them.
+            *self = SearchNotes::default();
+            return Err(too_many_notes(node));
+        }
+        Ok(())
     }
 
     /// Hands the notes to the record of the run.
