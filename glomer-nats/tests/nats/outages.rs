@@ -139,6 +139,8 @@ fn the_queue_of_a_paused_node_is_bounded_and_blocks_no_client() {
     // 32 MiB wait for the node. The rest is dropped.
     client.send("n1", &json!({"type": "add", "text": long}), 45);
     nodes[0].prints("n1 does not read its messages: 32 MiB wait, and further ones are dropped");
+    // A carrier that is itself 32 MiB behind drops requests without a reply. This reply shows that it has caught up.
+    assert_eq!(client.call_bytes("n1", "no body")["code"], 12);
     let answer = client.call("n1", &json!({"type": "echo", "echo": long}));
     assert_eq!(answer["code"], 11, "{answer}");
     control(Request::Resume);
