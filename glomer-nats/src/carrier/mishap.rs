@@ -22,6 +22,8 @@ pub(super) struct TestRun {
     pub(super) has_started: bool,
     /// The number of messages that were dropped as unread before the run.
     pub(super) unread_before: u64,
+    /// Whether the carrier has lost its connection to NATS in this run.
+    pub(super) was_disconnected: bool,
     /// The first mishap.
     pub(super) mishap: Option<Mishap>,
     /// The subject on which the test waits for it.
@@ -61,10 +63,9 @@ impl Carrier {
     }
 
     pub(crate) fn note_lost_connection(&mut self) {
-        self.note_drop(|| {
-            "the messages in flight when it lost its connection to NATS: see the log of the server, and raise \
-             its `max_pending` if the log names a slow consumer".to_owned()
-        });
+        if let Some(run) = &mut self.run {
+            run.was_disconnected = true;
+        }
     }
 
     /// Notes if unread messages were dropped. The metric also has those that the task of the mailbox drops.

@@ -66,6 +66,7 @@ pub(crate) struct NodeRecord {
     pub(crate) restarts: u64,
     pub(crate) remarks: Remarks,
     pub(crate) mishap: Option<Mishap>,
+    pub(crate) was_disconnected: bool,
 }
 
 /// The output of a node that is not in the journal, since the start of the run.
@@ -151,6 +152,7 @@ impl Carrier {
             }
             self.run = Some(TestRun {
                 has_started: false,
+                was_disconnected: false,
                 unread_before: self.metrics.count_dropped(Drop::Unread),
                 mishap: None,
                 watcher: None,
@@ -170,6 +172,7 @@ impl Carrier {
             restarts: self.metrics.restarts.get(),
             remarks: self.remarks.lock().clone(),
             mishap: self.run.as_ref().and_then(|it| it.mishap.clone()),
+            was_disconnected: self.run.as_ref().is_some_and(|it| it.was_disconnected),
         })
     }
 }

@@ -26,6 +26,9 @@ const START: Duration = Duration::from_secs(9);
 /// The time between two checks whether a node is ready.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
+/// Maximum time for which a run goes on without its server or a carrier, as during a failover.
+pub(super) const OUTAGE: Duration = Duration::from_secs(10);
+
 /// The error of a test without its server.
 pub(super) const NO_SERVER: &str =
     "the test lost its connection to NATS: check the server, and run the test again";
@@ -120,6 +123,18 @@ impl Carriers {
     /// Keeps other tests from a node, and returns what happened to the node until now.
     pub(super) async fn reserve(&self, node: &Name) -> Result<NodeRecord> {
         self.step(node, Step::Reserve, LEASE).await
+    }
+
+    /// Extends the reservation of a node. Retries during an outage.
+    async fn renew(&self, node: &Name) -> Result<NodeRecord> {
+        let deadline = Instant::now() + OUTAGE;
+        loop {
+            match self.reserve(node).await {
+                Err(_) if Instant::now() < deadline => {}
+                result => return result,
+            }
+            sleep(POLL_INTERVAL).await;
+        }
     }
 
     /// Ends the reservation of a node, if this test has one.
@@ -247,7 +262,7 @@ pub(super) async fn execute(
         let done = match order {
             Order::Watch(reply) => carriers.watch(&node, reply).await.map(|()| None),
             Order::Ask(request) => carriers.ask(&node, &request).await.map(|_| None),
-            Order::Reserve => carriers.reserve(&node).await.map(|_| None),
+            Order::Reserve => carriers.renew(&node).await.map(|_| None),
             Order::Start { client, msg_id } => {
                 let started = carriers.ready(&node).await;
                 started.map(|()| Some((client, msg_id)))

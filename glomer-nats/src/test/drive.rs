@@ -15,6 +15,8 @@ use glomer_workbench::internal::drivers::progress::Progress;
 use glomer_workbench::internal::drivers::{Run, Timing};
 use glomer_workbench::internal::engine::problem::{Problem, ProblemKind};
 use glomer_workbench::internal::engine::{Action, Engine, LinkState};
+use glomer_workbench::internal::outcome::results::{Expectations, check_run};
+use glomer_workbench::verdict::Validity;
 use serde::Deserialize;
 use serde_json::json;
 use tokio::runtime::Handle;
@@ -22,7 +24,7 @@ use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, sleep_until};
 
-use super::carriers::{Carriers, LEASE, NO_SERVER, Order, Report, execute, out_of_reach};
+use super::carriers::{Carriers, LEASE, NO_SERVER, OUTAGE, Order, Report, execute, out_of_reach};
 use super::journal::{self, Exchanges};
 use super::leftovers;
 use super::output::{self, KnownNames};
@@ -105,18 +107,14 @@ impl LiveCluster {
         leftovers::check(names, &records, &streams, self.may_delete)
     }
 
-    /// Waits until the user interrupts the run, or the test loses its connection.
+    /// Waits until the user interrupts the run, or the server stays away.
     async fn disturbance(&self, interrupt: &AtomicBool) -> Problem {
-        let connects: u64 = self.nats.connects();
+        let mut connected = Instant::now();
         while !interrupt.load(Ordering::Relaxed) {
-            if !self.nats.is_connected() || self.nats.connects() != connects {
-                let kind: ProblemKind = out_of_reach(NO_SERVER.to_owned());
-                return Problem {
-                    node: None,
-                    kind,
-                    stderr: Vec::new(),
-                    log: None,
-                };
+            if self.nats.is_connected() {
+                connected = Instant::now();
+            } else if connected.elapsed() > OUTAGE {
+                return of_cluster(NO_SERVER.to_owned());
             }
             sleep(Progress::INTERVAL).await;
         }
@@ -132,6 +130,7 @@ impl LiveCluster {
         progress: &mut Progress,
     ) -> Result<Run> {
         let carriers: &Carriers = &self.carriers;
+        let (connects, expected) = (self.nats.connects(), Expectations::of(&plan, None));
         let is_first: bool = !self.has_begun.swap(true, Ordering::Relaxed);
         let before = try_join_all(names.iter().map(|name| carriers.begin(name, is_first))).await?;
         for stream in services::streams_with_data(&self.nats, &self.cluster).await {
@@ -190,6 +189,8 @@ impl LiveCluster {
                 driver.engine.warn(text);
             }
         }
+        let mut disconnected: Option<String> =
+            (self.nats.connects() != connects).then(|| "the test".to_owned());
         let known = KnownNames::of(names, &journals);
         let (mut errors, mut doubts, mut violation) = (NodeErrors::default(), Vec::new(), None);
         for (node, (name, after)) in names.iter().zip(after).enumerate() {
@@ -197,6 +198,7 @@ impl LiveCluster {
                 restarts,
                 remarks,
                 mishap,
+                was_disconnected,
                 ..
             } = match after {
                 Ok(record) => record,
@@ -215,6 +217,9 @@ impl LiveCluster {
             if let Some(kind) = known.violation(&remarks, &journals[node]) {
                 violation.get_or_insert(Problem::of(name.as_str(), kind));
             }
+            if was_disconnected {
+                disconnected.get_or_insert(format!("the carrier of {name}"));
+            }
             if let Some(mishap) = mishap {
                 driver.handle_mishap(node, mishap);
             }
@@ -229,8 +234,34 @@ impl LiveCluster {
         let merged = journal::merged(journals, zero, &exchanges);
         run.count_observed(&merged);
         run.journal.merge(merged);
+        if let Some(who) = disconnected {
+            note_outage(&mut run, &expected, &who);
+        }
         Ok(run)
     }
+}
+
+/// Returns the problem of a run that no node is to blame for.
+fn of_cluster(text: String) -> Problem {
+    Problem {
+        node: None,
+        kind: out_of_reach(text),
+        stderr: Vec::new(),
+        log: None,
+    }
+}
+
+/// Notes a lost connection. Nodes that cope with it keep their verdict, and others are not blamed, because no
+/// fault asked for that loss.
+fn note_outage(run: &mut Run, expected: &Expectations, who: &str) {
+    let text = format!("{who} dropped the messages in flight when it lost its connection to NATS");
+    if check_run(run, expected).validity == Validity::True {
+        return run.doubts.push(text);
+    }
+    run.lacks_final_phase = true;
+    run.problem.get_or_insert(of_cluster(format!(
+        "{text}: see the log of the server, and raise its `max_pending` if the log names a slow consumer"
+    )));
 }
 
 /// The engine, and the connections to the nodes and their carriers.

@@ -27,7 +27,8 @@
 //!
 //! Errors that nodes log, lines that are not messages, and crashes count as under `glomer test`. A node that SIGKILL,
 //! SIGTERM, SIGINT or SIGHUP ends is only a doubt, and restarts. After a [drop](crate#delivery) that no fault asked for, or
-//! a lost connection, the run is not completed.
+//! 10 s without a server, the run is not completed. A shorter outage is a doubt if the run is valid; any other run then
+//! counts as not completed.
 //!
 //! The history, the results and the report are those of `glomer test`. Their messages come from the carriers' journals,
 //! in the order of the Lamport clocks that carriers attach to messages. Requests and answers of the clients show by how

@@ -18,10 +18,14 @@ struct LongTest {
 
 impl LongTest {
     fn start(server: &Server) -> LongTest {
+        LongTest::lasting(server, "600")
+    }
+
+    fn lasting(server: &Server, seconds: &str) -> LongTest {
         let folder = TempDir::new().unwrap();
         let mut command = glomer_nats(&["test", "--server", &server.url(), "--cluster", "test"]);
         command
-            .args(["-w", "echo", "--time-limit", "600", "--rate", "30"])
+            .args(["-w", "echo", "--time-limit", seconds, "--rate", "30"])
             .current_dir(&folder);
         LongTest {
             command: Running::of(command),
@@ -208,15 +212,20 @@ fn a_carrier_that_ends_is_named() {
 }
 
 #[test]
-fn a_carrier_that_loses_its_connection_ends_the_run() {
+fn a_lost_connection_fails_neither_a_run_that_survives_it_nor_a_node() {
     // The server closes the connection after a subject that is too long.
-    let Some(server) = Server::start() else {
-        return;
-    };
-    let _nodes = carriers(
-        &server,
-        &["n1"],
-        &scripted("", "send('c:' + 'x' * 5_000, type='x')"),
-    );
-    LongTest::start(&server).ends_with("when it lost its connection to NATS");
+    let disconnect = "send(message['src'], type='echo_ok', echo=ECHO, in_reply_to=body['msg_id']); send('c:' + 'x' * 5_000, type='x')";
+    for (echo, code) in [("body['echo']", 0), ("'wrong'", 255)] {
+        let Some(server) = Server::start() else {
+            return;
+        };
+        let _nodes = carriers(
+            &server,
+            &["n1"],
+            &scripted("", &disconnect.replace("ECHO", echo)),
+        );
+        let mut test = LongTest::lasting(&server, "2");
+        assert_eq!(test.command.ends(), Some(code));
+        test.command.prints("when it lost its connection to NATS");
+    }
 }
