@@ -22,7 +22,8 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v6
-      - uses: actions/cache@v5
+      - uses: actions/cache/restore@v5
+        id: cache
         with:
           path: |
             ~/.cargo/bin
@@ -45,6 +46,7 @@ jobs:
             exit 1
           fi
           cargo install --git "$GLOMER" ${commit:+--rev "$commit"} --locked glomer-workbench
+        id: install
       - name: Grade
         run: |
           failed=0
@@ -54,6 +56,17 @@ jobs:
           done
           { echo '```'; glomer challenge; echo '```'; } | tee -a "$GITHUB_STEP_SUMMARY"
           exit $failed
+      # Also after a failed challenge, so that the next push need not build Glomer again.
+      - uses: actions/cache/save@v5
+        if: always() && steps.install.outcome == 'success' && steps.cache.outputs.cache-hit != 'true'
+        with:
+          path: |
+            ~/.cargo/bin
+            ~/.cargo/registry
+            ~/.cargo/.crates.toml
+            ~/.cargo/.crates2.json
+            target
+          key: ${{ steps.cache.outputs.cache-primary-key }}
       - uses: actions/upload-artifact@v7
         if: always()
         with:

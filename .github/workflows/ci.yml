@@ -17,6 +17,13 @@ jobs:
       - run: rustup toolchain install stable --profile minimal --component clippy,rustfmt
       - uses: Swatinem/rust-cache@v2
       - run: .ci/run
+      - uses: actions/upload-artifact@v7
+        if: failure()
+        with:
+          name: failed-runs
+          if-no-files-found: ignore
+          path: |
+            target/*/glomer-reports
   oldest-rust:
     runs-on: ubuntu-latest
     timeout-minutes: 20

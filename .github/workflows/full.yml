@@ -29,6 +29,14 @@ jobs:
             benches
             examples/libraries
       - run: .ci/full ${{ matrix.part }}
+      - uses: actions/upload-artifact@v7
+        if: failure()
+        with:
+          name: failed-runs-${{ matrix.part }}
+          if-no-files-found: ignore
+          path: |
+            target/*/glomer-reports
+            examples/libraries/target/*/glomer-reports
   mac:
     runs-on: macos-latest
     timeout-minutes: 60
@@ -39,3 +47,11 @@ jobs:
       - run: cargo check --locked --workspace --all-targets --test '*'
       - run: cargo test --locked
       - run: cargo glomer challenge all --clock virtual
+      - uses: actions/upload-artifact@v7
+        if: failure()
+        with:
+          name: failed-runs-mac
+          if-no-files-found: ignore
+          path: |
+            target/*/glomer-reports
+            store
