@@ -1,5 +1,5 @@
 //! Measures the time and memory of each checker for histories of a thousand to a million
-//! operations. The results are in the table of `docs/reference/checkers.md`.
+//! operations. The results are in `benches/README.md`.
 //!
 //! ```sh
 //! cargo bench -p glomer-checkers                      # all

@@ -1,5 +1,5 @@
-//! Checks the README and the pages: the README shows the code of the broadcast node, every command
-//! exists, and the runs of the README end as it says.
+//! Checks the README and the pages: the README's node fails its test as shown, every command exists,
+//! and the runs of the README end as it says.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -9,13 +9,30 @@ use glomer_workbench::internal::Workloads;
 use glomer_workbench::internal::command::cli::grammar;
 use serde_json::Value;
 
-/// Compiled, but not run: the schedule is that of a reader.
+/// Compiled, but not run: the schedule and the seeds are those of a reader.
 #[allow(dead_code)]
-mod replay {
+mod how_to {
     use glomer_tests::flood::Flood as State;
-    use glomer_workbench::{Test, workloads};
+    use glomer_workbench::{Test, faults, workloads};
 
     include!("snippets/replay.rs");
+    include!("snippets/shard.rs");
+}
+
+/// The first example of the README. Nothing calls its `main`.
+#[allow(dead_code)]
+mod example {
+    include!("snippets/readme.rs");
+
+    pub(super) fn failure() -> String {
+        let panic = std::panic::catch_unwind(no_value_is_lost).expect_err("the test passes");
+        *panic.downcast().unwrap()
+    }
+}
+
+/// Returns code as a page shows it. A snippet has `#[test]` in a comment, so that it does not run by itself.
+pub(super) fn as_shown(code: &str) -> String {
+    code.replace("// #[test]", "#[test]")
 }
 
 pub(super) fn root() -> PathBuf {
@@ -37,14 +54,24 @@ fn blocks<'a>(text: &'a str, language: &str) -> Vec<&'a str> {
 }
 
 #[test]
-fn every_rust_block_of_the_readme_is_compiled() {
+fn the_node_of_the_readme_fails_its_test_as_shown() {
     let readme = read("README.md");
-    let [code] = blocks(&readme, "rust")[..] else {
-        panic!("the README has one block of Rust");
-    };
-    let node = read("broadcast/src/main.rs");
-    for item in code.split("\n\n") {
-        assert!(node.contains(item), "the broadcast node lacks:\n{item}");
+    let code = as_shown(include_str!("snippets/readme.rs"));
+    assert_eq!(blocks(&readme, "rust").concat(), code);
+
+    let failure = example::failure();
+    let reason = failure.lines().skip_while(|line| !line.starts_with("Why:"));
+    let reason = reason.take_while(|line| line.starts_with("Why:") || line.starts_with(' '));
+    let reason: String = reason.map(|line| format!("{line}\n")).collect();
+    assert!(!reason.is_empty(), "{failure}");
+    let shown = blocks(&readme, "text")[0];
+    if std::env::var_os("GLOMER_WRITE_DOCS").is_some() {
+        fs::write(root().join("README.md"), readme.replace(shown, &reason)).unwrap();
+    } else {
+        assert_eq!(
+            shown, reason,
+            "README.md is out of date; regenerate it with GLOMER_WRITE_DOCS=1"
+        );
     }
 }
 
@@ -337,7 +364,6 @@ fn the_runs_of_the_readme_end_as_it_says() {
         {
             args.drain(option..option + 2);
         }
-        // The README shows the output of the first seed.
         args.extend(["--clock", "virtual", "--seed", "1"]);
         args.extend(match is_lossy {
             true => ["--runs", "20", "--bin", env!("CARGO_BIN_EXE_flood")],
@@ -355,9 +381,6 @@ fn the_runs_of_the_readme_end_as_it_says() {
             Some(i32::from(is_lossy)),
             "{run:?}: {text}"
         );
-        for line in blocks(&readme, "text")[0].lines().filter(|_| is_lossy) {
-            assert!(text.contains(line), "{line}\n{text}");
-        }
     }
 }
 

@@ -1,7 +1,7 @@
 //! Checks the pages of `docs/`: the reference of options matches the command, every block of Rust
 //! is part of a compiled program, and links have targets.
 //!
-//! After a change of options, regenerate their page:
+//! This command regenerates the page of options, and the failure in the README:
 //! `GLOMER_WRITE_DOCS=1 cargo test -p glomer-tests --test manual`.
 
 use std::fmt::Write;
@@ -10,6 +10,8 @@ use std::path::{Path, PathBuf};
 
 use glomer_workbench::internal::Workloads;
 use glomer_workbench::internal::command::cli::grammar;
+
+use crate::readme::as_shown;
 
 const OPTIONS: &str = "docs/reference/options.md";
 
@@ -164,7 +166,7 @@ fn code_in_the_docs_is_part_of_a_program() {
     ];
     let sources = folders.map(|folder| files(&root().join(folder), "rs"));
     let sources: Vec<String> = (sources.iter().flatten())
-        .map(|file| fs::read_to_string(file).unwrap())
+        .map(|file| as_shown(&fs::read_to_string(file).unwrap()))
         .collect();
     let mut count = 0;
     let mut missing = String::new();

@@ -40,17 +40,20 @@ fn tests_builds_and_the_command_share_their_libraries() {
 }
 
 #[test]
-fn the_manifest_of_the_readme_builds_without_a_warning() {
-    let readme = read(Path::new(CLONE).join("README.md"));
-    let lines = readme.split("```toml\n").nth(1).unwrap();
-    let lines = lines.split("```").next().unwrap();
+fn the_node_of_the_readme_builds_without_a_warning_in_a_crate_by_hand() {
+    let block = |page: &str, fence: &str| {
+        let page = read(Path::new(CLONE).join(page));
+        let (_, rest) = page.split_once(fence).unwrap();
+        rest.split("```").next().unwrap().to_owned()
+    };
+    let lines = block("docs/how-to/by-hand.md", "```toml\n");
     let lines = lines.replace("../glomer/", &format!("{CLONE}/"));
     let place = tempfile::tempdir().unwrap();
     let package = "[package]\nname = \"by-hand\"\nedition = \"2024\"\n";
     fs::write(place.path().join("Cargo.toml"), format!("{package}{lines}")).unwrap();
     fs::create_dir(place.path().join("src")).unwrap();
-    let node = Path::new(CLONE).join("examples/tutorial/src/bin/flooding.rs");
-    fs::copy(node, place.path().join("src/main.rs")).unwrap();
+    let node = block("README.md", "```rust\n");
+    fs::write(place.path().join("src/main.rs"), node).unwrap();
     cargo(place.path(), "check");
 }
 

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use glomer_workbench::internal::without_numbers;
 
-use super::{CLONE, Workspace, advised_page, read};
+use super::{CLONE, Workspace, advised_page, glomer, read};
 
 const LAST_CHAPTER: &str = "9-own-protocol.md";
 const WORKLOAD: &str = "tests/tickets/workload.rs";
@@ -69,6 +69,26 @@ fn each_chapter_works_when_its_code_is_pasted_in_order() {
             assert!(!printed.contains("ok. 0 passed"), "{chapter}: {printed}");
             // The build of a test needs no `main`.
             assert!(program.contains("\nfn main()"), "{chapter}: {program}");
+        }
+        let assert_passes = |challenge: &str| {
+            let args = ["challenge", challenge, "--clock", "virtual", "--seed", "1"];
+            let output = glomer(
+                &workspace.path().join(&name),
+                &[&args[..], &["--package", &name]].concat(),
+            );
+            assert!(output.status.success(), "{chapter}: {output:?}");
+        };
+        match chapter.as_str() {
+            "3-broadcast.md" => {
+                let program = read(main.clone());
+                for (challenge, period) in [("3c", "100ms"), ("3d", "400ms"), ("3e", "1s")] {
+                    assert!(text.contains(&format!("#[every({period:?})]")));
+                    fs::write(&main, program.replace("100ms", period)).unwrap();
+                    assert_passes(challenge);
+                }
+            }
+            "4-requests.md" => assert_passes("4"),
+            _ => {}
         }
         if let Some((right, wrong)) = mistake(&text) {
             mistakes += 1;

@@ -43,6 +43,39 @@ const LOG_HEAD: usize = 10_000;
 /// assert_eq!(verdict.validity(), Validity::False);
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
+///
+/// The [`Recording`] says what the reader understood in `mapping`, and tries the other readings in `confirm`. Its `cite` and
+/// `cite_reason` rewrite a text in the terms of the file. `History::open` and `str::parse` return only the most likely reading.
+///
+/// # Forms that the reader guesses
+///
+/// `--field` and `--word` are the options of `glomer check` for [`Reader::field`] and [`Reader::word`].
+///
+/// - If a `cas` has the result `false`, the register must have had another value.
+/// - A write with `expected` is a `cas`. If no such write omits the key, null or 0 is a condition only with `--word cas=null`
+///   or `--word cas=0`. `--word write=0` says that it is none.
+/// - A deletion with the result 1 or `true` found a value, and one with 0, `false` or `not found` found none.
+/// - The only key of an enum is its word, as serde writes it: `"Read"`, `{"Write": {"value": 1}}`, `{"Ok": 1}`. The content
+///   of an enum under `op` is called `op.value`, or `op.key` for a field `key`.
+/// - Beside a field for results, the arguments may be a list: `["cart"]` for a `get`, `["cart", 1]` for a `put`, and
+///   `["cart", 1, 2]` for a `cas`. A single register needs no key in the list.
+/// - A cell of a table is text unless its number prints back the same, so `1.10` differs from `1.1`, and `007` from `7`.
+/// - If all writes of registers have a key, the reads need one, too. If no `get` has a key that a write has, the
+///   command ends with "Valid, but …". So it does for `cas`, `delete` and `release`.
+/// - If no `read` or `dequeue` has a key, all keys share one counter, set or queue.
+/// - A fencing token is the result of an `acquire`. If it has a key of its own, name it: `--field result=token`.
+/// - A read of `1.0` or `"1"` from a register counts as the written `1`, with a warning.
+/// - If a read returned a value that no whole line wrote, a log with a cut last line gets no verdict.
+///
+/// # Times
+///
+/// - Times are numbers in any unit, or timestamps such as `2026-12-24T01:51:44.125Z`. Default zone: UTC.
+/// - A name may have the unit: `call_ns`, `startMs`, `duration_us`. A duration may have its own: `"1.5ms"`.
+/// - The command recognises the unit of times since 1970. Other starts and ends count as having the same unit.
+/// - If the times of separate starts and ends go back, the command sorts them, with a warning.
+/// - Beside a timestamp or a duration, the unit may matter. Then the command asks for it: `--field start=begin:ms`. The units
+///   are `s`, `ms`, `us` and `ns`.
+/// - An operation never ended if its end is missing, null, 0, -1, `Infinity`, the greatest integer or Go's zero time.
 #[derive(Clone, Debug, Default)]
 pub struct Reader {
     named: Named,

@@ -222,9 +222,9 @@
 //!     1.000000 │   │   │   == crash: n1 ==
 //! ```
 //!
-//! If the test also uses the crate `glomer-workbench` with its default features, for example through
-//! `use glomer_test as _;`, the cluster prints the path of a page, too. The page has the film of
-//! the run, all messages, the logs and the states.
+//! If the test also uses the crate `glomer-test`, for example through `use glomer_test as _;`, the
+//! cluster stores its run, and prints the `glomer explain` command that builds a page from it. The
+//! page has the film of the run, all messages, the logs and the states.
 //!
 //! Would the test pass if a message had arrived? Set the environment variable `GLOMER_WHAT_IF`: with
 //! `deliver:n0:n1:3`, the third message from `n0` to `n1` arrives, `drop:n0:n1:3` loses it, and
@@ -255,7 +255,7 @@
 //!
 //! [`Network`], [`Latency`] and the [`service`]s depend neither on nodes nor on virtual time. The
 //! workbench also uses them for real processes in real time. A [`Host`] runs nodes in virtual time,
-//! without a network. `Cluster` and the workbench's `Test` combine it with one.
+//! without a network. `Cluster` and `glomer_test::Test` combine it with one.
 
 mod builder;
 mod caller;

@@ -1,4 +1,4 @@
-//! Chapter 4 of the tutorial: a counter in which each node has a key of its own.
+//! Chapter 4 of the tutorial: a counter on seq-kv, in which each node has a key of its own.
 
 use glomer_runtime::{Backoff, prelude::*};
 
@@ -9,7 +9,7 @@ struct State {
 
 #[handler("add")]
 async fn add(state: &Shared<State>, cx: &Context, delta: u64) -> Result<(), Error> {
-    let kv = cx.lin_kv();
+    let kv = cx.seq_kv();
     let (before, total) = state.with(|state| {
         let before = state.total;
         state.total += delta;
@@ -34,7 +34,11 @@ async fn add(state: &Shared<State>, cx: &Context, delta: u64) -> Result<(), Erro
 
 #[handler("read", reply = "value")]
 async fn read(_: &Shared<State>, cx: &Context) -> Result<u64, Error> {
-    let kv = cx.lin_kv();
+    let kv = cx.seq_kv();
+    // After a write that changes the store, this node reads nothing older.
+    let nonce = cx.rng().next_u64();
+    let catch_up = || kv.write("nonce", nonce);
+    cx.retry(Backoff::default(), catch_up).await?;
     let mut sum = 0;
     for node in cx.node_ids() {
         let total: u64 = cx.retry(Backoff::default(), || kv.read_or(node, 0)).await?;

@@ -1,4 +1,8 @@
 //! Chooses the messages of a diagram.
+//!
+//! The operations and messages that the reason names are the failure. In a small run, each other operation may be a
+//! cause. Dropped, copied and late messages, timeouts, and the chains around them show how the failure arose. A chain
+//! is an estimate: it connects a reply with its request, and any other message with one that its sender just received.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeSet, HashMap, HashSet};
