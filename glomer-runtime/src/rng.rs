@@ -6,6 +6,8 @@
 use std::cell::Cell;
 use std::ops::Range;
 
+use serde::{Deserialize, Deserializer};
+
 /// A seeded random number generator: xoshiro256++ (Blackman and Vigna,
 /// <https://prng.di.unimi.it/>). As its authors recommend, splitmix64 creates its state from the
 /// seed.
@@ -24,6 +26,13 @@ use std::ops::Range;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rng {
     state: Cell<[u64; 4]>,
+}
+
+/// Reads a number, and creates the generator with that [seed](Rng::seeded).
+impl<'de> Deserialize<'de> for Rng {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Rng, D::Error> {
+        u64::deserialize(deserializer).map(Rng::seeded)
+    }
 }
 
 impl Rng {

@@ -5,6 +5,9 @@ pub use glomer_engine::internal::*;
 
 pub use crate::test::stored_run::is_installed;
 
+/// The workload of `Test::replicas`, which no command can run.
+pub const REPLICA_WORKLOAD: &str = "replica";
+
 pub mod outcome {
     pub use crate::outcome::*;
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::env;
+use std::fmt::Display;
 use std::num::NonZero;
 use std::ops::Range;
 use std::panic::{self, AssertUnwindSafe};
@@ -12,7 +13,7 @@ use std::time::{Duration, Instant, SystemTime};
 use crate::case::{Case, Way};
 use crate::place::Place;
 use crate::tally::{Check, EXPECTED_FAILURES, Tally};
-use crate::{SEARCH, law, nats};
+use crate::{SEARCH, law, nats, replicas};
 
 /// The seeds of `.ci/run`, which take about 3 minutes on two cores.
 pub(crate) const FIXED_SEEDS: Range<u64> = 0..250;
@@ -73,7 +74,7 @@ struct Totals {
 
 impl Totals {
     /// Adds the results of a case, and prints the first failure of each check.
-    fn add(&mut self, case: &Case, tally: Tally, shows_expected: bool) {
+    fn add(&mut self, seed: u64, case: &dyn Display, tally: Tally, shows_expected: bool) {
         self.cases += 1;
         for (check, count) in tally.checked {
             *self.checked.entry(check).or_default() += count;
@@ -81,9 +82,9 @@ impl Totals {
         for (check, evidence) in tally.broken {
             let seeds = self.broken.entry(check).or_default();
             if seeds.is_empty() && (shows_expected || !is_expected(check)) {
-                println!("\n{}\n{case}\n{evidence}", headline(check, case.seed));
+                println!("\n{}\n{case}\n{evidence}", headline(check, seed));
             }
-            seeds.push(case.seed);
+            seeds.push(seed);
             seeds.sort_unstable();
         }
     }
@@ -171,16 +172,28 @@ pub(crate) fn run() {
     };
     let work = || {
         for case in std::iter::from_fn(next).map(Case::draw) {
+            if let Some((replicas, tally)) = replicas::check(case.seed) {
+                totals
+                    .lock()
+                    .unwrap()
+                    .add(case.seed, &replicas, tally, is_single);
+            }
             // Real time is slow, and its runs do not repeat.
             if case.way != Way::BothClocks || !matches!(scope, Scope::Fixed) {
                 let tally = check_case(&case, is_single);
-                totals.lock().unwrap().add(&case, tally, is_single);
+                totals
+                    .lock()
+                    .unwrap()
+                    .add(case.seed, &case, tally, is_single);
             }
             if !matches!(scope, Scope::Fixed)
                 && let Some(case) = nats::draw(&case)
             {
                 let tally = check_case(&case, is_single);
-                totals.lock().unwrap().add(&case, tally, is_single);
+                totals
+                    .lock()
+                    .unwrap()
+                    .add(case.seed, &case, tally, is_single);
             }
         }
     };

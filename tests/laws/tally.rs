@@ -39,12 +39,13 @@ macro_rules! checks {
 
 checks! {
     0: CaseEnds;
-    1: CorrectIsNotInvalid CorrectIsNotStuck CountsAreRight WarningIsTrue SeedRepeats;
+    1: CorrectIsNotInvalid CorrectIsNotStuck CountsAreRight WarningIsTrue SeedRepeats CorrectReplicaPasses;
     2: InitIsFirst EventsHaveOrderOfNode DiagramHasOrderOfNode PageHasOrderOfNode;
     3: IdleFailsCommand IdleFailsChallenge IdleFailsTest IdleFailsExhaustive;
     4: CommandRepeats CommandPassesAfterFix LineRepeats LinePassesAfterFix SeedOfTestRepeats
-       SeedOfTestPassesAfterFix;
-    5: ReplayAgrees ExplainAgrees FolderCheckAgrees InterruptedRunHasNoVerdict CutRunIsRefused;
+       SeedOfTestPassesAfterFix CallsRepeat CallsPassAfterFix;
+    5: ReplayAgrees ExplainAgrees FolderCheckAgrees InterruptedRunHasNoVerdict CutRunIsRefused
+       ReplayHasSameCalls;
     6: SmallestRunHasDiagram DiagramHasOperations DiagramHasMessages DiagramHasNodes PageOpensAtSubject;
     7: OperationIsAsCited MessageWasSent MessageWasNotSent ChangeMakesRunValid;
     8: WordsKeepVerdict WordsKeepSmallestRun;

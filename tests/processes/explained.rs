@@ -23,14 +23,14 @@ use glomer_tests::place::Place;
 const FLOOD: &str = env!("CARGO_BIN_EXE_flood");
 
 /// Lets a test fail, and returns the folder of its report.
-fn stored(tests: Tests) -> PathBuf {
+pub(crate) fn stored(tests: Tests) -> PathBuf {
     let failed = catch_unwind(|| tests.assert_valid()).unwrap_err();
     let text = failed.downcast_ref::<String>().unwrap();
     let page = text.lines().find_map(|line| line.strip_prefix("Report: "));
     Path::new(page.expect(text)).parent().unwrap().to_owned()
 }
 
-fn read(folder: &Path, file: &str) -> String {
+pub(crate) fn read(folder: &Path, file: &str) -> String {
     fs::read_to_string(folder.join(file)).unwrap()
 }
 
@@ -40,7 +40,7 @@ fn json(folder: &Path, file: &str) -> Value {
 
 /// Checks that `glomer explain` finds the stored results of an invalid run again, and returns its text.
 #[track_caller]
-fn explained(folder: &Path) -> String {
+pub(crate) fn explained(folder: &Path) -> String {
     let (place, path) = (Place::new(), folder.to_str().unwrap());
     let (code, text) = place.glomer(&["explain", path, "--json"]);
     assert_eq!(code, Some(1), "{text}");

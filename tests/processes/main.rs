@@ -14,6 +14,7 @@ mod life;
 mod machines;
 mod probes;
 mod replay;
+mod replicas;
 mod same_run;
 mod search;
 mod searched;

@@ -281,7 +281,7 @@ impl InProcess<'_> {
             node,
             step,
             states,
-            explains_itself: self.host.violation_explains_itself(),
+            explains_itself: false,
         };
         self.violation = Some((now, incident));
         Err(Box::new(problem))

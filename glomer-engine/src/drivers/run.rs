@@ -117,6 +117,15 @@ impl fmt::Debug for Run {
 }
 
 impl Run {
+    /// Returns whether the message of a failed check says all that led to the failure, so that the messages of
+    /// nodes add nothing. Such a check of `eventually` has neither a place nor states.
+    #[doc(hidden)]
+    pub fn explains_itself(&self) -> bool {
+        let is_bare = |check: &Unsettled| check.place.is_empty() && check.states.is_empty();
+        self.violation.as_ref().is_some_and(|it| it.explains_itself)
+            || self.unsettled.as_ref().is_some_and(is_bare)
+    }
+
     /// Returns the time of the last operation, message or broken invariant, in ns.
     pub fn end(&self) -> i64 {
         let operation = self.entries().next_back().map_or(0, |op| op.time);

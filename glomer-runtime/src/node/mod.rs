@@ -138,7 +138,10 @@ impl AnyNode {
     }
 
     /// Like [`erased`](Self::erased), for a state type that may be generic.
-    pub(crate) fn of_part<S: Part>(seed: u64, make: fn(&Init) -> S) -> Result<Self, StartError> {
+    pub(crate) fn of_part<S: Part>(
+        seed: u64,
+        make: impl Fn(&Init) -> S + 'static,
+    ) -> Result<Self, StartError> {
         Self::of_type(seed, StateType::of::<S>(), Some(S::TABLE), erase(make))
     }
 

@@ -69,8 +69,6 @@ pub struct Invariant {
     checked: u64,
     /// Whether it must hold only after the nodes have recovered from all faults.
     is_eventual: bool,
-    /// Whether the message of its panic says all that led to the failure.
-    explains_itself: bool,
 }
 
 impl fmt::Debug for Invariant {
@@ -125,7 +123,6 @@ impl Invariant {
             state: Some(StateType::of::<S>()),
             checked: 0,
             is_eventual: false,
-            explains_itself: false,
         }
     }
 
@@ -148,7 +145,6 @@ impl Invariant {
             state: Some(StateType::of::<S>()),
             checked: 0,
             is_eventual: true,
-            explains_itself: false,
         }
     }
 
@@ -164,10 +160,7 @@ impl Invariant {
             place,
             node: host.names()[node].clone(),
             step: None,
-            states: match self.explains_itself {
-                true => Vec::new(),
-                false => host.state_excerpts(node),
-            },
+            states: host.state_excerpts(node),
         })
     }
 }
@@ -208,8 +201,6 @@ struct Invariants {
     all: Vec<Invariant>,
     /// The first violation.
     violation: Option<Violation>,
-    /// Whether the invariant of that violation explains itself.
-    is_explained: bool,
     /// The state types of the nodes that had turns, if an invariant has not checked any state.
     seen: Vec<&'static str>,
 }
@@ -225,7 +216,6 @@ impl Observer for Invariants {
             {
                 let step = step.and_then(|step| host.describe(node, step));
                 self.violation = Some(Violation { step, ..violation });
-                self.is_explained = invariant.explains_itself;
                 return;
             }
             if invariant.checked == 0
@@ -262,9 +252,6 @@ pub trait InvariantExt {
     /// Creates an invariant for nodes of any state type. `check` gets all nodes, the time, and the number of
     /// the node that had a turn.
     fn of_host(check: impl FnMut(&Host, Duration, usize) + 'static) -> Invariant;
-
-    /// Declares that the message of a failure says all that led to it, so that it needs no messages and states.
-    fn explaining_itself(self) -> Invariant;
 }
 
 impl InvariantExt for Invariant {
@@ -277,14 +264,6 @@ impl InvariantExt for Invariant {
             state: None,
             checked: 0,
             is_eventual: false,
-            explains_itself: false,
-        }
-    }
-
-    fn explaining_itself(self) -> Invariant {
-        Invariant {
-            explains_itself: true,
-            ..self
         }
     }
 }
@@ -300,9 +279,6 @@ pub trait HostInvariants {
     /// If an invariant does not hold now, or did not hold after an earlier step of any node.
     fn check_invariants(&mut self, now: Duration, node: usize) -> Result<(), Violation>;
 
-    /// Returns whether the broken invariant [explains itself](InvariantExt::explaining_itself).
-    fn violation_explains_itself(&mut self) -> bool;
-
     /// Returns for each invariant of a state type the number of states that it has checked, or why it has
     /// checked none.
     fn checked_states(&mut self) -> Vec<Result<u64, String>>;
@@ -314,7 +290,6 @@ impl HostInvariants for Host {
             self.set_observer(Invariants {
                 all,
                 violation: None,
-                is_explained: false,
                 seen: Vec::new(),
             });
         }
@@ -325,11 +300,6 @@ impl HostInvariants for Host {
         let invariants = self.observer::<Invariants>();
         let violation = invariants.and_then(|it| it.violation.take());
         violation.map_or(Ok(()), Err)
-    }
-
-    fn violation_explains_itself(&mut self) -> bool {
-        self.observer::<Invariants>()
-            .is_some_and(|it| it.is_explained)
     }
 
     fn checked_states(&mut self) -> Vec<Result<u64, String>> {

@@ -53,7 +53,7 @@ impl fmt::Debug for Program {
 /// The methods of [`Program`] that are not part of the API.
 pub trait ProgramExt {
     /// Like [`Program::with`], for a state type with `#[handlers]` that may be generic.
-    fn of_part<S: Part>(make: fn(&Init) -> S) -> Program;
+    fn of_part<S: Part>(make: impl Fn(&Init) -> S + Clone + 'static) -> Program;
 
     /// Returns a warning for each function that no node of these programs runs, because it has no state
     /// parameter. Functions in other folders may belong to the nodes of other tests.
@@ -61,9 +61,9 @@ pub trait ProgramExt {
 }
 
 impl ProgramExt for Program {
-    fn of_part<S: Part>(make: fn(&Init) -> S) -> Program {
+    fn of_part<S: Part>(make: impl Fn(&Init) -> S + Clone + 'static) -> Program {
         Program {
-            make: Rc::new(move |seed| AnyNode::of_part(seed, make)),
+            make: Rc::new(move |seed| AnyNode::of_part(seed, make.clone())),
             forgets: false,
         }
     }

@@ -1,17 +1,30 @@
 //! The workload: clients ask their nodes for random edits, and to save and load.
 
+use std::sync::Arc;
 use std::time::Duration;
 
+use serde::de::DeserializeOwned;
+
+use super::Rng;
 use super::node::{ReplicaEdit, ReplicaSave};
+use super::replicas::read_edit;
+use crate::faults::schedule::Schedule;
+use crate::internal::REPLICA_WORKLOAD;
 use crate::prelude::*;
+use crate::workloads::{Notation, NotedOp};
 
 /// The share of the operations that save and load a replica.
 const SAVES: f64 = 0.1;
 
-#[derive(Clone)]
+/// Draws a named edit, as JSON.
+pub(super) type Draw = Arc<dyn Fn(&Rng) -> String + Send + Sync>;
+
+#[derive(Clone, Default)]
 pub(super) struct Edits {
     /// Whether the library can save. `None` until the test has its replicas.
     pub(super) saves: Option<bool>,
+    /// `None` if an edit is only a seed.
+    pub(super) draw: Option<Draw>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -20,11 +33,49 @@ pub(super) enum Op {
     Edit {
         seed: u32,
     },
+    NamedEdit {
+        /// As a text of JSON, an edit keeps all its numbers and keys in each format of a run.
+        edit: String,
+        /// Decides only the way of the update to the peers.
+        seed: u32,
+    },
     Save,
 }
 
+impl Edits {
+    fn edit(&self, seed: u32) -> Op {
+        let edit = self
+            .draw
+            .as_ref()
+            .map(|draw| draw(&Rng::seeded(seed.into())));
+        edit.map_or(Op::Edit { seed }, |edit| Op::NamedEdit { edit, seed })
+    }
+
+    /// Checks that the edits of a schedule have the type `E`. With other edits, its failure might pass.
+    pub(super) fn can_replay<E: DeserializeOwned>(
+        &self,
+        schedule: &Schedule,
+    ) -> Result<(), String> {
+        for planned in &schedule.operations {
+            let op = Op::read(&Notation::new(&*planned.f, planned.value.clone()));
+            match (op, &self.draw) {
+                (Ok(Op::NamedEdit { edit, .. }), Some(_)) => drop(read_edit::<E>(&edit)?),
+                (Ok(Op::NamedEdit { .. }), None) => {
+                    Err("its edits have names; use `run_replicas_with`")?
+                }
+                (Ok(Op::Edit { .. }), Some(_)) => {
+                    Err("its edits are seeds; use `run_replicas`, or search again")?
+                }
+                // The plan of the run refuses all other mistakes.
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+}
+
 impl Workload for Edits {
-    const NAME: &'static str = "replica";
+    const NAME: &'static str = REPLICA_WORKLOAD;
     const ABOUT: &'static str = "Clients edit replicated data; all replicas must converge";
     type Op = Op;
     /// Whether the operation changed the value.
@@ -42,19 +93,22 @@ impl Workload for Edits {
         let seed = cx.rng.next_u64() as u32;
         Some(match self.saves == Some(true) && cx.rng.chance(SAVES) {
             true => Op::Save,
-            false => Op::Edit { seed },
+            false => self.edit(seed),
         })
     }
 
     async fn perform(_: &mut (), client: &Client, op: &Op) -> Result<bool, Error> {
-        match *op {
-            Op::Edit { seed } => client.call(ReplicaEdit { seed }).await,
-            Op::Save => client.call(ReplicaSave {}).await.map(|()| false),
-        }
+        let (edit, seed) = match op.clone() {
+            Op::NamedEdit { edit, seed } => (edit, seed),
+            // An `Rng` reads its seed from JSON.
+            Op::Edit { seed } => (seed.to_string(), seed),
+            Op::Save => return client.call(ReplicaSave {}).await.map(|()| false),
+        };
+        client.call(ReplicaEdit { seed, edit }).await
     }
 
     fn probe(&mut self, node: usize, done: usize) -> Option<Op> {
-        (done == 0).then_some(Op::Edit { seed: node as u32 })
+        (done == 0).then(|| self.edit(node as u32))
     }
 
     /// A node replies without asking its peers.
@@ -66,7 +120,7 @@ impl Workload for Edits {
     fn check(&self, history: &TypedHistory<Op, bool>) -> Verdict {
         if self.saves.is_none() {
             return Verdict::unknown(
-                "a test of `Test::replicas` needs `run_replicas` instead of `run`",
+                "a test of `Test::replicas` needs `run_replicas_with` instead of `run`",
             );
         }
         match history.iter().any(|it| it.output() == Some(&true)) {

@@ -1,142 +1,181 @@
-//! What a node knows about its replica without looking into it: which edits it has, and in which order.
+//! What follows from the calls alone: which edits each replica has, and which calls may come next.
 
-use std::collections::BTreeSet;
-use std::fmt;
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use serde::{Deserialize, Serialize};
+use super::Order;
+use super::bits::Bits;
+use super::calls::{Call, Method, Variable};
 
-use super::{Order, Rng};
-
-/// A number of edits for each node.
-pub(super) type Clock = Vec<u64>;
-
-/// The name of an edit: its node, and its place among the edits of that node, from 1.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(super) struct Name {
-    pub(super) node: usize,
-    pub(super) number: u64,
+/// The updates of a replica at one moment, by their [indexes](Update::index).
+#[derive(Clone, Debug, Default)]
+pub(super) struct Holdings {
+    /// The edits and the replies of syncs that the replica has made or applied.
+    pub(super) applied: Bits,
+    /// The applied edits of its own node.
+    own: Bits,
+    /// All edits of which the replica may know, also through other updates and through syncs.
+    pub(super) known: Bits,
 }
 
-/// Shows the second edit of `n1` as `n1.2`.
-impl fmt::Display for Name {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "n{}.{}", self.node, self.number)
+impl Holdings {
+    /// Returns whether the known edits decide the value. While the replica has not applied one of them, the
+    /// library may hold others back, or have the edit from a sync.
+    pub(super) fn is_complete(&self) -> bool {
+        self.applied.has_all(&self.known)
     }
 }
 
-/// An edit on its way to the peers.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Edit {
-    pub(super) name: Name,
-    pub(super) seed: u32,
-    /// The edits on which this one may depend.
-    pub(super) after: Clock,
-    /// How the edit changed the value of its replica, for people.
-    pub(super) change: String,
-    /// The update of the library, as JSON.
-    pub(super) update: String,
-}
-
-/// Something that happened to a replica.
-#[derive(Clone, Debug)]
-pub(super) enum Event {
-    Started { id: u64 },
-    Loaded { id: u64 },
-    Made(Rc<Edit>),
-    Got(Rc<Edit>),
-    Synced { peer: usize },
-}
-
-/// Identifies a set of edits.
-pub(super) type Fingerprint = u64;
-
+/// The origin of an update.
 #[derive(Debug)]
+pub(super) struct Update {
+    /// Its place among all updates, from 0.
+    pub(super) index: usize,
+    node: usize,
+    /// The holdings of its maker before it.
+    pub(super) after: Holdings,
+    /// For the reply of a sync, the updates that the replica of the request had applied.
+    requested_with: Option<Bits>,
+}
+
+impl Update {
+    pub(super) fn is_edit(&self) -> bool {
+        self.requested_with.is_none()
+    }
+
+    /// Returns the updates that a node must apply before this one.
+    pub(super) fn causes(&self, node: usize, order: Order) -> Option<&Bits> {
+        match (&self.requested_with, order) {
+            (Some(applied), _) => Some(applied),
+            // After a restart, a node repeats its updates in their first order.
+            _ if node == self.node => Some(&self.after.applied),
+            (None, Order::Any) => None,
+            (None, Order::BySender) => Some(&self.after.own),
+            (None, Order::Causal) => Some(&self.after.known),
+        }
+    }
+}
+
+#[derive(Default)]
 pub(super) struct Ledger {
-    applied: BTreeSet<Name>,
-    fingerprint: Fingerprint,
-    /// The applied edits up to the first gap.
-    without_gap: Clock,
-    /// All edits of which the replica may know, also through other updates and through syncs.
-    known: Clock,
-    pub(super) events: Vec<Event>,
+    pub(super) nodes: BTreeMap<usize, Holdings>,
+    pub(super) updates: BTreeMap<Variable, Rc<Update>>,
+    /// The holdings behind each save and each request.
+    bytes: BTreeMap<Variable, Holdings>,
 }
 
 impl Ledger {
-    pub(super) fn new(nodes: usize) -> Ledger {
-        Ledger {
-            applied: BTreeSet::new(),
-            fingerprint: 0,
-            without_gap: vec![0; nodes],
-            known: vec![0; nodes],
-            events: Vec::new(),
+    pub(super) fn variables(&self) -> usize {
+        self.updates.len() + self.bytes.len()
+    }
+
+    /// Returns whether a node and the maker of an update each had an edit that the other did not know.
+    pub(super) fn is_concurrent(&self, node: usize, update: Variable) -> bool {
+        let (holdings, update) = (&self.nodes[&node], &self.updates[&update]);
+        let of_maker: &Bits = &update.after.known;
+        match update.is_edit() {
+            true => !of_maker.has_all(&holdings.own),
+            false => !of_maker.has_all(&holdings.known) && !holdings.known.has_all(of_maker),
         }
     }
 
-    pub(super) fn has(&self, name: Name) -> bool {
-        self.applied.contains(&name)
+    pub(super) fn has_applied(&self, node: usize, update: Variable) -> bool {
+        self.nodes[&node].applied.has(self.updates[&update].index)
     }
 
-    /// Returns the number of a node's edits up to the first that the replica lacks.
-    pub(super) fn count_of(&self, node: usize) -> u64 {
-        self.without_gap[node]
-    }
-
-    pub(super) fn known(&self) -> &Clock {
-        &self.known
-    }
-
-    /// Returns whether this replica and another one each know of an edit that the other does not.
-    pub(super) fn is_concurrent_with(&self, known: &Clock) -> bool {
-        !covers(&self.known, known) && !covers(known, &self.known)
-    }
-
-    /// Returns which edits the replica has, if these decide its value. Returns `None` while it lacks an edit of
-    /// which it knows: the library may hold others back, or have the edit from a sync.
-    pub(super) fn fingerprint(&self) -> Option<Fingerprint> {
-        covers(&self.without_gap, &self.known).then_some(self.fingerprint)
-    }
-
-    /// Returns whether the replica has the edits that must come before this one.
-    pub(super) fn is_ready_for(&self, edit: &Edit, order: Order) -> bool {
-        let is_next: bool = edit.name.number == self.count_of(edit.name.node) + 1;
-        match order {
-            Order::Any => true,
-            Order::BySender => is_next,
-            Order::Causal => is_next && covers(&self.without_gap, &edit.after),
-        }
-    }
-
-    pub(super) fn add(&mut self, edit: &Edit) {
-        let Name { node, number } = edit.name;
-        if !self.applied.insert(edit.name) {
-            return;
-        }
-        // A kill may lose an edit that was not durable. The next edit then has its name, but another seed.
-        self.fingerprint ^= Rng::named(edit.seed.into(), &[&edit.name.to_string()]).next_u64();
-        raise(&mut self.known, &edit.after);
-        self.known[node] = self.known[node].max(number);
-        let next = |count: u64| Name {
-            node,
-            number: count + 1,
+    /// Checks that a run could make this call next, so that a correct library must accept it.
+    pub(super) fn allows(&self, call: &Call, order: Order) -> Result<(), &'static str> {
+        let Call::At(node, method) = call else {
+            let is_lost = |edit: &Rc<Update>| {
+                !self.nodes[&edit.node].applied.has(edit.index)
+                    && self.nodes.values().any(|it| it.known.has(edit.index))
+            };
+            return match self.updates.values().any(is_lost) {
+                true => Err("a node has restarted, and must first apply its own updates again"),
+                false => Ok(()),
+            };
         };
-        while self.has(next(self.without_gap[node])) {
-            self.without_gap[node] += 1;
+        match method {
+            Method::Load { saved: bytes, .. } | Method::SyncReply { request: bytes, .. }
+                if !self.bytes.contains_key(bytes) =>
+            {
+                Err("no earlier call returns these bytes")
+            }
+            Method::New { .. } | Method::Load { .. } => Ok(()),
+            _ if !self.nodes.contains_key(node) => Err("no earlier call creates this replica"),
+            Method::Edit { update, .. } | Method::SyncReply { update, .. }
+                if self.updates.contains_key(update) =>
+            {
+                Err("an earlier update has the same name")
+            }
+            Method::Apply { update } => {
+                let update = self
+                    .updates
+                    .get(update)
+                    .ok_or("no earlier call returns this update")?;
+                let applied: &Bits = &self.nodes[node].applied;
+                let takes_copy: bool =
+                    !update.is_edit() || order == Order::Any && update.node != *node;
+                if applied.has(update.index) && !takes_copy {
+                    Err("the replica has this update, and gets no copy with its `ORDER`")
+                } else if update
+                    .causes(*node, order)
+                    .is_some_and(|it| !applied.has_all(it))
+                {
+                    Err("the replica lacks an update that comes first with its `ORDER`")
+                } else {
+                    Ok(())
+                }
+            }
+            _ => Ok(()),
         }
     }
 
-    /// Notes a sync with a peer that knew of these edits.
-    pub(super) fn add_sync(&mut self, known: &Clock) {
-        raise(&mut self.known, known);
+    pub(super) fn note(&mut self, call: &Call) {
+        let Call::At(node, method) = call else {
+            let mut known = Bits::default();
+            self.nodes.values().for_each(|it| known.add_all(&it.known));
+            return self
+                .nodes
+                .values_mut()
+                .for_each(|it| it.known.add_all(&known));
+        };
+        let holdings: &mut Holdings = self.nodes.entry(*node).or_default();
+        match *method {
+            Method::New { .. } => *holdings = Holdings::default(),
+            Method::Load { saved, .. } => holdings.clone_from(&self.bytes[&saved]),
+            Method::Edit { update, .. } => {
+                self.make(*node, update, None);
+                self.note(&Call::At(*node, Method::Apply { update }));
+            }
+            Method::Apply { update } => {
+                let update: &Update = &self.updates[&update];
+                holdings.applied.add(update.index);
+                holdings.known.add_all(&update.after.known);
+                if update.is_edit() {
+                    holdings.known.add(update.index);
+                    if update.node == *node {
+                        holdings.own.add(update.index);
+                    }
+                }
+            }
+            Method::Value => {}
+            Method::Save { saved: bytes } | Method::SyncRequest { request: bytes } => {
+                self.bytes.insert(bytes, holdings.clone());
+            }
+            Method::SyncReply { request, update } => {
+                self.make(*node, update, Some(self.bytes[&request].applied.clone()));
+            }
+        }
     }
-}
 
-fn covers(clock: &Clock, other: &Clock) -> bool {
-    clock.iter().zip(other).all(|(own, other)| own >= other)
-}
-
-fn raise(clock: &mut Clock, other: &Clock) {
-    for (own, other) in clock.iter_mut().zip(other) {
-        *own = (*own).max(*other);
+    fn make(&mut self, node: usize, name: Variable, requested_with: Option<Bits>) {
+        let update = Update {
+            index: self.updates.len(),
+            node,
+            after: self.nodes[&node].clone(),
+            requested_with,
+        };
+        self.updates.insert(name, Rc::new(update));
     }
 }

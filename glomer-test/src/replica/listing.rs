@@ -1,159 +1,160 @@
-//! The words of a failure: the values, the edits, and the order in which each replica got them.
+//! The explanation of a failure: its list of calls, the values, and what other orders of delivery show.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::{self, Debug};
+use serde::de::DeserializeOwned;
 
-use super::Order;
-use super::ledger::{Edit, Event, Name};
-use crate::internal::counted;
-use crate::outcome::explanation::states::{compared, from_first_difference};
+use super::calls::{self, Call, Method};
+use super::failure::{Failure, Kind};
+use super::replicas::Replicas;
+use super::variants::{once_in_order, shortest};
+use super::{Order, Replica};
+use crate::outcome::explanation::states::compared;
 use crate::outcome::explanation::wrap::shortened;
 
-/// Maximum number of edits in the list.
-const EDITS: usize = 16;
-/// Maximum number of events of a replica.
-const EVENTS: usize = 20;
-/// Maximum number of characters of a value before or after an edit.
+/// Maximum number of calls that fit a screen, together with the rest of the explanation.
+const SCREEN: usize = 22;
+/// Maximum number of calls of a list with values in comments. Each comment takes a replay.
+const COMMENTED: usize = 60;
+/// Maximum number of characters of a value in a comment.
 const VALUE: usize = 44;
 
-/// Describes how an edit changed a value. If it did not, only its update shows what it did.
-pub(super) fn change<V: Debug>(before: &V, after: &V, update: &str) -> String {
-    let texts = [format!("{before:?}"), format!("{after:?}")];
-    if texts[0] == texts[1] {
-        return format!("unchanged, with the update {}", shortened(update, VALUE));
-    }
-    let shown: Vec<String> = match texts.iter().all(|text| text.chars().count() <= VALUE) {
-        true => texts.into(),
-        false => from_first_difference(&[&texts[0], &texts[1]]),
-    };
-    let [before, after] = [&shown[0], &shown[1]].map(|text| shortened(text, VALUE));
-    format!("{before} → {after}")
-}
+const TOO_EARLY: &str = "Not all updates have arrived yet; raise `recovery_time`.";
+const UNREPEATABLE: &str = "The same calls did not fail again. Does the library use a clock, random numbers or the order of a `HashMap`?";
 
-#[derive(Default)]
-pub(super) struct Listing {
-    values: Vec<String>,
-    replicas: BTreeMap<String, Vec<Event>>,
-    advice: Option<String>,
-}
-
-impl Listing {
-    pub(super) fn add(&mut self, replica: &str, events: &[Event]) {
-        self.replicas.insert(replica.to_owned(), events.to_vec());
-    }
-
-    /// Adds values with their labels.
-    pub(super) fn values<'a>(
-        mut self,
-        values: impl IntoIterator<Item = (&'a str, impl Debug)>,
-    ) -> Listing {
-        let values = values.into_iter();
-        let values: Vec<_> = values
-            .map(|(label, value)| (label.to_owned(), format!("{value:?}")))
-            .collect();
-        self.values = compared("Value", &values);
-        self
+impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
+    /// Explains the failure of a run. Unless it `shrinks`, it calls the library no more.
+    pub(super) fn explain(&self, failure: &Failure, shrinks: bool) -> String {
+        let mut calls: Vec<Call> = self.calls.clone();
+        if failure.kind == Kind::Apart {
+            // Without syncs, replicas with the same edits would have failed before.
+            if self.ledger.updates.values().all(|it| it.is_edit()) {
+                return message(failure, Vec::new(), [TOO_EARLY.to_owned()]);
+            }
+            calls.push(Call::Converge);
+        }
+        let whole = || Self::code(calls::lines(&calls));
+        if !shrinks {
+            return message(failure, whole(), []);
+        }
+        let failing = |calls: &[Call]| {
+            let replicas = Self::after(calls);
+            let again: Failure = replicas.failure.clone()?;
+            (again.kind == failure.kind).then_some((replicas, again))
+        };
+        let shorten =
+            |(all, _): (Self, _)| failing(&shortest(all.calls, &|it| Some(failing(it)?.0.calls)));
+        match failing(&calls).map(shorten) {
+            Some(Some((few, failure))) => {
+                message(&failure, Self::code(few.commented()), few.advice(&failure))
+            }
+            None if failure.kind == Kind::Apart => {
+                message(failure, Vec::new(), [TOO_EARLY.to_owned()])
+            }
+            _ => message(failure, whole(), [UNREPEATABLE.to_owned()]),
+        }
     }
 
-    pub(super) fn advise(&mut self, advice: impl Into<String>) {
-        self.advice = Some(advice.into());
+    /// Returns the lines of the calls, with the value after each edit and each read.
+    fn commented(&self) -> Vec<String> {
+        let mut lines: Vec<String> = calls::lines(&self.calls);
+        for (place, call) in self.calls.iter().enumerate().take(COMMENTED) {
+            // Reading may change a replica, so each value comes from replicas of its own.
+            let (node, end) = match *call {
+                Call::At(node, Method::Edit { .. }) => (node, place + 1),
+                Call::At(node, Method::Value) => (node, place),
+                _ => continue,
+            };
+            let read = Self::after(
+                self.calls[..end]
+                    .iter()
+                    .chain([&Call::At(node, Method::Value)]),
+            );
+            if let Some(value) = read.values.get(&node) {
+                let value: String = format!("{value:?}").replace('\n', " ");
+                lines[place] += &format!("  // {}", shortened(&value, VALUE));
+            }
+        }
+        lines
     }
 
-    /// Adds a likely cause that is not a bug of the library, if the events show one.
-    pub(super) fn advise_on_delivery(&mut self, order: Order) {
-        let edits: BTreeMap<Name, &Edit> = self.edits();
-        if order == Order::Any && self.has_copies() {
-            self.advise("If the library needs each update only once, set `Replica::ORDER`.");
-        } else if order != Order::Causal && self.has_early_edit() {
-            self.advise("An update came before one that it follows. If the library forbids that, set `Replica::ORDER`.");
-        } else if let [edit] = Vec::from_iter(edits.into_values())[..]
-            && edit.update.contains("null")
+    /// Wraps lines in a statement for a test.
+    fn code(lines: Vec<String>) -> Vec<String> {
+        let mut hashes = String::from("#");
+        while lines
+            .iter()
+            .any(|line| line.contains(&format!("\"{hashes}")))
         {
-            let update: String = shortened(&edit.update, VALUE);
-            self.advise(format!(
-                "The update travelled as the JSON {update}, which has null for NaN and for Some(None)."
-            ));
+            hashes.push('#');
         }
+        let paths = std::any::type_name::<R>().split_inclusive(['<', ',', '(', '[', '&', ' ']);
+        let name: String = paths.filter_map(|path| path.rsplit("::").next()).collect();
+        let mut code = vec![format!(
+            "glomer_test::replica::replay::<{name}, _>(r{hashes}\""
+        )];
+        code.extend(lines.iter().map(|line| format!("    {line}")));
+        code.push(format!("\"{hashes});"));
+        code
     }
 
-    fn edits(&self) -> BTreeMap<Name, &Edit> {
-        let events = self.replicas.values().flatten();
-        let edits = events.filter_map(|event| match event {
-            Event::Made(edit) | Event::Got(edit) => Some((edit.name, &**edit)),
-            _ => None,
-        });
-        edits.collect()
+    /// Names the causes that would not be bugs of the library.
+    fn advice(&self, failure: &Failure) -> Vec<String> {
+        let mut advice: Vec<String> = self.try_stricter_orders();
+        if failure.kind == Kind::Apart {
+            advice.push(
+                "Does `apply` ignore edits that it has, and `sync_reply` omit none?".to_owned(),
+            );
+        } else if let [update] = Vec::from_iter(self.updates.values())[..]
+            && failure.kind == Kind::Differs
+            && update.contains("null")
+        {
+            let update: String = shortened(update, VALUE);
+            advice.push(format!("The update travelled as the JSON {update}, which has null for NaN and for Some(None)."));
+        }
+        advice
     }
 
-    /// Returns whether a replica got an update twice.
-    fn has_copies(&self) -> bool {
-        self.replicas.values().any(|events| {
-            let mut names: BTreeSet<Name> = BTreeSet::new();
-            let mut events = events.iter();
-            events.any(|event| matches!(event, Event::Got(edit) if !names.insert(edit.name)))
-        })
-    }
-
-    /// Returns whether a replica got an update before one that the maker of the update had.
-    fn has_early_edit(&self) -> bool {
-        self.replicas.values().any(|events| {
-            let mut names: BTreeSet<Name> = BTreeSet::new();
-            events.iter().any(|event| {
-                let (Event::Made(edit) | Event::Got(edit)) = event else {
-                    return false;
-                };
-                names.insert(edit.name);
-                let mut causes = edit.after.iter().enumerate();
-                matches!(event, Event::Got(_))
-                    && causes.any(|(node, &number)| {
-                        number > 0 && !names.contains(&Name { node, number })
-                    })
-            })
-        })
+    /// Repeats the calls in each stricter order that changes them, up to the first order that passes.
+    fn try_stricter_orders(&self) -> Vec<String> {
+        let (mut results, mut last) = (Vec::new(), self.calls.clone());
+        for (order, how, setting) in [
+            (Order::Any, "Without copies", Order::BySender),
+            (
+                Order::BySender,
+                "In the order of each sender",
+                Order::BySender,
+            ),
+            (Order::Causal, "In causal order", Order::Causal),
+        ] {
+            let calls: Vec<Call> = once_in_order(&self.calls, order);
+            if calls == last {
+                continue;
+            }
+            if Self::after(&calls).failure.is_none() {
+                results.push(format!("{how}, the calls pass. If the library needs that, set `Replica::ORDER` to `{setting:?}`."));
+                return results;
+            }
+            results.push(format!("{how}, the calls still fail."));
+            last = calls;
+        }
+        let applies = |call: &Call| matches!(call, Call::At(_, Method::Apply { .. }));
+        if results.is_empty() && R::ORDER != Order::Causal && self.calls.iter().any(applies) {
+            results.push(
+                "Each update arrives once and in causal order, so no `ORDER` avoids this."
+                    .to_owned(),
+            );
+        }
+        results
     }
 }
 
-impl fmt::Display for Listing {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for line in &self.values {
-            writeln!(f, "{line}")?;
-        }
-        if let Some(advice) = &self.advice {
-            writeln!(f, "{advice}")?;
-        }
-        writeln!(f, "The order at each replica:")?;
-        for (replica, events) in &self.replicas {
-            writeln!(f, "  {replica}: {}", described(events))?;
-        }
-        let edits: BTreeMap<Name, &Edit> = self.edits();
-        if !edits.is_empty() {
-            writeln!(f, "The edits, and how each changed the value of its node:")?;
-        }
-        for (name, edit) in edits.iter().take(EDITS) {
-            writeln!(f, "  {name}: {}", edit.change)?;
-        }
-        if edits.len() > EDITS {
-            writeln!(f, "  and {}", counted(edits.len() - EDITS, "other edit"))?;
-        }
-        Ok(())
-    }
-}
-
-/// Describes the last events of a replica: `id 0, made n0.1, got n1.1, got n1.1 again`.
-fn described(events: &[Event]) -> String {
-    let mut got: BTreeSet<Name> = BTreeSet::new();
-    let describe = |(place, event): (usize, &Event)| match event {
-        Event::Started { id } if place == 0 => format!("id {id}"),
-        Event::Started { id } => format!("restarted as id {id}"),
-        Event::Loaded { id } => format!("saved and loaded as id {id}"),
-        Event::Made(edit) => format!("made {}", edit.name),
-        Event::Got(edit) if got.insert(edit.name) => format!("got {}", edit.name),
-        Event::Got(edit) => format!("got {} again", edit.name),
-        Event::Synced { peer } => format!("synced with n{peer}"),
-    };
-    let mut words: Vec<String> = events.iter().enumerate().map(describe).collect();
-    if words.len() > EVENTS {
-        words.splice(..words.len() - EVENTS, ["…".to_owned()]);
-    }
-    words.join(", ")
+/// Joins the parts of an explanation. A screen cuts off its end, so a long list comes last.
+pub(super) fn message(
+    failure: &Failure,
+    code: Vec<String>,
+    advice: impl IntoIterator<Item = String>,
+) -> String {
+    let mut lines: Vec<String> = compared("Value", &failure.values);
+    lines.extend(advice);
+    let place: usize = if code.len() <= SCREEN { 0 } else { lines.len() };
+    lines.splice(place..place, code);
+    format!("{}\n\n{}", failure.headline, lines.join("\n"))
 }

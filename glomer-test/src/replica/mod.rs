@@ -1,19 +1,21 @@
 //! Tests a library for replicated data, such as a CRDT: whether its replicas converge.
 //!
-//! Implement [`Replica`] for the library. [`Test::replicas`] brings the nodes, the workload and three checks:
+//! Implement [`Replica`] for the library. [`Test::replicas`] brings the nodes, the workload and these checks:
 //!
 //! 1. Replicas that have applied the same edits have the same value, after each turn.
 //! 2. After the faults, all replicas have the same value.
 //! 3. A replica that was saved and loaded has the same value.
+//! 4. Each value passes your [`check_value`](Replica::check_value), if you write one.
 //!
 //! ```
-//! use glomer_test::replica::{Replica, Rng};
+//! use glomer_test::replica::{Applied, Replica, replay};
 //! use glomer_test::{Test, faults};
 //!
 //! /// The highest score so far.
 //! struct Record(u64);
 //!
-//! impl Replica for Record {
+//! // An edit is a score here, and usually an enum.
+//! impl Replica<u64> for Record {
 //!     type Update = u64;
 //!     type Value = u64;
 //!
@@ -21,8 +23,8 @@
 //!         Record(0)
 //!     }
 //!
-//!     fn edit(&mut self, rng: &Rng) -> u64 {
-//!         self.0 += rng.below(10);
+//!     fn edit(&mut self, score: &u64) -> u64 {
+//!         self.apply(*score);
 //!         self.0
 //!     }
 //!
@@ -33,57 +35,72 @@
 //!     fn value(&self) -> u64 {
 //!         self.0
 //!     }
+//!
+//!     fn check_value(value: &u64, edits: &[Applied<u64>]) {
+//!         assert_eq!(*value, edits.iter().map(|it| *it.edit).max().unwrap_or(0));
+//!     }
 //! }
 //!
 //! Test::replicas()
 //!     .nemesis(faults::all())
 //! #   .seeds(0..5)
-//!     .run_replicas::<Record>()
+//!     .run_replicas_with::<Record, _>(|rng| rng.below(1000))
 //!     .assert_valid();
+//!
+//! // A failure prints such a statement.
+//! replay::<Record, _>("
+//!     n0 = new(0)
+//!     n1 = new(1)
+//!     u1 = n0.edit(7)
+//!     n1.apply(u1)
+//!     n1.value()
+//! ");
 //! ```
 //!
 //! Each node sends its updates to all peers, and again to a peer that lacks them. It keeps them on its disk,
 //! so a kill loses no update that a peer has seen. The node `n0` collects the updates of each second, and
 //! applies them in a random order that [`Replica::ORDER`] allows.
 //!
-//! Edits are operations, so they shrink. A failure lists the edits, the order in which each replica got them,
-//! and where the values differ. A panic of the library is such a failure, too.
+//! A failure shrinks to a short list of calls, which [`replay`] repeats. The explanation says whether that list
+//! also fails without copies, and in a stricter order. A panic of the library is such a failure, too.
 //!
-//! Checks 1 and 3 skip a replica while it lacks an edit that came before one that it has, because a library
-//! may hold later edits back. A difference that lasts shows as soon as that edit arrives.
+//! Checks 1, 3 and 4 skip a replica while it lacks an edit that came before one that it has, because a library
+//! may hold later edits back. A difference that lasts shows as soon as that edit arrives. The test fails if no
+//! edit changes a value.
 //!
-//! The checks compare replicas with each other. They do not know which value is right, so they miss an edit
-//! that all replicas lose. The test fails if no edit changes a value.
-//!
-//! `always`, `eventually` and aimed faults do not see the replica. For a check of your own, assert inside
-//! `apply` or `value`.
+//! Invariants and aimed faults see the replica through [`ReplicaNode`].
 
-mod checks;
+mod applied;
+mod bits;
+mod calls;
 mod edits;
+mod failure;
 mod ledger;
 mod listing;
 mod node;
+mod replicas;
+mod run;
+mod variants;
 
 use std::fmt::Debug;
-use std::time::Duration;
 
 pub use glomer_runtime::Rng;
-use glomer_runtime::sim::Program;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use self::edits::Edits;
-use self::node::ReplicaNode;
-use crate::faults::{Fault, LyingDisk, Wipe};
-use crate::internal::{AnyWorkload, ProgramExt};
-use crate::workloads::Workload;
-use crate::{Test, Tests};
+pub use self::applied::Applied;
+pub use self::node::ReplicaNode;
+use self::replicas::Replicas;
+#[cfg(doc)]
+use crate::Test;
 
 /// One copy of replicated data. See the [module](self).
 ///
-/// The methods must take random numbers only from `rng`, and must not read a clock. Otherwise a seed does
-/// not repeat its run.
-pub trait Replica: Sized + 'static {
+/// `E` is the type of its edits, with values such as `Insert { at: 3, letter: 'a' }`. Default: an [`Rng`], from
+/// which `edit` draws a change that has no name.
+///
+/// The methods must not use other random numbers or a clock. Otherwise a seed does not repeat its run.
+pub trait Replica<E = Rng>: Sized + 'static {
     /// What a replica sends to its peers after an edit: an operation, a delta or its whole state. It travels
     /// as JSON, which loses `NaN` and `Some(None)`. Use `Vec<u8>` if the library has an encoding of its own.
     type Update: Serialize + DeserializeOwned;
@@ -104,14 +121,23 @@ pub trait Replica: Sized + 'static {
     /// then applies the later updates again, also its own.
     fn new(id: u64) -> Self;
 
-    /// Makes a random change, and returns the update for the peers.
-    fn edit(&mut self, rng: &Rng) -> Self::Update;
+    /// Makes an edit, and returns the update for the peers.
+    ///
+    /// An edit may meet any state, because shrinking removes the edits before it. So limit a position to the
+    /// length of the text, for example.
+    fn edit(&mut self, edit: &E) -> Self::Update;
 
     /// Applies the update of another replica.
     fn apply(&mut self, update: Self::Update);
 
     /// Returns the value.
     fn value(&self) -> Self::Value;
+
+    /// Panics unless `value` is right for a replica with these edits. Each edit comes once, and after all that
+    /// it [saw](Applied::saw). Default: no check, so an edit that all replicas lose goes unnoticed.
+    fn check_value(value: &Self::Value, edits: &[Applied<'_, E>]) {
+        let _ = (value, edits);
+    }
 
     /// Returns the whole replica as bytes, with the updates that still wait for others. Default: `None`, for
     /// a library that cannot save. Return `Some` always or never.
@@ -166,42 +192,39 @@ pub enum Order {
     Causal,
 }
 
-impl Test {
-    /// Creates a test in which clients edit [replicated data](crate::replica), on 3 nodes for 10 s. Start it
-    /// with [`run_replicas`](Test::run_replicas).
-    pub fn replicas() -> Test {
-        let new = || Test::new(Edits { saves: None });
-        let mut test: Test = new();
-        test.defaults = new().nodes(3).time_limit(Duration::from_secs(10)).case;
-        test
-    }
-
-    /// Runs a test of [`Test::replicas`] with a replica of the type `R` on each node.
-    ///
-    /// # Panics
-    /// If the test has another workload, a single node, or a fault that loses data on disks.
-    #[track_caller]
-    pub fn run_replicas<R: Replica>(mut self) -> Tests {
-        assert!(
-            self.workload.name() == Edits::NAME,
-            "`run_replicas` cannot run the workload {}; create the test with `Test::replicas()`",
-            self.workload.name()
-        );
-        for fault in [Wipe.name(), LyingDisk.name()] {
-            assert!(
-                self.case.faults().all(|it| it.name() != fault),
-                "replicas cannot run with the fault `{fault}`, because their nodes keep ids and updates on \
-                 their disks; remove it from `nemesis`"
-            );
+/// Repeats the list of calls that a failure printed, without nodes or a network. It passes once the failure is gone.
+///
+/// | line | effect |
+/// | --- | --- |
+/// | `n0 = new(0)`, `n0 = load(3, b1)` | Gives the node `n0` a new replica. |
+/// | `u1 = n0.edit({"Add":7})` | Makes an edit from its JSON, or from its seed. |
+/// | `n1.apply(u1)` | Applies an update. |
+/// | `n1.value()` | Reads the value, and runs the checks 1, 3 and 4 of the [module](self). |
+/// | `b1 = n0.save()`, `b2 = n0.sync_request()`, `u2 = n1.sync_reply(b2)` | Calls these methods. |
+/// | `converge()` | Lets all replicas sync until nothing changes, and compares their values. |
+///
+/// `//` begins a comment.
+///
+/// # Panics
+/// If a check fails, the library panics, or a line is not a call that [`Replica::ORDER`] allows.
+#[track_caller]
+pub fn replay<R: Replica<E>, E: DeserializeOwned>(calls: &str) {
+    let mut replicas = Replicas::<R, E>::new();
+    let lines = calls.lines().map(str::trim);
+    for (number, line) in (1..).zip(lines.filter(|it| !it.is_empty() && !it.starts_with("//"))) {
+        let call =
+            calls::parse(line).ok_or("the documentation of `replay` lists the forms of a call");
+        match call.and_then(|call| replicas.ledger.allows(&call, R::ORDER).map(|()| call)) {
+            Ok(call) => replicas.call(call),
+            Err(why) => panic!("call {number} of the list is not valid: {why}\n  {line}"),
         }
-        let saves = Some(R::new(0).save().is_some());
-        self.workload = AnyWorkload::new(Edits { saves });
-        let test: Test = self.with_explaining_checks(|test| {
-            test.always(checks::no_panic::<R>)
-                .always(checks::same_value_after_load::<R>)
-                .always(checks::same_edits_same_value::<R>)
-                .eventually(checks::all_agree::<R>)
-        });
-        test.run_programs(|_| Program::of_part(ReplicaNode::<R>::new))
+        if let Some(failure) = &replicas.failure {
+            let place = format!("At call {number}: {line}");
+            panic!("{}", listing::message(failure, Vec::new(), [place]));
+        }
     }
+    assert!(
+        !replicas.calls.is_empty(),
+        "the list has no call; paste the one that a failure printed"
+    );
 }

@@ -1,16 +1,20 @@
-//! The node around a replica: it delivers updates in the order that the library needs, and survives kills.
+//! The node around a replica: it decides which calls take place, and survives kills.
 
-use std::collections::BTreeMap;
+use std::cell::{Ref, RefCell};
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::ops::Deref;
 use std::rc::Rc;
 
 use glomer_runtime::prelude::*;
-use glomer_runtime::sim::catch_failure;
 use glomer_runtime::{Foreign, Init};
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::ledger::{Clock, Edit, Event, Ledger, Name};
-use super::{Order, Replica, Rng, listing};
+use super::calls::{Call, Method, Variable};
+use super::ledger::Ledger;
+use super::replicas::Replicas;
+use super::{Order, Replica, Rng};
 
 /// The log on the disk.
 const STEPS: &str = "steps";
@@ -24,47 +28,54 @@ const CONCURRENT: &str = "edits were concurrent";
 const LOADED: &str = "a loaded replica was compared";
 const SYNCED: &str = "a sync changed a value";
 
+/// The node of an edit, and its place among the edits of that node, from 1.
+type Name = (usize, usize);
+
+/// An edit on its way to the peers.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Edit {
+    name: Name,
+    seed: u32,
+    variable: Variable,
+    /// The update as JSON. The page shows it, and a second run of the seed must have the same.
+    update: Option<String>,
+}
+
 /// An entry of the log.
 #[derive(Serialize, Deserialize)]
 enum Step {
     Started,
-    Saved(Vec<u8>),
+    Saved(Variable),
     Edit(Edit),
-    Synced {
-        peer: usize,
-        known: Clock,
-        update: String,
-        has_changed: bool,
-    },
+    Synced(Variable),
 }
 
-pub(super) struct ReplicaNode<R: Replica> {
-    number: usize,
+/// The state of a node with the replica `R` and the edits `E`, for [`always`](crate::Test::always),
+/// [`eventually`](crate::Test::eventually) and [aimed faults](crate::faults::Aimed).
+pub struct ReplicaNode<R: Replica<E>, E = Rng> {
+    /// All nodes of a run share this, so that their calls form one list.
+    pub(super) replicas: Rc<RefCell<Replicas<R, E>>>,
+    pub(super) number: usize,
     nodes: usize,
     seed: u64,
-    /// Number of replicas that this node has had.
-    replicas: u64,
-    /// `None` before `init`.
-    replica: Option<R>,
+    /// Number of ids that this node has used.
+    ids: u64,
     /// The value after the last change of the replica.
-    pub(super) value: Option<Rc<R::Value>>,
-    pub(super) ledger: Ledger,
+    value: Option<Rc<R::Value>>,
     /// The edits of this node.
-    own: Vec<Rc<Edit>>,
+    own: Vec<Edit>,
+    /// The applied edits of other nodes.
+    applied: BTreeSet<Name>,
     /// The edits that have arrived and are not applied yet, in a random order.
     held: BTreeMap<(u64, Name), Edit>,
     /// Whether the replica could save and sync when the node started.
     offers: (bool, bool),
     /// Whether syncs repair losses. Otherwise nodes send their updates again.
-    pub(super) syncs: bool,
-    /// The value before a load that changed it.
-    pub(super) before_load: Option<Rc<R::Value>>,
-    /// The message and the place of a panic.
-    pub(super) panic: Option<(String, String)>,
+    syncs: bool,
 }
 
 /// Shows only the value, so that reports compare values.
-impl<R: Replica> fmt::Debug for ReplicaNode<R> {
+impl<R: Replica<E>, E> fmt::Debug for ReplicaNode<R, E> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.value {
             Some(value) => value.fmt(f),
@@ -74,224 +85,186 @@ impl<R: Replica> fmt::Debug for ReplicaNode<R> {
 }
 
 #[handlers]
-impl<R: Replica> ReplicaNode<R> {
+impl<R: Replica<E>, E: DeserializeOwned + 'static> ReplicaNode<R, E> {
     #[handler("init")]
     fn init(&mut self, cx: &Context) -> Result<(), Error> {
         self.seed = cx.rng().next_u64();
         let steps = cx.disk().entries::<Step>(STEPS, ..)?;
         cx.disk().append(STEPS, &Step::Started);
-        self.guarded(|node| {
-            node.restore(steps.into_iter().map(|(_, step)| step).collect());
-            let (can_save, can_sync) = (
-                node.replica().save().is_some(),
-                node.replica().sync_request().is_some(),
-            );
-            node.offers = (can_save, can_sync);
-            node.syncs = can_sync && cx.choose("sync", [false, true]);
-            cx.sometimes(CONCURRENT, false);
-            if can_save {
-                cx.sometimes(LOADED, false);
-            }
-            if node.syncs {
-                cx.sometimes(SYNCED, false);
-            }
-        });
+        self.restore(steps.into_iter().map(|(_, step)| step).collect());
+        let (can_save, can_sync) = (self.save().is_some(), self.sync_request().is_some());
+        self.offers = (can_save, can_sync);
+        self.syncs = can_sync && cx.choose("sync", [false, true]);
+        cx.sometimes(CONCURRENT, false);
+        if can_save {
+            cx.sometimes(LOADED, false);
+        }
+        if self.syncs {
+            cx.sometimes(SYNCED, false);
+        }
         Ok(())
     }
 
     /// Makes an edit, and returns whether it changed the value.
     #[handler("replica_edit", reply = "changed")]
-    pub(super) fn replica_edit(&mut self, cx: &Context, seed: u32) -> bool {
-        let mut has_changed = false;
-        self.guarded(|node| {
-            let update = encode::<R>(&node.replica().edit(&Rng::seeded(seed.into())));
-            let (before, after) = node.read_value();
-            has_changed = before != after;
-            node.require_same_offers();
-            let edit = Edit {
-                name: Name {
-                    node: node.number,
-                    number: node.own.len() as u64 + 1,
-                },
-                seed,
-                after: node.ledger.known().clone(),
-                change: listing::change(&before, &after, &update),
-                update,
-            };
-            cx.disk().append(STEPS, &Step::Edit(edit.clone()));
-            for peer in cx.peers() {
-                if !node.syncs || node.draw(&edit, peer).chance(0.5) {
-                    send(cx, peer, vec![edit.clone()]);
-                }
+    pub(super) fn replica_edit(&mut self, cx: &Context, seed: u32, edit: String) -> bool {
+        let (json, update) = (edit.into(), self.new_variable());
+        self.call(Method::Edit { json, update });
+        let has_changed: bool = self.read_value();
+        // These calls fail if a method works only once the replica has data.
+        if !self.offers.0 {
+            self.save();
+        }
+        if !self.offers.1 {
+            self.sync_request();
+        }
+        let edit = Edit {
+            name: (self.number, self.own.len() + 1),
+            seed,
+            variable: update,
+            update: self.replicas.borrow().updates.get(&update).cloned(),
+        };
+        cx.disk().append(STEPS, &Step::Edit(edit.clone()));
+        for peer in cx.peers() {
+            if !self.syncs || self.draw(&edit, peer).chance(0.5) {
+                send(cx, peer, vec![edit.clone()]);
             }
-            node.note(edit);
-        });
+        }
+        self.own.push(edit);
         has_changed
     }
 
     /// Saves the replica, and goes on with a loaded one.
     #[handler("replica_save")]
     pub(super) fn replica_save(&mut self, cx: &Context) {
-        self.guarded(|node| {
-            let saved: Vec<u8> = always(node.replica().save(), "save");
-            let id: u64 = node.next_id();
-            node.ledger.events.push(Event::Loaded { id });
-            node.replica = Some(R::load(id, &saved));
-            let (before, after) = node.read_value();
-            let is_comparable: bool = node.ledger.fingerprint().is_some();
-            node.before_load = (is_comparable && before != after).then_some(before);
-            cx.disk().append(STEPS, &Step::Saved(saved));
-            cx.sometimes(LOADED, is_comparable);
-        });
+        let (id, saved) = (self.next_id(), self.new_variable());
+        self.call(Method::Save { saved });
+        self.call(Method::Load { id, saved });
+        self.read_value();
+        cx.disk().append(STEPS, &Step::Saved(saved));
+        cx.sometimes(LOADED, self.ledger().nodes[&self.number].is_complete());
     }
 
     #[handler("replica_updates", from = nodes)]
     fn replica_updates(&mut self, cx: &Context, edits: Foreign<Vec<Edit>>) {
         for edit in edits.value {
-            if R::ORDER == Order::Any || !self.ledger.has(edit.name) {
+            if R::ORDER == Order::Any || !self.applied.contains(&edit.name) {
                 let place: u64 = self.draw(&edit, cx.node_id()).next_u64();
                 self.held.insert((place, edit.name), edit);
             }
         }
         if self.number != COLLECTOR {
-            self.guarded(|node| node.apply_held(cx));
+            self.apply_held(cx);
         }
     }
 
     /// Asks each peer for what this node lacks.
     #[every("1s")]
     fn repair(&mut self, cx: &Context) {
-        self.guarded(|node| {
-            node.apply_held(cx);
-            for peer in cx.peers() {
-                if node.syncs {
-                    let request = always(node.replica().sync_request(), "sync_request");
-                    cx.send(peer, ReplicaSync { request });
-                } else {
-                    let count: u64 = node.ledger.count_of(number_of(cx.node_ids(), peer));
-                    cx.send(peer, ReplicaHas { count });
-                }
+        self.apply_held(cx);
+        for peer in cx.peers() {
+            if !self.syncs {
+                let node: usize = number_of(cx.node_ids(), peer);
+                let count = (1..)
+                    .take_while(|it| self.applied.contains(&(node, *it)))
+                    .count();
+                cx.send(peer, ReplicaHas { count });
+            } else if let Some(request) = self.sync_request() {
+                cx.send(peer, ReplicaSync { request });
             }
-        });
+        }
     }
 
     /// Sends the edits of this node after the first `count` again.
     #[handler("replica_has", from = nodes)]
-    fn replica_has(&mut self, cx: &Context, count: u64) {
-        let lacking = self.own.iter().skip(count as usize);
-        let edits: Vec<Edit> = lacking.map(|edit| Edit::clone(edit)).collect();
-        if !edits.is_empty() {
-            send(cx, cx.sender(), edits);
+    fn replica_has(&mut self, cx: &Context, count: usize) {
+        if count < self.own.len() {
+            send(cx, cx.sender(), self.own[count..].to_vec());
         }
     }
 
     #[handler("replica_sync", from = nodes)]
-    fn replica_sync(&mut self, cx: &Context, request: Vec<u8>) {
-        self.guarded(|node| {
-            let update = encode::<R>(&node.replica().sync_reply(&request));
-            let known: Clock = node.ledger.known().clone();
-            cx.send(cx.sender(), ReplicaSynced { known, update });
-        });
+    fn replica_sync(&mut self, cx: &Context, request: Variable) {
+        let update: Variable = self.new_variable();
+        self.call(Method::SyncReply { request, update });
+        cx.send(cx.sender(), ReplicaSynced { update });
     }
 
     #[handler("replica_synced", from = nodes)]
-    fn replica_synced(&mut self, cx: &Context, known: Clock, update: String) {
-        self.guarded(|node| {
-            let peer: usize = number_of(cx.node_ids(), cx.sender());
-            cx.sometimes(CONCURRENT, node.ledger.is_concurrent_with(&known));
-            node.ledger.add_sync(&known);
-            node.ledger.events.push(Event::Synced { peer });
-            node.replica().apply(decode::<R>(&update));
-            let (before, after) = node.read_value();
-            let has_changed: bool = before != after;
-            // Most syncs bring nothing, and would fill the list of a failure.
-            if !has_changed {
-                node.ledger.events.pop();
-            }
-            cx.sometimes(SYNCED, has_changed);
-            let step = Step::Synced {
-                peer,
-                known,
-                update,
-                has_changed,
-            };
-            cx.disk().append(STEPS, &step);
-        });
+    fn replica_synced(&mut self, cx: &Context, update: Variable) {
+        self.apply(cx, update);
+        cx.sometimes(SYNCED, self.read_value());
+        cx.disk().append(STEPS, &Step::Synced(update));
     }
 }
 
-impl<R: Replica> ReplicaNode<R> {
-    pub(super) fn new(init: &Init) -> Self {
+impl<R: Replica<E>, E: DeserializeOwned> ReplicaNode<R, E> {
+    /// Returns the replica. The list of a failure lacks the calls that you make on it.
+    pub fn replica(&self) -> impl Deref<Target = R> {
+        Ref::map(self.replicas.borrow(), |all| &all.of_node[&self.number])
+    }
+
+    pub(super) fn new(init: &Init, replicas: Rc<RefCell<Replicas<R, E>>>) -> Self {
         ReplicaNode {
+            replicas,
             number: number_of(&init.node_ids, &init.node_id),
             nodes: init.node_ids.len(),
             seed: 0,
-            replicas: 0,
-            replica: None,
+            ids: 0,
             value: None,
-            ledger: Ledger::new(init.node_ids.len()),
             own: Vec::new(),
+            applied: BTreeSet::new(),
             held: BTreeMap::new(),
             offers: (false, false),
             syncs: false,
-            before_load: None,
-            panic: None,
         }
     }
 
-    /// Runs code that calls the library. A check reports its panic, together with the edits before it.
-    fn guarded(&mut self, work: impl FnOnce(&mut Self)) {
-        if self.panic.is_none() {
-            self.panic = catch_failure(|| work(self)).err();
-        }
+    fn call(&self, method: Method) {
+        self.replicas
+            .borrow_mut()
+            .call(Call::At(self.number, method));
     }
 
-    fn replica(&mut self) -> &mut R {
-        self.replica.as_mut().expect("`init` creates the replica")
+    fn ledger(&self) -> Ref<'_, Ledger> {
+        Ref::map(self.replicas.borrow(), |all| &all.ledger)
     }
 
-    /// Refuses a replica that saves or syncs only once it has data, because no run would check these methods.
-    fn require_same_offers(&mut self) {
-        let (can_save, can_sync) = self.offers;
-        if !can_save && self.replica().save().is_some() {
-            always(None, "save");
-        }
-        if !can_sync && self.replica().sync_request().is_some() {
-            always(None, "sync_request");
-        }
+    /// Returns the variable for the result of the next call.
+    fn new_variable(&self) -> Variable {
+        self.ledger().variables()
+    }
+
+    fn save(&self) -> Option<Variable> {
+        self.bytes(|saved| Method::Save { saved })
+    }
+
+    fn sync_request(&self) -> Option<Variable> {
+        self.bytes(|request| Method::SyncRequest { request })
+    }
+
+    /// Calls an optional method, and returns the variable if it has bytes.
+    fn bytes(&self, method: fn(Variable) -> Method) -> Option<Variable> {
+        let variable: Variable = self.new_variable();
+        self.call(method(variable));
+        self.replicas
+            .borrow()
+            .bytes
+            .contains_key(&variable)
+            .then_some(variable)
     }
 
     /// Returns an id that no replica of the run has had. Each call needs a step on the disk.
     fn next_id(&mut self) -> u64 {
-        self.replicas += 1;
-        self.id()
+        self.ids += 1;
+        (self.ids - 1) * self.nodes as u64 + self.number as u64
     }
 
-    fn id(&self) -> u64 {
-        (self.replicas - 1) * self.nodes as u64 + self.number as u64
-    }
-
-    /// Reads the value after a change. Returns the former value and the new one.
-    fn read_value(&mut self) -> (Rc<R::Value>, Rc<R::Value>) {
-        let after = Rc::new(self.replica().value());
-        assert!(
-            R::Value::eq(&after, &after),
-            "the value {after:?} is not equal to itself; let `Replica::value` return floats as `to_bits`"
-        );
-        let before = self.value.replace(Rc::clone(&after));
-        (before.unwrap_or_else(|| Rc::clone(&after)), after)
-    }
-
-    /// Enters an edit of any node into the ledger.
-    fn note(&mut self, edit: Edit) {
-        let edit = Rc::new(edit);
-        self.ledger.add(&edit);
-        if edit.name.node == self.number {
-            self.own.push(Rc::clone(&edit));
-            self.ledger.events.push(Event::Made(edit));
-        } else {
-            self.ledger.events.push(Event::Got(edit));
-        }
+    /// Reads the value, and returns whether it has changed.
+    fn read_value(&mut self) -> bool {
+        self.call(Method::Value);
+        let value = self.replicas.borrow().values.get(&self.number).cloned();
+        value.is_some() && std::mem::replace(&mut self.value, value) != self.value
     }
 
     /// Returns random numbers for the way of an edit to a peer. They stay the same when shrinking removes
@@ -300,60 +273,55 @@ impl<R: Replica> ReplicaNode<R> {
         Rng::named(self.seed ^ u64::from(edit.seed), &[peer])
     }
 
+    fn apply(&self, cx: &Context, update: Variable) {
+        cx.sometimes(CONCURRENT, self.ledger().is_concurrent(self.number, update));
+        self.call(Method::Apply { update });
+    }
+
     /// Applies the edits that have arrived, as far as the order of the library allows.
     fn apply_held(&mut self, cx: &Context) {
         while let Some(edit) = self.take_ready() {
-            let is_concurrent: bool = edit.after[self.number] < self.own.len() as u64;
-            cx.sometimes(CONCURRENT, is_concurrent);
-            cx.disk().append(STEPS, &Step::Edit(edit.clone()));
-            let update = decode::<R>(&edit.update);
-            self.note(edit);
-            self.replica().apply(update);
+            self.apply(cx, edit.variable);
+            self.applied.insert(edit.name);
+            cx.disk().append(STEPS, &Step::Edit(edit));
         }
         self.read_value();
     }
 
     fn take_ready(&mut self) -> Option<Edit> {
-        let mut held = self.held.iter();
-        let (&key, _) = held.find(|(_, edit)| self.ledger.is_ready_for(edit, R::ORDER))?;
+        let is_ready = |update: Variable| {
+            let call = Call::At(self.number, Method::Apply { update });
+            self.ledger().allows(&call, R::ORDER).is_ok()
+        };
+        let (&key, _) = self.held.iter().find(|(_, edit)| is_ready(edit.variable))?;
         self.held.remove(&key)
     }
 
     /// Creates the replica from the last save and the updates after it.
     fn restore(&mut self, steps: Vec<Step>) {
-        let (mut saved, mut updates): (Option<Vec<u8>>, Vec<String>) = (None, Vec::new());
-        for step in steps.into_iter().chain([Step::Started]) {
+        let (mut saved, mut updates): (Option<Variable>, Vec<Variable>) = (None, Vec::new());
+        for step in steps {
             match step {
-                Step::Started => {
-                    let id: u64 = self.next_id();
-                    self.ledger.events.push(Event::Started { id });
-                }
+                Step::Started => self.ids += 1,
                 Step::Saved(bytes) => {
-                    let id: u64 = self.next_id();
-                    self.ledger.events.push(Event::Loaded { id });
+                    self.ids += 1;
                     (saved, updates) = (Some(bytes), Vec::new());
                 }
+                Step::Edit(edit) if edit.name.0 == self.number => {
+                    updates.push(edit.variable);
+                    self.own.push(edit);
+                }
                 Step::Edit(edit) => {
-                    updates.push(edit.update.clone());
-                    self.note(edit);
+                    updates.push(edit.variable);
+                    self.applied.insert(edit.name);
                 }
-                Step::Synced {
-                    peer,
-                    known,
-                    update,
-                    has_changed,
-                } => {
-                    self.ledger.add_sync(&known);
-                    let event = has_changed.then_some(Event::Synced { peer });
-                    self.ledger.events.extend(event);
-                    updates.push(update);
-                }
+                Step::Synced(update) => updates.push(update),
             }
         }
-        let id: u64 = self.id();
-        self.replica = Some(saved.map_or_else(|| R::new(id), |bytes| R::load(id, &bytes)));
+        let id: u64 = self.next_id();
+        self.call(saved.map_or(Method::New { id }, |saved| Method::Load { id, saved }));
         for update in updates {
-            self.replica().apply(decode::<R>(&update));
+            self.call(Method::Apply { update });
         }
         self.read_value();
     }
@@ -365,25 +333,9 @@ fn number_of(names: &[String], name: &str) -> usize {
 }
 
 fn send(cx: &Context, peer: &str, edits: Vec<Edit>) {
-    let names: Vec<String> = edits.iter().map(|edit| edit.name.to_string()).collect();
-    let edits = Foreign::new("update", names.join(", "), edits);
+    let names = edits
+        .iter()
+        .map(|edit| format!("n{}.{}", edit.name.0, edit.name.1));
+    let edits = Foreign::new("update", Vec::from_iter(names).join(", "), edits);
     cx.send(peer, ReplicaUpdates { edits });
-}
-
-fn always(bytes: Option<Vec<u8>>, method: &str) -> Vec<u8> {
-    bytes.unwrap_or_else(|| {
-        panic!("`Replica::{method}` returned `None`; return `Some` always or never, also for an empty replica")
-    })
-}
-
-fn encode<R: Replica>(update: &R::Update) -> String {
-    serde_json::to_string(update).unwrap_or_else(|error| {
-        panic!("an update cannot be written as JSON: {error}; use bytes as `Replica::Update`")
-    })
-}
-
-fn decode<R: Replica>(json: &str) -> R::Update {
-    serde_json::from_str(json).unwrap_or_else(|error| {
-        panic!("an update cannot be read from its JSON: {error}; use bytes as `Replica::Update`")
-    })
 }

@@ -15,7 +15,6 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use glomer_runtime::internal::InvariantExt;
 use glomer_runtime::sim::{Delivery, Invariant, Latency, Turn};
 
 use crate::checker::{Availability, ConsistencyModel};
@@ -31,6 +30,7 @@ use crate::outcome::search::shrink::USUAL_LIMIT;
 use crate::stored::schedule::StoredSchedule;
 use crate::workloads::{Topology, Workload};
 
+pub(crate) use nodes::Programs;
 pub use results::Tests;
 
 /// A test that runs a workload on nodes in this process, in virtual time, once for each seed, on
@@ -98,7 +98,7 @@ pub struct Test {
     /// Maximum number of turns of nodes that shrinking may take.
     shrink_limit: Duration,
     checks: Vec<RunCheck>,
-    invariants: Vec<NewInvariant>,
+    pub(crate) invariants: Vec<NewInvariant>,
     /// Whether one of the invariants must hold after each turn.
     has_always: bool,
     /// Maximum number of deviations in a run, if the test tries all runs.
@@ -453,16 +453,5 @@ impl Test {
             Invariant::new(move |memory: &mut M, turn: &Turn<'_, S>| check(memory, turn))
         }));
         self
-    }
-
-    /// Adds the checks of `add`, whose messages say all that led to a failure.
-    pub(crate) fn with_explaining_checks(self, add: impl FnOnce(Test) -> Test) -> Test {
-        let earlier: usize = self.invariants.len();
-        let mut test: Test = add(self);
-        for new in &mut test.invariants[earlier..] {
-            let plain: NewInvariant = Arc::clone(new);
-            *new = Arc::new(move || plain().explaining_itself());
-        }
-        test
     }
 }

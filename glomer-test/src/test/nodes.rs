@@ -32,11 +32,27 @@ const SLOW: Duration = Duration::from_secs(10);
 /// Folder of the smallest runs of earlier tests, beside the programs that Cargo built.
 const CACHE: &str = "glomer-smallest";
 
+/// The programs of the nodes of one run.
+pub(crate) trait Programs {
+    fn of_node(&self, number: usize) -> Program;
+
+    /// Adds to a run what only its programs know about a failure. `shrinks` says whether experiments are worth
+    /// their time.
+    fn explain(&self, _: &mut Run, _shrinks: bool) {}
+}
+
+impl<F: Fn(usize) -> Program> Programs for F {
+    fn of_node(&self, number: usize) -> Program {
+        self(number)
+    }
+}
+
+pub(super) type NewPrograms<'a> = &'a (dyn Fn() -> Box<dyn Programs + 'a> + Sync);
+
 /// The nodes of a test.
 pub(super) struct InProcess<'a> {
     pub(super) test: &'a Test,
-    /// Returns the program of the node with a given number.
-    pub(super) program: &'a (dyn Fn(usize) -> Program + Sync),
+    pub(super) programs: NewPrograms<'a>,
     /// Changes to single messages of runs that replay no schedule.
     pub(super) changes: Vec<MessageChange>,
     /// Whether the failed run took too long for shrinking.
@@ -92,31 +108,40 @@ impl Nodes for InProcess<'_> {
 impl InProcess<'_> {
     /// Runs a plan and judges the run. With a budget for `states`, records the nodes for a page.
     pub(super) fn judged(&self, case: Case, plan: Plan, states: Option<StateBudget>) -> Tested {
-        let (run, records) = self.record(&case, &plan, &self.test.invariants, states);
+        let (run, records, _) = self.record(&case, &plan, &self.test.invariants, states);
         let mut tested = Tested::of(case, plan, run);
         tested.records = records;
         self.apply_checks(tested)
     }
 
+    /// Returns a run, the records of its nodes, and its duration in real time.
     fn record(
         &self,
         case: &Case,
         plan: &Plan,
         invariants: &[NewInvariant],
         states: Option<StateBudget>,
-    ) -> (Run, Option<NodeRecords>) {
+    ) -> (Run, Option<NodeRecords>, Duration) {
         let changes = plan.schedule.is_none().then(|| self.changes.clone());
         let mut records = states.and_then(|_| NodeRecords::new(&plan.setting.nodes));
         let recorded = records.as_mut().zip(states);
+        let (began, mut took) = (Instant::now(), Duration::ZERO);
         let mut run = surroundings::around(plan.seed, recorded.is_some(), || {
-            in_process::run_with(
+            let programs = (self.programs)();
+            let mut run = in_process::run_with(
                 plan.clone(),
                 case.turn_latency_of(plan).unwrap_or_default(),
-                self.program,
+                &|node| programs.of_node(node),
                 changes.unwrap_or_default(),
                 invariants.iter().map(|new| new()).collect(),
                 recorded,
-            )
+            );
+            took = began.elapsed();
+            programs.explain(
+                &mut run,
+                states.is_some() && took < SLOW && self.limits().is_some(),
+            );
+            run
         });
         run.schedule.set_command(case.to_record(plan).options());
         if self
@@ -127,19 +152,17 @@ impl InProcess<'_> {
         {
             run.impact.add_disk_latency();
         }
-        (run, records)
+        (run, records, took)
     }
 
     /// Repeats a failed run, to record the logs, states and timers of its nodes.
     fn repeat_for_page(&self, mut tested: Tested) -> Tested {
-        let began = Instant::now();
-        let (again, records) = self.record(
+        let (again, records, took) = self.record(
             &tested.case,
             &tested.plan,
             &self.test.invariants,
             Some(state_budget()),
         );
-        let took: Duration = began.elapsed();
         if took >= SLOW && self.limits().is_some() {
             self.is_slow.store(true, Ordering::Relaxed);
             tested = tested.noting(format!(
@@ -157,7 +180,12 @@ impl InProcess<'_> {
                 .noting(why);
         }
         tested.records = records;
-        tested.amended(|run, _| run.journal = again.journal)
+        tested.amended(|run, _| {
+            if run.explains_itself() && again.explains_itself() {
+                (run.problem, run.unsettled) = (again.problem, again.unsettled);
+            }
+            run.journal = again.journal;
+        })
     }
 
     /// Applies the checks of [`Test::judge`], which see the run with the verdict of all other checks.

@@ -171,6 +171,10 @@ impl Tests {
             );
         }
         let _ = write!(end, "To repeat this run: {}", command_for(tested.seed));
+        if shown.run.explains_itself() {
+            let room: usize = screen.room(&[&text, &end]).max(WHOLE_REASONS);
+            return text + &screen.cut(&reasons(shown), room) + &end;
+        }
         let way_to_all = match (&self.shrunk, screen.is_endless) {
             (Some(_), false) => "The command below prints all.",
             (Some(_), true) => "The first diagram has all.",

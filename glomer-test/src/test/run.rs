@@ -7,7 +7,7 @@ use glomer_runtime::Init;
 use glomer_runtime::internal::{chosen_seed, state_budget};
 use glomer_runtime::sim::Program;
 
-use super::nodes::{InProcess, cores};
+use super::nodes::{InProcess, NewPrograms, cores};
 use super::{Test, Tests};
 use crate::faults::MessageChange;
 use crate::faults::plan::Plan;
@@ -38,7 +38,13 @@ impl Test {
     /// If the workload cannot run with these options.
     #[track_caller]
     pub fn run_programs(self, program: impl Fn(usize) -> Program + Sync) -> Tests {
-        match self.run_all(&program) {
+        self.run_each(&|| Box::new(&program))
+    }
+
+    /// Runs the test with new programs for each run.
+    #[track_caller]
+    pub(crate) fn run_each<'a>(&'a self, programs: NewPrograms<'a>) -> Tests {
+        match self.run_all(programs) {
             Ok(tests) => tests,
             Err(error) if self.case.schedule.is_some() => panic!("invalid schedule: {error}"),
             Err(error) => panic!("{} cannot run with this setting: {error}", self.workload),
@@ -46,11 +52,12 @@ impl Test {
     }
 
     #[track_caller]
-    fn run_all(&self, program: &(dyn Fn(usize) -> Program + Sync)) -> Result<Tests, String> {
+    fn run_all<'a>(&'a self, programs: NewPrograms<'a>) -> Result<Tests, String> {
         let (mut case, of_schedule) = self.whole_case()?;
         let plan: Plan = case.plan(&self.workload, 0)?;
-        let mut warnings: Vec<String> =
-            Program::stateless_functions((0..plan.setting.nodes.len()).map(program));
+        let mut warnings: Vec<String> = Program::stateless_functions(
+            (0..plan.setting.nodes.len()).map(|node| programs().of_node(node)),
+        );
         warnings.extend(self.case.ignored(&plan, Style::Calls));
         warnings.extend(of_schedule.into_iter().chain(self.replaced.clone()));
         let changes: Vec<MessageChange> = MessageChange::of_test(&plan.setting.nodes);
@@ -68,7 +75,7 @@ impl Test {
         };
         let nodes = InProcess {
             test: self,
-            program,
+            programs,
             changes,
             is_slow: AtomicBool::new(false),
         };

@@ -84,6 +84,13 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         )));
     }
     if !summary.has_workload(&schedule.workload, workloads) {
+        if schedule.workload == crate::internal::REPLICA_WORKLOAD {
+            return Err(io::Error::other(format!(
+                "only a test can run replicas. To repeat and shrink this run, begin the test with \
+                 `Test::replicas().schedule_file({:?})`",
+                dir.join(SCHEDULE)
+            )));
+        }
         return Err(io::Error::other(format!(
             "{}: this command lacks the workload {} of this run; use `cargo glomer shrink` in the crate \
              of the workload",

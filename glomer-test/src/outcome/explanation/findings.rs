@@ -31,6 +31,9 @@ impl Finding {
                 true => with_states(stuck(symptoms), &run.last_states, nodes),
                 false => stuck(symptoms),
             },
+            Finding::Unsettled(check) if run.explains_itself() => {
+                incident::of_message(&check.message, "")
+            }
             Finding::Unsettled(check) => {
                 let origin = format!(" (`eventually` at {}, after the faults ended)", check.place);
                 with_states(

@@ -14,7 +14,7 @@ use super::wrap::shortened;
 use crate::drivers::run::{Incident, Run};
 use crate::edn::Edn;
 use crate::engine::journal::{EventKind, NetEvent};
-use crate::engine::problem::Problem;
+use crate::engine::problem::{Problem, ProblemKind};
 use crate::internal::{ReasonExt, Subject};
 use crate::verdict::Reason;
 
@@ -32,6 +32,10 @@ pub(crate) fn of_problem(run: &Run, problem: &Problem) -> Reason {
         return reason;
     };
     if incident.explains_itself {
+        let reason: Reason = match &problem.kind {
+            ProblemKind::Invariant { message, .. } => of_message(message, ""),
+            _ => reason,
+        };
         return reason.about([Subject::FailedTurn]);
     }
     let (time, node) = (seconds(incident.time), &incident.node);

@@ -15,9 +15,8 @@ use crate::verdict::Reason;
 impl Explanation {
     /// Adds at most one mishap of each kind to the decisive reason.
     pub(crate) fn name_mishaps(&mut self, run: &Run, plan: &Plan) {
-        let is_wanted: bool = is_small(run)
-            && run.journal.count() <= MOST_EVENTS
-            && !run.violation.as_ref().is_some_and(|it| it.explains_itself);
+        let is_wanted: bool =
+            is_small(run) && run.journal.count() <= MOST_EVENTS && !run.explains_itself();
         let Some(reason) = self.reasons.get(self.decisive).filter(|_| is_wanted) else {
             return;
         };

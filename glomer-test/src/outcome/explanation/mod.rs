@@ -200,6 +200,11 @@ impl Explanation {
         self.leading += 1;
     }
 
+    /// Lets a brief explanation show all lines of the first reason.
+    pub(crate) fn keep_first_whole(&mut self) {
+        self.leading = self.leading.max(1).min(self.reasons.len());
+    }
+
     /// Returns whether the explanation says that Maelstrom would accept the run.
     pub(crate) fn names_maelstrom(&self) -> bool {
         self.reasons.iter().any(Reason::is_accepted_by_maelstrom)
@@ -250,7 +255,7 @@ impl Explanation {
 
     /// Names the crash that concerns the decisive reason. The reason of a broken invariant has its own.
     pub(crate) fn name_crash(&mut self, run: &Run) {
-        if run.violation.is_none() {
+        if run.violation.is_none() && !run.explains_itself() {
             self.amend(|reason| crashes::with_crash(reason, run));
         }
     }

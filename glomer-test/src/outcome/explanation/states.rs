@@ -127,7 +127,7 @@ fn differences(path: &str, texts: &[&str], depth: usize) -> Vec<(String, Vec<Str
 }
 
 /// Returns long texts from shortly before their first difference.
-pub(crate) fn from_first_difference(texts: &[&str]) -> Vec<String> {
+fn from_first_difference(texts: &[&str]) -> Vec<String> {
     let same = |text: &&str| {
         text.chars()
             .zip(texts[0].chars())

@@ -91,9 +91,13 @@ impl Tested {
                 .chain(&remarks.notes)
                 .cloned(),
         );
+        let mut results: Results = remarks.results(results, !case.program.is_empty());
+        if run.explains_itself() {
+            results.why.keep_first_whole();
+        }
         Tested {
             seed: plan.seed,
-            results: remarks.results(results, !case.program.is_empty()),
+            results,
             run,
             objections,
             remarks,

@@ -151,7 +151,7 @@ impl Folder<'_> {
         case.rules = seen.rules;
         let (failed_checks, notes) = seen.of_test.unwrap_or_default();
         let mut warnings: Vec<String> = results::warnings(&recorded);
-        if is_scheduled && !is_known {
+        if is_scheduled && !is_known && name != crate::internal::REPLICA_WORKLOAD {
             warnings.push(format!(
                 "This command lacks the workload {name} of this run, so it shows the stored results. To check \
                  the run again, use `cargo glomer explain` in the crate of the workload."

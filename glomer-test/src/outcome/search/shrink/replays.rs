@@ -173,7 +173,7 @@ impl<'a> Replays<'a> {
         began: Instant,
     ) -> io::Result<Option<SavingChange>> {
         // If runs differ, a valid one says nothing about the message.
-        if self.runs_differ() {
+        if self.runs_differ() || found.outcome.run.explains_itself() {
             return Ok(None);
         }
         // A fixed number of turns gives the same message for a remembered run.

@@ -61,12 +61,27 @@ impl Map {
 mod tests {
     use std::collections::BTreeMap;
 
-    use glomer_test::replica::{Order, Replica, Rng};
+    use glomer_test::replica::{Applied, Order, Replica, Rng};
     use glomer_test::{Test, faults};
+    use serde::{Deserialize, Serialize};
 
     use super::{Change, Map};
 
-    impl Replica for Map {
+    /// A failure prints and stores its edits.
+    #[derive(Serialize, Deserialize)]
+    struct Edit {
+        key: String,
+        value: Option<u64>,
+    }
+
+    fn draw(rng: &Rng) -> Edit {
+        // With few keys, edits conflict often.
+        let key = format!("k{}", rng.below(3));
+        let value = rng.chance(0.7).then(|| rng.below(100));
+        Edit { key, value }
+    }
+
+    impl Replica<Edit> for Map {
         type Update = Change;
         type Value = BTreeMap<String, u64>;
 
@@ -77,10 +92,8 @@ mod tests {
             Map::new(id)
         }
 
-        fn edit(&mut self, rng: &Rng) -> Change {
-            // With few keys, edits conflict often.
-            let key = format!("k{}", rng.below(3));
-            self.set(key, rng.chance(0.7).then(|| rng.below(100)))
+        fn edit(&mut self, edit: &Edit) -> Change {
+            self.set(edit.key.clone(), edit.value)
         }
 
         fn apply(&mut self, change: Change) {
@@ -90,13 +103,23 @@ mod tests {
         fn value(&self) -> BTreeMap<String, u64> {
             self.values()
         }
+
+        /// Each key has the value of a write that no other write of that key saw.
+        fn check_value(map: &BTreeMap<String, u64>, edits: &[Applied<Edit>]) {
+            for key in ["k0", "k1", "k2"] {
+                let writes = || edits.iter().filter(|it| it.edit.key == key);
+                let mut sources = writes().filter(|it| it.edit.value == map.get(key).copied());
+                let is_latest = sources.any(|source| !writes().any(|it| it.saw(source)));
+                assert!(is_latest || writes().count() == 0, "{key} lost a write");
+            }
+        }
     }
 
     #[test]
     fn replicas_converge() {
         Test::replicas()
             .nemesis(faults::all())
-            .run_replicas::<Map>()
+            .run_replicas_with::<Map, _>(draw)
             .assert_valid();
     }
 }

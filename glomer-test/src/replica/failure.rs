@@ -1,0 +1,63 @@
+//! A failed check of replicas.
+
+#[derive(Clone, Debug)]
+pub(super) struct Failure {
+    pub(super) kind: Kind,
+    pub(super) headline: String,
+    /// Values as text, each after the name of its replica.
+    pub(super) values: Vec<(String, String)>,
+}
+
+/// What a smaller run and a shorter list must keep.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Kind {
+    /// The library or `check_value` panicked at this place in the source.
+    Panic(String),
+    /// The adapter breaks the rules of the trait.
+    Adapter,
+    /// The same edits gave different values.
+    Differs,
+    /// Saving and loading changed a value.
+    Load,
+    /// The replicas did not converge.
+    Apart,
+}
+
+impl Kind {
+    /// Returns the place by which a search tells failures apart.
+    pub(super) fn place(&self) -> &str {
+        match self {
+            Kind::Panic(place) => place,
+            Kind::Adapter => "`Replica`",
+            Kind::Differs | Kind::Apart => "`Replica::value`",
+            Kind::Load => "`Replica::load`",
+        }
+    }
+}
+
+impl Failure {
+    pub(super) fn new(kind: Kind, headline: impl Into<String>) -> Failure {
+        let (headline, values) = (headline.into(), Vec::new());
+        Failure {
+            kind,
+            headline,
+            values,
+        }
+    }
+
+    /// Describes a caught panic in one line, which starts with `what`.
+    pub(super) fn of_panic(what: &str, (text, place): (String, String)) -> Failure {
+        let lines: Vec<&str> = text
+            .lines()
+            .map(str::trim)
+            .filter(|it| !it.is_empty())
+            .collect();
+        let headline = format!("{what} at {place}: {}", lines.join("; "));
+        Failure::new(Kind::Panic(place), headline)
+    }
+
+    pub(super) fn with(mut self, name: impl Into<String>, value: &dyn std::fmt::Debug) -> Failure {
+        self.values.push((name.into(), format!("{value:?}")));
+        self
+    }
+}

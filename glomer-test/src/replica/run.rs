@@ -1,0 +1,136 @@
+//! Runs replicas in a `Test`.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+use glomer_runtime::sim::{Program, Turn};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use super::edits::{Draw, Edits};
+use super::failure::Kind;
+use super::replicas::Replicas;
+use super::{Replica, ReplicaNode, Rng};
+use crate::engine::problem::ProblemKind;
+use crate::faults::{Fault, LyingDisk, Wipe};
+use crate::internal::{AnyWorkload, ProgramExt};
+use crate::test::Programs;
+use crate::workloads::Workload;
+use crate::{Run, Test, Tests};
+
+impl Test {
+    /// Creates a test in which clients edit [replicated data](crate::replica), on 3 nodes for 10 s. Start it
+    /// with [`run_replicas_with`](Test::run_replicas_with).
+    pub fn replicas() -> Test {
+        let new = || Test::new(Edits::default());
+        let mut test: Test = new();
+        test.defaults = new().nodes(3).time_limit(Duration::from_secs(10)).case;
+        test
+    }
+
+    /// Runs a test of [`Test::replicas`] with a replica of the type `R` on each node, and with the edits that
+    /// `draw` returns. A schedule stores them as JSON, so it stays the same when `draw` changes.
+    ///
+    /// # Panics
+    /// If the test has another workload, a single node, a fault that loses data on disks, or a schedule with
+    /// edits of another type.
+    #[track_caller]
+    pub fn run_replicas_with<R: Replica<E>, E: Serialize + DeserializeOwned + 'static>(
+        self,
+        draw: impl Fn(&Rng) -> E + Send + Sync + 'static,
+    ) -> Tests {
+        self.run_edits::<R, E>(Some(Arc::new(move |rng| {
+            serde_json::to_string(&draw(rng)).unwrap_or_else(|error| {
+                panic!("an edit cannot be written as JSON: {error}; change its type")
+            })
+        })))
+    }
+
+    /// Runs a test like [`run_replicas_with`](Test::run_replicas_with), for a replica that draws inside
+    /// [`edit`](Replica::edit). An edit is then only a seed, so a stored failure may pass after `edit` changes.
+    #[track_caller]
+    pub fn run_replicas<R: Replica>(self) -> Tests {
+        self.run_edits::<R, Rng>(None)
+    }
+
+    #[track_caller]
+    fn run_edits<R: Replica<E>, E: DeserializeOwned + 'static>(
+        mut self,
+        draw: Option<Draw>,
+    ) -> Tests {
+        assert!(
+            self.workload.name() == Edits::NAME,
+            "replicas cannot run the workload {}; create the test with `Test::replicas()`",
+            self.workload.name()
+        );
+        for fault in [Wipe.name(), LyingDisk.name()] {
+            assert!(
+                self.case.faults().all(|it| it.name() != fault),
+                "replicas cannot run with the fault `{fault}`, because their nodes keep ids and updates on \
+                 their disks; remove it from `nemesis`"
+            );
+        }
+        let saves = Some(R::new(0).save().is_some());
+        let edits = Edits { saves, draw };
+        if let Some(Err(error)) = self
+            .case
+            .schedule
+            .as_ref()
+            .map(|it| edits.can_replay::<E>(it))
+        {
+            panic!("invalid schedule: {error}");
+        }
+        self.workload = AnyWorkload::new(edits);
+        // The user's invariants come last, so that they never see a replica that has panicked.
+        let of_user = std::mem::take(&mut self.invariants);
+        let mut test: Test = self
+            .always(no_failure::<R, E>)
+            .eventually(all_agree::<R, E>);
+        test.invariants.extend(of_user);
+        test.run_each(&|| Box::new(Nodes(Rc::new(RefCell::new(Replicas::<R, E>::new())))))
+    }
+}
+
+/// Ends the run. [`Nodes::explain`] adds the words.
+fn no_failure<R: Replica<E>, E>(_: &mut (), turn: &Turn<'_, ReplicaNode<R, E>>) {
+    let failure = &turn.state.replicas.borrow().failure;
+    assert!(failure.as_ref().is_none_or(|it| it.kind == Kind::Apart));
+}
+
+fn all_agree<R: Replica<E>, E: DeserializeOwned>(nodes: &BTreeMap<&str, &ReplicaNode<R, E>>) {
+    let numbers: Vec<usize> = nodes.values().map(|node| node.number).collect();
+    let any = nodes.values().next().expect("a node runs");
+    let mut replicas = any.replicas.borrow_mut();
+    replicas.failure = replicas.compare(&numbers).err();
+    assert!(replicas.failure.is_none());
+}
+
+/// The nodes of one run.
+struct Nodes<R: Replica<E>, E>(Rc<RefCell<Replicas<R, E>>>);
+
+impl<R: Replica<E>, E: DeserializeOwned + 'static> Programs for Nodes<R, E> {
+    fn of_node(&self, _: usize) -> Program {
+        let replicas = Rc::clone(&self.0);
+        Program::of_part(move |init| ReplicaNode::new(init, Rc::clone(&replicas)))
+    }
+
+    fn explain(&self, run: &mut Run, shrinks: bool) {
+        let replicas = self.0.borrow();
+        let Some(failure) = &replicas.failure else {
+            return;
+        };
+        if let (Kind::Apart, Some(check)) = (&failure.kind, &mut run.unsettled) {
+            check.message = replicas.explain(failure, shrinks);
+            (check.place, check.states) = Default::default();
+        } else if let (Some(problem), Some(turn)) = (&mut run.problem, &mut run.violation) {
+            problem.kind = ProblemKind::Invariant {
+                message: replicas.explain(failure, shrinks),
+                place: failure.kind.place().to_owned(),
+            };
+            (turn.explains_itself, turn.states) = (true, Vec::new());
+        }
+    }
+}

@@ -1,0 +1,40 @@
+//! The commands on the folder of a test of replicas.
+
+use glomer_runtime::sim::ms;
+use glomer_tests::place::Place;
+use glomer_workbench::Test;
+
+use crate::explained::{explained, read, stored};
+
+#[path = "../../glomer-test/tests/replica/or_set.rs"]
+#[allow(dead_code, reason = "one mistake is enough")]
+mod or_set;
+
+#[test]
+fn the_commands_show_the_calls_of_replicas_and_advise_a_test() {
+    type Wrong = or_set::OrSet<{ or_set::LOSES_ADDITION }>;
+    let run = |test: Test| {
+        test.shrink(ms(1))
+            .run_replicas_with::<Wrong, _>(or_set::draw)
+    };
+    let folder = stored(run(Test::replicas()));
+    let text: String = explained(&folder);
+    assert!(or_set::calls_in(&text).contains(".value()"), "{text}");
+    for text in [text, read(&folder, "explained/index.html")] {
+        assert!(text.contains(".apply(u"), "{text}");
+        assert!(
+            !text.contains("lacks the workload") && !text.contains("src/replica"),
+            "{text}"
+        );
+    }
+    let (_, text) = Place::new().glomer(&["shrink", folder.to_str().unwrap()]);
+    let (_, rest) = text
+        .split_once("`Test::replicas().schedule_file(\"")
+        .expect(&text);
+    let (file, _) = rest.split_once('"').unwrap();
+    assert!(
+        run(Test::replicas().schedule_file(file))
+            .refused()
+            .is_some()
+    );
+}
