@@ -3,14 +3,17 @@
 //!
 //! - Consensus: [`on_omnipaxos`] and [`on_raft`] are Glomer nodes that share the part [`front::Front`]. The
 //!   program `openraft-node` is an ordinary tokio process.
-//! - Replicated data: [`on_yrs`] and [`on_automerge`] implement the trait `Replica`.
+//! - Replicated data: [`on_yrs`], [`on_y_octo`], [`on_automerge`] and [`on_crdts`] implement the trait `Replica`.
 //! - On tokio: [`on_chitchat`] is a Glomer node with a [`paused`] runtime.
 
+pub mod document;
 pub mod front;
 pub mod on_automerge;
 pub mod on_chitchat;
+pub mod on_crdts;
 pub mod on_omnipaxos;
 pub mod on_raft;
+pub mod on_y_octo;
 pub mod on_yrs;
 pub mod paused;
 pub mod registers;

@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 
 use automerge::transaction::Transactable;
 use automerge::{ActorId, Automerge, ChangeHash, ObjId, ObjType, ROOT, ReadDoc};
-use glomer_test::replica::{Replica, Rng};
+use glomer_test::replica::Replica;
+
+use crate::document::Edit;
 
 /// One replica.
 #[derive(Debug)]
@@ -21,7 +23,7 @@ impl Document {
     }
 }
 
-impl Replica for Document {
+impl Replica<Edit> for Document {
     type Update = Vec<u8>;
     type Value = (String, BTreeMap<String, String>);
 
@@ -34,16 +36,18 @@ impl Replica for Document {
         Document::with_id(doc, id)
     }
 
-    fn edit(&mut self, rng: &Rng) -> Vec<u8> {
+    fn edit(&mut self, edit: &Edit) -> Vec<u8> {
         let heads: Vec<ChangeHash> = self.doc.get_heads();
-        let letter = char::from(b'a' + rng.below(26) as u8).to_string();
-        let (key, length) = (rng.below(3).to_string(), self.doc.length(&self.text) as u64);
+        let end = self.doc.length(&self.text) as u32;
         let mut txn = self.doc.transaction();
-        let edited = match rng.below(6) {
-            0 => txn.put(ROOT, key, letter),
-            1 => txn.delete(ROOT, key),
-            2 if length > 0 => txn.splice_text(&self.text, rng.below(length) as usize, 1, ""),
-            _ => txn.splice_text(&self.text, rng.below(length + 1) as usize, 0, &letter),
+        let edited = match edit {
+            Edit::Insert { at, text } => {
+                txn.splice_text(&self.text, end.min(*at) as usize, 0, text)
+            }
+            Edit::Delete { at } if *at < end => txn.splice_text(&self.text, *at as usize, 1, ""),
+            Edit::Delete { .. } => Ok(()),
+            Edit::Set { key, value } => txn.put(ROOT, key, value),
+            Edit::Remove { key } => txn.delete(ROOT, key),
         };
         edited.unwrap();
         txn.commit();

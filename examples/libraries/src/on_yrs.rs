@@ -2,15 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use glomer_test::replica::{Replica, Rng};
+use glomer_test::replica::Replica;
 use yrs::updates::{decoder::Decode, encoder::Encode};
 use yrs::{Doc, GetString, Map, ReadTxn, StateVector, Text, Transact, Update};
+
+use crate::document::Edit;
 
 /// One replica.
 #[derive(Debug)]
 pub struct Document(Doc);
 
-impl Replica for Document {
+impl Replica<Edit> for Document {
     type Update = Vec<u8>;
     type Value = (String, BTreeMap<String, String>);
 
@@ -18,19 +20,17 @@ impl Replica for Document {
         Document(Doc::with_client_id(id))
     }
 
-    fn edit(&mut self, rng: &Rng) -> Vec<u8> {
+    fn edit(&mut self, edit: &Edit) -> Vec<u8> {
         let text = self.0.get_or_insert_text("text");
         let map = self.0.get_or_insert_map("map");
         let mut txn = self.0.transact_mut();
-        let letter = char::from(b'a' + rng.below(26) as u8).to_string();
-        let (key, length) = (rng.below(3).to_string(), u64::from(text.len(&txn)));
-        match rng.below(8) {
-            0 => drop(map.insert(&mut txn, key, letter)),
-            1 => drop(map.remove(&mut txn, &key)),
-            2 if length > 0 => text.remove_range(&mut txn, rng.below(length) as u32, 1),
-            3 => text.insert(&mut txn, rng.below(length + 1) as u32, &letter),
-            // Edits at the same place depend on each other.
-            _ => text.push(&mut txn, &letter),
+        let end: u32 = text.len(&txn);
+        match edit {
+            Edit::Insert { at, text: new } => text.insert(&mut txn, end.min(*at), new),
+            Edit::Delete { at } if *at < end => text.remove_range(&mut txn, *at, 1),
+            Edit::Delete { .. } => {}
+            Edit::Set { key, value } => drop(map.insert(&mut txn, &**key, &**value)),
+            Edit::Remove { key } => drop(map.remove(&mut txn, key)),
         }
         txn.encode_update_v1()
     }

@@ -1,10 +1,10 @@
 //! A replica that asks for the causal order of delivery.
 
-use glomer_test::replica::{Order, Replica, Rng};
+use glomer_test::replica::{Order, Replica};
 
 pub(crate) struct Causal<R>(R);
 
-impl<R: Replica> Replica for Causal<R> {
+impl<R: Replica<E>, E> Replica<E> for Causal<R> {
     type Update = R::Update;
     type Value = R::Value;
     const ORDER: Order = Order::Causal;
@@ -13,8 +13,8 @@ impl<R: Replica> Replica for Causal<R> {
         Causal(R::new(id))
     }
 
-    fn edit(&mut self, rng: &Rng) -> R::Update {
-        self.0.edit(rng)
+    fn edit(&mut self, edit: &E) -> R::Update {
+        self.0.edit(edit)
     }
 
     fn apply(&mut self, update: R::Update) {

@@ -5,7 +5,7 @@ use std::ops::Range;
 use glomer_test::faults::LinkKind;
 use glomer_test::verdict::Validity;
 use glomer_test::{Test, Tests};
-use libraries::{on_omnipaxos, on_raft, on_yrs};
+use libraries::{on_omnipaxos, on_raft};
 
 use crate::findings::{Finding, MOST_RUNS};
 use crate::{openraft, searches};
@@ -63,20 +63,6 @@ mod runs_until {
     #[ignore = "takes minutes"]
     fn stale_read_after_restart() {
         print_row("openraft: stale read", openraft::first_seed);
-    }
-}
-
-#[test]
-#[ignore = "takes minutes"]
-fn smallest_runs_of_yrs() {
-    for start in (0..5).map(|search| search * MOST_RUNS) {
-        let search = searches::replicas().seeds(start..start + MOST_RUNS);
-        let tests = search.run_replicas::<on_yrs::Document>();
-        let runs = tests.refused().expect("no run failed").seed - start + 1;
-        println!(
-            "{runs} runs: {}",
-            tests.smallest().expect("the run shrinks")
-        );
     }
 }
 

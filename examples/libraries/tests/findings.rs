@@ -6,9 +6,8 @@ use std::time::Duration;
 use glomer_runtime::sim::{ms, secs};
 use glomer_test::faults::LinkKind;
 use glomer_test::{Test, Tests};
-use libraries::{on_automerge, on_chitchat, on_omnipaxos, on_raft, on_yrs};
+use libraries::{on_chitchat, on_omnipaxos, on_raft};
 
-use crate::causal::Causal;
 use crate::searches;
 
 /// Maximum number of runs of a search.
@@ -82,15 +81,6 @@ impl Finding {
             run: Test::run::<on_raft::Node>,
             symptom: "no order of operations explains read",
             control: |search| search.links(LinkKind::Ordered).run::<on_raft::Node>(),
-        }
-    }
-
-    pub(crate) fn pending_updates() -> Finding {
-        Finding {
-            search: searches::replicas(),
-            run: Test::run_replicas::<on_yrs::Document>,
-            symptom: "have the same edits, but different values",
-            control: Test::run_replicas::<Causal<on_yrs::Document>>,
         }
     }
 
@@ -172,24 +162,11 @@ fn stale_read() {
 }
 
 #[test]
-fn pending_updates() {
-    Finding::pending_updates().confirm();
-}
-
-#[test]
 fn deleted_key() {
     Finding::deleted_key().confirm();
 }
 
-#[test]
-fn automerge_converges() {
-    let search = searches::replicas().seeds(0..CONTROL_RUNS);
-    search
-        .run_replicas::<on_automerge::Document>()
-        .assert_valid();
-}
-
-/// These tests fail on purpose. `how_to` has the smallest runs of the lost entries and the pending updates.
+/// These tests fail on purpose. `how_to` has the smallest run of the lost entries.
 mod smallest {
     use super::{Finding, likely_stale_read};
 

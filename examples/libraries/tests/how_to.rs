@@ -1,10 +1,10 @@
-//! The tests of `docs/how-to/test-a-library.md`.
+//! The test of consensus in `docs/how-to/test-a-library.md`.
 
 use glomer_runtime::sim::secs;
 use glomer_test::Test;
-use glomer_test::faults::{self, LinkKind, Partition};
+use glomer_test::faults::{LinkKind, Partition};
 use glomer_test::workloads::LinKv;
-use libraries::{on_omnipaxos, on_yrs};
+use libraries::on_omnipaxos;
 
 use crate::invariants::no_lost_entries;
 
@@ -18,14 +18,5 @@ fn keeps_decided_entries() {
         .nemesis(Partition)
         .always(no_lost_entries)
         .run::<on_omnipaxos::Node>()
-        .assert_valid();
-}
-
-#[should_panic(expected = "have the same edits, but different values")]
-#[test]
-fn replicas_converge() {
-    Test::replicas()
-        .nemesis(faults::all())
-        .run_replicas::<on_yrs::Document>()
         .assert_valid();
 }

@@ -9,4 +9,5 @@ mod how_to;
 mod invariants;
 mod keys;
 mod openraft;
+mod replicas;
 mod searches;

@@ -2,7 +2,7 @@
 
 use glomer_runtime::sim::{Latency, Turn, ms, secs};
 use glomer_test::Test;
-use glomer_test::faults::{self, Aimed, LateCopy, LinkKind, Partition};
+use glomer_test::faults::{Aimed, LateCopy, LinkKind, Partition};
 use libraries::{on_omnipaxos, on_raft};
 
 use crate::chores::lin_kv_with_chores;
@@ -60,10 +60,6 @@ pub(crate) fn raft_with_restarts() -> Test {
 
 pub(crate) fn raft_with_old_messages() -> Test {
     raft().nemesis((Aimed::hold("leader", raft_leads), LateCopy))
-}
-
-pub(crate) fn replicas() -> Test {
-    Test::replicas().nemesis(faults::all())
 }
 
 /// A set of the owner during a partition often hides the failure, so runs have few operations.

@@ -1,7 +1,9 @@
 //! Reproductions that use only a library, its own storage in memory, and a scripted network.
 
 mod chitchat;
+mod crdts;
 mod noraft;
 mod omnipaxos;
 mod raft;
+mod y_octo;
 mod yrs;
