@@ -20,12 +20,10 @@ fn the_commands_show_the_calls_of_replicas_and_advise_a_test() {
     let folder = stored(run(Test::replicas()));
     let text: String = explained(&folder);
     assert!(or_set::calls_in(&text).contains(".value()"), "{text}");
+    assert!(!text.contains("src/replica"), "{text}");
     for text in [text, read(&folder, "explained/index.html")] {
         assert!(text.contains(".apply(u"), "{text}");
-        assert!(
-            !text.contains("lacks the workload") && !text.contains("src/replica"),
-            "{text}"
-        );
+        assert!(!text.contains("lacks the workload"), "{text}");
     }
     let (_, text) = Place::new().glomer(&["shrink", folder.to_str().unwrap()]);
     let (_, rest) = text

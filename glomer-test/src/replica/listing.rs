@@ -43,8 +43,13 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
         let shorten =
             |(all, _): (Self, _)| failing(&shortest(all.calls, &|it| Some(failing(it)?.0.calls)));
         match failing(&calls).map(shorten) {
-            Some(Some((few, failure))) => {
-                message(&failure, Self::code(few.commented()), few.advice(&failure))
+            Some(Some((few, of_few))) => {
+                let mut advice: Vec<String> = few.advice(&of_few);
+                // The page shows the run, in which another replica may have failed first.
+                if of_few.headline != failure.headline {
+                    advice.push(format!("With all calls of the run, {}.", failure.headline));
+                }
+                message(&of_few, Self::code(few.commented()), advice)
             }
             None if failure.kind == Kind::Apart => {
                 message(failure, Vec::new(), [TOO_EARLY.to_owned()])
