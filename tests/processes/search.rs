@@ -149,8 +149,7 @@ fn a_replay_names_each_input_that_it_ignores() {
         &format!("{TEST} --node-count 2 --nemesis pause --nemesis-interval 0.5 -- own"),
     );
     let mut schedule: Value = serde_json::from_str(&place.kept("schedule.json")).unwrap();
-    schedule["faults"] =
-        json!([{"fault": "pause", "value": "nil", "begin": 9, "effects": [{"pause": "n0"}]}]);
+    schedule["faults"] = json!([{"fault": "pause", "value": "nil", "begin": 9, "end": 1, "effects": [{"pause": "n0"}]}]);
     schedule["operations"][1]["at"] = json!(9);
     schedule["arguments"]
         .as_array_mut()
@@ -167,8 +166,23 @@ fn a_replay_names_each_input_that_it_ignores() {
         "\"--latncy\" in \"arguments\"",
         "drop:n0:n1:1 has no effect, since the run already has deliver:n0:n1:1",
         "add: -- own",
+        "the end of faults[0]",
     ] {
         assert!(text.contains(expected), "{expected}\n{text}");
     }
     assert_eq!(text.matches("in \"arguments\"").count(), 1, "{text}");
+}
+
+#[test]
+fn a_value_that_is_lost_after_the_cut_breaks_a_promise() {
+    let place = Place::new();
+    let add = "held.add(body[\"message\"])";
+    place.node(&[(add, &format!("now > 5e9 and held.clear(); {add}"))]);
+    let (code, text) = glomer(&place, &format!("{TEST} --probes true --no-shrink"));
+    assert!(code == Some(1) && text.contains(" is lost"), "{text}");
+    let (_, text) = glomer(&place, "check store/latest --report page");
+    assert!(
+        text.contains("with its nodes and probes, was invalid"),
+        "{text}"
+    );
 }

@@ -101,8 +101,11 @@ pub fn drive(engine: &mut Engine, turn_latency: Duration, nodes: &mut impl Virtu
             run.perform(true);
         }
     }
-    for warning in run.engine.unused_changes() {
-        run.nodes.warn(&warning);
+    // A run that never began may only have shown which clock the nodes need.
+    if run.engine.origin().is_some() {
+        for warning in run.engine.unused_changes() {
+            run.nodes.warn(&warning);
+        }
     }
     run.turns
 }

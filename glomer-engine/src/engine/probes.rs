@@ -299,15 +299,24 @@ impl Engine {
             Step::Probe | Step::ReadBack => {
                 let can_check: bool = match self.workload.has_final_phase() {
                     // Such a checker expects reads of everything after the last write.
-                    true => has_advanced && !is_stuck,
+                    true => step == Step::ReadBack && (has_advanced || is_stuck),
                     false => !self.plan.workload.is_own() || self.plan.setting.requires_progress,
                 };
                 if can_check
                     && (self.validity_at_cut() != Some(Validity::False)
                         || self.epilogue.accepted.is_some())
                 {
-                    let verdict = Some(self.workload.check(Vec::new()));
-                    self.epilogue.refuted = verdict.filter(|it| it.validity() == Validity::False);
+                    let verdict = self.workload.check(Vec::new());
+                    // A probe's write that never shows is a lack of progress. The loss of an older one is more.
+                    let mut origins = verdict
+                        .reasons()
+                        .iter()
+                        .filter_map(|it| it.operations().first());
+                    let counts: bool = !is_stuck
+                        || !self.workload.has_final_phase()
+                        || origins.any(|index| *index < self.history.0.len());
+                    self.epilogue.refuted =
+                        Some(verdict).filter(|it| counts && it.validity() == Validity::False);
                 }
                 Phase::Over
             }

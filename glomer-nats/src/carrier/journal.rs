@@ -21,7 +21,7 @@ const PAGE: usize = 256;
 const TYPE: usize = 100;
 
 /// Returns a message for the journal. If no page could carry the message, its body has only the type and the length.
-pub(super) fn fitted(message: &RawValue, max_payload: usize) -> Box<RawValue> {
+pub(crate) fn fitted(message: &RawValue, max_payload: usize) -> Box<RawValue> {
     let line: &[u8] = message.get().as_bytes();
     if line.len() + PAGE > max_payload
         && let Ok(whole) = Envelope::read(line)

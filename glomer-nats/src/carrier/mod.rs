@@ -8,7 +8,7 @@ mod faults;
 mod from_nats;
 mod from_node;
 mod identity;
-mod journal;
+pub(crate) mod journal;
 pub(crate) mod message;
 pub(crate) mod mishap;
 mod pending;
@@ -288,8 +288,14 @@ impl Carrier {
     /// Replies to a client with an error, on behalf of the node.
     fn reply_with_error(&mut self, reply: Subject, msg_id: Option<&str>, error: &Error) {
         let msg_id: Option<&RawValue> = msg_id.and_then(|text| serde_json::from_str(text).ok());
-        let body = message::error_body(msg_id, error);
-        self.push(outbound(reply, body));
+        let mut message = outbound(reply, message::error_body(msg_id, error));
+        if self.run.is_some() {
+            message
+                .headers
+                .get_or_insert_default()
+                .insert(testing::BY_CARRIER, "true");
+        }
+        self.push(message);
     }
 
     fn push(&mut self, message: OutboundMessage) {

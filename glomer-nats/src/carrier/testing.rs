@@ -12,6 +12,9 @@ use super::mishap::{Mishap, TestRun};
 use super::{Carrier, faults};
 use crate::control::{Drop, Life};
 
+/// The header of a reply that the carrier writes in place of its node, during a test.
+pub(crate) const BY_CARRIER: &str = "Glomer-By-Carrier";
+
 /// The starts of the lines on standard error that matter for a verdict.
 const ERROR: &str = "glomer error: ";
 const WARNING: &str = "glomer warn: ";

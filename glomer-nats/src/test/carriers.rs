@@ -8,8 +8,8 @@ use serde::Serialize;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep};
 
-use crate::carrier::Presence;
 use crate::carrier::testing::{NodeRecord, Step, TestReply, TestRequest};
+use crate::carrier::{Presence, journal};
 use crate::control::{Entry, Faults, Life, Reply, Request};
 use crate::nats::Nats;
 use crate::{Cluster, Name, Result};
@@ -20,8 +20,11 @@ pub(super) const LEASE: u64 = 15_000;
 /// The timeout for the reply of a carrier.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The timeout for the reply of a node to `init`. It is slightly below that of the engine.
-const START: Duration = Duration::from_secs(9);
+/// Bytes of messages that a test keeps whole, from all journals together.
+const WHOLE_BYTES: usize = 32 << 20;
+
+/// Maximum size of a later entry that keeps its body.
+const SMALL_BYTES: usize = 1 << 10;
 
 /// The time between two checks whether a node is ready.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
@@ -169,15 +172,20 @@ impl Carriers {
     }
 
     /// Waits until a node runs and has replied to `init`.
-    async fn ready(&self, node: &Name) -> Result<()> {
-        let until = Instant::now() + START;
+    async fn ready(&self, node: &Name, timeout: Duration) -> Result<()> {
+        let until = Instant::now() + timeout;
         while let Reply::Status(status) = self.ask(node, &Request::Status).await? {
             if status.life == Life::Ready {
                 break;
             }
             if Instant::now() > until {
-                return Err(format!("it is {:?} after {START:?}", status.life).into());
+                return Err(format!(
+                    "it sent no `init_ok` within {timeout:?}: see its log, or raise --init-timeout"
+                )
+                .into());
             }
+            // The later orders wait, also those that extend the reservation.
+            self.reserve(node).await?;
             sleep(POLL_INTERVAL).await;
         }
         Ok(())
@@ -201,9 +209,10 @@ impl Carriers {
         }
     }
 
-    /// Returns the journal of a node, and the number of missing entries.
-    pub(super) async fn journal(&self, node: &Name) -> Result<(Vec<Entry>, u64)> {
+    /// Returns the journal of one of so many nodes, and the number of missing entries.
+    pub(super) async fn journal(&self, node: &Name, nodes: usize) -> Result<(Vec<Entry>, u64)> {
         let (mut entries, mut lost, mut from) = (Vec::new(), 0, 0);
+        let mut room: usize = WHOLE_BYTES / nodes;
         loop {
             let reply = self.ask(node, &Request::ReadJournal { from }).await?;
             let Reply::Journal(page) = reply else {
@@ -214,7 +223,13 @@ impl Carriers {
             if page.entries.is_empty() {
                 return Ok((entries, lost));
             }
-            entries.extend(page.entries);
+            for mut entry in page.entries {
+                room = room.saturating_sub(entry.message.get().len());
+                if room == 0 {
+                    entry.message = journal::fitted(&entry.message, SMALL_BYTES);
+                }
+                entries.push(entry);
+            }
         }
     }
 }
@@ -234,7 +249,11 @@ pub(super) enum Order {
     /// Let the carrier send the first mishap of the run to this subject.
     Watch(String),
     /// Make sure that the node runs, and report it to this client as the answer to `msg_id`.
-    Start { client: String, msg_id: u64 },
+    Start {
+        client: String,
+        msg_id: u64,
+        timeout: Duration,
+    },
 }
 
 /// The result of an order.
@@ -263,8 +282,12 @@ pub(super) async fn execute(
             Order::Watch(reply) => carriers.watch(&node, reply).await.map(|()| None),
             Order::Ask(request) => carriers.ask(&node, &request).await.map(|_| None),
             Order::Reserve => carriers.renew(&node).await.map(|_| None),
-            Order::Start { client, msg_id } => {
-                let started = carriers.ready(&node).await;
+            Order::Start {
+                client,
+                msg_id,
+                timeout,
+            } => {
+                let started = carriers.ready(&node, timeout).await;
                 started.map(|()| Some((client, msg_id)))
             }
         };

@@ -30,7 +30,7 @@ use super::leftovers;
 use super::output::{self, KnownNames};
 use crate::carrier::message::CARRIER;
 use crate::carrier::mishap::Mishap;
-use crate::carrier::testing::NodeRecord;
+use crate::carrier::testing::{BY_CARRIER, NodeRecord};
 use crate::control::{Faults, Request};
 use crate::nats::Nats;
 use crate::{Cluster, Name, Result, services};
@@ -157,6 +157,7 @@ impl LiveCluster {
             orders: orders.collect(),
             subjects: subjects.collect::<Result<_, _>>()?,
             inbox,
+            init_timeout: plan.setting.init_timeout,
             engine: Engine::new(plan),
             reports,
             has_lost_messages: false,
@@ -168,10 +169,12 @@ impl LiveCluster {
             done = driver.drive(&mut answers, progress) => done?,
             problem = self.disturbance(interrupt) => driver.engine.stop(problem),
         }
+        // Nodes may go on writing to clients.
+        drop(answers);
         let after = join_all(names.iter().map(|name| carriers.reserve(name))).await;
         let origin = driver.engine.origin().unwrap_or_default();
         let zero = i64::try_from((zero + origin).as_nanos())?;
-        let read = join_all(names.iter().map(|name| carriers.journal(name))).await;
+        let read = join_all(names.iter().map(|name| carriers.journal(name, names.len()))).await;
         let mut journals = Vec::new();
         for (name, read) in names.iter().zip(read) {
             let (entries, unread) = match read {
@@ -280,6 +283,7 @@ struct LiveDriver {
     /// The subject for requests to each node.
     subjects: Vec<String>,
     inbox: String,
+    init_timeout: Duration,
     /// Whether a carrier lost a message that no fault asked for.
     has_lost_messages: bool,
 }
@@ -352,7 +356,14 @@ impl LiveDriver {
                     let request: RequestHeader = serde_json::from_str(&body)?;
                     if request.kind == "init" {
                         let (client, msg_id) = (src.to_string(), request.msg_id);
-                        self.order(node, Order::Start { client, msg_id });
+                        self.order(
+                            node,
+                            Order::Start {
+                                client,
+                                msg_id,
+                                timeout: self.init_timeout,
+                            },
+                        );
                     } else {
                         let reply = format!("{}.{node}.{src}", self.inbox);
                         let subject = self.subjects[node].clone();
@@ -468,8 +479,13 @@ impl LiveDriver {
         let mut names = answer.subject.rsplit('.');
         let (client, node) = (names.next(), names.next());
         let node = node.and_then(|node| node.parse().ok());
-        // Without a subscriber, NATS itself answers with a status.
-        let is_answer = answer.status.is_none();
+        // Without a subscriber, NATS itself answers with a status. Checkers would blame the node for the error
+        // of its carrier, so the client times out, as under `glomer test`.
+        let is_answer = answer.status.is_none()
+            && answer
+                .headers
+                .as_ref()
+                .is_none_or(|it| it.get(BY_CARRIER).is_none());
         if let (Some(client), Some(node), true) = (client, node, is_answer) {
             if client != CARRIER {
                 self.line(node, client, &String::from_utf8_lossy(&answer.payload));

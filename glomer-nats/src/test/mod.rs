@@ -49,6 +49,7 @@ use glomer_workbench::internal::command::options::TestOptions;
 use glomer_workbench::internal::command::test::{fit, run_elsewhere};
 use glomer_workbench::internal::outcome::case::{Case, ClockKind, numbered_nodes};
 use glomer_workbench::internal::outcome::results::FAILURE;
+use glomer_workbench::internal::stored::schedule::StoredSchedule;
 use tokio::runtime::Handle;
 
 use self::carriers::Carriers;
@@ -154,6 +155,12 @@ async fn tested(args: Args, workloads: Workloads) -> Result<ExitCode> {
             nodes.join(",")
         )
         .into());
+    }
+    if let Some(file) = &options.given.case.schedule {
+        let recorded: Vec<String> = StoredSchedule::open(file)?.schedule.nodes;
+        if recorded.len() != nodes.len() || recorded.iter().any(|it| !nodes.contains(it)) {
+            return Err(format!("{} has the nodes {}, but the cluster {} has {}: start a cluster with the nodes of the schedule", file.display(), recorded.join(","), cluster.name(), nodes.join(",")).into());
+        }
     }
     NodeName::of_test(&nodes)
         .map_err(|(_, error)| format!("a node of the cluster {}: {error}", cluster.name()))?;

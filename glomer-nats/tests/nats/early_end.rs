@@ -229,3 +229,35 @@ fn a_lost_connection_fails_neither_a_run_that_survives_it_nor_a_node() {
         test.command.prints("when it lost its connection to NATS");
     }
 }
+
+#[test]
+fn a_node_is_not_blamed_for_the_refusals_of_its_carrier() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let folder = TempDir::new().unwrap();
+    let once = format!(
+        "if os.path.exists({0:?}): os.rmdir({0:?}); os.kill(os.getpid(), 15)",
+        folder.path()
+    );
+    let _nodes = carriers(&server, &["n1"], &scripted("", &once));
+    let output = test(&server, "-w echo --rate 300 --concurrency 100");
+    assert_eq!(output.code, 0, "{output:?}");
+}
+
+#[test]
+fn a_schedule_of_other_nodes_is_refused() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let _nodes = carriers(&server, &["n1", "n2"], &scripted("", ""));
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let schedule = r#"{"workload": "echo", "seed": 1, "nodes": ["n1"], "concurrency": 1, "time-limit": 1,
+        "operations": [], "faults": []}"#;
+    fs::write(&file, schedule).unwrap();
+    let output = test(&server, &format!("--schedule {}", file.path().display()));
+    assert!(
+        output.code == 255 && output.stderr.contains("has n1,n2"),
+        "{output:?}"
+    );
+}

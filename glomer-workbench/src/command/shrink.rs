@@ -237,8 +237,13 @@ fn shrink(job: &Job<'_>, whole: &Tested, dir: &Path) -> io::Result<Option<String
             job.store_smallest(whole, found, dir)
         }
         Some(earlier) => Ok(Some(format!(
-            "The stored smallest run stays ({}), because this search found no smaller one ({}).\nReport: {}",
+            "The stored smallest run stays ({}), because this search {} ({}).\nReport: {}",
             earlier.size(),
+            if job.is_interrupted() {
+                "was interrupted"
+            } else {
+                "found no smaller one"
+            },
             reached.size(),
             small.join("index.html").display()
         ))),

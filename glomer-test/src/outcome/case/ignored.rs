@@ -163,6 +163,11 @@ impl Case {
         ];
         let mut all: Vec<String> = warnings(rules, style);
         all.extend(past_the_time_limit(schedule));
+        let reversed = schedule
+            .faults
+            .iter()
+            .position(|it| it.end.is_some_and(|end| end < it.begin));
+        all.extend(reversed.map(|index| format!("the end of faults[{index}] of the schedule has no effect, because it is before its begin")));
         all
     }
 

@@ -117,6 +117,15 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         let page = page.write(dir, recording, &checked)?;
         print_error(&format!("Full report: {}", page.display()));
     }
+    let then = run
+        .and(file.parent())
+        .and_then(|dir| RunSummary::read(dir).verdict);
+    if let Some(then) = then.filter(|it| *it != checked.validity().to_string()) {
+        print_warnings(&[format!(
+            "this verdict is only about the history. The whole run, with its nodes and probes, was {then}; \
+             see `glomer explain`"
+        )]);
+    }
     Ok(Ending::of(None, checked.validity()).exit_code())
 }
 
