@@ -68,7 +68,7 @@ fn completed_challenges_are_marked_in_the_list() {
     assert!(printed.ends_with("Challenge 3a is done.\n"), "{printed}");
     assert!(
         printed.contains(
-            "glomer test -w broadcast --node-count 1 --time-limit 20 --rate 10 --require-progress "
+            " --node-count 1 --time-limit 20 --clock virtual --rate 10 --recovery-time 10 --require-progress "
         ),
         "{printed}"
     );

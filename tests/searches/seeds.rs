@@ -270,7 +270,10 @@ fn a_stored_run_can_be_shrunk_later_and_replayed_in_real_time() {
     assert!(text.contains("--schedule store/broadcast/2"), "{text}");
 
     let schedule = smallest_folder(&place).join("schedule.json");
-    let (code, text) = flood(&place, &format!("--schedule {}", schedule.display()));
+    let (code, text) = flood(
+        &place,
+        &format!("--clock real --schedule {}", schedule.display()),
+    );
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains("Why: value "), "{text}");
     assert_eq!(
@@ -279,7 +282,8 @@ fn a_stored_run_can_be_shrunk_later_and_replayed_in_real_time() {
     );
 
     // The same path leads to the schedule after each replay, whether it fails or passes.
-    let schedule = "--clock virtual --schedule store/latest/smallest/schedule.json";
+    let schedule =
+        "--clock virtual --recovery-time 10 --schedule store/latest/smallest/schedule.json";
     let planted = "-- broadcast-does-not-retry";
     for (node, node_args, expected) in [
         (PLANTED, planted, Some(1)),

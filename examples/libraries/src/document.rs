@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 /// An edit. Beyond the end of the text, an insertion appends, and a deletion does nothing.
 #[allow(missing_docs, reason = "the names say all")]
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, PartialEq, Serialize, Deserialize)]
 pub enum Edit {
     Insert { at: u32, text: String },
     Delete { at: u32 },

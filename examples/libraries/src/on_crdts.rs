@@ -64,7 +64,7 @@ impl Replica<Edit> for Set {
 
 /// An edit of a map whose values take the edits `E`.
 #[allow(missing_docs, reason = "the names say all")]
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, PartialEq, Serialize, Deserialize)]
 pub enum MapEdit<E> {
     Update { key: u64, edit: E },
     Remove { key: u64 },

@@ -20,7 +20,7 @@ fn search() -> Test {
 }
 
 /// Checks that replicas diverge, and prints the calls. Returns the seed.
-fn diverges<R: Replica<E>, E: Serialize + DeserializeOwned + 'static>(
+fn diverges<R: Replica<E>, E: PartialEq + Serialize + DeserializeOwned + 'static>(
     test: Test,
     draw: fn(&Rng) -> E,
 ) -> u64 {
@@ -33,7 +33,7 @@ fn diverges<R: Replica<E>, E: Serialize + DeserializeOwned + 'static>(
 }
 
 /// Checks that the seeds up to this one pass.
-fn passes<R: Replica<E>, E: Serialize + DeserializeOwned + 'static>(
+fn passes<R: Replica<E>, E: PartialEq + Serialize + DeserializeOwned + 'static>(
     seed: u64,
     draw: fn(&Rng) -> E,
 ) {

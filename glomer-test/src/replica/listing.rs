@@ -33,7 +33,9 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
         }
         let whole = || Self::code(calls::lines(&calls));
         if !shrinks {
-            return message(failure, whole(), []);
+            let hint = (failure.kind == Kind::Apart)
+                .then(|| "If these calls pass, raise `recovery_time`.".to_owned());
+            return message(failure, whole(), hint);
         }
         let failing = |calls: &[Call]| {
             let replicas = Self::after(calls);
@@ -74,7 +76,7 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
                     .chain([&Call::At(node, Method::Value)]),
             );
             if let Some(value) = read.values.get(&node) {
-                let value: String = format!("{value:?}").replace('\n', " ");
+                let value: String = format!("{value:?}").replace(char::is_control, " ");
                 lines[place] += &format!("  // {}", shortened(&value, VALUE));
             }
         }

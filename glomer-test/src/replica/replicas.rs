@@ -34,7 +34,10 @@ pub(super) struct Replicas<R: Replica<E>, E> {
     saved: BTreeMap<Variable, Rc<R::Value>>,
     /// The first node that had each set of edits, and its value.
     first: BTreeMap<Bits, (usize, Rc<R::Value>)>,
-    edits: Vec<(E, Rc<Update>)>,
+    /// Each edit with its JSON.
+    edits: Vec<(E, Rc<str>, Rc<Update>)>,
+    /// Number of failures of `check_value` that did not count.
+    pub(super) unsure_checks: usize,
     /// Whether each optional method returned `Some` at its first call.
     offers: BTreeMap<&'static str, bool>,
 }
@@ -52,6 +55,7 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
             saved: BTreeMap::new(),
             first: BTreeMap::new(),
             edits: Vec::new(),
+            unsure_checks: 0,
             offers: BTreeMap::new(),
         }
     }
@@ -101,8 +105,11 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
                 let edit: E = read_edit(json).map_err(|it| Failure::new(Kind::Adapter, it))?;
                 let made: String = encode(&self.changed(node).edit(&edit))?;
                 self.updates.insert(update, made);
-                self.edits
-                    .push((edit, Rc::clone(&self.ledger.updates[&update])));
+                self.edits.push((
+                    edit,
+                    Rc::clone(json),
+                    Rc::clone(&self.ledger.updates[&update]),
+                ));
             }
             Method::Apply { update } => {
                 let update: R::Update = decode(&self.updates[&update])?;
@@ -186,32 +193,44 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
             None => {
                 self.first
                     .insert(holdings.known.clone(), (node, Rc::clone(&value)));
-                self.ask_adapter(node, &value)
+                self.check_value(node, &value)
             }
         }
     }
 
-    fn ask_adapter(&self, node: usize, value: &R::Value) -> Result<(), Failure> {
+    fn check_value(&mut self, node: usize, value: &R::Value) -> Result<(), Failure> {
+        if self.ask_adapter(node, value).is_none() {
+            return Ok(());
+        }
+        // Earlier calls may have drawn from an edit that is an `Rng`.
+        for (edit, json, _) in &mut self.edits {
+            *edit = read_edit(json).map_err(|it| Failure::new(Kind::Adapter, it))?;
+        }
+        match self.ask_adapter(node, value) {
+            Some((failure, true)) => return Err(failure),
+            Some((_, false)) => self.unsure_checks += 1,
+            None => {}
+        }
+        Ok(())
+    }
+
+    /// Returns the failure of the adapter's check, and whether it counts.
+    fn ask_adapter(&self, node: usize, value: &R::Value) -> Option<(Failure, bool)> {
         let (known, is_unsure) = (&self.ledger.nodes[&node].known, &Cell::new(false));
         let edits = self
             .edits
             .iter()
-            .filter(|(_, update)| known.has(update.index));
+            .filter(|(.., update)| known.has(update.index));
         let edits: Vec<_> = edits
-            .map(|(edit, update)| Applied {
+            .map(|(edit, _, update)| Applied {
                 edit,
                 update,
                 is_unsure,
             })
             .collect();
-        match catch_failure(|| R::check_value(value, &edits)) {
-            Err(panic) if !is_unsure.get() => {
-                let failure =
-                    Failure::of_panic(&format!("the value of n{node} fails the check"), panic);
-                Err(failure.with(format!("n{node}"), value))
-            }
-            _ => Ok(()),
-        }
+        let panic = catch_failure(|| R::check_value(value, &edits)).err()?;
+        let failure = Failure::of_panic(&format!("the value of n{node} fails the check"), panic);
+        Some((failure.with(format!("n{node}"), value), !is_unsure.get()))
     }
 
     /// Lets each replica sync with each other one until a round repeats, because a reply may bring only a part.

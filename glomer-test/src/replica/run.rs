@@ -36,17 +36,16 @@ impl Test {
     ///
     /// # Panics
     /// If the test has another workload, a single node, a fault that loses data on disks, or a schedule with
-    /// edits of another type.
+    /// edits of another type. Also if JSON would change an edit.
     #[track_caller]
-    pub fn run_replicas_with<R: Replica<E>, E: Serialize + DeserializeOwned + 'static>(
+    pub fn run_replicas_with<
+        R: Replica<E>,
+        E: PartialEq + Serialize + DeserializeOwned + 'static,
+    >(
         self,
         draw: impl Fn(&Rng) -> E + Send + Sync + 'static,
     ) -> Tests {
-        self.run_edits::<R, E>(Some(Arc::new(move |rng| {
-            serde_json::to_string(&draw(rng)).unwrap_or_else(|error| {
-                panic!("an edit cannot be written as JSON: {error}; change its type")
-            })
-        })))
+        self.run_edits::<R, E>(Some(Arc::new(move |rng| to_json(&draw(rng)))))
     }
 
     /// Runs a test like [`run_replicas_with`](Test::run_replicas_with), for a replica that draws inside
@@ -94,6 +93,21 @@ impl Test {
     }
 }
 
+/// Returns the JSON of an edit. Panics if the replica would get another edit, apart from the rounding of floats.
+fn to_json<E: PartialEq + Serialize + DeserializeOwned>(edit: &E) -> String {
+    let write = |edit: &E| {
+        serde_json::to_string(edit).unwrap_or_else(|error| {
+            panic!("an edit cannot be written as JSON: {error}; change its type")
+        })
+    };
+    let json: String = write(edit);
+    assert!(
+        serde_json::from_str(&json).is_ok_and(|read: E| read == *edit || write(&read) != json),
+        "the edit {json} does not survive JSON, which loses NaN, infinity, `Some(None)` and skipped fields; change its type"
+    );
+    json
+}
+
 /// Ends the run. [`Nodes::explain`] adds the words.
 fn no_failure<R: Replica<E>, E>(_: &mut (), turn: &Turn<'_, ReplicaNode<R, E>>) {
     let failure = &turn.state.replicas.borrow().failure;
@@ -120,6 +134,11 @@ impl<R: Replica<E>, E: DeserializeOwned + 'static> Programs for Nodes<R, E> {
     fn explain(&self, run: &mut Run, shrinks: bool) {
         let replicas = self.0.borrow();
         let Some(failure) = &replicas.failure else {
+            if let count @ 1.. = replicas.unsure_checks {
+                run.warnings.push(format!(
+"failures of `check_value` did not count ({count}), because only the library knows whether one edit \
+                     `saw` the other; ask only about edits that conflict"));
+            }
             return;
         };
         if let (Kind::Apart, Some(check)) = (&failure.kind, &mut run.unsettled) {

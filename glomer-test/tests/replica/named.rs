@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use glomer_runtime::sim::{Latency, Turn, ms};
 use glomer_test::faults::schedule::Schedule;
-use glomer_test::replica::{Replica, ReplicaNode, Rng, replay};
+use glomer_test::replica::{Applied, Replica, ReplicaNode, Rng, replay};
 use glomer_test::{Test, Tests};
 
 use crate::crdts::{CAUSAL, CORRECT, Map, SAVE_LOSES_TOMBSTONES};
@@ -49,7 +49,9 @@ fn the_check_of_the_value_accepts_a_correct_set() {
     let test = with_all_faults()
         .rate(5.0)
         .latency(Latency::exponential(ms(400)));
-    search::<RIGHT>(test.seeds(0..8)).assert_valid();
+    let tests = search::<RIGHT>(test.seeds(0..8));
+    assert_has(&tests.warnings().join("\n"), &["did not count"]);
+    tests.assert_valid();
     // The removal knows of the addition only through u2, which in another library could contain it.
     replay::<OrSet<RIGHT>, _>(
         r#"
@@ -181,4 +183,68 @@ fn a_list_that_no_run_could_make_is_refused() {
         assert_has(&text, &[reason]);
     }
     assert!(std::panic::catch_unwind(|| replay::<Cached, _>("")).is_err());
+}
+
+/// A sum whose edits are seeds, or floats.
+struct Sum(u64);
+
+trait Amount {
+    fn amount(&self) -> u64;
+}
+
+impl Amount for Rng {
+    fn amount(&self) -> u64 {
+        self.below(1000)
+    }
+}
+
+impl Amount for Option<f64> {
+    fn amount(&self) -> u64 {
+        1
+    }
+}
+
+impl<E: Amount> Replica<E> for Sum {
+    type Update = u64;
+    type Value = u64;
+
+    fn new(_: u64) -> Sum {
+        Sum(0)
+    }
+
+    fn edit(&mut self, edit: &E) -> u64 {
+        let amount: u64 = edit.amount();
+        self.0 += amount;
+        amount
+    }
+
+    fn apply(&mut self, amount: u64) {
+        self.0 += amount;
+    }
+
+    fn value(&self) -> u64 {
+        self.0
+    }
+
+    fn check_value(value: &u64, edits: &[Applied<E>]) {
+        assert_eq!(*value, edits.iter().map(|it| it.edit.amount()).sum::<u64>());
+    }
+}
+
+#[test]
+fn a_check_can_draw_from_the_seed_of_an_edit_again() {
+    replay::<Sum, Rng>("n0 = new(0)\nu1 = n0.edit(1)\nn0.value()\nu2 = n0.edit(2)\nn0.value()");
+}
+
+#[test]
+fn an_edit_that_json_would_change_is_refused() {
+    for edit in [0.1, f64::INFINITY] {
+        let run = || {
+            Test::replicas()
+                .seeds([0])
+                .shrink(Duration::ZERO)
+                .run_replicas_with::<Sum, _>(move |_| Some(edit))
+        };
+        assert_eq!(std::panic::catch_unwind(run).is_ok(), edit.is_finite());
+    }
 }

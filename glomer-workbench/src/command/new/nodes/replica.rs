@@ -68,7 +68,7 @@ mod tests {
     use super::{Change, Map};
 
     /// A failure prints and stores its edits.
-    #[derive(Serialize, Deserialize)]
+    #[derive(PartialEq, Serialize, Deserialize)]
     struct Edit {
         key: String,
         value: Option<u64>,
