@@ -175,6 +175,11 @@ fn put(_: &Owner, cx: &Context, key: String) {
     cx.disk().put(&key, &"of the owner");
 }
 
+#[handler("append")]
+fn append(_: &Owner, cx: &Context, log: String) {
+    cx.disk().append(&log, &"of the owner");
+}
+
 #[handler("clear")]
 fn clear(owner: &mut Owner, cx: &Context) {
     owner.register.clear(cx);
@@ -188,6 +193,40 @@ fn place(code: &str) -> String {
 }
 
 #[test]
+fn a_write_to_a_name_of_a_part_is_refused_with_both_places() {
+    let node = &mut start::<Owner>();
+    ask(node, "c1", json!({"type": "write", "value": 7}));
+    let clashes = [
+        (
+            json!({"type": "put", "key": "value"}),
+            ".put(\"value\", &value",
+            ".put(&key",
+        ),
+        (
+            json!({"type": "append", "log": "history"}),
+            ".append(\"history",
+            ".append(&log",
+        ),
+    ];
+    for (request, of_part, of_owner) in clashes {
+        assert_eq!(ask(node, "c1", request)["code"], Error::CRASH);
+        let log = log(node);
+        let part = format!("the part `register` writes it at {}", place(of_part));
+        let owner = format!("Owner` writes it at {}", place(of_owner));
+        assert!(log.contains(&part) && log.contains(&owner), "{log}");
+    }
+    node.disk(|disk| {
+        assert_eq!(
+            (disk.value("value"), disk.range("history")),
+            (Some("7"), 0..1)
+        )
+    });
+    // Keys and logs have separate names.
+    let reply = ask(node, "c1", json!({"type": "put", "key": "history"}));
+    assert_eq!(reply["type"], "put_ok");
+}
+
+#[test]
 fn a_write_to_a_name_that_a_part_loaded_gets_a_warning() {
     let node = &mut start::<Owner>();
     ask(node, "c1", json!({"type": "put", "key": "value"}));
@@ -195,7 +234,7 @@ fn a_write_to_a_name_that_a_part_loaded_gets_a_warning() {
     let part = format!("the part `register` reads it at {}", place(".load("));
     assert!(warning.contains(&part), "{warning}");
     let reply = ask(node, "c1", json!({"type": "write", "value": 7}));
-    assert_eq!(reply["type"], "write_ok");
+    assert_eq!(reply["code"], Error::CRASH);
 }
 
 #[test]

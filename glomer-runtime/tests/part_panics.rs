@@ -63,9 +63,13 @@ fn a_node_ends_if_a_panic_undoes_or_refuses_a_write_of_a_part() {
 }
 
 #[test]
-fn without_a_seal_a_node_continues_only_after_a_panic_that_undoes_no_write() {
+fn without_a_seal_a_node_continues_after_a_panic_that_undoes_no_write_of_a_part() {
     let node = &mut start::<Owner>();
-    for (after, ends) in [("nothing", false), ("own write", true)] {
+    for (after, ends) in [
+        ("nothing", false),
+        ("own write", false),
+        ("other method", true),
+    ] {
         let reply = ask(node, "c1", json!({"type": "push", "divisor": 1}));
         assert_eq!(reply["type"], "push_ok");
         let reply = ask(node, "c1", json!({"type": "fail", "after": after}));

@@ -71,7 +71,6 @@ fn a_write_that_may_lack_the_prefix_gets_one_warning() {
         ("another impl", "c.steps"),
         ("a copy", "c.count"),
         ("another file", "r.value"),
-        ("the owner", "c.count"),
     ] {
         let node = &mut start::<Owner>();
         assert!(write_by(node, by) && write_by(node, by));
@@ -85,7 +84,13 @@ fn a_write_that_may_lack_the_prefix_gets_one_warning() {
 #[test]
 fn an_owner_and_its_prefixed_part_may_use_the_same_names() {
     let node = &mut start::<Owner>();
-    for by in ["the part", "the context of the part", "total", "other"] {
+    for by in [
+        "the part",
+        "the context of the part",
+        "the owner",
+        "total",
+        "other",
+    ] {
         assert!(write_by(node, by));
         assert_eq!(log(node), "", "{by}");
     }

@@ -141,7 +141,15 @@ fn released_programs_build() {
 
 #[test]
 fn released_programs_work() {
-    for_each_release(&["test", "--offline", "--quiet", "--", "--skip", WORDS]);
+    for_each_release(&[
+        "test",
+        "--offline",
+        "--quiet",
+        "--no-fail-fast",
+        "--",
+        "--skip",
+        WORDS,
+    ]);
 }
 
 fn for_each_release(args: &[&str]) {

@@ -186,10 +186,11 @@ pub(crate) fn every_fields(every: &Every) -> TokenStream {
     }
 }
 
-/// Generates the field with the position of a function.
+/// Generates the fields with the start and the end of a function.
 fn location(callee: &Callee) -> TokenStream {
-    let here = quote_spanned!(callee.position=> __private::Location::here());
-    quote!(location: #here,)
+    let [start, end] = [callee.position, callee.end]
+        .map(|span| quote_spanned!(span=> __private::Location::here()));
+    quote!(location: #start, end: #end,)
 }
 
 fn period(every: &Every) -> TokenStream {

@@ -128,7 +128,7 @@ impl Claims {
         let copied = write.copy_of.map(|part| places.0[part].type_name);
         let (part, prefixed) = users.find(|(part, _)| match copied {
             Some(type_name) => places.0[*part].type_name == type_name,
-            None => places.may_act_as(*part, place),
+            None => places.may_act_as(*part, place, call),
         })?;
         let text = format!(
             "the write at {}:{} uses the {kind} `{name}`, which no `init` reads, but {} uses \
@@ -171,8 +171,14 @@ impl Claims {
         let old = claim.by;
         let is_shared = old.place != new.place && (old.is_write || new.is_write);
         // A part comes after its owner.
-        let (outer, inner) = (old.place.min(new.place), old.place.max(new.place));
-        let borrower = places.may_act_as(inner, outer).then_some(inner);
+        let (outer, inner) = if old.place < new.place {
+            (old, new.place)
+        } else {
+            (new, old.place)
+        };
+        let borrower = places
+            .may_act_as(inner, outer.place, outer.call)
+            .then_some(inner);
         let explain = || explain(places, (kind, name), [old, new], borrower);
         let takes_name = |access: Access| access.is_write || places.0[access.place].is_sealed;
         if is_shared && new.is_write && takes_name(old) && borrower.is_none() {

@@ -27,7 +27,7 @@ impl Fatal {
         }
         let part = places
             .parts_of(WHOLE)
-            .find(|part| places.may_act_as(*part, WHOLE))?;
+            .find(|part| places.may_act_as(*part, WHOLE, call))?;
         Some(Self::PossibleWrite(call, part))
     }
 

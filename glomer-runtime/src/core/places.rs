@@ -1,6 +1,8 @@
 //! The places of a state: the whole state, and each of its parts.
 
 use std::cell::Cell;
+use std::ops::RangeInclusive;
+use std::panic::Location;
 
 /// The index of the whole state.
 pub(crate) const WHOLE: usize = 0;
@@ -22,6 +24,9 @@ pub(crate) struct Place {
     pub(crate) pointers: Vec<&'static str>,
     /// Whether the part promises that all its code uses its own context.
     pub(crate) is_sealed: bool,
+    /// The extent of each of its annotated functions. Released programs, whose parts have no seal, rely on
+    /// the refusal of a write that stands there.
+    pub(crate) functions: Vec<(&'static str, RangeInclusive<u32>)>,
 }
 
 /// For whom a context sends and writes.
@@ -111,9 +116,12 @@ impl Places {
         (0..self.0.len()).filter(move |part| self.owns(owner, *part))
     }
 
-    /// Returns whether code of `part` may run with the context of `place`.
-    pub(super) fn may_act_as(&self, part: usize, place: usize) -> bool {
-        !self.0[part].is_sealed && self.owns(place, part)
+    /// Returns whether a call with the context of `place` may be code of `part`.
+    pub(super) fn may_act_as(&self, part: usize, place: usize, call: &Location<'_>) -> bool {
+        let mut own = self.0[place].functions.iter();
+        !self.0[part].is_sealed
+            && self.owns(place, part)
+            && !own.any(|(file, lines)| *file == call.file() && lines.contains(&call.line()))
     }
 
     /// Returns the advice for a part that may use the context of its owner.

@@ -149,6 +149,10 @@ impl Registry {
         let mut own: Vec<_> = free.chain(methods).collect();
         own.sort_by_key(|it| (it.location.file, it.location.line));
         for function in own {
+            let lines = function.location.line..=function.last_line;
+            places[index]
+                .functions
+                .push((function.location.file, lines));
             self.add_function(places, function, index)?;
         }
         Ok(())
@@ -321,6 +325,7 @@ fn place(state: StateType, owner: Option<usize>, path: String, prefix: String) -
         address: Cell::default(),
         pointers: Vec::new(),
         is_sealed: false,
+        functions: Vec::new(),
     }
 }
 

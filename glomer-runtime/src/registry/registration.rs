@@ -15,6 +15,7 @@ pub struct Registration {
     pub(super) message: Option<&'static str>,
     pub(super) name: &'static str,
     pub(super) location: Location,
+    pub(super) last_line: u32,
     pub(super) state: fn() -> StateType,
 }
 
@@ -44,6 +45,7 @@ impl Registration {
             message: Some(handler.message),
             name: handler.name,
             location: handler.location,
+            last_line: handler.end.line,
             state: StateType::of::<S>,
         }
     }
@@ -65,6 +67,7 @@ impl Registration {
             message: None,
             name: every.name,
             location: every.location,
+            last_line: every.end.line,
             state: StateType::of::<S>,
         }
     }
