@@ -12,7 +12,7 @@ pub(super) type Variable = usize;
 pub(super) enum Call {
     /// A call at the node with this number.
     At(usize, Method),
-    /// Lets all replicas sync until nothing changes, and compares them.
+    /// Lets all replicas sync until nothing changes, and checks their values.
     Converge,
 }
 
@@ -42,7 +42,9 @@ pub(super) fn lines(calls: &[Call]) -> Vec<String> {
         match method {
             Method::New { id } => format!("n{node} = new({id})"),
             Method::Load { id, saved } => format!("n{node} = load({id}, b{})", number(saved)),
-            Method::Edit { json, update } => format!("u{} = n{node}.edit({json})", number(update)),
+            Method::Edit { json, update } => {
+                format!("u{} = n{node}.edit({})", number(update), visible(json))
+            }
             Method::Apply { update } => format!("n{node}.apply(u{})", number(update)),
             Method::Value => format!("n{node}.value()"),
             Method::Save { saved } => format!("b{} = n{node}.save()", number(saved)),
@@ -59,6 +61,19 @@ pub(super) fn lines(calls: &[Call]) -> Vec<String> {
         }
     };
     calls.iter().map(line).collect()
+}
+
+/// Escapes the characters that a terminal hides. Rust refuses some of them in a literal.
+fn visible(json: &str) -> String {
+    let escaped = |it: char| match it.escape_debug().len() {
+        1 | 2 => vec![it.to_string()],
+        _ => Vec::from_iter(
+            it.encode_utf16(&mut [0; 2])
+                .iter()
+                .map(|unit| format!("\\u{unit:04x}")),
+        ),
+    };
+    json.chars().flat_map(escaped).collect()
 }
 
 /// Reads a line, which may end with a comment.

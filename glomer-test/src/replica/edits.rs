@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde::de::DeserializeOwned;
 
 use super::Rng;
-use super::node::{ReplicaEdit, ReplicaSave};
+use super::node::{ReplicaEdit, ReplicaRead, ReplicaSave};
 use super::replicas::read_edit;
 use crate::faults::schedule::Schedule;
 use crate::internal::REPLICA_WORKLOAD;
@@ -40,6 +40,8 @@ pub(super) enum Op {
         seed: u32,
     },
     Save,
+    /// The probe. It makes no edit, because the replay of a schedule must not depend on the drawing of edits.
+    Read,
 }
 
 impl Edits {
@@ -102,13 +104,14 @@ impl Workload for Edits {
             Op::NamedEdit { edit, seed } => (edit, seed),
             // An `Rng` reads its seed from JSON.
             Op::Edit { seed } => (seed.to_string(), seed),
+            Op::Read => return client.call(ReplicaRead {}).await.map(|()| false),
             Op::Save => return client.call(ReplicaSave {}).await.map(|()| false),
         };
         client.call(ReplicaEdit { seed, edit }).await
     }
 
-    fn probe(&mut self, node: usize, done: usize) -> Option<Op> {
-        (done == 0).then(|| self.edit(node as u32))
+    fn probe(&mut self, _: usize, done: usize) -> Option<Op> {
+        (done == 0).then_some(Op::Read)
     }
 
     /// A node replies without asking its peers.

@@ -24,7 +24,7 @@ pub(super) enum Kind {
 }
 
 impl Kind {
-    /// Returns the place by which a search tells failures apart.
+    /// Returns the place in the source, or the method. A search groups failures by it.
     pub(super) fn place(&self) -> &str {
         match self {
             Kind::Panic(place) => place,

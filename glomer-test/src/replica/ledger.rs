@@ -69,6 +69,13 @@ impl Ledger {
         self.updates.len() + self.bytes.len()
     }
 
+    /// Returns the edits of which any replica may know.
+    pub(super) fn known(&self) -> Bits {
+        let mut known = Bits::default();
+        self.nodes.values().for_each(|it| known.add_all(&it.known));
+        known
+    }
+
     /// Returns whether a node and the maker of an update each had an edit that the other did not know.
     pub(super) fn is_concurrent(&self, node: usize, update: Variable) -> bool {
         let (holdings, update) = (&self.nodes[&node], &self.updates[&update]);
@@ -133,8 +140,7 @@ impl Ledger {
 
     pub(super) fn note(&mut self, call: &Call) {
         let Call::At(node, method) = call else {
-            let mut known = Bits::default();
-            self.nodes.values().for_each(|it| known.add_all(&it.known));
+            let known: Bits = self.known();
             return self
                 .nodes
                 .values_mut()

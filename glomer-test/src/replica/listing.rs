@@ -23,19 +23,12 @@ const UNREPEATABLE: &str = "The same calls did not fail again. Does the library 
 impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
     /// Explains the failure of a run. Unless it `shrinks`, it calls the library no more.
     pub(super) fn explain(&self, failure: &Failure, shrinks: bool) -> String {
-        let mut calls: Vec<Call> = self.calls.clone();
-        if failure.kind == Kind::Apart {
-            // Without syncs, replicas with the same edits would have failed before.
-            if self.ledger.updates.values().all(|it| it.is_edit()) {
-                return message(failure, Vec::new(), [TOO_EARLY.to_owned()]);
-            }
-            calls.push(Call::Converge);
+        if self.is_late && failure.kind == Kind::Apart {
+            return message(failure, Vec::new(), [TOO_EARLY.to_owned()]);
         }
-        let whole = || Self::code(calls::lines(&calls));
+        let whole = || Self::code(calls::lines(&self.calls));
         if !shrinks {
-            let hint = (failure.kind == Kind::Apart)
-                .then(|| "If these calls pass, raise `recovery_time`.".to_owned());
-            return message(failure, whole(), hint);
+            return message(failure, whole(), None);
         }
         let failing = |calls: &[Call]| {
             let replicas = Self::after(calls);
@@ -44,8 +37,8 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
         };
         let shorten =
             |(all, _): (Self, _)| failing(&shortest(all.calls, &|it| Some(failing(it)?.0.calls)));
-        match failing(&calls).map(shorten) {
-            Some(Some((few, of_few))) => {
+        match failing(&self.calls).and_then(shorten) {
+            Some((few, of_few)) => {
                 let mut advice: Vec<String> = few.advice(&of_few);
                 // The page shows the run, in which another replica may have failed first.
                 if of_few.headline != failure.headline {
@@ -53,10 +46,7 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
                 }
                 message(&of_few, Self::code(few.commented()), advice)
             }
-            None if failure.kind == Kind::Apart => {
-                message(failure, Vec::new(), [TOO_EARLY.to_owned()])
-            }
-            _ => message(failure, whole(), [UNREPEATABLE.to_owned()]),
+            None => message(failure, whole(), [UNREPEATABLE.to_owned()]),
         }
     }
 

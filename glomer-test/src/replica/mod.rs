@@ -162,7 +162,8 @@ pub trait Replica<E = Rng>: Sized + 'static {
     ///
     /// Each seed then draws the option `sync`. If it is true, nodes send only half of their updates, and
     /// never send one again. Instead, each node syncs with each peer once a second. Only the library knows
-    /// what a sync brings, so such runs mostly check that the replicas agree in the end.
+    /// what a sync brings, so such runs mostly check the values in the end. If these differ, the replicas first sync
+    /// until nothing changes, unless the test sets a [`recovery_time`](Test::recovery_time).
     fn sync_request(&self) -> Option<Vec<u8>> {
         None
     }
@@ -201,7 +202,7 @@ pub enum Order {
 /// | `n1.apply(u1)` | Applies an update. |
 /// | `n1.value()` | Reads the value, and runs the checks 1, 3 and 4 of the [module](self). |
 /// | `b1 = n0.save()`, `b2 = n0.sync_request()`, `u2 = n1.sync_reply(b2)` | Calls these methods. |
-/// | `converge()` | Lets all replicas sync until nothing changes, and compares their values. |
+/// | `converge()` | Lets all replicas sync until nothing changes, and runs the checks 2 and 4. |
 ///
 /// `//` begins a comment.
 ///

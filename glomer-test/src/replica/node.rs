@@ -145,6 +145,11 @@ impl<R: Replica<E>, E: DeserializeOwned + 'static> ReplicaNode<R, E> {
         cx.sometimes(LOADED, self.ledger().nodes[&self.number].is_complete());
     }
 
+    #[handler("replica_read")]
+    pub(super) fn replica_read(&mut self) {
+        self.read_value();
+    }
+
     #[handler("replica_updates", from = nodes)]
     fn replica_updates(&mut self, cx: &Context, edits: Foreign<Vec<Edit>>) {
         for edit in edits.value {

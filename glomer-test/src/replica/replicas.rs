@@ -1,7 +1,7 @@
 //! Makes the calls on the replicas, and checks their values. Runs, shrinking and `replay` all use this code, so
 //! they agree.
 
-use std::cell::Cell;
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
@@ -9,6 +9,7 @@ use glomer_runtime::sim::catch_failure;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+use super::applied::Answers;
 use super::bits::Bits;
 use super::calls::{Call, Method, Variable};
 use super::failure::{Failure, Kind};
@@ -17,6 +18,9 @@ use super::{Applied, Replica};
 
 /// `converge` gives up after one round of syncs for each edit, and this many more.
 const SPARE_ROUNDS: usize = 10;
+
+/// Maximum number of combinations of [`Answers`] for one value.
+const MOST_ANSWERS: usize = 32;
 
 /// The replicas of all nodes of a run or of a list.
 pub(super) struct Replicas<R: Replica<E>, E> {
@@ -38,6 +42,8 @@ pub(super) struct Replicas<R: Replica<E>, E> {
     edits: Vec<(E, Rc<str>, Rc<Update>)>,
     /// Number of failures of `check_value` that did not count.
     pub(super) unsure_checks: usize,
+    /// Whether the replicas differed after the faults only because updates had not arrived yet.
+    pub(super) is_late: bool,
     /// Whether each optional method returned `Some` at its first call.
     offers: BTreeMap<&'static str, bool>,
 }
@@ -56,6 +62,7 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
             first: BTreeMap::new(),
             edits: Vec::new(),
             unsure_checks: 0,
+            is_late: false,
             offers: BTreeMap::new(),
         }
     }
@@ -198,25 +205,38 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
         }
     }
 
+    /// Fails if the adapter rejects a value, whatever its edits may have seen.
     fn check_value(&mut self, node: usize, value: &R::Value) -> Result<(), Failure> {
-        if self.ask_adapter(node, value).is_none() {
+        let known: Bits = self.ledger.nodes[&node].known.clone();
+        if self.ask_adapter(&known, value, &RefCell::default()).is_ok() {
             return Ok(());
         }
-        // Earlier calls may have drawn from an edit that is an `Rng`.
-        for (edit, json, _) in &mut self.edits {
-            *edit = read_edit(json).map_err(|it| Failure::new(Kind::Adapter, it))?;
+        let (answers, mut first) = (RefCell::default(), None);
+        for _ in 0..MOST_ANSWERS {
+            // Earlier calls may have drawn from an edit that is an `Rng`.
+            for (edit, json, _) in &mut self.edits {
+                *edit = read_edit(json).map_err(|it| Failure::new(Kind::Adapter, it))?;
+            }
+            let Err(panic) = self.ask_adapter(&known, value, &answers) else {
+                return Ok(());
+            };
+            let panic = first.get_or_insert(panic);
+            if !answers.borrow_mut().advance() {
+                let what = format!("the value of n{node} fails the check");
+                return Err(Failure::of_panic(&what, panic.clone()).with(format!("n{node}"), value));
+            }
         }
-        match self.ask_adapter(node, value) {
-            Some((failure, true)) => return Err(failure),
-            Some((_, false)) => self.unsure_checks += 1,
-            None => {}
-        }
+        self.unsure_checks += 1;
         Ok(())
     }
 
-    /// Returns the failure of the adapter's check, and whether it counts.
-    fn ask_adapter(&self, node: usize, value: &R::Value) -> Option<(Failure, bool)> {
-        let (known, is_unsure) = (&self.ledger.nodes[&node].known, &Cell::new(false));
+    /// Returns the text and the place of the panic of the adapter's check.
+    fn ask_adapter(
+        &self,
+        known: &Bits,
+        value: &R::Value,
+        answers: &RefCell<Answers>,
+    ) -> Result<(), (String, String)> {
         let edits = self
             .edits
             .iter()
@@ -225,12 +245,32 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
             .map(|(edit, _, update)| Applied {
                 edit,
                 update,
-                is_unsure,
+                answers,
             })
             .collect();
-        let panic = catch_failure(|| R::check_value(value, &edits)).err()?;
-        let failure = Failure::of_panic(&format!("the value of n{node} fails the check"), panic);
-        Some((failure.with(format!("n{node}"), value), !is_unsure.get()))
+        catch_failure(|| R::check_value(value, &edits))
+    }
+
+    /// Checks the values after the faults. Only the library knows whether its syncs have brought all edits by now,
+    /// so further syncs come before any blame. `is_deadline` says whether the replicas must agree without them.
+    pub(super) fn check_end(&mut self, is_deadline: bool) {
+        if self.failure.is_some() {
+            return;
+        }
+        let apart: Option<Failure> = self.compare().err();
+        let can_sync: bool = self.ledger.updates.values().any(|it| !it.is_edit())
+            && self.ledger.allows(&Call::Converge, R::ORDER).is_ok();
+        let is_rejected = |value: &Rc<R::Value>| {
+            self.ask_adapter(&self.ledger.known(), value, &RefCell::default())
+                .is_err()
+        };
+        if can_sync && (apart.is_some() || self.values.values().next().is_some_and(is_rejected)) {
+            self.call(Call::Converge);
+        }
+        self.is_late = apart.is_some() && self.failure.is_none();
+        if self.is_late && (is_deadline || !can_sync) {
+            self.failure = apart;
+        }
     }
 
     /// Lets each replica sync with each other one until a round repeats, because a reply may bring only a part.
@@ -256,26 +296,34 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
             }
             last = round;
         }
-        self.compare(&nodes)
+        self.compare()?;
+        let first = self
+            .values
+            .first_key_value()
+            .map(|(node, value)| (*node, Rc::clone(value)));
+        first.map_or(Ok(()), |(node, value)| self.check_value(node, &value))
     }
 
-    /// Checks that these nodes have read the same value.
-    pub(super) fn compare(&self, nodes: &[usize]) -> Result<(), Failure> {
-        if nodes
-            .iter()
-            .all(|node| self.values[node] == self.values[&nodes[0]])
+    /// Checks that all nodes have read the same value.
+    fn compare(&self) -> Result<(), Failure> {
+        if self
+            .values
+            .values()
+            .all(|it| Some(it) == self.values.values().next())
         {
             return Ok(());
         }
         let failure = Failure::new(Kind::Apart, "the replicas did not converge");
-        let add = |failure: Failure, node| failure.with(format!("n{node}"), &self.values[node]);
-        Err(nodes.iter().fold(failure, add))
+        let add = |failure: Failure, (node, value): (&usize, &Rc<R::Value>)| {
+            failure.with(format!("n{node}"), value)
+        };
+        Err(self.values.iter().fold(failure, add))
     }
 }
 
 fn lacks(method: &str) -> Failure {
     let text = format!(
-        "`Replica::{method}` returned `None`; return `Some` always or never, also for an empty replica"
+        "`Replica::{method}` returned `None`; implement it for every replica, also an empty one, or else use it nowhere"
     );
     Failure::new(Kind::Adapter, text)
 }

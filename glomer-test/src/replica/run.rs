@@ -14,6 +14,7 @@ use super::edits::{Draw, Edits};
 use super::failure::Kind;
 use super::replicas::Replicas;
 use super::{Replica, ReplicaNode, Rng};
+use crate::drivers::run::Unsettled;
 use crate::engine::problem::ProblemKind;
 use crate::faults::{Fault, LyingDisk, Wipe};
 use crate::internal::{AnyWorkload, ProgramExt};
@@ -85,9 +86,10 @@ impl Test {
         self.workload = AnyWorkload::new(edits);
         // The user's invariants come last, so that they never see a replica that has panicked.
         let of_user = std::mem::take(&mut self.invariants);
+        let is_deadline: bool = self.case.recovery_time.is_some();
         let mut test: Test = self
             .always(no_failure::<R, E>)
-            .eventually(all_agree::<R, E>);
+            .eventually(move |nodes| all_agree::<R, E>(nodes, is_deadline));
         test.invariants.extend(of_user);
         test.run_each(&|| Box::new(Nodes(Rc::new(RefCell::new(Replicas::<R, E>::new())))))
     }
@@ -114,11 +116,13 @@ fn no_failure<R: Replica<E>, E>(_: &mut (), turn: &Turn<'_, ReplicaNode<R, E>>) 
     assert!(failure.as_ref().is_none_or(|it| it.kind == Kind::Apart));
 }
 
-fn all_agree<R: Replica<E>, E: DeserializeOwned>(nodes: &BTreeMap<&str, &ReplicaNode<R, E>>) {
-    let numbers: Vec<usize> = nodes.values().map(|node| node.number).collect();
+fn all_agree<R: Replica<E>, E: DeserializeOwned>(
+    nodes: &BTreeMap<&str, &ReplicaNode<R, E>>,
+    is_deadline: bool,
+) {
     let any = nodes.values().next().expect("a node runs");
     let mut replicas = any.replicas.borrow_mut();
-    replicas.failure = replicas.compare(&numbers).err();
+    replicas.check_end(is_deadline);
     assert!(replicas.failure.is_none());
 }
 
@@ -135,21 +139,32 @@ impl<R: Replica<E>, E: DeserializeOwned + 'static> Programs for Nodes<R, E> {
         let replicas = self.0.borrow();
         let Some(failure) = &replicas.failure else {
             if let count @ 1.. = replicas.unsure_checks {
-                run.warnings.push(format!(
-"failures of `check_value` did not count ({count}), because only the library knows whether one edit \
-                     `saw` the other; ask only about edits that conflict"));
+                run.warnings.push(format!("failures of `check_value` did not count ({count}), because it asks about many pairs of which only the \
+                     library knows whether one `saw` the other; ask only about edits that conflict, or lower the rate"));
+            }
+            if replicas.is_late {
+                run.doubts.push("the replicas agreed only after further syncs, because each sync brings so little".to_owned());
             }
             return;
         };
-        if let (Kind::Apart, Some(check)) = (&failure.kind, &mut run.unsettled) {
-            check.message = replicas.explain(failure, shrinks);
-            (check.place, check.states) = Default::default();
-        } else if let (Some(problem), Some(turn)) = (&mut run.problem, &mut run.violation) {
-            problem.kind = ProblemKind::Invariant {
-                message: replicas.explain(failure, shrinks),
-                place: failure.kind.place().to_owned(),
-            };
+        let message: String = replicas.explain(failure, shrinks);
+        if let (Some(problem), Some(turn), false) = (
+            &mut run.problem,
+            &mut run.violation,
+            failure.kind == Kind::Apart,
+        ) {
+            let place: String = failure.kind.place().to_owned();
+            problem.kind = ProblemKind::Invariant { message, place };
             (turn.explains_itself, turn.states) = (true, Vec::new());
+            run.unsettled = None;
+        } else {
+            // Invariants do not see a failure in the last check, or during the probes.
+            let (place, states) = Default::default();
+            run.unsettled = Some(Unsettled {
+                message,
+                place,
+                states,
+            });
         }
     }
 }

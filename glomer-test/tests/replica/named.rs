@@ -50,7 +50,6 @@ fn the_check_of_the_value_accepts_a_correct_set() {
         .rate(5.0)
         .latency(Latency::exponential(ms(400)));
     let tests = search::<RIGHT>(test.seeds(0..8));
-    assert_has(&tests.warnings().join("\n"), &["did not count"]);
     tests.assert_valid();
     // The removal knows of the addition only through u2, which in another library could contain it.
     replay::<OrSet<RIGHT>, _>(
@@ -77,6 +76,9 @@ fn a_stored_failure_survives_another_draw() {
             .shrink(Duration::ZERO)
     };
     let again = stored().run_replicas_with::<OrSet<LOSES_ADDITION>, _>(|_| Edit::Add(0));
+    stored()
+        .run_replicas_with::<OrSet<RIGHT>, _>(|_| unreachable!())
+        .assert_valid();
     assert_has(&panic_of(|| again.assert_valid()), &["fails the check"]);
 
     assert_has(
@@ -154,9 +156,9 @@ impl Replica<String> for Cached {
 fn a_list_keeps_a_read_that_the_failure_needs_and_any_text_of_an_edit() {
     let tests = Test::replicas()
         .shrink(BRIEFLY)
-        .run_replicas_with::<Cached, _>(|_| "#) // =.(\n".to_owned());
+        .run_replicas_with::<Cached, _>(|_| "#) // =.(\n\u{202e}".to_owned());
     let text = panic_of(|| tests.assert_valid());
-    assert_has(&text, &["_>(r##\""]);
+    assert_has(&text, &["_>(r##\"", "\\u202e"]);
     assert_eq!(calls_in(&text).matches(".value()").count(), 3, "{text}");
     assert_has(
         &panic_of(|| replay::<Cached, _>(calls_in(&text))),

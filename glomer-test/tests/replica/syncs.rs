@@ -1,0 +1,86 @@
+//! The checks of values that came through syncs.
+
+use std::collections::BTreeSet;
+
+use glomer_test::replica::{Applied, Replica, replay};
+use glomer_test::{Test, Tests};
+
+use crate::or_set::calls_in;
+use crate::{BRIEFLY, assert_has, panic_of};
+
+/// A set that only grows. A sync brings at most `BATCH` members.
+#[derive(Default)]
+struct Growing<const LOSES: bool, const BATCH: usize = 1000> {
+    members: BTreeSet<u64>,
+    has_synced: bool,
+}
+
+impl<const LOSES: bool, const BATCH: usize> Replica<u64> for Growing<LOSES, BATCH> {
+    /// Members, and whether they come from a sync.
+    type Update = (Vec<u64>, bool);
+    type Value = BTreeSet<u64>;
+
+    fn new(_: u64) -> Self {
+        Self::default()
+    }
+
+    fn edit(&mut self, member: &u64) -> Self::Update {
+        let added = Vec::from_iter((!(LOSES && self.has_synced)).then_some(*member));
+        self.members.extend(&added);
+        (added, false)
+    }
+
+    fn apply(&mut self, (members, is_sync): Self::Update) {
+        self.has_synced |= is_sync && !members.is_empty();
+        self.members.extend(members);
+    }
+
+    fn value(&self) -> BTreeSet<u64> {
+        self.members.clone()
+    }
+
+    fn sync_request(&self) -> Option<Vec<u8>> {
+        serde_json::to_vec(&self.members).ok()
+    }
+
+    fn sync_reply(&self, request: &[u8]) -> Self::Update {
+        let has: BTreeSet<u64> = serde_json::from_slice(request).unwrap();
+        (
+            self.members.difference(&has).copied().take(BATCH).collect(),
+            true,
+        )
+    }
+
+    fn check_value(value: &BTreeSet<u64>, edits: &[Applied<u64>]) {
+        // No answer changes the rule, so a failure must count although only the library knows the answer.
+        if let [first, .., last] = edits {
+            last.saw(first);
+        }
+        assert_eq!(*value, edits.iter().map(|it| *it.edit).collect());
+    }
+}
+
+fn search<R: Replica<u64>>(rate: f64) -> Tests {
+    let test = Test::replicas().choose("sync", true).rate(rate).seeds([0]);
+    test.shrink(BRIEFLY)
+        .run_replicas_with::<R, _>(|rng| rng.below(1000))
+}
+
+#[test]
+fn an_edit_that_all_replicas_lose_only_after_a_sync_is_found() {
+    let text = panic_of(|| search::<Growing<true>>(10.0).assert_valid());
+    assert_has(&text, &["fails the check", ".sync_reply(", "converge()"]);
+    let again = panic_of(|| replay::<Growing<true>, _>(calls_in(&text)));
+    assert_has(&again, &["fails the check"]);
+    replay::<Growing<false>, _>(calls_in(&text));
+}
+
+#[test]
+fn a_slow_sync_is_not_blamed() {
+    let tests = search::<Growing<false, 1>>(30.0);
+    assert_has(
+        &tests.warnings().concat(),
+        &["agreed only after further syncs"],
+    );
+    tests.assert_valid();
+}
