@@ -102,6 +102,9 @@ impl Carrier {
             let why = format!("it is for {dest}");
             return self.refuse(now, &line, &why);
         }
+        if let Some(run) = &mut self.run {
+            run.service_calls.arrived(&envelope);
+        }
         let is_client = !message::is_service(src)
             && !self.identity.nodes.iter().any(|node| node.as_str() == src);
         self.node_is_new &= !is_client;

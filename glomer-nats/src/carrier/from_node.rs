@@ -67,6 +67,11 @@ impl Carrier {
             let text: String = self.too_long("a line", line.len(), HEADER);
             return self.drop_long_line(now, &line, &text);
         }
+        if let Some(run) = &mut self.run
+            && envelope.src == self.identity.id.as_str()
+        {
+            run.service_calls.sent(now, &envelope);
+        }
         let headers = self.note_sent(now, &line).map(|clock| {
             let mut headers = HeaderMap::new();
             headers.insert(CLOCK, HeaderValue::from(clock));

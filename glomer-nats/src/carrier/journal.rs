@@ -86,6 +86,7 @@ impl Journal {
     }
 }
 
-fn size(message: &RawValue) -> usize {
+/// Returns the approximate size of the entry with this message.
+pub(crate) fn size(message: &RawValue) -> usize {
     message.get().len() + ENTRY
 }

@@ -3,6 +3,7 @@
 use async_nats::Subject;
 use serde::{Deserialize, Serialize};
 
+use super::service_calls::ServiceCalls;
 use super::{Carrier, UNREAD};
 use crate::control::Drop;
 
@@ -24,6 +25,7 @@ pub(super) struct TestRun {
     pub(super) unread_before: u64,
     /// Whether the carrier has lost its connection to NATS in this run.
     pub(super) was_disconnected: bool,
+    pub(super) service_calls: ServiceCalls,
     /// The first mishap.
     pub(super) mishap: Option<Mishap>,
     /// The subject on which the test waits for it.

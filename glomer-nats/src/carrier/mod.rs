@@ -14,6 +14,7 @@ pub(crate) mod mishap;
 mod pending;
 mod presence;
 mod requests;
+mod service_calls;
 pub(crate) mod testing;
 mod throttle;
 

@@ -9,6 +9,7 @@ use tempfile::TempDir;
 
 use super::journal::Journal;
 use super::mishap::{Mishap, TestRun};
+use super::service_calls::ServiceCalls;
 use super::{Carrier, faults};
 use crate::control::{Drop, Life};
 
@@ -70,6 +71,8 @@ pub(crate) struct NodeRecord {
     pub(crate) remarks: Remarks,
     pub(crate) mishap: Option<Mishap>,
     pub(crate) was_disconnected: bool,
+    /// A service that has not answered a request of the node.
+    pub(crate) silent_service: Option<String>,
 }
 
 /// The output of a node that is not in the journal, since the start of the run.
@@ -156,6 +159,7 @@ impl Carrier {
             self.run = Some(TestRun {
                 has_started: false,
                 was_disconnected: false,
+                service_calls: ServiceCalls::default(),
                 unread_before: self.metrics.count_dropped(Drop::Unread),
                 mishap: None,
                 watcher: None,
@@ -176,6 +180,10 @@ impl Carrier {
             remarks: self.remarks.lock().clone(),
             mishap: self.run.as_ref().and_then(|it| it.mishap.clone()),
             was_disconnected: self.run.as_ref().is_some_and(|it| it.was_disconnected),
+            silent_service: self
+                .run
+                .as_ref()
+                .and_then(|it| it.service_calls.silent(now)),
         })
     }
 }

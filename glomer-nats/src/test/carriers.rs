@@ -23,6 +23,9 @@ const REPLY_TIMEOUT: Duration = Duration::from_secs(5);
 /// Bytes of messages that a test keeps whole, from all journals together.
 const WHOLE_BYTES: usize = 32 << 20;
 
+/// Maximum size of all entries that a test keeps. Merging them takes three times as much.
+const ALL_BYTES: usize = 96 << 20;
+
 /// Maximum size of a later entry that keeps its body.
 const SMALL_BYTES: usize = 1 << 10;
 
@@ -212,7 +215,7 @@ impl Carriers {
     /// Returns the journal of one of so many nodes, and the number of missing entries.
     pub(super) async fn journal(&self, node: &Name, nodes: usize) -> Result<(Vec<Entry>, u64)> {
         let (mut entries, mut lost, mut from) = (Vec::new(), 0, 0);
-        let mut room: usize = WHOLE_BYTES / nodes;
+        let (mut room, mut kept): (usize, usize) = (WHOLE_BYTES / nodes, 0);
         loop {
             let reply = self.ask(node, &Request::ReadJournal { from }).await?;
             let Reply::Journal(page) = reply else {
@@ -228,7 +231,11 @@ impl Carriers {
                 if room == 0 {
                     entry.message = journal::fitted(&entry.message, SMALL_BYTES);
                 }
-                entries.push(entry);
+                kept += journal::size(&entry.message);
+                match kept <= ALL_BYTES / nodes {
+                    true => entries.push(entry),
+                    false => lost += 1,
+                }
             }
         }
     }

@@ -15,8 +15,7 @@ use glomer_workbench::internal::drivers::progress::Progress;
 use glomer_workbench::internal::drivers::{Run, Timing};
 use glomer_workbench::internal::engine::problem::{Problem, ProblemKind};
 use glomer_workbench::internal::engine::{Action, Engine, LinkState};
-use glomer_workbench::internal::outcome::results::{Expectations, check_run};
-use glomer_workbench::verdict::Validity;
+use glomer_workbench::internal::outcome::case::Case;
 use serde::Deserialize;
 use serde_json::json;
 use tokio::runtime::Handle;
@@ -24,9 +23,10 @@ use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, sleep_until};
 
-use super::carriers::{Carriers, LEASE, NO_SERVER, OUTAGE, Order, Report, execute, out_of_reach};
+use super::carriers::{Carriers, LEASE, NO_SERVER, OUTAGE, Order, Report, execute};
 use super::journal::{self, Exchanges};
 use super::leftovers;
+use super::outage::{Outage, of_cluster};
 use super::output::{self, KnownNames};
 use crate::carrier::message::CARRIER;
 use crate::carrier::mishap::Mishap;
@@ -51,9 +51,20 @@ pub(super) struct LiveCluster {
 }
 
 impl RemoteNodes for LiveCluster {
-    fn run(&self, plan: Plan, interrupt: &AtomicBool, progress: &mut Progress) -> io::Result<Run> {
-        let run = self.drive(plan, interrupt, progress);
-        self.runtime.block_on(run).map_err(io::Error::other)
+    fn run(
+        &self,
+        case: &Case,
+        plan: Plan,
+        interrupt: &AtomicBool,
+        progress: &mut Progress,
+    ) -> io::Result<Run> {
+        let run = self.drive(plan.clone(), interrupt, progress);
+        Ok(
+            match self.runtime.block_on(run).map_err(io::Error::other)? {
+                (run, Some(outage)) => outage.add_to(run, case, plan),
+                (run, None) => run,
+            },
+        )
     }
 }
 
@@ -63,7 +74,7 @@ impl LiveCluster {
         plan: Plan,
         interrupt: &AtomicBool,
         progress: &mut Progress,
-    ) -> Result<Run> {
+    ) -> Result<(Run, Option<Outage>)> {
         if plan.faults.named("wipe").is_some() {
             return Err(
                 "--nemesis wipe is not possible here, because a test cannot delete the disks of \
@@ -128,9 +139,9 @@ impl LiveCluster {
         executing: &mut JoinSet<()>,
         interrupt: &AtomicBool,
         progress: &mut Progress,
-    ) -> Result<Run> {
+    ) -> Result<(Run, Option<Outage>)> {
         let carriers: &Carriers = &self.carriers;
-        let (connects, expected) = (self.nats.connects(), Expectations::of(&plan, None));
+        let connects = self.nats.connects();
         let is_first: bool = !self.has_begun.swap(true, Ordering::Relaxed);
         let before = try_join_all(names.iter().map(|name| carriers.begin(name, is_first))).await?;
         for stream in services::streams_with_data(&self.nats, &self.cluster).await {
@@ -181,7 +192,9 @@ impl LiveCluster {
                 Ok((entries, 0)) => (entries, None),
                 Ok((entries, lost)) => (
                     entries,
-                    Some(format!("{lost} entries were discarded before the end")),
+                    Some(format!(
+                        "{lost} entries were discarded before the end, so the counts of messages are too low"
+                    )),
                 ),
                 Err(error) => (Vec::new(), Some(error.to_string())),
             };
@@ -192,8 +205,8 @@ impl LiveCluster {
                 driver.engine.warn(text);
             }
         }
-        let mut disconnected: Option<String> =
-            (self.nats.connects() != connects).then(|| "the test".to_owned());
+        let mut outage: Option<Outage> =
+            (self.nats.connects() != connects).then(|| Outage::of_connection("the test"));
         let known = KnownNames::of(names, &journals);
         let (mut errors, mut doubts, mut violation) = (NodeErrors::default(), Vec::new(), None);
         for (node, (name, after)) in names.iter().zip(after).enumerate() {
@@ -202,6 +215,7 @@ impl LiveCluster {
                 remarks,
                 mishap,
                 was_disconnected,
+                silent_service,
                 ..
             } = match after {
                 Ok(record) => record,
@@ -221,7 +235,10 @@ impl LiveCluster {
                 violation.get_or_insert(Problem::of(name.as_str(), kind));
             }
             if was_disconnected {
-                disconnected.get_or_insert(format!("the carrier of {name}"));
+                outage.get_or_insert(Outage::of_connection(&format!("the carrier of {name}")));
+            }
+            if let Some(service) = silent_service {
+                outage.get_or_insert(Outage::of_service(&service, name));
             }
             if let Some(mishap) = mishap {
                 driver.handle_mishap(node, mishap);
@@ -237,34 +254,8 @@ impl LiveCluster {
         let merged = journal::merged(journals, zero, &exchanges);
         run.count_observed(&merged);
         run.journal.merge(merged);
-        if let Some(who) = disconnected {
-            note_outage(&mut run, &expected, &who);
-        }
-        Ok(run)
+        Ok((run, outage))
     }
-}
-
-/// Returns the problem of a run that no node is to blame for.
-fn of_cluster(text: String) -> Problem {
-    Problem {
-        node: None,
-        kind: out_of_reach(text),
-        stderr: Vec::new(),
-        log: None,
-    }
-}
-
-/// Notes a lost connection. Nodes that cope with it keep their verdict, and others are not blamed, because no
-/// fault asked for that loss.
-fn note_outage(run: &mut Run, expected: &Expectations, who: &str) {
-    let text = format!("{who} dropped the messages in flight when it lost its connection to NATS");
-    if check_run(run, expected).validity == Validity::True {
-        return run.doubts.push(text);
-    }
-    run.lacks_final_phase = true;
-    run.problem.get_or_insert(of_cluster(format!(
-        "{text}: see the log of the server, and raise its `max_pending` if the log names a slow consumer"
-    )));
 }
 
 /// The engine, and the connections to the nodes and their carriers.

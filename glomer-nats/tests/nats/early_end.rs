@@ -18,14 +18,15 @@ struct LongTest {
 
 impl LongTest {
     fn start(server: &Server) -> LongTest {
-        LongTest::lasting(server, "600")
+        LongTest::with(server, "--time-limit 600")
     }
 
-    fn lasting(server: &Server, seconds: &str) -> LongTest {
+    fn with(server: &Server, options: &str) -> LongTest {
         let folder = TempDir::new().unwrap();
         let mut command = glomer_nats(&["test", "--server", &server.url(), "--cluster", "test"]);
         command
-            .args(["-w", "echo", "--time-limit", seconds, "--rate", "30"])
+            .args(["-w", "echo", "--rate", "30"])
+            .args(options.split(' '))
             .current_dir(&folder);
         LongTest {
             command: Running::of(command),
@@ -224,7 +225,7 @@ fn a_lost_connection_fails_neither_a_run_that_survives_it_nor_a_node() {
             &["n1"],
             &scripted("", &disconnect.replace("ECHO", echo)),
         );
-        let mut test = LongTest::lasting(&server, "2");
+        let mut test = LongTest::with(&server, "--time-limit 2");
         assert_eq!(test.command.ends(), Some(code));
         test.command.prints("when it lost its connection to NATS");
     }
@@ -258,6 +259,51 @@ fn a_schedule_of_other_nodes_is_refused() {
     let output = test(&server, &format!("--schedule {}", file.path().display()));
     assert!(
         output.code == 255 && output.stderr.contains("has n1,n2"),
+        "{output:?}"
+    );
+}
+
+#[test]
+fn a_node_is_not_blamed_for_a_service_that_does_not_answer() {
+    for (options, code) in [
+        ("--time-limit 7", 0),
+        ("--time-limit 7 --availability total", 255),
+    ] {
+        let Some(server) = Server::start() else {
+            return;
+        };
+        // The client gets no reply, as if the node waited for the service.
+        let script = "send('lin-kv', type='read', key=1, msg_id=1); body['msg_id'] = 0";
+        let _nodes = carriers(&server, &["n1"], &scripted("", script));
+        let mut test = LongTest::with(&server, options);
+        assert_eq!(test.command.ends(), Some(code));
+        test.command
+            .prints("service lin-kv did not answer a request of n1");
+    }
+}
+
+#[test]
+fn a_node_must_start_within_the_given_timeout() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let program = scripted("print('began', file=sys.stderr); signal.pause()", "");
+    let node = carrier(&server, "n1", "n1", &[], &program);
+    node.prints("began");
+    LongTest::with(&server, "--init-timeout 12").ends_with("within 12");
+}
+
+#[test]
+fn a_test_keeps_a_bounded_part_of_the_journals() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    // The carrier keeps all 30 MB, which are more than the share of one of four nodes.
+    let script = "me == 'n1' and [send('lin-kv', type='x', data='x' * 500) for _ in range(45_000)]";
+    let _nodes = carriers(&server, &["n1", "n2", "n3", "n4"], &scripted(script, ""));
+    let output = test(&server, "-w echo --init-timeout 60");
+    assert!(
+        output.code == 0 && output.stderr.contains("the journal of n1 is incomplete"),
         "{output:?}"
     );
 }

@@ -12,14 +12,21 @@ use super::run::Run;
 use crate::faults::Needs;
 use crate::faults::plan::Plan;
 use crate::internal::ScheduleStrikes;
+use crate::outcome::case::Case;
 
 /// Nodes in real time that another crate runs.
 pub trait RemoteNodes: Sync {
-    /// Runs a plan with these nodes until it is over or interrupted.
+    /// Runs the plan of a case with these nodes until it is over or interrupted.
     ///
     /// # Errors
     /// If the nodes do not fit the plan, or cannot be reached.
-    fn run(&self, plan: Plan, interrupt: &AtomicBool, progress: &mut Progress) -> io::Result<Run>;
+    fn run(
+        &self,
+        case: &Case,
+        plan: Plan,
+        interrupt: &AtomicBool,
+        progress: &mut Progress,
+    ) -> io::Result<Run>;
 }
 
 /// The nodes of a command.

@@ -201,7 +201,7 @@ impl Job<'_> {
             (Progress::new(true), &self.interrupt, self.output.log_stderr);
         match (self.nodes, case.turn_latency_of(&plan)) {
             (NodeKind::Remote(nodes), _) => {
-                nodes.run(plan, interrupt, progress.unwrap_or(&mut quiet))
+                nodes.run(case, plan, interrupt, progress.unwrap_or(&mut quiet))
             }
             (NodeKind::Processes(launch), None) => processes::run(
                 plan,

@@ -1,0 +1,60 @@
+//! Follows the requests of a node to services during a test. Simulated services answer each request, so a node
+//! is not to blame if a real one does not.
+
+use std::collections::HashMap;
+use std::time::Duration;
+
+use serde::Deserialize;
+
+use super::message::Envelope;
+use crate::subject::SERVICES;
+
+/// Time after which a request without a reply counts as lost.
+const OVERDUE: Duration = Duration::from_secs(5);
+
+/// Maximum number of open requests. A service drops requests long before that.
+const MOST: usize = 100_000;
+
+/// The time of each request without a reply, by its service and its `msg_id`.
+#[derive(Default)]
+pub(super) struct ServiceCalls(HashMap<(&'static str, u64), Duration>);
+
+#[derive(Deserialize)]
+struct Ids {
+    msg_id: Option<u64>,
+    in_reply_to: Option<u64>,
+}
+
+impl ServiceCalls {
+    pub(super) fn sent(&mut self, now: Duration, message: &Envelope<'_>) {
+        if let Some(key) = key(&message.dest, message, |it| it.msg_id)
+            && self.0.len() < MOST
+        {
+            self.0.insert(key, now);
+        }
+    }
+
+    /// Notes a message before a fault drops or delays it.
+    pub(super) fn arrived(&mut self, message: &Envelope<'_>) {
+        if let Some(key) = key(&message.src, message, |it| it.in_reply_to) {
+            self.0.remove(&key);
+        }
+    }
+
+    /// Returns a service that has lost a request.
+    pub(super) fn silent(&self, now: Duration) -> Option<String> {
+        let lost = self.0.iter().filter(|(_, sent)| **sent + OVERDUE <= now);
+        lost.map(|((service, _), _)| *service)
+            .min()
+            .map(str::to_owned)
+    }
+}
+
+fn key(
+    name: &str,
+    message: &Envelope<'_>,
+    id: fn(Ids) -> Option<u64>,
+) -> Option<(&'static str, u64)> {
+    let service: &str = SERVICES.into_iter().find(|it| *it == name)?;
+    Some((service, id(serde_json::from_str(message.body.get()).ok()?)?))
+}
