@@ -72,7 +72,7 @@ fn a_run_that_cannot_become_smaller_has_its_diagram_and_its_command() {
         "test -w broadcast --clock virtual --schedule lost.json",
     );
     for part in [
-        "No smaller run fails in the same way (1 operation, 1 fault).\nWhy: value ",
+        "Found no smaller run that fails in the same way (1 operation, 1 fault).\nWhy: value ",
         ": dropped by a partition",
         "\nTo repeat this run:\n",
     ] {

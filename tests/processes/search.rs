@@ -180,7 +180,18 @@ fn a_value_that_is_lost_after_the_cut_breaks_a_promise() {
     place.node(&[(add, &format!("now > 5e9 and held.clear(); {add}"))]);
     let (code, text) = glomer(&place, &format!("{TEST} --probes true --no-shrink"));
     assert!(code == Some(1) && text.contains(" is lost"), "{text}");
-    let (_, text) = glomer(&place, "check store/latest --report page");
+    for line in [
+        "check store/latest --report page",
+        "check store/latest --availability 0.1 --report page",
+        "explain page",
+    ] {
+        let (code, text) = glomer(&place, line);
+        assert!(
+            code == Some(1) && text.contains(" is lost"),
+            "{line}: {text}"
+        );
+    }
+    let (_, text) = glomer(&place, "check store/latest/history.edn");
     assert!(
         text.contains("with its nodes and probes, was invalid"),
         "{text}"

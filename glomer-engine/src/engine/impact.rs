@@ -109,7 +109,7 @@ impl FaultUse {
             Some(Awaited::OneMessage) => "it met no message of its type on its link",
             Some(Awaited::Write) => "it met no write to a disk",
             Some(Awaited::Crash) => {
-                "no node was killed with a write that its disk had lied about; the fault needs `Kill`"
+                "no node was killed with a write that its disk had lied about; the fault needs `Kill` at that time"
             }
         }
     }

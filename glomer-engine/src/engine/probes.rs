@@ -12,7 +12,7 @@ use super::epilogue::{Late, Stuck};
 use super::problem::Problem;
 use super::{Engine, Phase, nanos};
 use crate::history::OpType;
-use crate::verdict::Validity;
+use crate::verdict::{Validity, Verdict};
 use crate::workloads::answer::Answer;
 use crate::workloads::{Asks, Unseen};
 
@@ -308,19 +308,25 @@ impl Engine {
                 {
                     let verdict = self.workload.check(Vec::new());
                     // A probe's write that never shows is a lack of progress. The loss of an older one is more.
-                    let mut origins = verdict
-                        .reasons()
-                        .iter()
-                        .filter_map(|it| it.operations().first());
                     let counts: bool = !is_stuck
                         || !self.workload.has_final_phase()
-                        || origins.any(|index| *index < self.history.0.len());
+                        || self.has_lost_old_write(&verdict);
                     self.epilogue.refuted =
                         Some(verdict).filter(|it| counts && it.validity() == Validity::False);
                 }
                 Phase::Over
             }
         }
+    }
+
+    /// Returns whether the last reads lack a write from before the cut.
+    fn has_lost_old_write(&self, verdict: &Verdict) -> bool {
+        let mut writes = verdict
+            .reasons()
+            .iter()
+            .filter_map(|it| it.operations().first());
+        let mut unseen = (0..self.threads.count()).filter_map(|it| self.workload.unseen(it));
+        writes.any(|index| *index < self.history.0.len()) || unseen.any(|it| it.has_old_write)
     }
 
     /// Checks the history again, if the repeated reads may change its verdict.

@@ -8,6 +8,7 @@ use glomer_runtime::sim::Delivery;
 use super::plan::{Fault, Plan, Strike};
 use super::schedule::{Meaning, NamedEffect, PlannedFault, Schedule};
 use super::schedule_check::ScheduleError;
+use super::{FailingDisk, Faults, LyingDisk, SlowDisk};
 
 impl Schedule {
     /// Creates the schedule of a run that starts. The run adds its operations and faults.
@@ -59,8 +60,8 @@ impl Schedule {
         let workload = &plan.workload;
         if self.workload != workload.name() {
             let problem = format!(
-                "the schedule is for workload {}, not {workload}; add -w {}",
-                self.workload, self.workload
+                "the schedule is for workload {}, not {workload}; choose that workload",
+                self.workload
             );
             return Err(ScheduleError::new("workload", problem));
         }
@@ -113,6 +114,7 @@ pub trait ScheduleStrikes {
 impl ScheduleStrikes for Schedule {
     fn strikes(&self, plan: &Plan) -> Result<Vec<TimedStrike>, ScheduleError> {
         let nodes = self.node_indices();
+        let of_disks = Faults::from((FailingDisk, LyingDisk, SlowDisk));
         let mut strikes = Vec::new();
         for (index, planned) in self.faults.iter().enumerate() {
             if !planned.is_fault() {
@@ -120,7 +122,7 @@ impl ScheduleStrikes for Schedule {
             }
             let invalid = |problem| ScheduleError::at("faults", index, problem);
             let name = planned.fault.as_str();
-            let fault = match plan.faults.named(name) {
+            let fault = match plan.faults.named(name).or(of_disks.named(name)) {
                 Some(fault) => fault.clone(),
                 None => replayed(name).map_err(|error| {
                     invalid(format!(

@@ -47,6 +47,8 @@ pub struct Unseen {
     pub(crate) example: Option<String>,
     /// Whether the workload promises that the thread's node shows them.
     pub(crate) is_promised: bool,
+    /// Whether one of them is older than the probes, for a checker whose reasons cannot name the lost write.
+    pub(crate) has_old_write: bool,
 }
 
 impl Unseen {
@@ -55,6 +57,7 @@ impl Unseen {
         count: u64::MAX,
         example: None,
         is_promised: true,
+        has_old_write: false,
     };
 
     pub(super) fn new(count: u64, example: String) -> Unseen {
@@ -62,6 +65,7 @@ impl Unseen {
             count,
             example: Some(example),
             is_promised: true,
+            has_old_write: false,
         }
     }
 }

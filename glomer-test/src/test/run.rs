@@ -106,8 +106,14 @@ impl Test {
             case.rules.role = Role::Replay;
             warnings = self.case.replaced(&plan, schedule, &recorded, Style::Calls);
             warnings.extend(case.lacking(&recorded, self.has_always, Style::Calls));
-            let other = chosen_seed().filter(|it| *it != schedule.seed && self.seeds.is_none());
-            warnings.extend(other.map(|seed| format!("GLOMER_SEED={seed} replaces the seed {} of the schedule, so its failure may not recur", schedule.seed)));
+            let (source, has_seed): (&str, bool) = match (chosen_seed(), &self.seeds) {
+                (_, Some(seeds)) => ("`seeds`", seeds.contains(&schedule.seed)),
+                (chosen, None) => ("GLOMER_SEED", chosen.is_none_or(|it| it == schedule.seed)),
+            };
+            if !has_seed {
+                let seed: u64 = schedule.seed;
+                warnings.push(format!("{source} replaces the seed {seed} of the schedule, so its failure may not recur"));
+            }
         }
         case.nodes.get_or_insert_with(|| numbered_nodes(0..5));
         case.delivery.get_or_insert(DeliveryOrder::OnTime);

@@ -207,7 +207,7 @@ fn by_function(operations: &[Pair<'_>]) -> Markup {
         div.scroll {
             table.figures {
                 thead { tr {
-                    th { "function" }
+                    th { "kind" }
                     @for name in ["count", "ok", "info", "fail", "median", "p95", "p99", "max"] {
                         th.figure { (name) }
                     }
@@ -325,8 +325,8 @@ pub(super) fn history(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
         }
         form.filter.toolbar {
             input type="search" name="text" placeholder="Filter, such as 42" aria-label="Filter by text";
-            select name="f" aria-label="Function" {
-                option value="" { "every function" }
+            select name="f" aria-label="Kind of operation" {
+                option value="" { "every kind" }
                 @for name in names { option value=(name) { (name) } }
             }
             select name="outcome" aria-label="Outcome" {
@@ -340,7 +340,7 @@ pub(super) fn history(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
         div.scroll.table-view tabindex="0" {
             table {
                 thead { tr {
-                    th.figure { "operation" } th.figure { "time" } th { "client" } th { "function" }
+                    th.figure { "operation" } th.figure { "time" } th { "client" } th { "kind" }
                     @if has_keys { th { "key" } }
                     th { "value" } th { "outcome" } th.figure { "latency" }
                 } }

@@ -238,3 +238,20 @@ fn wipes_are_counted() {
         .run::<super::EchoNode>()
         .assert_valid();
 }
+
+#[test]
+fn a_schedule_brings_its_faults_of_disks_and_its_seed() {
+    let test = g_set((LyingDisk, SlowDisk, FailingDisk, Kill));
+    let tests = test.shrink(secs(0)).run::<DiskSet>();
+    let failed: &Tested = tests.refused().unwrap();
+    let replay = || {
+        Test::new(GSet::default())
+            .schedule(failed.run.schedule.clone())
+            .shrink(secs(0))
+    };
+    let again = replay().run::<DiskSet>();
+    assert_eq!(again.refused().unwrap().run.history, failed.run.history);
+    assert!(!again.warnings().concat().contains("replaces the seed"));
+    let warnings: String = replay().seeds([99]).run::<DiskSet>().warnings().concat();
+    assert!(warnings.contains("`seeds` replaces the seed"), "{warnings}");
+}

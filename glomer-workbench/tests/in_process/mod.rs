@@ -1,5 +1,6 @@
 //! Runs workloads against nodes in this process with the public type `Test`.
 
+mod after_cut;
 mod diagrams;
 mod disks;
 mod exhaustive;

@@ -133,7 +133,7 @@ fn an_invalid_schedule_is_rejected_with_a_reason() {
         (
             r#""echo", "seed""#,
             r#""kafka", "seed""#,
-            "the schedule is for workload kafka, not echo; add -w kafka",
+            "the schedule is for workload kafka, not echo; choose that workload",
         ),
         (
             r#""seed": 3,"#,

@@ -14,12 +14,29 @@ use crate::history::typed::{Operation, Outcome};
 pub(crate) struct CounterReads {
     acknowledged: i128,
     indeterminate: Vec<i128>,
+    /// The acknowledged additions of the probes.
+    probes: Vec<i128>,
+    /// Like `possible`, if each of these may be missing.
+    possible_without_probes: OnceCell<Option<Vec<(i128, i128)>>>,
     /// The ranges of correct sums; `None` if they are too many.
     possible: OnceCell<Option<Vec<(i128, i128)>>>,
     /// Whether a node may still lack a negative addition. Otherwise, waiting repairs no sum that is too high.
     may_fall: bool,
     /// The last read of each thread since the last addition.
     reads: FxHashMap<usize, Edn>,
+}
+
+impl CounterReads {
+    fn lacks_only_probes(&self, read: i128) -> bool {
+        let old: i128 = self.acknowledged - self.probes.iter().sum::<i128>();
+        let sums = self
+            .possible_without_probes
+            .get_or_init(|| possible_sums(old, &[&self.indeterminate[..], &self.probes].concat()));
+        sums.as_ref().is_none_or(|all| {
+            all.iter()
+                .any(|(least, most)| (*least..=*most).contains(&read))
+        })
+    }
 }
 
 impl Readback<AddOrRead, Edn> for CounterReads {
@@ -30,8 +47,12 @@ impl Readback<AddOrRead, Edn> for CounterReads {
                     Some(_) => self.acknowledged += i128::from(*delta),
                     None => self.indeterminate.push((*delta).into()),
                 }
+                if stage == Stage::Probe && operation.output().is_some() {
+                    self.probes.push((*delta).into());
+                }
                 self.may_fall = stage == Stage::Main && (self.may_fall || *delta < 0);
                 self.possible.take();
+                self.possible_without_probes.take();
                 self.reads.clear();
             }
             (AddOrRead::Read, Outcome::Ok(sum)) if stage == Stage::Final => {
@@ -56,7 +77,10 @@ impl Readback<AddOrRead, Edn> for CounterReads {
         let distance: u64 = u64::try_from(read.abs_diff(sum)).ok().filter(|_| lags)?;
         Some((
             AddOrRead::Read,
-            Unseen::new(distance, format!("a part of the sum {sum}")),
+            Unseen {
+                has_old_write: !self.lacks_only_probes(read),
+                ..Unseen::new(distance, format!("a part of the sum {sum}"))
+            },
         ))
     }
 }

@@ -40,8 +40,8 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     if let Some(dir) = &args.report {
         page::require_free(dir)?;
     }
-    if let Some(dir) = stored::run_of(args)? {
-        return stored::check(&dir, args, workloads);
+    if let Some((dir, tested)) = stored::run_of(args, workloads)? {
+        return stored::check(&dir, &tested, args);
     }
     let file = history_in(&args.history)?;
     if file != args.history {

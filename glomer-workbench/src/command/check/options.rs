@@ -114,8 +114,8 @@ impl Args {
         self.has_default_models = source == Some(ValueSource::DefaultValue);
     }
 
-    /// Returns whether an option other than the workload changes the check, or asks for a page.
-    pub(super) fn asks_more_than_a_verdict(&self) -> bool {
+    /// Returns whether an option other than the workload changes the check.
+    pub(super) fn changes_the_check(&self) -> bool {
         self.availability.is_some()
             || !self.has_default_models
             || self.total_amount.is_some()
@@ -125,7 +125,6 @@ impl Args {
             || self.strict
             || !self.field.is_empty()
             || !self.word.is_empty()
-            || self.report.is_some()
     }
 
     /// Adds the options of the run in a folder that the user did not give, and prints them.

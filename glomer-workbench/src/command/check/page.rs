@@ -14,6 +14,7 @@ use crate::objects::Object;
 use crate::outcome::checks::verdicts::Verdicts;
 use crate::outcome::explanation::Explanation;
 use crate::outcome::results::Results;
+use crate::outcome::results::tested::Tested;
 use crate::report::store;
 use crate::report::summary::RunSummary;
 use crate::report::{ReportInput, save, stand_in};
@@ -92,6 +93,27 @@ impl Page<'_> {
         save::run(dir, &input, &summary)?;
         Ok(dir.join("index.html"))
     }
+}
+
+/// Writes the operations and the verdict of the run in `dir` to `into`, and returns the path of the page.
+pub(super) fn write_run(into: &Path, dir: &Path, tested: &Tested) -> io::Result<PathBuf> {
+    let (workload, history) = (tested.plan.workload.name(), &tested.run.history);
+    let summary = RunSummary {
+        options: vec![(CHECKED.to_owned(), dir.display().to_string())],
+        ..RunSummary::of_results(
+            workload,
+            &tested.plan.setting.nodes,
+            history,
+            &tested.results,
+        )
+    };
+    store::make_dir(into)?;
+    save::run(
+        into,
+        &ReportInput::of(tested, &summary.options, ""),
+        &summary,
+    )?;
+    Ok(into.join("index.html"))
 }
 
 /// Returns reasons that cite the file, and keep the numbers by which the page links operations.

@@ -4,7 +4,7 @@ use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use super::{Args, shown};
+use super::{Args, page, shown};
 use crate::command::stored;
 use crate::command::stored::settings;
 use crate::command::terminal::brief::Paint;
@@ -15,37 +15,55 @@ use crate::history::History;
 use crate::internal::Workloads;
 use crate::outcome::checks::verdicts::Verdicts;
 use crate::outcome::judge::ending::{Ending, Reader};
+use crate::outcome::judge::finding::Finding;
+use crate::outcome::results::tested::Tested;
 use crate::outcome::search::summary::Summary;
 use crate::report::save::HISTORIES;
 use crate::report::store;
 use crate::verdict::{Validity, Verdict};
 
-/// Returns the folder of the run if the user asks for nothing but its verdict.
+/// Returns the run and its folder, unless the user asks for another check of its history.
 ///
 /// # Errors
-/// If the run is half-written, or its schedule is damaged.
-pub(super) fn run_of(args: &Args) -> io::Result<Option<PathBuf>> {
+/// If the run is half-written, or one of its files is missing, cut or damaged.
+pub(super) fn run_of(args: &Args, workloads: &Workloads) -> io::Result<Option<(PathBuf, Tested)>> {
     let folders = [args.history.clone(), args.history.join("latest")];
     let Some(dir) = folders.into_iter().find(|dir| stored::is_run(dir)) else {
         return Ok(None);
     };
     store::require_finished(&dir)?;
-    if !stored::is_scheduled(&dir) || args.asks_more_than_a_verdict() {
+    if !stored::is_scheduled(&dir) {
         return Ok(None);
     }
-    let is_of_run = match &args.workload {
-        Some(given) => *given == settings::schedule(&dir)?.schedule.workload,
-        None => true,
-    };
-    Ok(is_of_run.then_some(dir))
+    if let Some(given) = &args.workload
+        && *given != settings::schedule(&dir)?.schedule.workload
+    {
+        return Ok(None);
+    }
+    let tested: Tested = stored::load(&dir, None, workloads, None)?.tested;
+    if args.changes_the_check() {
+        let stays = |failure: &Finding| match failure {
+            Finding::Rejected { .. } => false,
+            // The run checked its probes with its own models.
+            Finding::Stored(_) => args.has_default_models,
+            _ => true,
+        };
+        if tested.ending() != Ending::Invalid || !tested.failures().any(stays) {
+            return Ok(None);
+        }
+        print_error(&format!(
+            "Warning: this run is invalid with any options, so yours have no effect. To check only its history, name {}.",
+            dir.join(HISTORIES[0]).display()
+        ));
+    }
+    Ok(Some((dir, tested)))
 }
 
 /// Prints the verdict that `glomer explain` gives to the run in `dir`, in the form of `glomer check`.
 ///
 /// # Errors
-/// If a file of the run is missing, cut or damaged.
-pub(super) fn check(dir: &Path, args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
-    let tested = stored::load(dir, None, workloads, None)?.tested;
+/// If the results or the page cannot be written.
+pub(super) fn check(dir: &Path, tested: &Tested, args: &Args) -> io::Result<ExitCode> {
     let (results, workload) = (&tested.results, &tested.plan.workload);
     print_error(&format!(
         "Checking {} as a run of {workload}, with its options",
@@ -67,11 +85,17 @@ pub(super) fn check(dir: &Path, args: &Args, workloads: &Workloads) -> io::Resul
             print_error(text);
         }
     }
-    let summary = Summary::of(&tested);
+    let summary = Summary::of(tested);
     if is_for_person {
         print(&Paint::of_stdout().closing(&summary))?;
     } else if let (Ending::Valid, Some(caveat)) = (summary.ending(), summary.caveat()) {
         print_error(&Ending::Valid.closing(Some(&caveat), Reader::Script));
+    }
+    if let Some(into) = &args.report {
+        print_error(&format!(
+            "Full report: {}",
+            page::write_run(into, dir, tested)?.display()
+        ));
     }
     Ok(tested.ending().exit_code())
 }

@@ -1,0 +1,44 @@
+//! A counter that goes wrong only during the probes.
+
+use glomer_runtime::prelude::*;
+use glomer_runtime::sim::{Program, secs};
+use glomer_workbench::workloads::GCounter;
+use glomer_workbench::{Test, Tests};
+
+struct Counter {
+    sum: i64,
+    /// Returns the new sum after the addition of a probe.
+    on_probe: fn(i64, i64) -> i64,
+}
+
+#[handler("add")]
+fn add(counter: &mut Counter, cx: &Context, delta: i64) {
+    counter.sum = match cx.now() > secs(5) {
+        true => (counter.on_probe)(counter.sum, delta),
+        false => counter.sum + delta,
+    };
+}
+
+#[handler("read", reply = "value")]
+fn read(counter: &Counter) -> i64 {
+    counter.sum
+}
+
+fn run(on_probe: fn(i64, i64) -> i64) -> Tests {
+    let test = Test::new(GCounter).nodes(1).rate(20.0).time_limit(secs(2));
+    test.seeds([0])
+        .shrink(secs(0))
+        .run_programs(|_| Program::with(move |_| Counter { sum: 0, on_probe }))
+}
+
+#[test]
+fn losing_old_additions_breaks_a_promise() {
+    assert!(run(|_, delta| delta).refused().is_some());
+}
+
+#[test]
+fn never_showing_a_probe_is_a_lack_of_progress() {
+    let tests: Tests = run(|sum, _| sum);
+    assert!(tests.warnings().concat().contains("n0 is stuck on a write"));
+    tests.assert_valid();
+}
