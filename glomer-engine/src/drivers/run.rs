@@ -192,7 +192,9 @@ impl Run {
             .iter()
             .filter(|(name, _)| !choices.contains_key(*name));
         self.warnings.extend(unused.map(|(name, value)| {
-            format!("`{name}` = {value} has no effect, because no node offered it to `choose`")
+            format!(
+                "`{name}` = {value} has no effect, because no node offered this value to `choose`"
+            )
         }));
         self.schedule.add_choices(&choices);
         self.choices = choices;

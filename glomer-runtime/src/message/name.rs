@@ -156,7 +156,7 @@ impl fmt::Display for NodeNameError {
             )?,
             NameProblem::Folder => write!(f, "the name {text:?} is that of a folder")?,
             NameProblem::Client => {
-                write!(f, "the name {text:?} is reserved for clients, as is c0")?;
+                write!(f, "the name {text:?} is reserved for clients")?;
             }
             NameProblem::Reserved => write!(
                 f,

@@ -65,6 +65,7 @@ mod tests {
             .rate(10.0)
             .time_limit(secs(20))
             .nemesis((Partition, Loss, Duplicate))
+            .recovery_time(secs(10))
             .seeds(0..20)
             .run::<State>()
             .assert_valid();
