@@ -62,6 +62,8 @@ pub(super) struct Ledger {
     pub(super) updates: BTreeMap<Variable, Rc<Update>>,
     /// The holdings behind each save and each request.
     bytes: BTreeMap<Variable, Holdings>,
+    /// The node of each id. A node uses an id again if a kill lost all that it did with it.
+    ids: BTreeMap<u64, usize>,
 }
 
 impl Ledger {
@@ -86,6 +88,14 @@ impl Ledger {
         }
     }
 
+    /// Returns whether this call would check a value.
+    pub(super) fn is_checked(&self, call: &Call) -> bool {
+        match call {
+            Call::At(node, method) => *method == Method::Value && self.nodes[node].is_complete(),
+            Call::Converge => true,
+        }
+    }
+
     pub(super) fn has_applied(&self, node: usize, update: Variable) -> bool {
         self.nodes[&node].applied.has(self.updates[&update].index)
     }
@@ -107,6 +117,11 @@ impl Ledger {
                 if !self.bytes.contains_key(bytes) =>
             {
                 Err("no earlier call returns these bytes")
+            }
+            Method::New { id } | Method::Load { id, .. }
+                if self.ids.get(id).is_some_and(|it| it != node) =>
+            {
+                Err("another node has used this id")
             }
             Method::New { .. } | Method::Load { .. } => Ok(()),
             _ if !self.nodes.contains_key(node) => Err("no earlier call creates this replica"),
@@ -146,6 +161,9 @@ impl Ledger {
                 .values_mut()
                 .for_each(|it| it.known.add_all(&known));
         };
+        if let Method::New { id } | Method::Load { id, .. } = method {
+            self.ids.insert(*id, *node);
+        }
         let holdings: &mut Holdings = self.nodes.entry(*node).or_default();
         match *method {
             Method::New { .. } => *holdings = Holdings::default(),

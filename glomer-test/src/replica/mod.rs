@@ -65,7 +65,8 @@
 //! also fails without copies, and in a stricter order. A panic of the library is such a failure, too.
 //!
 //! Checks 1, 3 and 4 skip a replica while it lacks an edit that came before one that it has, because a library
-//! may hold later edits back. A difference that lasts shows as soon as that edit arrives. The test fails if no
+//! may hold later edits back. They also skip it while an edit may have come only through a sync.
+//! A difference that lasts shows as soon as that edit arrives. The test fails if no
 //! edit changes a value.
 //!
 //! Invariants and aimed faults see the replica through [`ReplicaNode`].
@@ -200,23 +201,29 @@ pub enum Order {
 /// | `n0 = new(0)`, `n0 = load(3, b1)` | Gives the node `n0` a new replica. |
 /// | `u1 = n0.edit({"Add":7})` | Makes an edit from its JSON, or from its seed. |
 /// | `n1.apply(u1)` | Applies an update. |
-/// | `n1.value()` | Reads the value, and runs the checks 1, 3 and 4 of the [module](self). |
+/// | `n1.value()` | Reads the value, and runs the checks 1, 3 and 4 of the [module](self), unless they skip the replica. |
 /// | `b1 = n0.save()`, `b2 = n0.sync_request()`, `u2 = n1.sync_reply(b2)` | Calls these methods. |
-/// | `converge()` | Lets all replicas sync until nothing changes, and runs the checks 2 and 4. |
+/// | `converge()` | Lets all replicas sync until nothing changes for 10 rounds, and runs the checks 2 and 4. |
 ///
 /// `//` begins a comment.
 ///
 /// # Panics
-/// If a check fails, the library panics, or a line is not a call that [`Replica::ORDER`] allows.
+/// If a check fails or cannot decide, the library panics, or a line is not a call that [`Replica::ORDER`] allows.
 #[track_caller]
 pub fn replay<R: Replica<E>, E: DeserializeOwned>(calls: &str) {
     let mut replicas = Replicas::<R, E>::new();
+    // A list has few values, so each can take longer than in a run.
+    replicas.most_answers = 1 << 14;
+    let mut ends_with_check: bool = false;
     let lines = calls.lines().map(str::trim);
     for (number, line) in (1..).zip(lines.filter(|it| !it.is_empty() && !it.starts_with("//"))) {
         let call =
             calls::parse(line).ok_or("the documentation of `replay` lists the forms of a call");
         match call.and_then(|call| replicas.ledger.allows(&call, R::ORDER).map(|()| call)) {
-            Ok(call) => replicas.call(call),
+            Ok(call) => {
+                ends_with_check = replicas.ledger.is_checked(&call);
+                replicas.call(call);
+            }
             Err(why) => panic!("call {number} of the list is not valid: {why}\n  {line}"),
         }
         if let Some(failure) = &replicas.failure {
@@ -228,4 +235,15 @@ pub fn replay<R: Replica<E>, E: DeserializeOwned>(calls: &str) {
         !replicas.calls.is_empty(),
         "the list has no call; paste the one that a failure printed"
     );
+    assert!(
+        replicas.unsure_checks == 0,
+        "the list shows nothing: `check_value` fails, but asks about too many pairs of which only the library \
+         knows whether one `saw` the other; remove some edits"
+    );
+    if !ends_with_check {
+        eprintln!(
+            "Warning: the last call of the list checks no value, so it can only show a panic; to check one, end with \
+             `value()` of a replica that has applied each edit that it knows, or with `converge()`"
+        );
+    }
 }

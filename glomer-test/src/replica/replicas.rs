@@ -2,7 +2,7 @@
 //! they agree.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use glomer_runtime::sim::catch_failure;
@@ -16,10 +16,10 @@ use super::failure::{Failure, Kind};
 use super::ledger::{Holdings, Ledger, Update};
 use super::{Applied, Replica};
 
-/// `converge` gives up after one round of syncs for each edit, and this many more.
-const SPARE_ROUNDS: usize = 10;
+/// `converge` ends after this many rounds in a row without a new request or reply. A library may throttle its syncs.
+const IDLE_ROUNDS: usize = 10;
 
-/// Maximum number of combinations of [`Answers`] for one value.
+/// Maximum number of combinations of [`Answers`] for one value of a run.
 const MOST_ANSWERS: usize = 32;
 
 /// The replicas of all nodes of a run or of a list.
@@ -40,6 +40,7 @@ pub(super) struct Replicas<R: Replica<E>, E> {
     first: BTreeMap<Bits, (usize, Rc<R::Value>)>,
     /// Each edit with its JSON.
     edits: Vec<(E, Rc<str>, Rc<Update>)>,
+    pub(super) most_answers: usize,
     /// Number of failures of `check_value` that did not count.
     pub(super) unsure_checks: usize,
     /// Whether the replicas differed after the faults only because updates had not arrived yet.
@@ -61,6 +62,7 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
             saved: BTreeMap::new(),
             first: BTreeMap::new(),
             edits: Vec::new(),
+            most_answers: MOST_ANSWERS,
             unsure_checks: 0,
             is_late: false,
             offers: BTreeMap::new(),
@@ -212,7 +214,7 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
             return Ok(());
         }
         let (answers, mut first) = (RefCell::default(), None);
-        for _ in 0..MOST_ANSWERS {
+        for _ in 0..self.most_answers {
             // Earlier calls may have drawn from an edit that is an `Rng`.
             for (edit, json, _) in &mut self.edits {
                 *edit = read_edit(json).map_err(|it| Failure::new(Kind::Adapter, it))?;
@@ -273,11 +275,12 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
         }
     }
 
-    /// Lets each replica sync with each other one until a round repeats, because a reply may bring only a part.
+    /// Lets each replica sync with each other one until the rounds repeat, because a reply may bring only a part.
     fn converge(&mut self) -> Result<(), Failure> {
         let nodes: Vec<usize> = self.of_node.keys().copied().collect();
-        let mut last: Vec<(Vec<u8>, String)> = Vec::new();
-        for _ in 0..self.edits.len() + SPARE_ROUNDS {
+        let (mut rounds, mut idle) = (BTreeSet::new(), 0);
+        // Requests with a counter never repeat.
+        while idle < IDLE_ROUNDS && rounds.len() < 2 * self.edits.len() + IDLE_ROUNDS {
             let mut round = Vec::new();
             for node in &nodes {
                 for peer in nodes.iter().filter(|peer| *peer != node) {
@@ -291,10 +294,7 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
                 self.values
                     .insert(*node, Rc::new(self.of_node[node].value()));
             }
-            if round == last {
-                break;
-            }
-            last = round;
+            idle = if rounds.insert(round) { 0 } else { idle + 1 };
         }
         self.compare()?;
         let first = self

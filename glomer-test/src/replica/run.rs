@@ -139,8 +139,8 @@ impl<R: Replica<E>, E: DeserializeOwned + 'static> Programs for Nodes<R, E> {
         let replicas = self.0.borrow();
         let Some(failure) = &replicas.failure else {
             if let count @ 1.. = replicas.unsure_checks {
-                run.warnings.push(format!("failures of `check_value` did not count ({count}), because it asks about many pairs of which only the \
-                     library knows whether one `saw` the other; ask only about edits that conflict, or lower the rate"));
+                run.warnings.push(format!("`check_value` could not judge some values ({count}), because only the library knows which of their \
+                     edits `saw` each other; correct libraries have such values, too, and a lower rate makes them rarer"));
             }
             if replicas.is_late {
                 run.doubts.push("the replicas agreed only after further syncs, because each sync brings so little".to_owned());

@@ -172,6 +172,7 @@ fn a_list_that_no_run_could_make_is_refused() {
     for (line, reason) in [
         ("n1.aply(u1)", "call 5 of the list is not valid"),
         ("n1.value() n0.value()", "the forms of a call"),
+        ("n2 = new(0)", "another node has used this id"),
         ("n2.value()", "no earlier call creates this replica"),
         ("n1.apply(u3)", "no earlier call returns this update"),
         ("n1 = load(4, b1)", "no earlier call returns these bytes"),
@@ -248,5 +249,41 @@ fn an_edit_that_json_would_change_is_refused() {
                 .run_replicas_with::<Sum, _>(move |_| Some(edit))
         };
         assert_eq!(std::panic::catch_unwind(run).is_ok(), edit.is_finite());
+    }
+}
+
+#[test]
+fn a_list_fails_if_no_answers_explain_a_value_or_too_many_remain() {
+    for (additions, said) in [(7, "fails the check"), (15, "shows nothing")] {
+        let add = |number: usize| format!("u{number} = n0.edit(1)\n");
+        // Only the library knows which of the earlier updates u99 has brought to n1.
+        let calls = format!(
+            "n0 = new(0)\nn1 = new(1)\n{}n1.apply(u99)\nu0 = n1.edit(1)\nn0.apply(u0)\nn0.value()",
+            String::from_iter((100 - additions..100).map(add))
+        );
+        assert_has(&panic_of(|| replay::<Curious, _>(&calls)), &[said]);
+    }
+}
+
+/// Its check asks what the last edit saw, and accepts no answer.
+struct Curious;
+
+impl Replica<u8> for Curious {
+    type Update = ();
+    type Value = ();
+
+    fn new(_: u64) -> Curious {
+        Curious
+    }
+
+    fn edit(&mut self, _: &u8) {}
+
+    fn apply(&mut self, (): ()) {}
+
+    fn value(&self) {}
+
+    fn check_value((): &(), edits: &[Applied<u8>]) {
+        let last = edits.last().unwrap();
+        panic!("{}", edits.iter().filter(|it| last.saw(it)).count());
     }
 }

@@ -1,5 +1,6 @@
 //! The checks of values that came through syncs.
 
+use std::cell::Cell;
 use std::collections::BTreeSet;
 
 use glomer_test::replica::{Applied, Replica, replay};
@@ -8,14 +9,15 @@ use glomer_test::{Test, Tests};
 use crate::or_set::calls_in;
 use crate::{BRIEFLY, assert_has, panic_of};
 
-/// A set that only grows. A sync brings at most `BATCH` members.
+/// A set that only grows. If it `IS_SLOW`, only every fifth sync brings a member.
 #[derive(Default)]
-struct Growing<const LOSES: bool, const BATCH: usize = 1000> {
+struct Growing<const LOSES: bool, const IS_SLOW: bool = false> {
     members: BTreeSet<u64>,
     has_synced: bool,
+    requests: Cell<u32>,
 }
 
-impl<const LOSES: bool, const BATCH: usize> Replica<u64> for Growing<LOSES, BATCH> {
+impl<const LOSES: bool, const IS_SLOW: bool> Replica<u64> for Growing<LOSES, IS_SLOW> {
     /// Members, and whether they come from a sync.
     type Update = (Vec<u64>, bool);
     type Value = BTreeSet<u64>;
@@ -44,9 +46,15 @@ impl<const LOSES: bool, const BATCH: usize> Replica<u64> for Growing<LOSES, BATC
     }
 
     fn sync_reply(&self, request: &[u8]) -> Self::Update {
+        self.requests.update(|it| it + 1);
+        let most: usize = if IS_SLOW {
+            self.requests.get().is_multiple_of(5).into()
+        } else {
+            usize::MAX
+        };
         let has: BTreeSet<u64> = serde_json::from_slice(request).unwrap();
         (
-            self.members.difference(&has).copied().take(BATCH).collect(),
+            self.members.difference(&has).copied().take(most).collect(),
             true,
         )
     }
@@ -77,10 +85,11 @@ fn an_edit_that_all_replicas_lose_only_after_a_sync_is_found() {
 
 #[test]
 fn a_slow_sync_is_not_blamed() {
-    let tests = search::<Growing<false, 1>>(30.0);
+    let tests = search::<Growing<false, true>>(10.0);
     assert_has(
         &tests.warnings().concat(),
         &["agreed only after further syncs"],
     );
     tests.assert_valid();
+    replay::<Growing<false, true>, _>("n0 = new(0)\nn1 = new(1)\nu1 = n0.edit(1)\nconverge()");
 }
