@@ -9,9 +9,6 @@ use serde::Deserialize;
 use super::message::Envelope;
 use crate::subject::SERVICES;
 
-/// Time after which a request without a reply counts as lost.
-const OVERDUE: Duration = Duration::from_secs(5);
-
 /// Maximum number of open requests. A service drops requests long before that.
 const MOST: usize = 100_000;
 
@@ -41,12 +38,10 @@ impl ServiceCalls {
         }
     }
 
-    /// Returns a service that has lost a request.
-    pub(super) fn silent(&self, now: Duration) -> Option<String> {
-        let lost = self.0.iter().filter(|(_, sent)| **sent + OVERDUE <= now);
-        lost.map(|((service, _), _)| *service)
-            .min()
-            .map(str::to_owned)
+    /// Returns the service and the age of the oldest open request.
+    pub(super) fn oldest(&self, now: Duration) -> Option<(String, Duration)> {
+        let ((service, _), sent) = self.0.iter().min_by_key(|(_, sent)| **sent)?;
+        Some(((*service).to_owned(), now.saturating_sub(*sent)))
     }
 }
 

@@ -71,8 +71,10 @@ pub(crate) struct NodeRecord {
     pub(crate) remarks: Remarks,
     pub(crate) mishap: Option<Mishap>,
     pub(crate) was_disconnected: bool,
-    /// A service that has not answered a request of the node.
-    pub(crate) silent_service: Option<String>,
+    /// The service and the age of the node's oldest request without a reply.
+    pub(crate) open_call: Option<(String, Duration)>,
+    #[serde(default)]
+    pub(crate) lacks_disk: bool,
 }
 
 /// The output of a node that is not in the journal, since the start of the run.
@@ -180,10 +182,11 @@ impl Carrier {
             remarks: self.remarks.lock().clone(),
             mishap: self.run.as_ref().and_then(|it| it.mishap.clone()),
             was_disconnected: self.run.as_ref().is_some_and(|it| it.was_disconnected),
-            silent_service: self
+            lacks_disk: self.disk.is_none(),
+            open_call: self
                 .run
                 .as_ref()
-                .and_then(|it| it.service_calls.silent(now)),
+                .and_then(|it| it.service_calls.oldest(now)),
         })
     }
 }

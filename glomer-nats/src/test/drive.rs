@@ -6,8 +6,9 @@ use std::time::{Duration, Instant, SystemTime};
 
 use async_nats::Message;
 use futures_util::StreamExt;
-use futures_util::future::{join_all, try_join_all};
+use futures_util::future::{join_all, pending, try_join_all};
 use glomer_workbench::faults::plan::Plan;
+use glomer_workbench::faults::{Fault, Kill};
 use glomer_workbench::internal::counted;
 use glomer_workbench::internal::drivers::RemoteNodes;
 use glomer_workbench::internal::drivers::node_errors::NodeErrors;
@@ -142,6 +143,7 @@ impl LiveCluster {
     ) -> Result<(Run, Option<Outage>)> {
         let carriers: &Carriers = &self.carriers;
         let connects = self.nats.connects();
+        let kills: bool = plan.faults.named(Kill.name()).is_some();
         let is_first: bool = !self.has_begun.swap(true, Ordering::Relaxed);
         let before = try_join_all(names.iter().map(|name| carriers.begin(name, is_first))).await?;
         for stream in services::streams_with_data(&self.nats, &self.cluster).await {
@@ -175,10 +177,16 @@ impl LiveCluster {
         };
         driver.watch();
         driver.engine.start(Duration::ZERO);
+        let mut stall: Option<Outage> = None;
+        let watch_server = async {
+            stall = Some(Outage::of_stall(&self.nats).await);
+            pending().await
+        };
         // Without a server, the driver may wait for ever to send a request.
         tokio::select! {
             done = driver.drive(&mut answers, progress) => done?,
             problem = self.disturbance(interrupt) => driver.engine.stop(problem),
+            () = watch_server => {}
         }
         // Nodes may go on writing to clients.
         drop(answers);
@@ -215,7 +223,7 @@ impl LiveCluster {
                 remarks,
                 mishap,
                 was_disconnected,
-                silent_service,
+                lacks_disk,
                 ..
             } = match after {
                 Ok(record) => record,
@@ -237,8 +245,8 @@ impl LiveCluster {
             if was_disconnected {
                 outage.get_or_insert(Outage::of_connection(&format!("the carrier of {name}")));
             }
-            if let Some(service) = silent_service {
-                outage.get_or_insert(Outage::of_service(&service, name));
+            if lacks_disk && kills {
+                driver.engine.warn(format!("{name} has no disk, unlike under `glomer test`, so a kill loses all its data; set GLOMER_DISK for its carrier"));
             }
             if let Some(mishap) = mishap {
                 driver.handle_mishap(node, mishap);
@@ -254,7 +262,12 @@ impl LiveCluster {
         let merged = journal::merged(journals, zero, &exchanges);
         run.count_observed(&merged);
         run.journal.merge(merged);
-        Ok((run, outage))
+        if outage.is_none() && stall.is_none() && !interrupt.load(Ordering::Relaxed) {
+            let of_nodes =
+                join_all(names.iter().map(|name| Outage::of_services(carriers, name))).await;
+            outage = of_nodes.into_iter().flatten().next();
+        }
+        Ok((run, outage.or(stall)))
     }
 }
 

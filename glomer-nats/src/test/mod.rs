@@ -28,9 +28,10 @@
 //! Errors that nodes log, lines that are not messages, and crashes count as under `glomer test`. A node that SIGKILL,
 //! SIGTERM, SIGINT or SIGHUP ends is only a doubt, and restarts. After a [drop](crate#delivery) that no fault asked for, or
 //! 10 s without a server, the run is not completed. A shorter outage is a doubt if the run is valid; any other run then
-//! counts as not completed. The same holds if a service leaves a request unanswered for 5 s.
+//! counts as not completed. The same holds if the server stalls for 2 s, or a service leaves a request unanswered for 5 s.
 //!
-//! `init` comes from `carrier` instead of a client such as `c0`, so a node may send to that name.
+//! `init` comes from `carrier` instead of a client such as `c0`, so a node may send to that name. A node without `GLOMER_DISK`
+//! has no disk. `seq-kv` is [never stale](crate::services#consistency), so only `glomer test` finds a node that relies on that.
 //!
 //! The history, the results and the report are those of `glomer test`. Their messages come from the carriers' journals,
 //! in the order of the Lamport clocks that carriers attach to messages. Requests and answers of the clients show by how

@@ -1,4 +1,6 @@
-//! A loss of messages that no fault asked for, and after which the run went on.
+//! A loss or a delay of messages that no fault asked for, and after which the run went on.
+
+use std::time::{Duration, Instant};
 
 use glomer_workbench::Tested;
 use glomer_workbench::faults::plan::Plan;
@@ -6,9 +8,20 @@ use glomer_workbench::internal::drivers::Run;
 use glomer_workbench::internal::engine::problem::Problem;
 use glomer_workbench::internal::outcome::case::Case;
 use glomer_workbench::verdict::Validity;
+use tokio::time::{sleep, timeout};
 
-use super::carriers::out_of_reach;
+use super::carriers::{Carriers, out_of_reach};
 use crate::Name;
+use crate::nats::Nats;
+
+/// Time after which a request to a service counts as lost.
+const OVERDUE: Duration = Duration::from_secs(5);
+
+/// Time without a reply after which the server counts as stalled.
+const STALL: Duration = Duration::from_secs(2);
+
+/// Time between two questions to the server or a carrier.
+const PAUSE: Duration = Duration::from_millis(100);
 
 pub(super) struct Outage {
     what: String,
@@ -25,10 +38,36 @@ impl Outage {
         }
     }
 
-    pub(super) fn of_service(service: &str, node: &Name) -> Outage {
+    /// Waits until the server stalls, which clients notice before the connection counts as lost.
+    pub(super) async fn of_stall(nats: &Nats) -> Outage {
+        while timeout(STALL, nats.round_trip()).await.is_ok() {
+            sleep(PAUSE).await;
+        }
         Outage {
-            what: format!("the service {service} did not answer a request of {node}"),
-            remedy: "start `glomer-nats services`, or lower --rate if its log names dropped messages",
+            what: format!(
+                "the server did not reply to the test for {} s",
+                STALL.as_secs()
+            ),
+            remedy: "see its log and the load of both machines",
+        }
+    }
+
+    /// Waits for the replies of services to the requests that a node has sent so far.
+    pub(super) async fn of_services(carriers: &Carriers, node: &Name) -> Option<Outage> {
+        let began = Instant::now();
+        loop {
+            let waited: Duration = began.elapsed();
+            // The run has its own doubt about a carrier that does not reply.
+            let (service, age) = carriers.reserve(node).await.ok()?.open_call?;
+            if age >= OVERDUE {
+                return Some(Outage {
+                    what: format!("the service {service} did not answer a request of {node}"),
+                    remedy: "start `glomer-nats services`, or lower --rate if its log names dropped messages",
+                });
+            } else if age < waited {
+                return None;
+            }
+            sleep(PAUSE).await;
         }
     }
 
@@ -38,12 +77,11 @@ impl Outage {
         let undisturbed = Tested::of(case.clone(), plan, run);
         let has_coped: bool = undisturbed.validity() == Validity::True;
         let (mut run, Outage { what, remedy }) = (undisturbed.run, self);
-        if has_coped {
-            run.doubts.push(what);
-        } else {
-            run.lacks_final_phase = true;
-            run.problem
-                .get_or_insert(of_cluster(format!("{what}: {remedy}")));
+        run.lacks_final_phase |= !has_coped;
+        match run.problem {
+            None if has_coped => run.doubts.push(what),
+            None => run.problem = Some(of_cluster(format!("{what}: {remedy}"))),
+            Some(_) => run.doubts.push(format!("{what}: {remedy}")),
         }
         run
     }

@@ -266,8 +266,8 @@ fn a_schedule_of_other_nodes_is_refused() {
 #[test]
 fn a_node_is_not_blamed_for_a_service_that_does_not_answer() {
     for (options, code) in [
-        ("--time-limit 7", 0),
-        ("--time-limit 7 --availability total", 255),
+        ("--time-limit 1", 0),
+        ("--time-limit 1 --availability total", 255),
     ] {
         let Some(server) = Server::start() else {
             return;
@@ -304,6 +304,45 @@ fn a_test_keeps_a_bounded_part_of_the_journals() {
     let output = test(&server, "-w echo --init-timeout 60");
     assert!(
         output.code == 0 && output.stderr.contains("the journal of n1 is incomplete"),
+        "{output:?}"
+    );
+}
+
+#[test]
+fn a_request_that_a_service_loses_just_before_the_end_is_noticed() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let _nodes = carriers(
+        &server,
+        &["n1"],
+        &scripted("", "send('lin-kv', type='read', key=1, msg_id=1)"),
+    );
+    let output = test(&server, "-w echo --probes false");
+    assert!(
+        format!("{output:?}").contains("lin-kv did not answer"),
+        "{output:?}"
+    );
+}
+
+#[test]
+fn a_stalled_server_is_named() {
+    let Some((server, _node, test)) = under_load() else {
+        return;
+    };
+    server.pause();
+    test.ends_with("the server did not reply to the test for 2 s");
+}
+
+#[test]
+fn a_test_with_kills_warns_of_a_node_without_a_disk() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let _nodes = carriers(&server, &["n1"], &scripted("", ""));
+    let output = test(&server, "-w echo --nemesis kill --nemesis-interval 0.5");
+    assert!(
+        format!("{output:?}").contains("n1 has no disk"),
         "{output:?}"
     );
 }
