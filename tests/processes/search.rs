@@ -183,6 +183,7 @@ fn a_value_that_is_lost_after_the_cut_breaks_a_promise() {
     for line in [
         "check store/latest --report page",
         "check store/latest --availability 0.1 --report page",
+        "check store/latest --consistency-models serializable",
         "explain page",
     ] {
         let (code, text) = glomer(&place, line);
@@ -191,9 +192,31 @@ fn a_value_that_is_lost_after_the_cut_breaks_a_promise() {
             "{line}: {text}"
         );
     }
+    let (_, text) = glomer(&place, "shrink store/latest --limit 1");
+    assert!(text.contains("To repeat this run"), "{text}");
     let (_, text) = glomer(&place, "check store/latest/history.edn");
     assert!(
         text.contains("with its nodes and probes, was invalid"),
         "{text}"
     );
+}
+
+#[test]
+fn an_option_of_check_changes_only_its_own_part_of_the_verdict() {
+    let add = "held.add(body[\"message\"])";
+    for (change, codes) in [
+        ("now > 1e9 and sys.exit(3)", [2, 2]),
+        ("if body['message'] == 9: body['msg_id'] = 0", [0, 1]),
+    ] {
+        let place = Place::new();
+        place.node(&[(add, &format!("{add}; exec({change:?})"))]);
+        glomer(&place, &format!("{TEST} --no-shrink"));
+        for (share, code) in ["0.1", "total"].into_iter().zip(codes) {
+            let (found, text) = glomer(
+                &place,
+                &format!("check store/latest --availability {share}"),
+            );
+            assert_eq!(found, Some(code), "{text}");
+        }
+    }
 }

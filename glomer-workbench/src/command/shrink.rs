@@ -278,6 +278,10 @@ fn check_faults(dir: &Path, schedule: &Schedule) -> io::Result<()> {
 
 /// Returns whether a replay has the main failure of the stored run.
 fn fails_alike(stored: &Tested, replay: &Tested) -> bool {
+    // Of a promise that broke after the cut, a folder has only the verdict and its words.
+    if let Some(Finding::Stored(_)) = stored.failures().next() {
+        return replay.run.epilogue.refuted.is_some();
+    }
     // The place of a panic moves with each change of the program.
     let main = stored.failures().next().map(Finding::identity_anywhere);
     replay

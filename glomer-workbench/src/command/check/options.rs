@@ -14,6 +14,7 @@ use crate::history::Reader;
 use crate::internal::Workloads;
 use crate::objects::{Expected, Object};
 use crate::outcome::results::Ending;
+use crate::workloads::{LinKv, Workload};
 
 /// The options of `glomer check`. Options with the same names in `glomer test` have the same
 /// meaning.
@@ -114,10 +115,9 @@ impl Args {
         self.has_default_models = source == Some(ValueSource::DefaultValue);
     }
 
-    /// Returns whether an option other than the workload changes the check.
-    pub(super) fn changes_the_check(&self) -> bool {
-        self.availability.is_some()
-            || !self.has_default_models
+    /// Returns whether an option asks for a check that no run of this workload makes.
+    pub(super) fn needs_other_checker(&self, workload: &str) -> bool {
+        !self.has_default_models && workload == LinKv::NAME
             || self.total_amount.is_some()
             || self.allow_negative_balances
             || self.initial_value.is_some()

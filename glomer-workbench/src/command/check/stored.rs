@@ -13,6 +13,7 @@ use crate::drivers::terminal;
 use crate::edn::Edn;
 use crate::history::History;
 use crate::internal::Workloads;
+use crate::outcome::case::Case;
 use crate::outcome::checks::verdicts::Verdicts;
 use crate::outcome::judge::ending::{Ending, Reader};
 use crate::outcome::judge::finding::Finding;
@@ -40,19 +41,21 @@ pub(super) fn run_of(args: &Args, workloads: &Workloads) -> io::Result<Option<(P
     {
         return Ok(None);
     }
-    let tested: Tested = stored::load(&dir, None, workloads, None)?.tested;
-    if args.changes_the_check() {
-        let stays = |failure: &Finding| match failure {
-            Finding::Rejected { .. } => false,
-            // The run checked its probes with its own models.
-            Finding::Stored(_) => args.has_default_models,
-            _ => true,
-        };
-        if tested.ending() != Ending::Invalid || !tested.failures().any(stays) {
+    let given = Case {
+        availability: args.availability,
+        consistency_models: (!args.has_default_models).then(|| args.consistency_models.clone()),
+        ..Case::default()
+    };
+    let tested: Tested = stored::recheck(&dir, &given, workloads)?;
+    if args.needs_other_checker(tested.plan.workload.name()) {
+        if tested
+            .failures()
+            .all(|it| matches!(it, Finding::Rejected { .. }))
+        {
             return Ok(None);
         }
         print_error(&format!(
-            "Warning: this run is invalid with any options, so yours have no effect. To check only its history, name {}.",
+            "Warning: this run fails outside of its history, so options for the history have no effect. To check only its history, name {}.",
             dir.join(HISTORIES[0]).display()
         ));
     }
@@ -97,7 +100,15 @@ pub(super) fn check(dir: &Path, tested: &Tested, args: &Args) -> io::Result<Exit
             page::write_run(into, dir, tested)?.display()
         ));
     }
-    Ok(tested.ending().exit_code())
+    // With an option, released scripts expect the code of the verdict also for a run that ended early.
+    let has_option: bool = args.report.is_some()
+        || args.availability.is_some()
+        || !args.has_default_models
+        || args.needs_other_checker(workload.name());
+    Ok(match has_option {
+        true => Ending::of(None, tested.validity()).exit_code(),
+        false => tested.ending().exit_code(),
+    })
 }
 
 /// Returns whether the file is the history of a run that ended before its final phase was over.

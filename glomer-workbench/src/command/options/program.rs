@@ -120,7 +120,7 @@ impl ProgramOptions {
     pub fn find(&self) -> io::Result<PathBuf> {
         match (&self.bin, &self.package) {
             _ if self.is_empty() => Err(io::Error::other(
-                "the run does not name a program, since a test stored it",
+                "the run does not name a program, since a test stored it, or it ran over NATS",
             )),
             (Some(path), None) => executable(path),
             (Some(path), Some(package)) if path.exists() || path.components().count() > 1 => {

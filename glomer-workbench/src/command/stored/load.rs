@@ -16,7 +16,7 @@ use crate::engine::problem::Problem;
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
 use crate::internal::Workloads;
-use crate::outcome::case::{Case, numbered_nodes};
+use crate::outcome::case::{Case, Style, numbered_nodes};
 use crate::outcome::results::remarks::Remarks;
 use crate::outcome::results::tested::Tested;
 use crate::outcome::search::what_if::SavingChange;
@@ -49,6 +49,8 @@ pub(super) struct Folder<'a> {
     pub(super) workloads: &'a Workloads,
     /// The new folder for the logs and states.
     pub(super) logs: Option<&'a Path>,
+    /// Settings of the checkers that replace those of a scheduled run.
+    given: &'a Case,
 }
 
 /// All that a folder says of its run, in today's terms.
@@ -74,11 +76,42 @@ pub(in crate::command) fn load(
     logs: Option<&Path>,
 ) -> io::Result<StoredRun> {
     logs.map(store::make_dir).transpose()?;
-    let folder = Folder {
-        dir,
-        workloads,
-        logs,
-    };
+    let given = &Case::default();
+    load_folder(
+        Folder {
+            dir,
+            workloads,
+            logs,
+            given,
+        },
+        workload,
+    )
+}
+
+/// Reads a scheduled run without its messages, and checks it with the `given` settings in place of its own.
+///
+/// # Errors
+/// As [`load`].
+pub(in crate::command) fn recheck(
+    dir: &Path,
+    given: &Case,
+    workloads: &Workloads,
+) -> io::Result<Tested> {
+    let logs = None;
+    Ok(load_folder(
+        Folder {
+            dir,
+            workloads,
+            logs,
+            given,
+        },
+        None,
+    )?
+    .tested)
+}
+
+fn load_folder(folder: Folder<'_>, workload: Option<&str>) -> io::Result<StoredRun> {
+    let dir: &Path = folder.dir;
     let record = match RunSummary::open(dir)? {
         Some(summary) => folder.record(summary)?,
         None => upgrade::without_summary(folder, workload)?,
@@ -98,6 +131,7 @@ pub(in crate::command) fn load(
     }
     let listed = RunSummary::read(dir);
     match (listed.verdict, listed.reason) {
+        _ if !folder.given.options().is_empty() => {}
         (Some(verdict), reason) => remarks.earlier = Some((verdict, reason)),
         (None, error) => {
             let warning = error.map(|it| format!("The stored verdict is not known: {it}"));
@@ -141,7 +175,7 @@ impl Folder<'_> {
             workloads.add(stand_in::workload(&name, verdict.clone()));
         }
         let (mut case, plan) = match &mut schedule {
-            Some(schedule) => plan_of_schedule(self.dir, schedule, &workloads)?,
+            Some(schedule) => plan_of_schedule(self.dir, schedule, self.given, &workloads)?,
             None => plan_of_history(&name, Case::default(), &summary, &workloads)?,
         };
         let is_scheduled: bool = schedule.is_some();
@@ -159,6 +193,12 @@ impl Folder<'_> {
         }
         // Only the run itself could check the entries after its cut.
         let is_refuted: bool = seen.epilogue.is_some_and(|it| it.is_refuted);
+        let given: String = self.given.options().join(" ");
+        if !given.is_empty() && (!is_known || is_refuted) {
+            warnings.push(format!("{given} has no effect, because only the run itself could check all its operations. To check its history alone, name that file."));
+        } else {
+            warnings.extend(self.given.ignored(&plan, Style::Options));
+        }
         let remarks = Remarks {
             failed_checks,
             notes,
@@ -221,9 +261,12 @@ impl Folder<'_> {
 fn plan_of_schedule(
     dir: &Path,
     schedule: &mut Schedule,
+    given: &Case,
     workloads: &Workloads,
 ) -> io::Result<(Case, Plan)> {
     let (workload, mut case) = settings::of_run(dir, schedule, workloads)?;
+    case.availability = given.availability.or(case.availability);
+    case.consistency_models = given.consistency_models.clone().or(case.consistency_models);
     // Nothing follows this plan, so it needs no second copy of the operations.
     let operations = std::mem::take(&mut schedule.operations);
     let mut known = schedule.clone();

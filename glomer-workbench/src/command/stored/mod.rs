@@ -15,7 +15,7 @@ pub mod upgrade;
 
 use std::path::Path;
 
-pub(super) use self::load::{StoredRun, load};
+pub(super) use self::load::{StoredRun, load, recheck};
 use crate::report::store::{self, SCHEDULE};
 use crate::report::summary::RunSummary;
 
