@@ -23,7 +23,7 @@ const REPLY_TIMEOUT: Duration = Duration::from_secs(5);
 /// Bytes of messages that a test keeps whole, from all journals together.
 const WHOLE_BYTES: usize = 32 << 20;
 
-/// Maximum size of all entries that a test keeps. Merging them takes three times as much.
+/// Maximum size of all entries that a test keeps.
 const ALL_BYTES: usize = 96 << 20;
 
 /// Maximum size of a later entry that keeps its body.

@@ -60,12 +60,11 @@ impl RemoteNodes for LiveCluster {
         progress: &mut Progress,
     ) -> io::Result<Run> {
         let run = self.drive(plan.clone(), interrupt, progress);
-        Ok(
-            match self.runtime.block_on(run).map_err(io::Error::other)? {
-                (run, Some(outage)) => outage.add_to(run, case, plan),
-                (run, None) => run,
-            },
-        )
+        let (run, outage) = self.runtime.block_on(run).map_err(io::Error::other)?;
+        Ok(match outage {
+            Some(outage) => outage.add_to(run, case, plan),
+            None => run,
+        })
     }
 }
 
@@ -175,6 +174,13 @@ impl LiveCluster {
             reports,
             has_lost_messages: false,
         };
+        if kills && let Some(node) = before.iter().position(|it| it.lacks_disk) {
+            driver.engine.warn(format!(
+                "{} has no disk, unlike under `glomer test`, so a kill loses all its data; \
+                 set GLOMER_DISK for each carrier",
+                names[node]
+            ));
+        }
         driver.watch();
         driver.engine.start(Duration::ZERO);
         let mut stall: Option<Outage> = None;
@@ -223,7 +229,6 @@ impl LiveCluster {
                 remarks,
                 mishap,
                 was_disconnected,
-                lacks_disk,
                 ..
             } = match after {
                 Ok(record) => record,
@@ -244,9 +249,6 @@ impl LiveCluster {
             }
             if was_disconnected {
                 outage.get_or_insert(Outage::of_connection(&format!("the carrier of {name}")));
-            }
-            if lacks_disk && kills {
-                driver.engine.warn(format!("{name} has no disk, unlike under `glomer test`, so a kill loses all its data; set GLOMER_DISK for its carrier"));
             }
             if let Some(mishap) = mishap {
                 driver.handle_mishap(node, mishap);
