@@ -74,6 +74,9 @@ const DATA: &str = "glomer-workbench/tests/histories";
 /// A test that compares an explanation word for word, and does not run: the words may improve.
 const WORDS: &str = "the_test_finds_a_node_that_trusts_its_clock";
 
+/// A test that expects a path from the root of its workspace. Here, that path begins with the commit.
+const NAMES_A_PATH: &str = "challenges/tests/raft/owner.rs";
+
 fn succeeds(command: &mut Command) -> bool {
     command.status().is_ok_and(|status| status.success())
 }
@@ -102,6 +105,10 @@ fn create_workspace(&Release { commit, packages }: &Release, place: &Path) {
     let programs = place.join(commit);
     check_out(commit, &[packages, &[DATA]].concat(), &programs);
     check_out(THIRD.commit, &[FEATURES], &place.join(THIRD.commit));
+    if let Ok(test) = fs::read_to_string(programs.join(NAMES_A_PATH)) {
+        let moved: String = test.replace(" at challenges/", &format!(" at {commit}/challenges/"));
+        fs::write(programs.join(NAMES_A_PATH), moved).unwrap();
+    }
 
     for file in fs::read_dir(ROOT).unwrap() {
         let (file, name) = file.map(|file| (file.path(), file.file_name())).unwrap();
