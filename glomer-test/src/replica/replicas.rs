@@ -3,6 +3,7 @@
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::rc::Rc;
 
 use glomer_runtime::sim::catch_failure;
@@ -281,7 +282,7 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
         let (mut rounds, mut idle) = (BTreeSet::new(), 0);
         // Requests with a counter never repeat.
         while idle < IDLE_ROUNDS && rounds.len() < 2 * self.edits.len() + IDLE_ROUNDS {
-            let mut round = Vec::new();
+            let mut round = DefaultHasher::new();
             for node in &nodes {
                 for peer in nodes.iter().filter(|peer| *peer != node) {
                     let request = self.of_node[node]
@@ -289,12 +290,16 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
                         .ok_or_else(|| lacks("sync_request"))?;
                     let reply: String = encode(&self.of_node[peer].sync_reply(&request))?;
                     self.changed(*node).apply(decode(&reply)?);
-                    round.push((request, reply));
+                    (request, reply).hash(&mut round);
                 }
                 self.values
                     .insert(*node, Rc::new(self.of_node[node].value()));
             }
-            idle = if rounds.insert(round) { 0 } else { idle + 1 };
+            idle = if rounds.insert(round.finish()) {
+                0
+            } else {
+                idle + 1
+            };
         }
         self.compare()?;
         let first = self

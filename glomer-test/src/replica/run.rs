@@ -67,10 +67,12 @@ impl Test {
             self.workload.name()
         );
         for fault in [Wipe.name(), LyingDisk.name()] {
+            let mut planned = self.case.schedule.iter().flat_map(|it| &it.faults);
             assert!(
-                self.case.faults().all(|it| it.name() != fault),
+                self.case.faults().all(|it| it.name() != fault)
+                    && planned.all(|it| it.fault != fault),
                 "replicas cannot run with the fault `{fault}`, because their nodes keep ids and updates on \
-                 their disks; remove it from `nemesis`"
+                 their disks; remove it from `nemesis` or from the schedule"
             );
         }
         let saves = Some(R::new(0).save().is_some());
@@ -86,7 +88,10 @@ impl Test {
         self.workload = AnyWorkload::new(edits);
         // The user's invariants come last, so that they never see a replica that has panicked.
         let of_user = std::mem::take(&mut self.invariants);
-        let is_deadline: bool = self.case.recovery_time.is_some();
+        // A schedule may bring the recovery time. `run_each` reports an invalid schedule.
+        let is_deadline: bool = self
+            .whole_case()
+            .is_ok_and(|(case, _)| case.recovery_time.is_some());
         let mut test: Test = self
             .always(no_failure::<R, E>)
             .eventually(move |nodes| all_agree::<R, E>(nodes, is_deadline));

@@ -94,7 +94,7 @@ impl Test {
 
     /// Returns the case with the settings of its schedule and with the defaults of a test, and the warnings about
     /// that schedule.
-    fn whole_case(&self) -> Result<(Case, Vec<String>), String> {
+    pub(crate) fn whole_case(&self) -> Result<(Case, Vec<String>), String> {
         let mut case: Case = self.case.clone().or(self.defaults.clone());
         let mut warnings: Vec<String> = Vec::new();
         if let Some(schedule) = &self.case.schedule {

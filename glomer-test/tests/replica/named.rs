@@ -8,6 +8,7 @@ use glomer_runtime::sim::{Latency, Turn, ms};
 use glomer_test::faults::schedule::Schedule;
 use glomer_test::replica::{Applied, Replica, ReplicaNode, Rng, replay};
 use glomer_test::{Test, Tests};
+use serde_json::json;
 
 use crate::crdts::{CAUSAL, CORRECT, Map, SAVE_LOSES_TOMBSTONES};
 use crate::or_set::*;
@@ -87,6 +88,24 @@ fn a_stored_failure_survives_another_draw() {
     );
     let other = panic_of(|| drop(stored().run_replicas_with::<Cached, _>(|_| String::new())));
     assert_has(&other, &["invalid schedule: the edit {", "String`"]);
+}
+
+#[test]
+fn a_schedule_that_loses_data_on_disks_is_refused() {
+    for (fault, effect) in [
+        ("wipe", json!({"wipe": "n0"})),
+        ("lying-disk", json!({"disk-health": ["n0", "lying"]})),
+    ] {
+        let mut schedule = Schedule::from_json(SEEDS).unwrap();
+        let planned = json!({"fault": fault, "value": "nil", "begin": 0.1, "effects": [effect]});
+        schedule
+            .faults
+            .push(serde_json::from_value(planned).unwrap());
+        assert_has(
+            &failure::<Map<CORRECT>>(Test::replicas().schedule(schedule)),
+            &[&format!("cannot run with the fault `{fault}`")],
+        );
+    }
 }
 
 #[test]

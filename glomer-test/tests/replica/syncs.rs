@@ -2,6 +2,8 @@
 
 use std::cell::Cell;
 use std::collections::BTreeSet;
+use std::sync::mpsc::channel;
+use std::time::Duration;
 
 use glomer_test::replica::{Applied, Replica, replay};
 use glomer_test::{Test, Tests};
@@ -92,4 +94,21 @@ fn a_slow_sync_is_not_blamed() {
     );
     tests.assert_valid();
     replay::<Growing<false, true>, _>("n0 = new(0)\nn1 = new(1)\nu1 = n0.edit(1)\nconverge()");
+}
+
+#[test]
+fn the_schedule_of_a_slow_sync_fails_only_if_its_run_had_a_recovery_time() {
+    let run = |test: Test| -> Tests {
+        test.shrink(Duration::ZERO)
+            .run_replicas_with::<Growing<false, true>, _>(|rng| rng.below(1000))
+    };
+    let test = || Test::replicas().choose("sync", true).rate(10.0).seeds([0]);
+    let strict: Tests = run(test().recovery_time(Duration::from_secs(10)));
+    let schedule = strict.refused().unwrap().run.schedule.clone();
+    let text: String = panic_of(|| run(Test::replicas().schedule(schedule)).assert_valid());
+    assert_has(&text, &["did not converge"]);
+
+    let (sender, schedules) = channel();
+    run(test().judge(move |it| sender.send(it.run.schedule.clone()).unwrap())).assert_valid();
+    run(Test::replicas().schedule(schedules.recv().unwrap())).assert_valid();
 }
