@@ -3,10 +3,13 @@
 
 use std::fmt::Write;
 use std::io::{BufRead, BufReader};
+use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::{env, fs};
 
+use nix::sys::signal::{Signal, killpg};
+use nix::unistd::Pid;
 use serde_json::json;
 use tempfile::TempDir;
 
@@ -152,13 +155,15 @@ fn times() {
         .arg(format!("--user-data-dir={}", place.path().display()))
         .arg(format!("file://{}", file.display()))
         .stderr(Stdio::piped())
+        .process_group(0)
         .spawn()
         .unwrap();
     let lines = BufReader::new(child.stderr.take().unwrap()).lines();
     let measured = lines
         .map(Result::unwrap)
         .find(|line| line.contains("CONSOLE"));
-    child.kill().unwrap();
+    // On Debian, the child is a script that waits for the browser.
+    killpg(Pid::from_raw(child.id().cast_signed()), Signal::SIGKILL).unwrap();
     child.wait().unwrap();
     let measured = measured.expect("the browser ended");
     let (_, text) = measured.split_once("MEASURED ").expect(&measured);
