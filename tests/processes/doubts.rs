@@ -58,6 +58,21 @@ fn a_node_that_rejects_some_values_does_not_look_good() {
 }
 
 #[test]
+fn error_13_without_a_fault_is_quoted_but_a_refusal_is_no_doubt() {
+    let mistake: &str =
+        r#"if body.get("delta", 0) < 0: reply.update(type="error", code=13, text="oops")"#;
+    let options: &str = "-w pn-counter --node-count 1 --time-limit 3 --rate 20";
+    assert_ends(mistake, options, 0, "got error 13 without a fault.");
+    assert_ends(mistake, options, 0, r#"it ended with [:crash "oops"]"#);
+    assert_ends(
+        &mistake.replace("13", "11"),
+        options,
+        0,
+        "Everything looks good!",
+    );
+}
+
+#[test]
 fn a_mute_node_is_named_also_in_a_short_run_and_under_a_fault() {
     let options = "-w echo --node-count 3 --concurrency 1n";
     for more in [

@@ -34,6 +34,8 @@ pub enum Answer {
     Rejected,
     /// No reply came before the timeout, or before the run ended.
     Timeout,
+    /// Error 13, which a handler gives for a panic, or for an error without a code.
+    Crash,
     /// Any other error.
     Error,
 }
@@ -64,6 +66,7 @@ impl Answer {
             (_, Some("temporarily-unavailable")) => Answer::Unavailable,
             (_, Some("not-supported" | "malformed-request" | MALFORMED_REPLY)) => Answer::Rejected,
             (_, Some(TIMEOUT)) => Answer::Timeout,
+            (_, Some("crash")) => Answer::Crash,
             _ => Answer::Error,
         }
     }
@@ -129,7 +132,7 @@ mod tests {
             (code(10), Answer::Rejected),
             (code(11), Answer::Unavailable),
             (code(12), Answer::Rejected),
-            (code(13), Answer::Error),
+            (code(13), Answer::Crash),
             (code(1_001), Answer::Error),
         ] {
             for errors in [Errors::Definite, Errors::Harmless, Errors::Unknown] {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::answers::Answers;
 use crate::drivers::run::Run;
 use crate::faults::plan::Plan;
-use crate::history::{Op, Process};
+use crate::history::Process;
 use crate::internal::{Answer, ScheduleExt, SettingExt};
 use crate::outcome::judge::finding::{Finding, Requests};
 
@@ -17,35 +17,46 @@ pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding
     let (calm_until, is_own) = (first_fault(run), plan.workload.is_own());
     let explained: Duration = plan.latency.mean().saturating_mul(LATENCIES);
     // The reason of a stuck node, or of a run without any answer, says more.
-    let doubts_timeouts: bool =
+    let doubts_failures: bool =
         run.epilogue.stuck.is_empty() && run.epilogue.former_doubts.is_none() && answers.has_answer;
-    let (mut timeouts, mut rejections) = (Vec::<(&Op, &str)>::new(), Vec::<(&Op, &str)>::new());
+    // A panic has a finding of its own.
+    let doubts_crashes: bool = doubts_failures && run.node_errors.total() == 0;
+    let [mut timeouts, mut crashes, mut rejections]: [Option<Requests>; 3] = Default::default();
     for (invoked, completed) in run.history.pairs() {
         if let (Process::Client(process), Some(end)) = (invoked.process, completed)
             && let Some(node) = cast.node(process)
         {
             let waited = Duration::from_nanos(end.time.abs_diff(invoked.time));
-            match Answer::of(invoked, completed) {
+            let alike: &mut Option<Requests> = match Answer::of(invoked, completed) {
                 Answer::Timeout
-                    if doubts_timeouts && end.time < calm_until && waited > explained =>
+                    if doubts_failures && end.time < calm_until && waited > explained =>
                 {
-                    timeouts.push((invoked, node))
+                    &mut timeouts
                 }
+                Answer::Crash if doubts_crashes && end.time < calm_until => &mut crashes,
                 Answer::Rejected if !is_own && answers.succeeded.contains(&invoked.f) => {
-                    rejections.push((invoked, node))
+                    &mut rejections
                 }
-                _ => {}
-            }
+                _ => continue,
+            };
+            let requests: &mut Requests = alike.get_or_insert_with(|| Requests {
+                count: 0,
+                first: Box::new(invoked.clone()),
+                node: node.to_owned(),
+                error: end.error.clone(),
+            });
+            requests.count += 1;
         }
     }
     let doubts = [
-        any(&timeouts).map(Finding::TimedOut),
-        any(&rejections).map(Finding::Unsupported),
+        timeouts.map(Finding::TimedOut),
+        crashes.map(Finding::Crashed),
+        rejections.map(Finding::Unsupported),
     ];
     doubts.into_iter().flatten().collect()
 }
 
-/// Returns the time from which a fault may explain a timeout.
+/// Returns the time from which a fault may explain a failure.
 fn first_fault(run: &Run) -> i64 {
     let mut permanent = run.impact.faults.iter().filter(|it| it.began.is_none());
     if permanent.any(|it| it.disturbs()) || run.schedule.changes_messages() {
@@ -63,13 +74,4 @@ fn first_fault(run: &Run) -> i64 {
         .map(|it| it.start)
         .min()
         .unwrap_or(i64::MAX)
-}
-
-fn any(requests: &[(&Op, &str)]) -> Option<Requests> {
-    let &(first, node) = requests.first()?;
-    Some(Requests {
-        count: requests.len(),
-        first: Box::new(first.clone()),
-        node: node.to_owned(),
-    })
 }

@@ -51,6 +51,10 @@ impl Finding {
             }
             Finding::Late(value) => late(value),
             Finding::TimedOut(requests) => failed(requests, "timed out without a fault"),
+            Finding::Crashed(requests) => requests.error.iter().fold(
+                failed(requests, "got error 13 without a fault"),
+                |reason, error| reason.because(format!("It ended with {}.", Excerpt(error)), []),
+            ),
             Finding::Unsupported(requests) => {
                 failed(requests, "failed as malformed or not supported")
             }
@@ -126,7 +130,10 @@ fn late(late: &Late) -> Reason {
         .because(remedy, [])
 }
 
-fn failed(Requests { count, first, node }: &Requests, how: &str) -> Reason {
+fn failed(requests: &Requests, how: &str) -> Reason {
+    let Requests {
+        count, first, node, ..
+    } = requests;
     let (f, time) = (&first.f, first.time as f64 / 1e9);
     let text: String = format!("The first was the `{f}` of {time:.3} s at {node}.");
     Reason::new(format!("{} {how}", counted(*count, "operation"))).because(text, [first.index])

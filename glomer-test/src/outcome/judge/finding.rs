@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::drivers::run::Unsettled;
+use crate::edn::Edn;
 use crate::engine::epilogue::Late;
 use crate::engine::problem::Problem;
 use crate::history::Op;
@@ -47,6 +48,8 @@ pub enum Finding {
     Late(Late),
     /// Requests timed out without a fault.
     TimedOut(Requests),
+    /// Requests got error 13 without a fault.
+    Crashed(Requests),
     /// Nodes refused requests as malformed or not supported, although others of their function succeeded.
     Unsupported(Requests),
     /// A node could not read the message of another one. The number is an index of the run's unhandled errors.
@@ -69,8 +72,9 @@ pub enum Finding {
 pub struct Requests {
     pub(crate) count: usize,
     pub(crate) first: Box<Op>,
-    /// The node of the first one.
+    /// The node of the first one, and its error.
     pub(crate) node: String,
+    pub(crate) error: Option<Edn>,
 }
 
 /// What findings of the same mistake have in common. Searches and lists group runs by it, shrinking keeps it, and
@@ -150,6 +154,7 @@ impl Finding {
             Finding::UnusedOption(_) => Kind::UnusedOption,
             Finding::Late(_)
             | Finding::TimedOut(_)
+            | Finding::Crashed(_)
             | Finding::Unsupported(_)
             | Finding::RefusedMessage(_)
             | Finding::Unasked(_)
@@ -170,6 +175,7 @@ impl Finding {
             Finding::NoOperation => "no operation",
             Finding::Late(_) => "late",
             Finding::TimedOut(_) => "timed out",
+            Finding::Crashed(_) => "crashed",
             Finding::Unsupported(_) => "unsupported",
             Finding::RefusedMessage(_) => "refused message",
             Finding::Unasked(_) => "unasked",
