@@ -41,6 +41,16 @@ fn a_search_counts_the_cases_of_nodes_and_fails_without_one() {
 }
 
 #[test]
+fn a_search_of_one_seed_warns_of_an_unreached_case() {
+    for (node, warns) in [("", false), (" -- unreached", true)] {
+        let (code, text) = test(&Place::new(), &format!("--seed 0 --runs 1{node}"));
+        assert_eq!(code, Some(0), "{text}");
+        let warning: &str = r#"Warning: no run reached "a client asked""#;
+        assert_eq!(text.contains(warning), warns, "{text}");
+    }
+}
+
+#[test]
 fn only_a_search_draws_options_and_its_commands_repeat_them() {
     let place = Place::new();
     let (code, text) = test(&place, "--seed 0 --runs 8 --until-failure -- options");

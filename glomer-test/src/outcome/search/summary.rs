@@ -407,11 +407,15 @@ impl Summary {
                 amount(*runs, "run")
             )
         };
-        let unreached = Some(self.coverage.unreached())
-            .filter(|it| !it.is_empty() && !self.must_reach_cases())
-            .map(|it| Shortfall::Unreached(it).to_string());
         let of_runs = by_frequency(&self.warnings).into_iter().map(line);
-        unreached.into_iter().chain(of_runs).collect()
+        self.unreached_cases().into_iter().chain(of_runs).collect()
+    }
+
+    /// Returns the warning about cases that no run reached, unless they fail the search.
+    pub fn unreached_cases(&self) -> Option<String> {
+        Some(self.coverage.unreached())
+            .filter(|it| !it.is_empty() && !self.must_reach_cases())
+            .map(|it| Shortfall::Unreached(it).to_string())
     }
 
     /// Returns what the verdict would hide if it is valid.

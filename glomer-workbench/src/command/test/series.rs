@@ -35,6 +35,9 @@ pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Re
     let summary = search.summary();
     if selection.is_series() {
         print_error(&summary);
+        if let (Ending::Valid, Some(warning)) = (summary.ending(), summary.unreached_cases()) {
+            print_error(&format!("Warning: {warning}"));
+        }
     }
     if summary.total() > 1 && summary.ending() == Ending::Valid {
         print_error(&summary.evidence());
