@@ -91,3 +91,27 @@ fn reading_a_history_names_the_crate_that_is_missing() {
     let error = History::from_edn("[]").unwrap_err().to_string();
     assert!(error.contains("add the crate glomer-checkers"), "{error}");
 }
+
+#[derive(Debug, Default)]
+struct Fragile;
+
+#[handler("init")]
+fn init(_: &Fragile, cx: &Context) {
+    cx.choose("batch", [1, 2]);
+}
+
+#[handler("echo")]
+fn echo(_: &Fragile) {
+    panic!("a mistake");
+}
+
+#[test]
+fn a_node_that_cannot_start_gets_no_advice_to_tolerate_panics() {
+    for (batch, starts) in [(1, true), (3, false)] {
+        let test = Test::new(workloads::Echo).choose("batch", batch);
+        let tests = test.time_limit(secs(2)).seeds([1]).run::<Fragile>();
+        let failed = catch_unwind(|| tests.assert_valid()).unwrap_err();
+        let text: String = *failed.downcast().unwrap();
+        assert_eq!(text.contains(".tolerate_panics()"), starts, "{text}");
+    }
+}

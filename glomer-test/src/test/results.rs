@@ -162,7 +162,10 @@ impl Tests {
             None => Ok(()),
         };
         let mut end = String::new();
-        if shown.rules().errors == ErrorRule::Fail && shown.run.node_errors.total() > 0 {
+        if shown.rules().errors == ErrorRule::Fail
+            && shown.run.node_errors.total() > 0
+            && !shown.has_reason(Kind::RefusedStart)
+        {
             end.push_str("To accept errors of nodes, call `.tolerate_panics()`.\n");
         }
         if shown.has_reason(Kind::Unreadable) && shown.plan.workload.is_own() {
