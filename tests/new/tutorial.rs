@@ -97,7 +97,7 @@ fn each_chapter_works_when_its_code_is_pasted_in_order() {
             assert!(!passed, "{chapter} passes with `{wrong}`: {printed}");
         }
     }
-    assert_eq!(mistakes, 4);
+    assert_eq!(mistakes, 5);
 }
 
 #[test]

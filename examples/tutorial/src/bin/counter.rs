@@ -66,7 +66,7 @@ mod tests {
             .time_limit(secs(20))
             .nemesis((Partition, Loss, Duplicate))
             .recovery_time(secs(10))
-            .seeds(0..20)
+            .seeds(0..100)
             .run::<State>()
             .assert_valid();
     }
