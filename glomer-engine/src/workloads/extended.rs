@@ -26,7 +26,10 @@ const INNER: &str = "inner-";
 /// lead". These are in the history and the schedule, so shrinking can remove them.
 ///
 /// Each workload checks its own operations. The name and the description are those of the second workload.
-/// Threads, timeout, final phase and probes are those of the first.
+/// The choice of the next thread, the timeout, the final phase and the probes are those of the first.
+///
+/// **Set the concurrency.** Seeds do not draw it, because the second workload may expect one client for each
+/// node. With so few clients, a node seldom handles two requests at once.
 ///
 /// ```
 /// use glomer_test::prelude::*;
@@ -64,7 +67,7 @@ const INNER: &str = "inner-";
 /// }
 ///
 /// // One operation in twenty is a compaction.
-/// let test = glomer_test::Test::new(Extended::new(LinKv::default(), Compactions, 0.05));
+/// let test = glomer_test::Test::new(Extended::new(LinKv::default(), Compactions, 0.05)).concurrency(20);
 /// ```
 #[derive(Clone, Debug)]
 pub struct Extended<W, A> {
