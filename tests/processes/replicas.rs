@@ -1,5 +1,8 @@
 //! The commands on the folder of a test of replicas.
 
+use std::env;
+use std::process::Command;
+
 use glomer_runtime::sim::ms;
 use glomer_tests::place::Place;
 use glomer_workbench::Test;
@@ -35,4 +38,30 @@ fn the_commands_show_the_calls_of_replicas_and_advise_a_test() {
             .refused()
             .is_some()
     );
+}
+
+#[test]
+fn a_replay_warns_if_the_checks_skip_its_last_value() {
+    // The test starts itself, to read its standard error.
+    const NAME: &str = "replicas::a_replay_warns_if_the_checks_skip_its_last_value";
+    if let Ok(calls) = env::var("REPLAYED_CALLS") {
+        return glomer_test::replica::replay::<or_set::OrSet<{ or_set::RIGHT }>, _>(&calls);
+    }
+    let start: &str = r#"
+        n0 = new(0)
+        n1 = new(1)
+        u1 = n0.edit({"Add":1})
+        u2 = n0.edit({"Add":2})
+        n1.apply(u2)
+    "#;
+    for (end, warns) in [("", true), ("n1.value()", true), ("n0.value()", false)] {
+        let output = Command::new(env::current_exe().unwrap())
+            .args([NAME, "--exact", "--nocapture"])
+            .env("REPLAYED_CALLS", format!("{start}{end}"))
+            .output()
+            .unwrap();
+        let text = String::from_utf8_lossy(&output.stderr);
+        assert!(output.status.success(), "{text}");
+        assert_eq!(text.contains("checks no value"), warns, "{end}: {text}");
+    }
 }
