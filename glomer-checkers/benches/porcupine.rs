@@ -53,8 +53,8 @@ fn main() {
         let operations = drawn(clients, size, share, change);
         let ours = measured(&recorded(&operations));
         let theirs = match porcupine {
-            true => run(folder.path(), &operations),
-            false => "needs Go".to_owned(),
+            Ok(()) => run(folder.path(), &operations),
+            Err(why) => why.to_owned(),
         };
         println!("| {clients} | {size} | `{change}` | {ours} | {theirs} |");
     }
@@ -149,8 +149,8 @@ fn measured(history: &History) -> String {
     )
 }
 
-/// Builds the program that uses Porcupine. Returns whether that succeeded.
-fn build(folder: &Path) -> bool {
+/// Builds the program that uses Porcupine. The error is for the table.
+fn build(folder: &Path) -> Result<(), &'static str> {
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("benches/porcupine/main.go");
     fs::copy(source, folder.join("main.go")).unwrap();
     let mut module =
@@ -167,12 +167,12 @@ fn build(folder: &Path) -> bool {
         .current_dir(folder)
         .output();
     match build {
-        Ok(output) if output.status.success() => true,
+        Ok(output) if output.status.success() => Ok(()),
         Ok(output) => {
             eprintln!("{}", String::from_utf8_lossy(&output.stderr));
-            false
+            Err("not built; see the error above")
         }
-        Err(_) => false,
+        Err(_) => Err("needs Go"),
     }
 }
 
