@@ -58,11 +58,13 @@ fn a_node_that_rejects_some_values_does_not_look_good() {
 }
 
 #[test]
-fn error_13_without_a_fault_is_quoted_but_a_refusal_is_no_doubt() {
+fn error_13_is_quoted_also_under_a_fault_but_a_refusal_is_not() {
     let mistake: &str =
         r#"if body.get("delta", 0) < 0: reply.update(type="error", code=13, text="oops")"#;
     let options: &str = "-w pn-counter --node-count 1 --time-limit 3 --rate 20";
-    assert_ends(mistake, options, 0, "got error 13 without a fault.");
+    let paused: String = format!("{options} --nemesis pause --nemesis-interval 0.2");
+    let late: String = mistake.replace("< 0", r#"< 0 and body["msg_id"] > 10"#);
+    assert_ends(&late, &paused, 0, "got error 13 (crash).");
     assert_ends(mistake, options, 0, r#"it ended with [:crash "oops"]"#);
     assert_ends(
         &mistake.replace("13", "11"),
@@ -70,6 +72,13 @@ fn error_13_without_a_fault_is_quoted_but_a_refusal_is_no_doubt() {
         0,
         "Everything looks good!",
     );
+}
+
+#[test]
+fn the_warning_of_a_timeout_names_the_latency() {
+    let mistake: &str = r#"if body["msg_id"] == 3 and not total: total = 1; continue"#;
+    let options: &str = "-w echo --node-count 1 --time-limit 10 --latency 50";
+    assert_ends(mistake, options, 0, "rule out the mean latency of 50 ms");
 }
 
 #[test]

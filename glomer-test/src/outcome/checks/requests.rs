@@ -17,10 +17,10 @@ pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding
     let (calm_until, is_own) = (first_fault(run), plan.workload.is_own());
     let explained: Duration = plan.latency.mean().saturating_mul(LATENCIES);
     // The reason of a stuck node, or of a run without any answer, says more.
-    let doubts_failures: bool =
+    let doubts_timeouts: bool =
         run.epilogue.stuck.is_empty() && run.epilogue.former_doubts.is_none() && answers.has_answer;
-    // A panic has a finding of its own.
-    let doubts_crashes: bool = doubts_failures && run.node_errors.total() == 0;
+    // A panic has a finding of its own. A fault excuses no crash, because many runs begin with a fault.
+    let doubts_crashes: bool = run.epilogue.former_doubts.is_none() && run.node_errors.total() == 0;
     let [mut timeouts, mut crashes, mut rejections]: [Option<Requests>; 3] = Default::default();
     for (invoked, completed) in run.history.pairs() {
         if let (Process::Client(process), Some(end)) = (invoked.process, completed)
@@ -29,11 +29,11 @@ pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding
             let waited = Duration::from_nanos(end.time.abs_diff(invoked.time));
             let alike: &mut Option<Requests> = match Answer::of(invoked, completed) {
                 Answer::Timeout
-                    if doubts_failures && end.time < calm_until && waited > explained =>
+                    if doubts_timeouts && end.time < calm_until && waited > explained =>
                 {
                     &mut timeouts
                 }
-                Answer::Crash if doubts_crashes && end.time < calm_until => &mut crashes,
+                Answer::Crash if doubts_crashes => &mut crashes,
                 Answer::Rejected if !is_own && answers.succeeded.contains(&invoked.f) => {
                     &mut rejections
                 }
@@ -56,7 +56,7 @@ pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding
     doubts.into_iter().flatten().collect()
 }
 
-/// Returns the time from which a fault may explain a failure.
+/// Returns the time from which a fault may explain a timeout.
 fn first_fault(run: &Run) -> i64 {
     let mut permanent = run.impact.faults.iter().filter(|it| it.began.is_none());
     if permanent.any(|it| it.disturbs()) || run.schedule.changes_messages() {

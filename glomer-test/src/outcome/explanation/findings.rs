@@ -50,11 +50,22 @@ impl Finding {
                 Reason::new("clients performed no operation, so the run shows nothing")
             }
             Finding::Late(value) => late(value),
-            Finding::TimedOut(requests) => failed(requests, "timed out without a fault"),
-            Finding::Crashed(requests) => requests.error.iter().fold(
-                failed(requests, "got error 13 without a fault"),
-                |reason, error| reason.because(format!("It ended with {}.", Excerpt(error)), []),
-            ),
+            Finding::TimedOut(requests) => {
+                let reason: Reason = failed(requests, "timed out without a fault");
+                match plan.latency.mean().as_millis() {
+                    0 => reason,
+                    mean => reason.because(
+                        format!("To rule out the mean latency of {mean} ms, set a lower one."),
+                        [],
+                    ),
+                }
+            }
+            Finding::Crashed(requests) => requests
+                .error
+                .iter()
+                .fold(failed(requests, "got error 13 (crash)"), |reason, error| {
+                    reason.because(format!("It ended with {}.", Excerpt(error)), [])
+                }),
             Finding::Unsupported(requests) => {
                 failed(requests, "failed as malformed or not supported")
             }

@@ -48,7 +48,7 @@ pub enum Finding {
     Late(Late),
     /// Requests timed out without a fault.
     TimedOut(Requests),
-    /// Requests got error 13 without a fault.
+    /// Requests got error 13.
     Crashed(Requests),
     /// Nodes refused requests as malformed or not supported, although others of their function succeeded.
     Unsupported(Requests),
