@@ -76,6 +76,19 @@ fn only_a_search_draws_options_and_its_commands_repeat_them() {
 }
 
 #[test]
+fn a_mistyped_value_of_an_option_blames_no_node() {
+    let (code, text) = test(
+        &Place::new(),
+        "--seed 0 --runs 2 --choose lies=False -- options",
+    );
+    assert_eq!(code, Some(255), "{text}");
+    assert!(
+        text.contains("Why: the option `lies` has no value False;"),
+        "{text}"
+    );
+}
+
+#[test]
 fn a_stored_schedule_keeps_its_option() {
     let place = Place::new();
     let stored = include_str!("../stored/version-3/choices.json");

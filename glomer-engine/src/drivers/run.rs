@@ -13,7 +13,7 @@ use super::unhandled::ErrorEvent;
 use crate::engine::epilogue::Epilogue;
 use crate::engine::impact::Impact;
 use crate::engine::journal::Journal;
-use crate::engine::problem::Problem;
+use crate::engine::problem::{Problem, ProblemKind};
 use crate::engine::{Engine, Hits};
 use crate::faults::schedule::Schedule;
 use crate::history::{History, Op, OpType};
@@ -184,9 +184,22 @@ impl Run {
         }
     }
 
-    /// Notes the options that nodes asked for, and warns of given values that no node offered.
+    /// Notes the options that nodes asked for, and warns of given values that no node offered. A run in
+    /// which a node refused a value is not completed, because the node is not to blame.
     #[doc(hidden)]
-    pub fn note_choices(&mut self, chooser: &Chooser, choices: BTreeMap<String, Chosen>) {
+    pub fn note_choices(&mut self, chooser: &Chooser, mut choices: BTreeMap<String, Chosen>) {
+        choices.retain(|name, chosen| {
+            let Some(given) = chooser.refused(name, chosen) else {
+                return true;
+            };
+            let headline: String = format!(
+                "the option `{name}` has no value {given}; set one that `choose` offers, such as {}",
+                chosen.value
+            );
+            let name: String = "unknown-value".to_owned();
+            self.problem.get_or_insert(Problem::without_node(ProblemKind::Stored { name, headline }));
+            false
+        });
         let unused = chooser
             .values
             .iter()

@@ -137,7 +137,7 @@ pub enum ProblemKind {
     },
     /// The user pressed Ctrl-C.
     Interrupted,
-    /// A problem of which only the texts are known: one of a stored run, or a limit without a variant.
+    /// A problem of which only the texts are known: one of a stored run, or one without a variant.
     Stored {
         /// The short name.
         name: String,
@@ -253,7 +253,7 @@ impl Problem {
         }
     }
 
-    pub(super) fn without_node(kind: ProblemKind) -> Problem {
+    pub(crate) fn without_node(kind: ProblemKind) -> Problem {
         Problem {
             node: None,
             kind,

@@ -17,6 +17,16 @@ pub struct Chooser {
     pub values: BTreeMap<String, String>,
 }
 
+impl Chooser {
+    /// Returns the given value of an option, if the nodes did not take it.
+    #[doc(hidden)]
+    pub fn refused(&self, name: &str, chosen: &Chosen) -> Option<&str> {
+        let given: &str = self.values.get(name)?;
+        let taken: Option<usize> = position(std::slice::from_ref(&chosen.value), given);
+        taken.is_none().then_some(given)
+    }
+}
+
 /// The value that an option had in a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Chosen {
@@ -45,21 +55,23 @@ impl Choices {
     pub(crate) fn choose(&self, name: &str, values: &[String]) -> Result<usize, String> {
         let mut made = self.made.borrow_mut();
         let earlier = made.get(name).map(|chosen| &chosen.value);
-        let index = match (earlier.or(self.chooser.values.get(name)), self.chooser.seed) {
+        let found: Result<usize, String> = match (self.chooser.values.get(name).or(earlier), self.chooser.seed) {
             (Some(value), _) => position(values, value).ok_or_else(|| {
                 format!(
                     "the option `{name}` has the value {value} in this run, but `choose` offers only {}",
                     values.join(", ")
                 )
-            })?,
-            (None, Some(seed)) => Rng::named(seed, &["option", name]).below(values.len() as u64) as usize,
-            (None, None) => 0,
+            }),
+            (None, Some(seed)) => Ok(Rng::named(seed, &["option", name]).below(values.len() as u64) as usize),
+            (None, None) => Ok(0),
         };
+        // The driver recognises a refused value because the recorded one differs.
+        let index: usize = *found.as_ref().unwrap_or(&0);
         made.entry(name.to_owned()).or_insert_with(|| Chosen {
             value: values[index].clone(),
             is_first: index == 0,
         });
-        Ok(index)
+        found
     }
 
     /// Returns the options that nodes have asked for.

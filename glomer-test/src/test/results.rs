@@ -165,6 +165,7 @@ impl Tests {
         if shown.rules().errors == ErrorRule::Fail
             && shown.run.node_errors.total() > 0
             && !shown.has_reason(Kind::RefusedStart)
+            && !shown.has_reason(Kind::CutShort)
         {
             end.push_str("To accept errors of nodes, call `.tolerate_panics()`.\n");
         }
