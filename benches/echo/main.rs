@@ -225,9 +225,10 @@ fn print_leads(contestants: &[(&Contestant, Measured)]) {
     println!();
     for (peer, measured) in contestants.iter().filter(|it| it.0.is_peer) {
         let (lead, spread) = (glomer.rate() / measured.rate(), glomer.spread(measured));
-        let loses = match measured.lost_nothing() {
-            true => "",
-            false => ", which loses replies",
+        let loses = if measured.lost_nothing() {
+            ""
+        } else {
+            ", which loses replies"
         };
         println!("{lead:.2} times (rounds: {spread}) {}{loses}", peer.name);
     }

@@ -117,9 +117,10 @@ fn read_bytes(input: impl Read, most: u64) -> io::Result<Vec<u8>> {
 pub fn decode(bytes: Vec<u8>) -> Result<String, String> {
     let text = decode_bytes(bytes)?;
     // Some spreadsheets still save files with the line ends of old Macs.
-    Ok(match text.contains('\r') && !text.contains('\n') {
-        true => text.replace('\r', "\n"),
-        false => text,
+    Ok(if text.contains('\r') && !text.contains('\n') {
+        text.replace('\r', "\n")
+    } else {
+        text
     })
 }
 

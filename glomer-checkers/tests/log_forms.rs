@@ -347,9 +347,10 @@ impl Form {
             Outcomes::Error(key, _) => key,
             Outcomes::Words(..) => "error",
         };
-        match self.nesting.1.is_empty() && self.result == self.value {
-            true => (error, "result"),
-            false => (error, self.result),
+        if self.nesting.1.is_empty() && self.result == self.value {
+            (error, "result")
+        } else {
+            (error, self.result)
         }
     }
 
@@ -368,9 +369,10 @@ impl Form {
     }
 
     fn shown(&self, value: Option<u64>) -> Value {
-        match self.has_texts {
-            true => json!(value.map(|value| self.name('v', value))),
-            false => json!(value),
+        if self.has_texts {
+            json!(value.map(|value| self.name('v', value)))
+        } else {
+            json!(value)
         }
     }
 

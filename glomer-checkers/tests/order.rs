@@ -634,9 +634,10 @@ fn many_clients_may_append_to_one_text() {
             }
             None if left > 0 => {
                 left -= 1;
-                let (f, value) = match rng.chance(0.5) {
-                    true => ("get", String::new()),
-                    false => ("append", format!("{left} ")),
+                let (f, value) = if rng.chance(0.5) {
+                    ("get", String::new())
+                } else {
+                    ("append", format!("{left} "))
                 };
                 let asked = if f == "get" {
                     Edn::Nil

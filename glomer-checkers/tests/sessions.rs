@@ -128,9 +128,10 @@ fn holds(model: &str, accesses: &[Access], times: &[(u64, u64)], register: bool)
     let mut processes: Vec<u64> = accesses.iter().map(|step| step.process).collect();
     processes.sort_unstable();
     processes.dedup();
-    let views: Vec<Option<u64>> = match global {
-        true => vec![None],
-        false => processes.into_iter().map(Some).collect(),
+    let views: Vec<Option<u64>> = if global {
+        vec![None]
+    } else {
+        processes.into_iter().map(Some).collect()
     };
     views.into_iter().all(|view| {
         let mut before: Vec<Vec<bool>> = (0..accesses.len())

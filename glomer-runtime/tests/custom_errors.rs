@@ -14,9 +14,10 @@ struct Shop {
 #[handler("buy")]
 fn buy(shop: &mut Shop, is_definite: bool) -> Result<(), Error> {
     shop.refusals += 1;
-    Err(match is_definite {
-        true => Error::custom_definite(1001, "sold out"),
-        false => Error::custom(1001, "sold out"),
+    Err(if is_definite {
+        Error::custom_definite(1001, "sold out")
+    } else {
+        Error::custom(1001, "sold out")
     })
 }
 

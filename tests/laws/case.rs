@@ -147,12 +147,13 @@ impl Case {
             _ => "1 2 2 3 3 5",
         };
         let count: usize = pick(rng, counts).parse().expect("a number");
-        let option = match self.way.is_test() {
-            true => "node-count",
-            false => pick(
+        let option = if self.way.is_test() {
+            "node-count"
+        } else {
+            pick(
                 rng,
                 "node-count node-count node-count nodes node nodes-file",
-            ),
+            )
         };
         let name = |number: usize| match option {
             "node-count" => format!("n{number}"),
@@ -276,9 +277,10 @@ impl Case {
                 self.maybe(later, 0.3, "nemesis-timing", "separate shared");
             }
         }
-        match offered.contains(&"loss") {
-            true => self.maybe(rng, 0.5, "p-loss", "0 0.2 1"),
-            false => self.maybe(rng, 0.1, "p-loss", "0.05"),
+        if offered.contains(&"loss") {
+            self.maybe(rng, 0.5, "p-loss", "0 0.2 1")
+        } else {
+            self.maybe(rng, 0.1, "p-loss", "0.05")
         }
         if bears_copies {
             self.maybe(rng, 0.15, "p-duplicate", "0.1 0.5 1");

@@ -113,9 +113,10 @@ const IDLE: &str = "ignores ignores ignores refuses-10 refuses-11 refuses-11 ref
 impl Node {
     /// Draws a node for a `Test`, or for the command.
     pub(crate) fn draw(rng: &Rng, behaviour: Behaviour, is_for_test: bool) -> Node {
-        let witnesses = match is_for_test {
-            true => WITNESSES_OF_TESTS,
-            false => WITNESSES,
+        let witnesses = if is_for_test {
+            WITNESSES_OF_TESTS
+        } else {
+            WITNESSES
         };
         let has_solutions = behaviour == Behaviour::Correct && !is_for_test;
         let idle = [(pick(rng, IDLE), pick(rng, WORKLOADS), Survives::Disk, "")];

@@ -59,9 +59,12 @@ fn faults() -> BTreeSet<String> {
     let source: String = files.map(|it| fs::read_to_string(it).unwrap()).collect();
     let types = source.lines();
     let types = types.filter_map(|line| line.strip_prefix("impl Fault for ")?.split(' ').next());
-    let letter = |c: char| match c.is_uppercase() {
-        true => format!("-{}", c.to_ascii_lowercase()),
-        false => c.to_string(),
+    let letter = |c: char| {
+        if c.is_uppercase() {
+            format!("-{}", c.to_ascii_lowercase())
+        } else {
+            c.to_string()
+        }
     };
     let types = types.map(|name| name.chars().map(letter).collect::<String>()[1..].to_owned());
     let built_in = Faults::built_in();

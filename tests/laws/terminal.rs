@@ -158,9 +158,10 @@ fn claim_of_operation(sentence: &str) -> Option<Claim> {
 
 /// Returns a line of a reason without the state of a node and without the body of a message.
 pub(crate) fn without_data(line: &str) -> &str {
-    match line.starts_with("State of ") {
-        true => "",
-        false => line.split('{').next().unwrap_or(line),
+    if line.starts_with("State of ") {
+        ""
+    } else {
+        line.split('{').next().unwrap_or(line)
     }
 }
 

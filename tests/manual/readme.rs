@@ -365,9 +365,10 @@ fn the_runs_of_the_readme_end_as_it_says() {
             args.drain(option..option + 2);
         }
         args.extend(["--clock", "virtual", "--seed", "1"]);
-        args.extend(match is_lossy {
-            true => ["--runs", "20", "--bin", env!("CARGO_BIN_EXE_flood")],
-            false => ["--runs", "2", "--bin", env!("CARGO_BIN_EXE_broadcast-node")],
+        args.extend(if is_lossy {
+            ["--runs", "20", "--bin", env!("CARGO_BIN_EXE_flood")]
+        } else {
+            ["--runs", "2", "--bin", env!("CARGO_BIN_EXE_broadcast-node")]
         });
         let output = Command::new(env!("CARGO_BIN_EXE_workbench"))
             .args(&args)

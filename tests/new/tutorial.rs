@@ -55,9 +55,10 @@ fn each_chapter_works_when_its_code_is_pasted_in_order() {
         let mut programs: Vec<String> = Vec::new();
         let text = page(&chapter);
         for block in blocks(&text) {
-            match block.starts_with("use ") {
-                true => programs.push(block.to_owned()),
-                false => *programs.last_mut().expect(&chapter) += block,
+            if block.starts_with("use ") {
+                programs.push(block.to_owned())
+            } else {
+                *programs.last_mut().expect(&chapter) += block
             }
         }
         assert!(!programs.is_empty(), "{chapter} has no program");

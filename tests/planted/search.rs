@@ -208,9 +208,10 @@ fn assert_shrinking_keeps_the_failure(planted: &Planted, tests: &Tests) {
 /// that the command prints for it. Returns `false` if clients see no failure.
 fn replays_of_command_pass(planted: &Planted, seeds: u64) -> bool {
     // The command does not know the fault `Drift`.
-    let test = match planted.name.starts_with("lease-") {
-        true => Test::new(Locks).nemesis((Partition, Kill)),
-        false => (planted.test)(),
+    let test = if planted.name.starts_with("lease-") {
+        Test::new(Locks).nemesis((Partition, Kill))
+    } else {
+        (planted.test)()
     };
     let test = test.time_limit(secs(20)).tolerate_unknown();
     let search = test.clone().seeds(0..seeds);
@@ -237,9 +238,10 @@ fn replays_of_command_pass(planted: &Planted, seeds: u64) -> bool {
 #[ignore = "shrinks a run of processes for each mistake; run it with --release"]
 fn correct_nodes_pass_the_replays_of_the_command() {
     for planted in chosen() {
-        match replays_of_command_pass(planted, limit()) {
-            true => println!("{}: the replays pass", planted.name),
-            false => println!("{}: no client saw it in {} runs", planted.name, limit()),
+        if replays_of_command_pass(planted, limit()) {
+            println!("{}: the replays pass", planted.name)
+        } else {
+            println!("{}: no client saw it in {} runs", planted.name, limit())
         }
     }
 }

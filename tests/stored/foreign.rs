@@ -257,17 +257,18 @@ fn shrink_starts_only_programs_that_the_user_knows() {
 
         place.edit(&settings(store), "\"theirs\"", "\"planted\"");
         let without = place.read(&settings(store));
-        match store == WHOLE[0] {
-            true => place.edit(
+        if store == WHOLE[0] {
+            place.edit(
                 &settings(store),
                 "\"--bin\"",
                 "\"--always\",\"theirs\",\"--bin\"",
-            ),
-            false => place.edit(
+            )
+        } else {
+            place.edit(
                 &settings(store),
                 "\"always\": null",
                 "\"always\": \"theirs\"",
-            ),
+            )
         }
         place.expect(&format!("{shrink} --bin planted"), 255, "--always theirs");
         fs::write(place.path(&settings(store)), without).unwrap();

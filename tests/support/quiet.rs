@@ -22,9 +22,10 @@ impl Quiet {
     }
 
     fn fail_if(&self, mistake: &str) -> Result<(), Error> {
-        match self.mistake == mistake {
-            true => Err(Error::abort("out of ink")),
-            false => Ok(()),
+        if self.mistake == mistake {
+            Err(Error::abort("out of ink"))
+        } else {
+            Ok(())
         }
     }
 }

@@ -39,9 +39,10 @@ impl Edit {
     /// Draws an edit of one of three keys.
     pub fn of_map(rng: &Rng) -> Edit {
         let (key, value) = (rng.below(3).to_string(), letter(rng));
-        match rng.chance(0.6) {
-            true => Edit::Set { key, value },
-            false => Edit::Remove { key },
+        if rng.chance(0.6) {
+            Edit::Set { key, value }
+        } else {
+            Edit::Remove { key }
         }
     }
 }

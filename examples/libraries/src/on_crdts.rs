@@ -16,9 +16,10 @@ pub enum Edit {
 
 /// Draws an edit. With few members, edits conflict often.
 pub fn draw(rng: &Rng) -> Edit {
-    match rng.chance(0.6) {
-        true => Edit::Add(rng.below(3)),
-        false => Edit::Remove(rng.below(3)),
+    if rng.chance(0.6) {
+        Edit::Add(rng.below(3))
+    } else {
+        Edit::Remove(rng.below(3))
     }
 }
 
@@ -74,9 +75,10 @@ impl<E> MapEdit<E> {
     /// Draws one of two keys. Removes it with the probability `removals`, and otherwise edits its value.
     pub fn draw(rng: &Rng, removals: f64, edit: E) -> Self {
         let key: u64 = rng.below(2);
-        match rng.chance(removals) {
-            true => MapEdit::Remove { key },
-            false => MapEdit::Update { key, edit },
+        if rng.chance(removals) {
+            MapEdit::Remove { key }
+        } else {
+            MapEdit::Update { key, edit }
         }
     }
 }

@@ -49,9 +49,10 @@ impl Workload for Keys {
     /// The invariant `same_keys` compares the nodes, which needs some keys.
     fn check(&self, history: &TypedHistory<Op, ()>) -> Verdict {
         let mut done = history.iter().filter(|it| it.output().is_some());
-        match done.any(|it| matches!(it.op, Op::Set { .. })) {
-            true => Verdict::new(true),
-            false => Verdict::inconclusive("no client set a key"),
+        if done.any(|it| matches!(it.op, Op::Set { .. })) {
+            Verdict::new(true)
+        } else {
+            Verdict::inconclusive("no client set a key")
         }
     }
 }

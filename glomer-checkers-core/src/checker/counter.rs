@@ -251,9 +251,10 @@ pub fn counter_at_any_time<Op, Output>(
         return verdict;
     };
     let (who, index) = (history.who(operation.process), operation.invoked.index);
-    let reason = Reason::new(match sum < least {
-        true => format!("a read returned {sum}, but the sum was at least {least}"),
-        false => format!("a read returned {sum}, but at most {most} was possible"),
+    let reason = Reason::new(if sum < least {
+        format!("a read returned {sum}, but the sum was at least {least}")
+    } else {
+        format!("a read returned {sum}, but at most {most} was possible")
     })
     .of_kind("a read returned an impossible sum")
     .because(
@@ -351,9 +352,10 @@ fn why<Op, Output>(
         .flat_map(|(lower, upper)| [*lower, *upper]);
     let nearest = ends.min_by_key(|end| (end - read).abs())?;
     let by: i128 = (nearest - read).abs();
-    let (way, kind) = match read < nearest {
-        true => ("low", "the sum of n# is # too low"),
-        false => ("high", "the sum of n# is # too high"),
+    let (way, kind) = if read < nearest {
+        ("low", "the sum of n# is # too low")
+    } else {
+        ("high", "the sum of n# is # too high")
     };
     let sum: i128 = added.iter().map(|(_, delta)| delta).sum();
     let mut right = acknowledged(added.len(), sum);
@@ -394,9 +396,10 @@ fn why<Op, Output>(
         is_remote,
     );
     if let Some((which, operations)) = missing {
-        let text = match is_certain(sum - read) {
-            true => format!("The difference is {which}."),
-            false => format!("The loss of {which} would fit. {OTHERS_MAY_FIT}"),
+        let text = if is_certain(sum - read) {
+            format!("The difference is {which}.")
+        } else {
+            format!("The loss of {which} would fit. {OTHERS_MAY_FIT}")
         };
         return Some(reason.because(text, operations));
     }
@@ -409,9 +412,10 @@ fn why<Op, Output>(
     let Some((which, operations)) = twice else {
         return Some(reason);
     };
-    let text = match is_certain(read - sum) {
-        true => format!("The difference is {which}. It may have been counted twice."),
-        false => format!("A double count of {which} would fit. {OTHERS_MAY_FIT}"),
+    let text = if is_certain(read - sum) {
+        format!("The difference is {which}. It may have been counted twice.")
+    } else {
+        format!("A double count of {which} would fit. {OTHERS_MAY_FIT}")
     };
     Some(reason.because(text, operations))
 }

@@ -413,9 +413,10 @@ fn lost_or_never_read<Op, Output, E: Clone + Into<Edn>>(
             history.node_phrase(operation.process),
             operation.invoked.index,
         );
-        let did = match known.by_a_read {
-            true => "first returned",
-            false => "acknowledged",
+        let did = if known.by_a_read {
+            "first returned"
+        } else {
+            "acknowledged"
         };
         let never = match element.last_present {
             Some(_) => "",

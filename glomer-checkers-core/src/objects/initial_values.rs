@@ -81,8 +81,9 @@ pub(super) fn with_initial_values(
         }
     }
     let verdict = check(&from_null);
-    match verdict.reasons().is_empty() || initial.is_empty() {
-        true => verdict,
-        false => verdict.warn("in the reasons, nil stands for the initial value of a key"),
+    if verdict.reasons().is_empty() || initial.is_empty() {
+        verdict
+    } else {
+        verdict.warn("in the reasons, nil stands for the initial value of a key")
     }
 }

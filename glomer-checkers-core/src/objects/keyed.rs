@@ -42,9 +42,10 @@ pub(super) fn each_key(history: &History, check: impl Fn(&History) -> Verdict) -
         let is_untouched = has_changes && ops.iter().all(|op| op.f == "read");
         let verdict = check(&History(ops.into_iter().cloned().collect()));
         // A key that rightly stayed empty takes nothing from what the others show.
-        match is_untouched && verdict.is_inconclusive() {
-            true => (key, Verdict::new(true)),
-            false => (key, verdict),
+        if is_untouched && verdict.is_inconclusive() {
+            (key, Verdict::new(true))
+        } else {
+            (key, verdict)
         }
     });
     let mut verdicts: Vec<(&Edn, Verdict)> = verdicts.collect();

@@ -83,9 +83,10 @@ impl Model for MultiRegister {
 
     fn effect(&self, txn: &Registers, _: Option<&Registers>) -> Effect {
         let is_read = |op: &RegisterOp<Edn, Edn>| matches!(op, RegisterOp::Read(..));
-        match txn.0.iter().all(is_read) {
-            true => Effect::Reads,
-            false => Effect::Any,
+        if txn.0.iter().all(is_read) {
+            Effect::Reads
+        } else {
+            Effect::Any
         }
     }
 

@@ -94,9 +94,10 @@ impl From<Moment> for Phrase {
 
 impl From<String> for Phrase {
     fn from(text: String) -> Phrase {
-        match text.is_empty() {
-            true => Phrase::default(),
-            false => Part::Text(text).into(),
+        if text.is_empty() {
+            Phrase::default()
+        } else {
+            Part::Text(text).into()
         }
     }
 }

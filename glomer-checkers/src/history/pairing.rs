@@ -70,9 +70,10 @@ pub(super) fn paired(entries: Vec<(Op, Edn)>, by_time: bool) -> Result<Paired, (
             others.push((at, op));
             continue;
         }
-        let name = match use_ids {
-            true => (Process::Nemesis, id),
-            false => (op.process, Edn::Nil),
+        let name = if use_ids {
+            (Process::Nemesis, id)
+        } else {
+            (op.process, Edn::Nil)
         };
         if op.kind == OpType::Invoke {
             if let Some(before) = open.insert(name, whole.len()) {

@@ -188,9 +188,10 @@ inventory::submit! {
 /// Reads EDN, JSON (if the first key is a string), a table, or a log of Jepsen.
 fn parse(text: &str) -> Result<History, HistoryError> {
     let source = Source::of(text).whole();
-    match is_jepsens_log(&source, text) {
-        true => Ok(jepsen_log(text)?.history),
-        false => history_of(&source),
+    if is_jepsens_log(&source, text) {
+        Ok(jepsen_log(text)?.history)
+    } else {
+        history_of(&source)
     }
 }
 

@@ -212,9 +212,10 @@ impl Cursor<'_> {
     fn entry_at(&mut self, at: usize) -> Place {
         let line = self.line_at(at);
         self.entries += 1;
-        match std::mem::replace(&mut self.last_line, line) == line {
-            true => Place::Entry(self.entries),
-            false => Place::Line(line),
+        if std::mem::replace(&mut self.last_line, line) == line {
+            Place::Entry(self.entries)
+        } else {
+            Place::Line(line)
         }
     }
 

@@ -145,9 +145,10 @@ impl Tracer {
             let wait = task.wait()?;
             // A thread that sleeps again after the turn went ahead has had the next moment already.
             let sleeps_again = matches!(wait.what, For::Time) && wait.turn == self.began;
-            let least = match sleeps_again && self.ahead > self.began {
-                true => self.ahead + SLACK + 1,
-                false => 0,
+            let least = if sleeps_again && self.ahead > self.began {
+                self.ahead + SLACK + 1
+            } else {
+                0
             };
             Some(wait.until?.max(least))
         });

@@ -75,9 +75,10 @@ impl SearchSettings {
         let latency = rng("latency");
         SearchSettings {
             // Messages that cause each other without end show only without latency.
-            latency: match latency.chance(0.125) {
-                true => 0,
-                false => between(&latency, LATENCY).round() as u32,
+            latency: if latency.chance(0.125) {
+                0
+            } else {
+                between(&latency, LATENCY).round() as u32
             },
             nemesis_interval: between(&rng("interval"), NEMESIS_INTERVAL),
             rate: if few {
@@ -88,9 +89,10 @@ impl SearchSettings {
             clients: clients[rng("clients").below(4) as usize],
             keeps_majority: rng("targets").chance(0.7),
             faults_share_time: rng("timing").chance(0.875),
-            kinds: match few {
-                true => 1,
-                false => rng("kinds").range(2..5) as usize,
+            kinds: if few {
+                1
+            } else {
+                rng("kinds").range(2..5) as usize
             },
             seed,
         }

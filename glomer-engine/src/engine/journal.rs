@@ -91,9 +91,10 @@ struct Figures {
 impl Figures {
     /// Returns the number that counts an event.
     fn of(&mut self, kind: EventKind, src: &str, dest: &str) -> &mut u64 {
-        let counts = match involves_client(src, dest) {
-            true => &mut self.clients,
-            false => &mut self.servers,
+        let counts = if involves_client(src, dest) {
+            &mut self.clients
+        } else {
+            &mut self.servers
         };
         match kind {
             EventKind::Send => &mut counts.sent,

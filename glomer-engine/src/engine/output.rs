@@ -128,9 +128,10 @@ impl std::fmt::Display for Hits {
             format!("{count} {fate}")
         });
         let hits: Vec<String> = hits.collect();
-        f.write_str(&match hits.is_empty() {
-            true => "nothing".to_owned(),
-            false => hits.join(", "),
+        f.write_str(&if hits.is_empty() {
+            "nothing".to_owned()
+        } else {
+            hits.join(", ")
         })
     }
 }

@@ -61,10 +61,13 @@ impl Engine {
                 threads: vec![(0, Some(now)); self.threads.count()],
             }),
             Phase::Final(_) => return self.final_ops(now),
-            Phase::Cut(until) if *until <= now => match self.recovers() {
-                true => self.begin_step(now, Step::Reread),
-                false => Phase::Healing(self.nemesis.heal(&self.plan).into()),
-            },
+            Phase::Cut(until) if *until <= now => {
+                if self.recovers() {
+                    self.begin_step(now, Step::Reread)
+                } else {
+                    Phase::Healing(self.nemesis.heal(&self.plan).into())
+                }
+            }
             Phase::Probing(_) => return self.probe(now),
             _ => return false,
         };
@@ -138,9 +141,10 @@ impl Engine {
     pub(super) fn next_strike(&self) -> Option<Duration> {
         let at = self.nemesis.next();
         let at = at.filter(|at| self.nemesis_completion.is_none() && *at < self.plan.time_limit)?;
-        match at < self.last_strike {
-            true => Some(self.last_strike + Duration::from_nanos(1)),
-            false => Some(at),
+        if at < self.last_strike {
+            Some(self.last_strike + Duration::from_nanos(1))
+        } else {
+            Some(at)
         }
     }
 

@@ -297,10 +297,11 @@ impl Engine {
             Step::Reread => self.begin_step(now, Step::Probe),
             Step::Probe if !is_stuck => self.begin_step(now, Step::ReadBack),
             Step::Probe | Step::ReadBack => {
-                let can_check: bool = match self.workload.has_final_phase() {
+                let can_check: bool = if self.workload.has_final_phase() {
                     // Such a checker expects reads of everything after the last write.
-                    true => step == Step::ReadBack && (has_advanced || is_stuck),
-                    false => !self.plan.workload.is_own() || self.plan.setting.requires_progress,
+                    step == Step::ReadBack && (has_advanced || is_stuck)
+                } else {
+                    !self.plan.workload.is_own() || self.plan.setting.requires_progress
                 };
                 if can_check
                     && (self.validity_at_cut() != Some(Validity::False)

@@ -25,9 +25,10 @@ impl Fault for Hold {
     }
 
     fn begin(&self, plan: &Plan, rng: &Rng) -> Strike {
-        let mut strike = match rng.chance(0.5) {
-            true => Partition.begin(plan, rng),
-            false => OneWayPartition.begin(plan, rng),
+        let mut strike = if rng.chance(0.5) {
+            Partition.begin(plan, rng)
+        } else {
+            OneWayPartition.begin(plan, rng)
         };
         for effect in &mut strike.effects {
             if let Effect::Partition(grudge) = effect {

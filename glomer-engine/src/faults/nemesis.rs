@@ -177,9 +177,10 @@ impl Nemesis {
         let which = rng.below(group.faults.len() as u64) as usize;
         let (fault, is_active) = &mut group.faults[which];
         *is_active = !*is_active;
-        let intervals = match *is_active {
-            true => self.duration,
-            false => 2.0 - self.duration,
+        let intervals = if *is_active {
+            self.duration
+        } else {
+            2.0 - self.duration
         };
         group.pace.wait(at, intervals);
         NemesisOp {

@@ -288,9 +288,10 @@ impl Strike {
         effect: impl Fn(usize) -> Effect,
     ) -> Strike {
         let count = plan.setting.nodes.len();
-        let target = match plan.keeps_majority && count > 2 {
-            true => target.at_most_minority(),
-            false => target,
+        let target = if plan.keeps_majority && count > 2 {
+            target.at_most_minority()
+        } else {
+            target
         };
         let nodes = target.draw(count, rng);
         Strike {
@@ -347,9 +348,12 @@ impl Faults {
         for fault in all {
             let shown = format!("{fault:?}");
             // `Debug` does not show the condition of an aimed fault.
-            let is_same = |it: &Arc<dyn Fault>| match fault.is_aimed() {
-                true => Arc::ptr_eq(it, fault),
-                false => format!("{it:?}") == shown,
+            let is_same = |it: &Arc<dyn Fault>| {
+                if fault.is_aimed() {
+                    Arc::ptr_eq(it, fault)
+                } else {
+                    format!("{it:?}") == shown
+                }
             };
             if !fault.is_of_set() && !chosen.0.iter().any(is_same) {
                 glomer_runtime::internal::warn(&format!(

@@ -106,9 +106,10 @@ fn show<Op: Clone, Output: Clone>(
     let mut events: Vec<(Moment, &Operation<Op, Output>)> = starts.chain(ends).collect();
     events.sort_by_key(|(at, _)| *at);
     for (at, operation) in events {
-        match at == operation.invoked {
-            true => onlooker.begins(&operation.op, at),
-            false => onlooker.ends(&mut operation.clone()),
+        if at == operation.invoked {
+            onlooker.begins(&operation.op, at)
+        } else {
+            onlooker.ends(&mut operation.clone())
         }
     }
 }

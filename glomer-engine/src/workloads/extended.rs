@@ -227,9 +227,10 @@ impl<W: Workload, A: Workload> Workload for Extended<W, A> {
 
     fn next(&mut self, cx: &mut OpContext<'_, Self>) -> Option<Self::Op> {
         let (base, added) = cx.session;
-        match cx.rng.chance(self.share) {
-            true => self.added.next(&mut context(cx, added)).map(Either::Added),
-            false => self.base.next(&mut context(cx, base)).map(Either::Base),
+        if cx.rng.chance(self.share) {
+            self.added.next(&mut context(cx, added)).map(Either::Added)
+        } else {
+            self.base.next(&mut context(cx, base)).map(Either::Base)
         }
     }
 
@@ -316,9 +317,10 @@ impl<W: Workload, A: Workload> Workload for Extended<W, A> {
                 A::NAME
             ));
         }
-        let (worse, other) = match added.validity() > base.validity() {
-            true => (added, base),
-            false => (base, added),
+        let (worse, other) = if added.validity() > base.validity() {
+            (added, base)
+        } else {
+            (base, added)
         };
         other.warnings().iter().fold(worse, Verdict::warn)
     }
@@ -387,9 +389,10 @@ impl<W: NotedOp, A: NotedOp> NotedOp for Either<W, A> {
     fn read(notation: &Notation) -> Result<Self, String> {
         let mut inner = notation.clone();
         inner.extra = inner_keys(&notation.extra);
-        match is_added(&notation.extra) {
-            true => A::read(&inner).map(Either::Added),
-            false => W::read(&inner).map(Either::Base),
+        if is_added(&notation.extra) {
+            A::read(&inner).map(Either::Added)
+        } else {
+            W::read(&inner).map(Either::Base)
         }
     }
 
@@ -422,9 +425,10 @@ impl<W: NotedOutput, A: NotedOutput> NotedOutput for Either<W, A> {
     fn told(completion: &Entry) -> Result<Option<Self>, String> {
         let mut inner = completion.clone();
         inner.extra = inner_keys(&completion.extra);
-        Ok(match is_added(&completion.extra) {
-            true => A::told(&inner)?.map(Either::Added),
-            false => W::told(&inner)?.map(Either::Base),
+        Ok(if is_added(&completion.extra) {
+            A::told(&inner)?.map(Either::Added)
+        } else {
+            W::told(&inner)?.map(Either::Base)
         })
     }
 }

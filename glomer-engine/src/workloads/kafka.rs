@@ -462,9 +462,10 @@ impl FinalPolls {
             return reader.assign(usize::MAX);
         }
         if std::mem::take(&mut reader.has_news) {
-            let extension = match reader.by_key {
-                true => patience,
-                false => FINAL_EXTENSION,
+            let extension = if reader.by_key {
+                patience
+            } else {
+                FINAL_EXTENSION
             };
             reader.deadline = reader.deadline.max(cx.elapsed + extension);
         }
@@ -488,9 +489,10 @@ impl FinalPolls {
             _ if reader.has_more_keys && !has_work => reader.assign(KEYS_AT_ONCE),
             _ if cx.elapsed < reader.next_poll => FinalStep::Wait(reader.next_poll),
             _ => {
-                let pause: Duration = match reader.has_more_keys {
-                    true => BATCH_INTERVAL,
-                    false => stagger(FINAL_POLL_INTERVAL, cx.rng),
+                let pause: Duration = if reader.has_more_keys {
+                    BATCH_INTERVAL
+                } else {
+                    stagger(FINAL_POLL_INTERVAL, cx.rng)
                 };
                 (reader.next_poll, reader.has_polled) = (cx.elapsed + pause, true);
                 FinalStep::Invoke(poll())

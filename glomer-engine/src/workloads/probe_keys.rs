@@ -52,9 +52,10 @@ impl<F: Copy + Ord> ProbeKeys<F> {
         if let Some(node) = node.filter(|_| !self.is_probing) {
             self.new = self.new.max(access.0.wrapping_add(1));
             self.values.note(value);
-            match has_result {
-                true => self.failed[node].remove(&access),
-                false => self.failed[node].insert(access),
+            if has_result {
+                self.failed[node].remove(&access)
+            } else {
+                self.failed[node].insert(access)
             };
         }
     }

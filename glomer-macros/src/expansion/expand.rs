@@ -167,9 +167,12 @@ pub(crate) fn every_fields(every: &Every) -> TokenStream {
     let callee = &every.callee;
     let name = callee.name.unraw().to_string();
     let [tick, state, cx] = locals(callee, every.can_fail);
-    let (method, has_cells, call) = call(callee, |output| match every.can_fail {
-        true => quote!(__private::log_failure(&#cx, #output)),
-        false => output,
+    let (method, has_cells, call) = call(callee, |output| {
+        if every.can_fail {
+            quote!(__private::log_failure(&#cx, #output))
+        } else {
+            output
+        }
     });
     let method = if every.overlaps {
         quote!(overlap)
@@ -208,9 +211,10 @@ fn period(every: &Every) -> TokenStream {
         }
         Some(Time::Expression(code)) => code.clone(),
     });
-    let state = match parameters::mentions(quote!(#period, #jitter), &state) {
-        true => quote!(#state),
-        false => quote!(_),
+    let state = if parameters::mentions(quote!(#period, #jitter), &state) {
+        quote!(#state)
+    } else {
+        quote!(_)
     };
     quote!(__private::Period::Computed(|#state| (#period, #jitter)))
 }

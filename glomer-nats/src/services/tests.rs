@@ -84,9 +84,10 @@ impl Log for Unreliable {
         let found = {
             let log = self.log.lock().unwrap();
             let records = log.records.get(key).map_or(&[][..], Vec::as_slice);
-            let at = match stale {
-                true => self.below(records.len() as u64 + 1) as usize,
-                false => records.len(),
+            let at = if stale {
+                self.below(records.len() as u64 + 1) as usize
+            } else {
+                records.len()
             };
             records[..at].last().cloned()
         };

@@ -232,9 +232,10 @@ impl Carriers {
                     entry.message = journal::fitted(&entry.message, SMALL_BYTES);
                 }
                 kept += journal::size(&entry.message);
-                match kept <= ALL_BYTES / nodes {
-                    true => entries.push(entry),
-                    false => lost += 1,
+                if kept <= ALL_BYTES / nodes {
+                    entries.push(entry)
+                } else {
+                    lost += 1
                 }
             }
         }

@@ -177,9 +177,10 @@ fn print_usage(place: &ClusterArgs, names: &[Name]) {
     let me = std::env::args().next();
     let me = me.as_deref().unwrap_or("glomer-nats");
     let me = shlex::try_quote(me).unwrap_or(me.into());
-    let access: &str = match place.server.has_access_options() {
-        true => " Each command also needs your options for login, inboxes and TLS.",
-        false => "",
+    let access: &str = if place.server.has_access_options() {
+        " Each command also needs your options for login, inboxes and TLS."
+    } else {
+        ""
     };
     println!(
         "{count} nodes and the services run as the cluster {cluster} at {url}. In another terminal:

@@ -76,9 +76,10 @@ impl<S: 'static> Node<S> {
         if body.len() < whole.len() {
             body.push('…');
         }
-        let what = match is_timer {
-            true => format!("the timer {body}"),
-            false => format!("the message {body} from {}", envelope.src),
+        let what = if is_timer {
+            format!("the timer {body}")
+        } else {
+            format!("the message {body} from {}", envelope.src)
         };
         let kind = envelope.body.kind.as_deref();
         let kind = kind.filter(|_| envelope.body.in_reply_to.is_none());

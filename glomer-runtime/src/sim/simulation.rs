@@ -402,11 +402,11 @@ impl Simulation {
 
     /// Notes the start or the end of a fault, so that the cluster warns if it has no effect.
     pub(super) fn watch(&mut self, method: &'static str, awaited: Awaited, begins: bool) {
-        match begins {
-            true => self
-                .idle_faults
-                .begin(method, awaited, &self.host, self.now),
-            false => self.idle_faults.end(method, awaited, &self.host, self.now),
+        if begins {
+            self.idle_faults
+                .begin(method, awaited, &self.host, self.now)
+        } else {
+            self.idle_faults.end(method, awaited, &self.host, self.now)
         }
     }
 

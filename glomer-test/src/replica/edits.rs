@@ -93,9 +93,10 @@ impl Workload for Edits {
 
     fn next(&mut self, cx: &mut OpContext<'_, Self>) -> Option<Op> {
         let seed = cx.rng.next_u64() as u32;
-        Some(match self.saves == Some(true) && cx.rng.chance(SAVES) {
-            true => Op::Save,
-            false => self.edit(seed),
+        Some(if self.saves == Some(true) && cx.rng.chance(SAVES) {
+            Op::Save
+        } else {
+            self.edit(seed)
         })
     }
 

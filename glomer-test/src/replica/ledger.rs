@@ -82,9 +82,10 @@ impl Ledger {
     pub(super) fn is_concurrent(&self, node: usize, update: Variable) -> bool {
         let (holdings, update) = (&self.nodes[&node], &self.updates[&update]);
         let of_maker: &Bits = &update.after.known;
-        match update.is_edit() {
-            true => !of_maker.has_all(&holdings.own),
-            false => !of_maker.has_all(&holdings.known) && !holdings.known.has_all(of_maker),
+        if update.is_edit() {
+            !of_maker.has_all(&holdings.own)
+        } else {
+            !of_maker.has_all(&holdings.known) && !holdings.known.has_all(of_maker)
         }
     }
 
@@ -107,9 +108,10 @@ impl Ledger {
                 !self.nodes[&edit.node].applied.has(edit.index)
                     && self.nodes.values().any(|it| it.known.has(edit.index))
             };
-            return match self.updates.values().any(is_lost) {
-                true => Err("a node has restarted, and must first apply its own updates again"),
-                false => Ok(()),
+            return if self.updates.values().any(is_lost) {
+                Err("a node has restarted, and must first apply its own updates again")
+            } else {
+                Ok(())
             };
         };
         match method {

@@ -317,9 +317,10 @@ impl Reader<'_> {
             "log" | "state" | "states-end" => self.add_to_node(line)?,
             _ => self.add_to_journal(&line)?,
         }
-        match self.held > MOST_BYTES {
-            true => Err(io::Error::other("more data than a run can store")),
-            false => Ok(()),
+        if self.held > MOST_BYTES {
+            Err(io::Error::other("more data than a run can store"))
+        } else {
+            Ok(())
         }
     }
 

@@ -28,9 +28,10 @@ pub fn mark_unfinished(dir: &Path) -> io::Result<()> {
 /// Removes that note, if the run has it.
 pub(super) fn mark_finished(dir: &Path) -> io::Result<()> {
     let file = dir.join(UNFINISHED);
-    match is_unfinished(dir) {
-        true => fs::remove_file(&file).map_err(named(&file)),
-        false => Ok(()),
+    if is_unfinished(dir) {
+        fs::remove_file(&file).map_err(named(&file))
+    } else {
+        Ok(())
     }
 }
 

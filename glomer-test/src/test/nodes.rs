@@ -206,9 +206,10 @@ impl InProcess<'_> {
             .history
             .0
             .extend(run.history.0.drain(before_cut..));
-        match failed.is_empty() {
-            true => tested,
-            false => tested.amended(|_, remarks| remarks.failed_checks = failed),
+        if failed.is_empty() {
+            tested
+        } else {
+            tested.amended(|_, remarks| remarks.failed_checks = failed)
         }
     }
 }

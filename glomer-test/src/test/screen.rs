@@ -44,9 +44,10 @@ impl Screen {
                 break;
             }
             let length = ROWS_OF_A_LINE.min(room) * WIDTH;
-            let line = match line.chars().count() > length {
-                true => line.chars().take(length - 1).chain(['…', '\n']).collect(),
-                false => format!("{line}\n"),
+            let line = if line.chars().count() > length {
+                line.chars().take(length - 1).chain(['…', '\n']).collect()
+            } else {
+                format!("{line}\n")
             };
             room -= rows(&line);
             kept += &line;

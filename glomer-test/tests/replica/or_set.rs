@@ -12,9 +12,10 @@ pub(crate) enum Edit {
 }
 
 pub(crate) fn draw(rng: &Rng) -> Edit {
-    match rng.chance(0.6) {
-        true => Edit::Add(rng.below(4)),
-        false => Edit::Remove(rng.below(4)),
+    if rng.chance(0.6) {
+        Edit::Add(rng.below(4))
+    } else {
+        Edit::Remove(rng.below(4))
     }
 }
 

@@ -111,9 +111,10 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     let is_of_test = case.program.is_empty();
     let is_own = consent::is_own(dir, &case);
     // An argument may name a program, too, as for `python3`.
-    let names_program = match args.program.is_empty() {
-        true => !is_of_test,
-        false => case.state_checks().next().is_some() || !case.args.is_empty(),
+    let names_program = if args.program.is_empty() {
+        !is_of_test
+    } else {
+        case.state_checks().next().is_some() || !case.args.is_empty()
     };
     if !args.program.is_empty() {
         case.program = (&args.program).into();
@@ -129,9 +130,12 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     if names_program && !is_own && !args.yes {
         consent::ask(dir, &case)?;
     }
-    let advise = |error: io::Error| match args.program.is_empty() {
-        true => io::Error::other(format!("{error}\n{OTHER_PROGRAM}")),
-        false => error,
+    let advise = |error: io::Error| {
+        if args.program.is_empty() {
+            io::Error::other(format!("{error}\n{OTHER_PROGRAM}"))
+        } else {
+            error
+        }
     };
     let launch = Launch {
         program: ProgramOptions::from(case.program.clone())
@@ -169,11 +173,10 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
                 dir.display()
             )));
         }
-        let how: &str = match was_virtual {
-            true => "with this program, so there is nothing to shrink",
-            false => {
-                "in virtual time. In real time, it may fail, since messages arrive in another order each time"
-            }
+        let how: &str = if was_virtual {
+            "with this program, so there is nothing to shrink"
+        } else {
+            "in virtual time. In real time, it may fail, since messages arrive in another order each time"
         };
         return Err(io::Error::other(format!(
             "the schedule of {} does not fail {how}",

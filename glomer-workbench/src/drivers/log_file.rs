@@ -61,9 +61,10 @@ impl LogFile {
 
     /// Converts a position. One that was cut moves to the end of the note.
     pub(super) fn offset(&self, position: u64) -> u64 {
-        match position <= self.head {
-            true => position,
-            false => self.tail_offset + position.saturating_sub(self.tail_position),
+        if position <= self.head {
+            position
+        } else {
+            self.tail_offset + position.saturating_sub(self.tail_position)
         }
     }
 

@@ -68,9 +68,10 @@ pub(super) fn operations(history: &History) -> Vec<Pair<'_>> {
         .map(|(invocation, completion)| Pair {
             invocation,
             completion,
-            key: match are_keys_beside {
-                true => Some(invocation.key().unwrap_or(&Edn::Nil)),
-                false => key_within(invocation).filter(|_| are_keys_within),
+            key: if are_keys_beside {
+                Some(invocation.key().unwrap_or(&Edn::Nil))
+            } else {
+                key_within(invocation).filter(|_| are_keys_within)
             },
         })
         .collect()

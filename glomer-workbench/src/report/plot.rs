@@ -38,9 +38,10 @@ pub(super) struct Scale {
 impl Scale {
     /// Returns the place of a value between the ends, from 0 to 1.
     fn share(&self, value: f64) -> f64 {
-        match self.is_logarithmic {
-            true => (value / self.low).log(self.high / self.low),
-            false => (value - self.low) / (self.high - self.low),
+        if self.is_logarithmic {
+            (value / self.low).log(self.high / self.low)
+        } else {
+            (value - self.low) / (self.high - self.low)
         }
     }
 

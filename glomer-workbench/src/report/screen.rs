@@ -95,9 +95,10 @@ fn keys() -> Markup {
 fn panes(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
     let sections = sections(run, shown);
     let tabs = tabs(&sections);
-    let wanted: Option<&str> = match shown.logs.iter().any(|it| it.is_traceback_of(run.exited)) {
-        true => Some("logs"),
-        false => (!shown.opening.conflict.is_empty()).then_some("operations"),
+    let wanted: Option<&str> = if shown.logs.iter().any(|it| it.is_traceback_of(run.exited)) {
+        Some("logs")
+    } else {
+        (!shown.opening.conflict.is_empty()).then_some("operations")
     };
     let first = tabs
         .iter()

@@ -13,9 +13,10 @@ struct Counter {
 
 #[handler("add")]
 fn add(counter: &mut Counter, cx: &Context, delta: i64) {
-    counter.sum = match cx.now() > secs(5) {
-        true => (counter.on_probe)(counter.sum, delta),
-        false => counter.sum + delta,
+    counter.sum = if cx.now() > secs(5) {
+        (counter.on_probe)(counter.sum, delta)
+    } else {
+        counter.sum + delta
     };
 }
 

@@ -196,9 +196,10 @@ fn add_listening(node: &mut Listening, element: u64) {
 
 #[handler("read", reply = "value", message = ReadListening)]
 fn read_listening(node: &mut Listening, cx: &Context) -> BTreeSet<u64> {
-    match cx.peers().count() == 0 && cx.now() > ms(4_500) {
-        true => std::mem::take(&mut node.elements),
-        false => node.elements.clone(),
+    if cx.peers().count() == 0 && cx.now() > ms(4_500) {
+        std::mem::take(&mut node.elements)
+    } else {
+        node.elements.clone()
     }
 }
 

@@ -115,13 +115,14 @@ impl Workload for Queue {
         let operations = [finish.invoked.index, asked.invoked.index];
         let reason = Reason::new(format!("job {job} is forgotten"));
         let reason = reason.because("It was finished long before.", operations);
-        Verdict::new(false).because(match self.follows_messages {
-            false => reason,
-            true => reason.carried(Carried {
+        Verdict::new(false).because(if self.follows_messages {
+            reason.carried(Carried {
                 value: job.into(),
                 node: PRIMARY.to_owned(),
                 until: asked.invoked.time,
-            }),
+            })
+        } else {
+            reason
         })
     }
 }

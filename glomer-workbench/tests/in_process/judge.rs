@@ -529,9 +529,10 @@ fn try_txn(
     _: &ReadOnly,
     txn: Vec<(String, u64, Value)>,
 ) -> Result<Vec<(String, u64, Value)>, Error> {
-    match txn.iter().all(|(f, ..)| f == "r") {
-        true => Ok(txn),
-        false => Err(Error::txn_conflict("no writes")),
+    if txn.iter().all(|(f, ..)| f == "r") {
+        Ok(txn)
+    } else {
+        Err(Error::txn_conflict("no writes"))
     }
 }
 

@@ -238,9 +238,10 @@ async fn leaking_cas(node: &Shared<Leaking>, key: u64, from: u64, to: u64) -> Re
 /// Aborts each transaction with the key 9, and appends nothing but to new keys.
 #[handler("txn", reply = "txn", message = LeakingTxn)]
 fn leaking_txn(_: &Leaking, txn: Vec<(String, u64, Value)>) -> Result<Value, Error> {
-    match txn.iter().any(|(f, key, _)| *key == 9 || f == "r") {
-        true => Err(Error::txn_conflict("locked")),
-        false => Ok(json!(txn)),
+    if txn.iter().any(|(f, key, _)| *key == 9 || f == "r") {
+        Err(Error::txn_conflict("locked"))
+    } else {
+        Ok(json!(txn))
     }
 }
 
@@ -285,9 +286,10 @@ struct Picky {
 
 impl Picky {
     fn admit(&self, kind: &str, cx: &Context) -> Result<(), Error> {
-        match (self.refuses)(kind, cx.now()) {
-            true => Err(Error::temporarily_unavailable("not now")),
-            false => Ok(()),
+        if (self.refuses)(kind, cx.now()) {
+            Err(Error::temporarily_unavailable("not now"))
+        } else {
+            Ok(())
         }
     }
 }
@@ -384,9 +386,10 @@ fn a_probe_of_cas_changes_the_value() {
 
     #[handler("cas", message = UnchangingCas)]
     fn cas(_: &Unchanging, from: u64, to: u64) -> Result<(), Error> {
-        match from == to {
-            true => Ok(()),
-            false => Err(Error::temporarily_unavailable("locked")),
+        if from == to {
+            Ok(())
+        } else {
+            Err(Error::temporarily_unavailable("locked"))
         }
     }
 

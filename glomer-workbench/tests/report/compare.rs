@@ -28,9 +28,10 @@ fn comparison_with_timers(timers: &[i64]) -> Report {
                 net.recv((ms + 1, id), ("c9", "n0"), &request);
                 let gossip = format!(r#"{{"type":"gossip","message":{value}}}"#);
                 net.send((ms + 2, id + 1), ("n0", "n1"), &gossip);
-                match value == 8 && is_lost {
-                    true => net.lose((ms + 3, id + 1), ("n0", "n1"), &gossip),
-                    false => net.recv((ms + 3, id + 1), ("n0", "n1"), &gossip),
+                if value == 8 && is_lost {
+                    net.lose((ms + 3, id + 1), ("n0", "n1"), &gossip)
+                } else {
+                    net.recv((ms + 3, id + 1), ("n0", "n1"), &gossip)
                 }
             }
             for ms in timers.iter().filter(|_| !is_lost) {

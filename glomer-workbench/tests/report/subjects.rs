@@ -37,9 +37,10 @@ fn lost_value(nodes: usize, spread: impl FnOnce(&mut Net)) -> Report {
 fn pass(net: &mut Net, ms: i64, way: (&str, &str), arrives: bool) {
     let (body, id) = (r#"{"type":"pass","message":7}"#, ms.unsigned_abs());
     net.send((ms, id), way, body);
-    match arrives {
-        true => net.recv((ms + 1, id), way, body),
-        false => net.lose((ms + 1, id), way, body),
+    if arrives {
+        net.recv((ms + 1, id), way, body)
+    } else {
+        net.lose((ms + 1, id), way, body)
     }
 }
 

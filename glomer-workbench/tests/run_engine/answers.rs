@@ -454,9 +454,10 @@ fn a_node_that_is_silent_or_late_is_not_blamed_for_its_replies() {
         let mut node = |_: usize, src: &str, body: &Value| {
             let mut right = right("broadcast", body);
             right["in_reply_to"] = body["msg_id"].clone();
-            let reply = match body["type"] == "read" {
-                true => late.replace((src.to_owned(), right)),
-                false => Some((src.to_owned(), right)),
+            let reply = if body["type"] == "read" {
+                late.replace((src.to_owned(), right))
+            } else {
+                Some((src.to_owned(), right))
             };
             reply.into_iter().collect()
         };

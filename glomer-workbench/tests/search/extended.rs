@@ -77,9 +77,10 @@ impl Workload for Compactions {
     }
 
     fn check(&self, history: &TypedHistory<Op, usize>) -> Verdict {
-        match history.iter().any(|it| it.output() > Some(&self.0)) {
-            true => Verdict::new(false).because(Reason::new("too many keys")),
-            false => Verdict::new(true),
+        if history.iter().any(|it| it.output() > Some(&self.0)) {
+            Verdict::new(false).because(Reason::new("too many keys"))
+        } else {
+            Verdict::new(true)
         }
     }
 }

@@ -39,9 +39,10 @@ fn beat(proxy: &mut Proxy, beat: u64) {
 }
 
 fn available(proxy: &Shared<Proxy>) -> Result<(), Error> {
-    match proxy.with(|proxy| proxy.has_given_up) {
-        true => Err(Error::temporarily_unavailable("no leader")),
-        false => Ok(()),
+    if proxy.with(|proxy| proxy.has_given_up) {
+        Err(Error::temporarily_unavailable("no leader"))
+    } else {
+        Ok(())
     }
 }
 

@@ -18,9 +18,10 @@ struct Noisy {
 
 #[handler("echo", reply = "echo")]
 fn echo(node: &Noisy, cx: &Context, echo: Value) -> Value {
-    let number = match node.asks_the_system {
-        true => RandomState::new().hash_one(0),
-        false => cx.rng().next_u64(),
+    let number = if node.asks_the_system {
+        RandomState::new().hash_one(0)
+    } else {
+        cx.rng().next_u64()
     };
     cx.send("n0", Noise { number });
     echo

@@ -21,9 +21,10 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
     };
     for (number, outcome) in trial.place.outcomes().iter().enumerate() {
         // `explain` and `check` store no run, and a `Test` that passes does not either.
-        let runs = match outcome.runs.is_empty() {
-            true => &trial.outcome.runs,
-            false => &outcome.runs,
+        let runs = if outcome.runs.is_empty() {
+            &trial.outcome.runs
+        } else {
+            &outcome.runs
         };
         let is_small = runs
             .iter()

@@ -35,9 +35,10 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
         });
         if let Some(fix) = &fix {
             let fixed = place.run(&format!("{fix} {command}"));
-            let passes = match printed.contains(" --schedule ") {
-                true => fixed.code == 0,
-                false => fixed.code != 255 && !blames(&fixed),
+            let passes = if printed.contains(" --schedule ") {
+                fixed.code == 0
+            } else {
+                fixed.code != 255 && !blames(&fixed)
             };
             tally.check(Check::CommandPassesAfterFix, passes, || show(&fixed));
         }
@@ -70,9 +71,10 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
 
 /// Adds `--no-shrink` to a printed command.
 pub(super) fn without_shrinking(command: &str) -> String {
-    match command.contains(" --no-shrink") {
-        true => command.to_owned(),
-        false => command.replacen(" test ", " test --no-shrink ", 1),
+    if command.contains(" --no-shrink") {
+        command.to_owned()
+    } else {
+        command.replacen(" test ", " test --no-shrink ", 1)
     }
 }
 

@@ -32,25 +32,24 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
         .filter(|_| rng.chance(0.7))
         .map_or("all", |it| it);
     let is_stuck: bool = rng.chance(0.6);
-    let flaw: String = match is_stuck {
-        true => {
-            // The checker of registers takes error 20 for a result.
-            let codes: &str = match case.node.workload {
-                "lin-kv" => "never never 11 13 14",
-                _ => "never never 11 13 20 22",
-            };
-            format!(
-                "stuck:{}:{}:{}",
-                pick(&rng, "1 2 3 6 12"),
-                pick(&rng, "node function key"),
-                pick(&rng, codes)
-            )
-        }
-        false => format!(
+    let flaw: String = if is_stuck {
+        // The checker of registers takes error 20 for a result.
+        let codes: &str = match case.node.workload {
+            "lin-kv" => "never never 11 13 14",
+            _ => "never never 11 13 20 22",
+        };
+        format!(
+            "stuck:{}:{}:{}",
+            pick(&rng, "1 2 3 6 12"),
+            pick(&rng, "node function key"),
+            pick(&rng, codes)
+        )
+    } else {
+        format!(
             "slow:{}:{}",
             pick(&rng, "replies messages"),
             pick(&rng, "50 400 2000 7000")
-        ),
+        )
     };
     case.wrapper = vec![node.to_owned(), flaw, case.node.program().to_owned()];
     case.set("bin", env!("CARGO_BIN_EXE_wrapper"));

@@ -113,9 +113,10 @@ fn compare_events(run: &Stored, node: &str, log: &[Entry], cut: &[u64]) -> Resul
         let Some((place, time, message)) = event else {
             // Some workloads have no final phase that such a run could lack.
             let is_last_turn = !cut.is_empty() && received.all(|(place, ..)| is_cut(place));
-            return match is_last_turn || run.summary["lacks_final_phase"] == true {
-                true => Ok(()),
-                false => Err(format!("logged {entry:?}, which has no event")),
+            return if is_last_turn || run.summary["lacks_final_phase"] == true {
+                Ok(())
+            } else {
+                Err(format!("logged {entry:?}, which has no event"))
             };
         };
         if !is_same(logged, message) {

@@ -290,8 +290,9 @@ fn main() {
     };
     log("started");
     let Some(first) = read() else { return };
-    match first["body"]["type"] == "clock" && !has("plain") {
-        true => witness.take_turns(first),
-        false => witness.run_plain(&first),
+    if first["body"]["type"] == "clock" && !has("plain") {
+        witness.take_turns(first)
+    } else {
+        witness.run_plain(&first)
     }
 }

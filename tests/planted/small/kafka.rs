@@ -180,9 +180,10 @@ fn poll(
                 .map_or(from, |committed| committed + 1),
             () => from,
         };
-        let source = match mistake.is("polls another key") {
-            true => logs.logs.values().next(),
-            false => logs.logs.get(&key),
+        let source = if mistake.is("polls another key") {
+            logs.logs.values().next()
+        } else {
+            logs.logs.get(&key)
         };
         let log = source.map_or(&[][..], Vec::as_slice);
         let old_length = logs.old_lengths.as_ref();

@@ -156,9 +156,10 @@ async fn handle(state: &Shared<Registers>, cx: &Context, key: u64, action: Actio
         return outcome;
     }
     let middle = &cx.node_ids()[cx.node_ids().len() / 2];
-    let timeout = match mistake.is("confirms lost writes") {
-        true => ms(50),
-        false => ms(500),
+    let timeout = if mistake.is("confirms lost writes") {
+        ms(50)
+    } else {
+        ms(500)
     };
     let perform = || {
         let call = cx.rpc(middle, Perform { key, action });

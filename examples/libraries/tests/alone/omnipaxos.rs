@@ -82,9 +82,10 @@ impl<const SNAPSHOTS: bool> Cluster<SNAPSHOTS> {
                 return others;
             }
             for message in messages {
-                match passes(&message) {
-                    true => self.node(message.get_receiver()).handle_incoming(message),
-                    false => others.push(message),
+                if passes(&message) {
+                    self.node(message.get_receiver()).handle_incoming(message)
+                } else {
+                    others.push(message)
                 }
             }
         }

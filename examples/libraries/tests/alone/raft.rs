@@ -38,9 +38,10 @@ impl Cluster {
             messages.append(&mut ready.take_persisted_messages());
             messages.append(&mut node.advance(ready).take_messages());
             for message in messages {
-                match passes(&message) {
-                    true => self.node(message.to).step(message).unwrap(),
-                    false => others.push(message),
+                if passes(&message) {
+                    self.node(message.to).step(message).unwrap()
+                } else {
+                    others.push(message)
                 }
             }
         }

@@ -124,9 +124,10 @@ pub(super) fn forgotten(events: &[Event<'_>], node: NodeOf<'_>) -> Vec<String> {
                     };
                     let (remembered, forgotten) = counts.entry(node).or_default();
                     let mut returned = returned.iter();
-                    match returned.any(|(other, offset)| other == key && offset >= least) {
-                        true => *remembered += 1,
-                        false => *forgotten += 1,
+                    if returned.any(|(other, offset)| other == key && offset >= least) {
+                        *remembered += 1
+                    } else {
+                        *forgotten += 1
                     }
                 }
             }

@@ -125,9 +125,10 @@ impl FinalReads {
                     || format!("the node of process {process}"),
                     ToOwned::to_owned,
                 );
-                let ended = match readers.iter().any(|reader| reader.has_failed_poll) {
-                    true => "failed",
-                    false => "ended too early",
+                let ended = if readers.iter().any(|reader| reader.has_failed_poll) {
+                    "failed"
+                } else {
+                    "ended too early"
                 };
                 found.warnings.push(format!(
                     "the last polls at {who} {ended}, so its clients lack {}: nobody knows whether \

@@ -88,9 +88,12 @@ pub(super) fn reasons(
             Some(reason.and_others(usize::try_from(count - 1).unwrap_or(0), "case"))
         }
     });
-    let reasons = reasons.map(|reason| match maelstrom_accepts {
-        true => reason.accepted_by_maelstrom(),
-        false => reason,
+    let reasons = reasons.map(|reason| {
+        if maelstrom_accepts {
+            reason.accepted_by_maelstrom()
+        } else {
+            reason
+        }
     });
     reasons.collect()
 }

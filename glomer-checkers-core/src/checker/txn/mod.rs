@@ -118,9 +118,10 @@ where
     Key: Clone + Into<Edn>,
     Element: Clone + Into<Edn>,
 {
-    let verdict = match are_clean(history, models) {
-        true => Verdict::new(true),
-        false => describe_lists(history, models),
+    let verdict = if are_clean(history, models) {
+        Verdict::new(true)
+    } else {
+        describe_lists(history, models)
     };
     let is_read = |op: &ListOp<Key, Element>| matches!(op, ListOp::Read(..));
     with_reads(verdict, history, |txn| txn.as_ref().iter().any(is_read))
@@ -234,9 +235,10 @@ where
     Key: Clone + Into<Edn>,
     Value: Clone + Into<Edn>,
 {
-    let verdict = match are_clean_registers(history, models) {
-        true => Findings::default().verdict(Validity::True),
-        false => describe_registers(history, models),
+    let verdict = if are_clean_registers(history, models) {
+        Findings::default().verdict(Validity::True)
+    } else {
+        describe_registers(history, models)
     };
     let is_read = |op: &RegisterOp<Key, Value>| matches!(op, RegisterOp::Read(..));
     with_reads(verdict, history, |txn| txn.as_ref().iter().any(is_read))
@@ -765,9 +767,10 @@ impl Findings {
     fn add_impossible_reads(&mut self, txns: &TxnHistory<'_>, models: &[ConsistencyModel]) {
         // The models of sessions allow them: they say nothing about a single transaction.
         let is_isolation = |model: &ConsistencyModel| Guarantee::named(model.name()).is_none();
-        let impossible = match models.iter().any(is_isolation) {
-            true => internal::impossible(txns),
-            false => Vec::new(),
+        let impossible = if models.iter().any(is_isolation) {
+            internal::impossible(txns)
+        } else {
+            Vec::new()
         };
         for kind in ["internal", "future-read"] {
             let cases = impossible.iter().filter(|it| it.kind == kind);
@@ -862,9 +865,10 @@ impl Findings {
         let is_accepted = kinds.all(|kind| self.accepted_by_elle.contains(&kind.as_str()));
         let reasons = shown.map(|case| {
             let reason = why::reason(case, txns, who);
-            match is_accepted {
-                true => reason.accepted_by_maelstrom(),
-                false => reason,
+            if is_accepted {
+                reason.accepted_by_maelstrom()
+            } else {
+                reason
             }
         });
         reasons.fold(verdict, Verdict::because)

@@ -100,12 +100,11 @@ pub(super) fn registers_from(
             Some(text) => reason.because(text + hint, []),
             None => reason,
         };
-        Some(
-            match is_accepted && register.validity() == Validity::False {
-                true => reason.accepted_by_maelstrom(),
-                false => reason,
-            },
-        )
+        Some(if is_accepted && register.validity() == Validity::False {
+            reason.accepted_by_maelstrom()
+        } else {
+            reason
+        })
     });
     reasons.fold(verdict, Verdict::because)
 }

@@ -24,9 +24,10 @@ pub(in crate::objects) fn foreign_registers(
     record: &History,
     expected: &Expected,
 ) -> Verdict {
-    let initial = match expected.unknown_initial_values {
-        true => unknown(),
-        false => expected.initial_value.clone(),
+    let initial = if expected.unknown_initial_values {
+        unknown()
+    } else {
+        expected.initial_value.clone()
     };
     let versioned = with_versions(history, record, &initial);
     let mut linearizable = linearizable_registers(history, &initial);
@@ -122,9 +123,10 @@ fn linearizable_registers(history: &TypedHistory<Op, KeyedOutput>, initial: &Edn
         Some(value) => {
             let hint = format!(" If registers begin with it, add `--initial-value '{value}'`.");
             let verdict = registers_from(history, initial, &hint);
-            match is_blank(value) {
-                true => verdict.undecided(),
-                false => verdict,
+            if is_blank(value) {
+                verdict.undecided()
+            } else {
+                verdict
             }
         }
         None => verdict,

@@ -82,9 +82,10 @@ impl NotedOp for KeyedOp {
         let keyed = keys::with_keys(record);
         let repeats =
             !record.is_literal() && sums::repeat_amounts(keyed.as_ref().unwrap_or(record));
-        match repeats {
-            true => Some(sums::without_sums(keyed.unwrap_or_else(|| record.clone()))),
-            false => keyed,
+        if repeats {
+            Some(sums::without_sums(keyed.unwrap_or_else(|| record.clone())))
+        } else {
+            keyed
         }
     }
 

@@ -147,9 +147,10 @@ impl Model for Versions {
     fn effect(&self, op: &Versioned, _: Option<&KeyedOutput>) -> Effect {
         // A read changes the state if it is the first to show a version.
         let is_version_known = self.first.is_some() && self.rises_by_one;
-        match op.is_refused || op.is_read() && is_version_known {
-            true => Effect::Reads,
-            false => Effect::Any,
+        if op.is_refused || op.is_read() && is_version_known {
+            Effect::Reads
+        } else {
+            Effect::Any
         }
     }
 

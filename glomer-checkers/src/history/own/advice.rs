@@ -132,9 +132,10 @@ fn lookup(table: &BTreeMap<&str, String>, index: &str) -> String {
     let rows = table
         .iter()
         .map(|(key, it)| format!("{}: {it}", json!(key)));
-    match table.is_empty() {
-        true => TODO.to_owned(),
-        false => format!("{{{}}}[{index}]", rows.collect::<Vec<String>>().join(", ")),
+    if table.is_empty() {
+        TODO.to_owned()
+    } else {
+        format!("{{{}}}[{index}]", rows.collect::<Vec<String>>().join(", "))
     }
 }
 

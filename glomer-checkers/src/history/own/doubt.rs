@@ -38,9 +38,10 @@ pub(super) enum Effect {
 
 impl Effect {
     pub(super) fn likely_if(is_likely: bool) -> Effect {
-        match is_likely {
-            true => Effect::Changes,
-            false => Effect::Explains,
+        if is_likely {
+            Effect::Changes
+        } else {
+            Effect::Explains
         }
     }
 }
@@ -106,12 +107,13 @@ impl fmt::Display for Reading {
 /// Returns an option as a shell needs it.
 pub(super) fn option(name: &str, value: &str) -> String {
     let value = value.replace(char::is_control, " ");
-    match value
+    if value
         .chars()
         .all(|c| c.is_alphanumeric() || "=_-.:/".contains(c))
     {
-        true => format!("--{name} {value}"),
-        false => format!("--{name} '{}'", value.replace('\'', r"'\''")),
+        format!("--{name} {value}")
+    } else {
+        format!("--{name} '{}'", value.replace('\'', r"'\''"))
     }
 }
 
@@ -172,16 +174,17 @@ pub(in crate::history) fn overturned(
         all.filter(|(_, reading)| effects.contains(&reading.effect))
             .collect()
     };
-    let (monotone, others) = match is_invalid {
-        true => (
+    let (monotone, others) = if is_invalid {
+        (
             with(&[Effect::Relaxes]),
             [
                 with(&[Effect::Explains, Effect::Changes]),
                 with(&[Effect::Proves]),
             ]
             .concat(),
-        ),
-        false => (with(&[Effect::Tightens]), with(&[Effect::Changes])),
+        )
+    } else {
+        (with(&[Effect::Tightens]), with(&[Effect::Changes]))
     };
     if monotone.len() + others.len() > SINGLES {
         return Err(refusal("the log needs too many guesses", &monotone, doubts));

@@ -48,9 +48,10 @@ impl Enums {
         };
         let prefix = outer.unwrap_or(&name);
         let inner = survey.children(column).map(|(key, child)| {
-            let plan = match is_enum {
-                true => Enums::of(child, &joined(&name, key), Some(prefix), survey, named),
-                false => Enums::of(child, &joined(prefix, key), None, survey, named),
+            let plan = if is_enum {
+                Enums::of(child, &joined(&name, key), Some(prefix), survey, named)
+            } else {
+                Enums::of(child, &joined(prefix, key), None, survey, named)
             };
             (key.to_owned(), plan)
         });

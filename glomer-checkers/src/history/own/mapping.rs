@@ -608,9 +608,10 @@ impl<'a> Mapping<'a> {
                  `--field start={name}` or `--field end={name}`"
             )));
         }
-        let what = match self.has(Field::Outcome) {
-            true => "is the end of an operation, and no entry is a start",
-            false => "has no :type, and no times of a start and an end",
+        let what = if self.has(Field::Outcome) {
+            "is the end of an operation, and no entry is a start"
+        } else {
+            "has no :type, and no times of a start and an end"
         };
         Err(self.survey.error(&format!(
             "{what}. If other keys say it, name them: `--field start=KEY --field end=KEY`, \

@@ -112,9 +112,10 @@ impl<'a> Operations<'a> {
             None => {
                 let message = "has no :f, the operation. If further keys have operations, repeat \
                                `--field f=KEY`. `--word fault=` leaves out entries without one";
-                let message = match f_word.is_empty() {
-                    true => message.to_owned(),
-                    false => format!("has no :f, because the operation `{f_word}` is not known"),
+                let message = if f_word.is_empty() {
+                    message.to_owned()
+                } else {
+                    format!("has no :f, because the operation `{f_word}` is not known")
                 };
                 return Err(wrong(message));
             }
@@ -226,9 +227,10 @@ impl<'a> Operations<'a> {
             .as_int()
             .and_then(|number| u64::try_from(number).ok());
         let count = self.clients.len() as u64;
-        let process = match *self.has_numbers.get_or_insert(number.is_some()) {
-            true => number.unwrap_or((1 << 32) + count),
-            false => count,
+        let process = if *self.has_numbers.get_or_insert(number.is_some()) {
+            number.unwrap_or((1 << 32) + count)
+        } else {
+            count
         };
         self.clients.insert(client.clone(), process);
         Process::Client(process)

@@ -301,9 +301,10 @@ impl<'a> Outcomes<'a> {
         if is_delete(f) && !self.has_found_deletion && said.found.take().is_some() {
             dropped.insert((Field::Found, end.f.clone()));
         }
-        let found = match is_delete(f) && argument.as_seq().is_none() {
-            true => self.found_by_deletion(said, end, place),
-            false => None,
+        let found = if is_delete(f) && argument.as_seq().is_none() {
+            self.found_by_deletion(said, end, place)
+        } else {
+            None
         };
         if said.has_result && !is_reader(f) && (found.is_none() || said.found.is_some()) {
             let is_heard = self.hear_result(&mut said, argument, f, &end.value);
@@ -312,9 +313,10 @@ impl<'a> Outcomes<'a> {
             }
         }
         if repeats_request(&end.f) {
-            match argument.is_nil() && !said.has_result {
-                true => argument.clone_from(&end.value),
-                false => end.value.clone_from(argument),
+            if argument.is_nil() && !said.has_result {
+                argument.clone_from(&end.value)
+            } else {
+                end.value.clone_from(argument)
             }
         }
         if f == "cas" {
@@ -407,13 +409,14 @@ impl<'a> Outcomes<'a> {
         if said.found.is_some() || self.meaning(said.signal) == Meaning::Nil {
             return said.found.or(Some(false));
         }
-        let result = match said.has_result {
-            true => text(&end.value)?,
-            false => signal
+        let result = if said.has_result {
+            text(&end.value)?
+        } else {
+            signal
                 .filter(|signal| signal.is_result)?
                 .word
                 .as_str()
-                .into(),
+                .into()
         };
         let is_open =
             self.mapping.lacks(Field::Found) || self.mapping.is_within(Field::Found, Field::Result);
@@ -613,9 +616,10 @@ impl<'a> Outcomes<'a> {
                 labels.push("no end".to_owned());
             }
             let count = self.endings[ending as usize];
-            match labels.is_empty() {
-                true => format!("{count} {name}"),
-                false => format!("{count} {name} ({})", labels.join(", ")),
+            if labels.is_empty() {
+                format!("{count} {name}")
+            } else {
+                format!("{count} {name} ({})", labels.join(", "))
             }
         };
         let mut parts = vec![part(Ending::Ok, "ok")];

@@ -116,12 +116,13 @@ impl Readback<Op, Output> for LogReads {
         } else {
             KEYS_AT_ONCE
         });
-        let op: Op = match is_assigned {
-            true => poll(),
-            false => Op::assign_at(
+        let op: Op = if is_assigned {
+            poll()
+        } else {
+            Op::assign_at(
                 keys.map(|(key, polled, _)| (name(*key), (polled + 1).into()))
                     .collect(),
-            ),
+            )
         };
         let example: String = format!("offset {last} of key {}", name(*key));
         Some((op, Unseen::new(count, example)))

@@ -20,9 +20,10 @@ impl Case {
     pub(super) fn draw(&self, workload: &AnyWorkload, seed: u64) -> Case {
         let mut plan: Plan = self.unchecked_plan(workload, seed);
         let settings = SearchSettings::of(seed, plan.time_limit);
-        let mut drawn: Case = match self.swarm {
-            true => self.draw_below_limits(&mut plan),
-            false => Case::default(),
+        let mut drawn: Case = if self.swarm {
+            self.draw_below_limits(&mut plan)
+        } else {
+            Case::default()
         };
         // In turn, long latencies would make messages wait without end. In real time, each run has a verdict of
         // its own, and a long latency could fail correct nodes.
@@ -69,9 +70,10 @@ impl Case {
         if !is_planned || self.swarm {
             plan.faults = settings.faults(&plan.faults);
         }
-        let timing: Option<NemesisTiming> = match settings.faults_share_time {
-            true => (!is_planned).then_some(NemesisTiming::Shared),
-            false => has_set.then_some(NemesisTiming::Separate),
+        let timing: Option<NemesisTiming> = if settings.faults_share_time {
+            (!is_planned).then_some(NemesisTiming::Shared)
+        } else {
+            has_set.then_some(NemesisTiming::Separate)
         };
         let targets =
             (settings.keeps_majority && strikes_nodes(&plan)).then_some(NemesisTargets::Minority);

@@ -209,9 +209,10 @@ fn duration_code(time: Duration) -> String {
 
 fn latency_code(latency: Latency) -> String {
     let (mean, shape) = (millis(latency.mean()), latency.shape());
-    match mean.fract() == 0.0 {
-        true => format!("Latency::{shape}(ms({mean}))"),
-        false => format!("Latency::{shape}({})", duration_code(latency.mean())),
+    if mean.fract() == 0.0 {
+        format!("Latency::{shape}(ms({mean}))")
+    } else {
+        format!("Latency::{shape}({})", duration_code(latency.mean()))
     }
 }
 

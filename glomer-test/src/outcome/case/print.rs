@@ -31,9 +31,10 @@ impl Style {
 /// Returns the words of an option with its value.
 pub fn option(field: &str, value: impl ToString) -> Vec<String> {
     let (name, value) = (Style::Options.name(field), value.to_string());
-    match value.starts_with('-') {
-        true => vec![format!("{name}={value}")],
-        false => vec![name, value],
+    if value.starts_with('-') {
+        vec![format!("{name}={value}")]
+    } else {
+        vec![name, value]
     }
 }
 

@@ -74,9 +74,10 @@ impl Answers {
     /// Counts the operations of a run. `verdict` is that of the workload's checker.
     pub(crate) fn of(run: &Run, plan: &Plan, verdict: &Verdict) -> Answers {
         let mut answers = Answers {
-            lack: match verdict.lacks_dependencies() {
-                true => Some(Lack::Dependencies),
-                false => verdict.is_inconclusive().then_some(Lack::Results),
+            lack: if verdict.lacks_dependencies() {
+                Some(Lack::Dependencies)
+            } else {
+                verdict.is_inconclusive().then_some(Lack::Results)
             },
             has_faults: run.schedule.changes_messages()
                 || run.impact.faults.iter().any(|it| it.disturbs()),

@@ -77,9 +77,10 @@ pub(crate) enum Scope {
 
 impl Symptom {
     pub(crate) fn name_of_all(symptoms: &[Symptom]) -> &'static str {
-        match symptoms.iter().all(|it| it.scope == Scope::Write) {
-            true => "a node did not show a write",
-            false => "a node made no progress",
+        if symptoms.iter().all(|it| it.scope == Scope::Write) {
+            "a node did not show a write"
+        } else {
+            "a node made no progress"
         }
     }
 

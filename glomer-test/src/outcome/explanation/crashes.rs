@@ -18,9 +18,10 @@ pub(super) fn with_crash(reason: Reason, run: &Run) -> Reason {
     };
     let mut reason: Reason = reason.conclude(&format!("At {}, {node} {crash}.", seconds(*time)));
     reason.name_nodes([node.as_str()]);
-    match run.violation.is_some() && crash.was_seen {
-        true => reason.conclude(Crash::ADVICE),
-        false => reason,
+    if run.violation.is_some() && crash.was_seen {
+        reason.conclude(Crash::ADVICE)
+    } else {
+        reason
     }
 }
 

@@ -27,10 +27,13 @@ impl Finding {
             Finding::Stuck {
                 symptoms,
                 requires_progress,
-            } => match requires_progress {
-                true => with_states(stuck(symptoms), &run.last_states, nodes),
-                false => stuck(symptoms),
-            },
+            } => {
+                if requires_progress {
+                    with_states(stuck(symptoms), &run.last_states, nodes)
+                } else {
+                    stuck(symptoms)
+                }
+            }
             Finding::Unsettled(check) if run.explains_itself() => {
                 incident::of_message(&check.message, "")
             }

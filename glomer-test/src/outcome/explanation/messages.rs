@@ -361,9 +361,10 @@ impl<'a> Messages<'a> {
             .find(|(time, _)| since.is_none_or(|kill| *time > kill));
         let (arrived_at, message) = first.copied().unwrap_or((last, message));
         named.add(&message.sent);
-        let source = match message.is_request() {
-            true => "a client",
-            false => &message.sent.src,
+        let source = if message.is_request() {
+            "a client"
+        } else {
+            &message.sent.src
         };
         let mut text = format!(
             "{node} received it from {source} at {}, and lost it when it was killed at {}. ",
@@ -427,12 +428,13 @@ impl<'a> Messages<'a> {
             (count, 0) => format!("{} to {node}", counted(count, "message")),
             (count, _) => format!("{count} messages to {node}, with {dropped} dropped"),
         };
-        let mut text = match has_sent {
-            true => format!(
+        let mut text = if has_sent {
+            format!(
                 "No message between nodes shows it in plain form. {}",
                 self.within_journal(until, &format!("{origin} then sent {sent}."))
-            ),
-            false => self.within_journal(until, &format!("{origin} sent it to no other node.")),
+            )
+        } else {
+            self.within_journal(until, &format!("{origin} sent it to no other node."))
         };
         if let Some(killed) = self.kills(origin, request.sent.time, until).max() {
             text += &format!(" {origin} was killed at {}.", seconds(killed));

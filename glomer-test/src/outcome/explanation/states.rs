@@ -23,12 +23,13 @@ const RECORDED: (usize, usize) = (5, 16 << 10);
 pub(crate) fn with_states(reason: Reason, states: &[(String, String)], nodes: usize) -> Reason {
     let reason = with_differences(reason, states);
     let count = states.len();
-    match count >= RECORDED.0 && count < nodes {
-        true => reason.because(
+    if count >= RECORDED.0 && count < nodes {
+        reason.because(
             format!("That covers only {count} of the {nodes} nodes."),
             [],
-        ),
-        false => reason,
+        )
+    } else {
+        reason
     }
 }
 
@@ -56,9 +57,10 @@ pub(crate) fn compared(noun: &str, states: &[(String, String)]) -> Vec<String> {
         return lines;
     }
     let (places, noun) = (differences("", &texts, DEPTH), noun.to_lowercase());
-    let part = match texts.iter().any(|text| text.len() >= RECORDED.1) {
-        true => format!(" in their first {} KiB", RECORDED.1 >> 10),
-        false => String::new(),
+    let part = if texts.iter().any(|text| text.len() >= RECORDED.1) {
+        format!(" in their first {} KiB", RECORDED.1 >> 10)
+    } else {
+        String::new()
     };
     if places.is_empty() {
         let nodes = counted(states.len(), "node");

@@ -70,10 +70,12 @@ pub fn judge(findings: &[Kind], answers: &Answers, rules: Rules) -> Judgement {
     let ended_early: bool = has(Kind::ends_the_run);
     let is_stuck: bool = has(|kind| kind == Kind::Stuck);
     let kind = |index: usize| findings[index];
-    let weight = |index: usize| match ended_early && may_follow_from_early_end(kind(index), answers)
-    {
-        true => Weight::Nothing,
-        false => weigh(kind(index), answers, rules, is_stuck),
+    let weight = |index: usize| {
+        if ended_early && may_follow_from_early_end(kind(index), answers) {
+            Weight::Nothing
+        } else {
+            weigh(kind(index), answers, rules, is_stuck)
+        }
     };
     let mut ranked: Vec<usize> = (0..findings.len()).collect();
     ranked.sort_by_key(|index| kind(*index));
@@ -118,9 +120,10 @@ pub fn judge(findings: &[Kind], answers: &Answers, rules: Rules) -> Judgement {
     Judgement {
         validity,
         has_failed: worst > Weight::Inconclusive && !is_tolerated,
-        ending: match is_cut_short {
-            true => Ending::Broken,
-            false => Ending::of(None, validity),
+        ending: if is_cut_short {
+            Ending::Broken
+        } else {
+            Ending::of(None, validity)
         },
         reasons,
         failures,

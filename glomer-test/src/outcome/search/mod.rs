@@ -176,9 +176,10 @@ impl Search<'_> {
 
     /// Repeats a failed run or the first one, to find out whether seeds repeat their runs.
     fn repeat(&self, tested: Tested, place: u64, thread: usize) -> Tested {
-        match tested.has_failed() || self.repeats_first && place == 0 {
-            true => self.nodes.repeat(tested, thread),
-            false => tested,
+        if tested.has_failed() || self.repeats_first && place == 0 {
+            self.nodes.repeat(tested, thread)
+        } else {
+            tested
         }
     }
 

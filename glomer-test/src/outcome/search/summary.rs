@@ -361,9 +361,10 @@ impl Summary {
             (least, most) if least == most => least.to_string(),
             (least, most) => format!("{least} to {most}"),
         };
-        let remedy: &str = match self.lacks_recovery {
-            true => "raise the recovery time",
-            false => "raise the time limit, and set a higher rate",
+        let remedy: &str = if self.lacks_recovery {
+            "raise the recovery time"
+        } else {
+            "raise the time limit, and set a higher rate"
         };
         let cause = match why {
             Inconclusive::Outage if most.setting.1 == 0.0 || !self.nodes_talked => {

@@ -28,9 +28,10 @@ pub struct SavingChange {
 impl SavingChange {
     /// Returns the change that gives a message the other fate. `number` is its number on its link.
     fn of(message: &Message<'_>, number: u64) -> SavingChange {
-        let (fate, outcome) = match message.is_dropped() {
-            true => (ChangedFate::Deliver, "delivered"),
-            false => (ChangedFate::Drop, "lost"),
+        let (fate, outcome) = if message.is_dropped() {
+            (ChangedFate::Deliver, "delivered")
+        } else {
+            (ChangedFate::Drop, "lost")
         };
         let (kind, sent) = (&message.kind, &message.sent);
         let (id, at) = (sent.id, sent.time as f64 / 1e9);

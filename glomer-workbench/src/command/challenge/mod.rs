@@ -310,9 +310,10 @@ impl Challenge {
         let seed = args
             .seed
             .unwrap_or_else(|| seeds::next_split(&plan, any_seed()));
-        let second = match seeds::ends_split(&plan, seed) {
-            true => seed.wrapping_add(1),
-            false => seeds::next_split(&plan, seed.wrapping_add(1)),
+        let second = if seeds::ends_split(&plan, seed) {
+            seed.wrapping_add(1)
+        } else {
+            seeds::next_split(&plan, seed.wrapping_add(1))
         };
         job.progress.print(&fitted(format!(
             "{}: {}, with seed {seed}",

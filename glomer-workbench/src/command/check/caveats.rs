@@ -13,17 +13,19 @@ pub(super) fn stats_of_log(stats: &Verdict, history: &History) -> Verdict {
     let is_read = |f: &str| ["read", "get", "dequeue", "drain", "poll"].contains(&f);
     let shows_nothing = succeeded().next().is_none()
         || history.client_ops().any(|op| is_read(&op.f)) && !succeeded().any(|op| is_read(&op.f));
-    let mut verdict = Verdict::new(match shows_nothing {
-        true => Validity::Unknown,
-        false => Validity::True,
+    let mut verdict = Verdict::new(if shows_nothing {
+        Validity::Unknown
+    } else {
+        Validity::True
     });
     for (name, figure) in stats.figures() {
         verdict = verdict.figure(name, figure.clone());
     }
     for reason in stats.reasons() {
-        verdict = match shows_nothing {
-            true => verdict.because(reason.clone()),
-            false => verdict.warn(reason.headline()),
+        verdict = if shows_nothing {
+            verdict.because(reason.clone())
+        } else {
+            verdict.warn(reason.headline())
         };
     }
     for f in without_ends(history) {
@@ -32,9 +34,10 @@ pub(super) fn stats_of_log(stats: &Verdict, history: &History) -> Verdict {
     for (f, base) in without_shared_keys(history) {
         verdict = verdict.warn(format!("no `{f}` has a key that any `{base}` has"));
     }
-    match shows_nothing && stats.reasons().is_empty() {
-        true => verdict.because(Reason::new("no read or other result is in the log")),
-        false => verdict,
+    if shows_nothing && stats.reasons().is_empty() {
+        verdict.because(Reason::new("no read or other result is in the log"))
+    } else {
+        verdict
     }
 }
 

@@ -156,9 +156,10 @@ impl<'a> Checker<'a> {
                     expected = Expected::default();
                 }
                 // A workload of another crate may have the name of an object.
-                match workload.is_own() {
-                    false => object.model(history, &expected),
-                    true => workload.about().to_owned(),
+                if workload.is_own() {
+                    workload.about().to_owned()
+                } else {
+                    object.model(history, &expected)
                 }
             }
             Subject::Object(object) | Subject::Both(_, object) => object.model(history, &expected),
@@ -253,9 +254,12 @@ impl<'a> Checker<'a> {
         } else {
             validity
         };
-        recording.confirm(so_far, |other| match self.has_falling_tokens(other) {
-            true => Validity::False,
-            false => self.check(other).workload.validity(),
+        recording.confirm(so_far, |other| {
+            if self.has_falling_tokens(other) {
+                Validity::False
+            } else {
+                self.check(other).workload.validity()
+            }
         })?;
         // The checker of transactions only warns of a value that nobody wrote.
         let is_suspect = validity == Validity::False || !checked.workload.warnings().is_empty();

@@ -147,14 +147,18 @@ fn print_answer(
     hints: &[String],
     cites_file: bool,
 ) -> io::Result<()> {
-    let cited = |text: &str| match cites_file {
-        true => recording.cite(text),
-        false => text.to_owned(),
+    let cited = |text: &str| {
+        if cites_file {
+            recording.cite(text)
+        } else {
+            text.to_owned()
+        }
     };
     let why = Explanation::of_history(checked.by_importance());
-    let why = match cites_file {
-        true => why.map_reasons(|it| recording.cite_reason(it)).brief(),
-        false => why.brief(),
+    let why = if cites_file {
+        why.map_reasons(|it| recording.cite_reason(it)).brief()
+    } else {
+        why.brief()
     };
     let ending = Ending::of(None, checked.validity());
     let is_for_person = io::stdout().is_terminal() && !args.json;
@@ -192,11 +196,10 @@ fn guess(history: &History) -> Option<&'static str> {
 }
 
 fn no_workload(args: &Args, recording: &Recording) -> String {
-    let words = match args.strict {
-        true => ", and keep only its operations",
-        false => {
-            ", or the operations with `--word NAME=WORD`. `--word fault=WORD` leaves an operation out"
-        }
+    let words = if args.strict {
+        ", and keep only its operations"
+    } else {
+        ", or the operations with `--word NAME=WORD`. `--word fault=WORD` leaves an operation out"
     };
     let history = &recording.history;
     let mut functions = history.client_ops().map(|op| op.f.as_str());

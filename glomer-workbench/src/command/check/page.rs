@@ -39,12 +39,13 @@ pub(super) fn require_free(dir: &Path) -> io::Result<()> {
         Err(error) if error.kind() == ErrorKind::NotFound => true,
         files => files.map_err(store::named(dir))?.next().is_none(),
     };
-    match is_empty || is_report(dir) {
-        true => Ok(()),
-        false => Err(io::Error::other(format!(
+    if is_empty || is_report(dir) {
+        Ok(())
+    } else {
+        Err(io::Error::other(format!(
             "{}: the folder has other files, which `--report` might overwrite. Name a new folder",
             dir.display()
-        ))),
+        )))
     }
 }
 

@@ -105,9 +105,10 @@ pub(super) fn check(dir: &Path, tested: &Tested, args: &Args) -> io::Result<Exit
         || args.availability.is_some()
         || !args.has_default_models
         || args.needs_other_checker(workload.name());
-    Ok(match has_option {
-        true => Ending::of(None, tested.validity()).exit_code(),
-        false => tested.ending().exit_code(),
+    Ok(if has_option {
+        Ending::of(None, tested.validity()).exit_code()
+    } else {
+        tested.ending().exit_code()
     })
 }
 
@@ -121,9 +122,10 @@ pub(super) fn lacks_final_phase(file: &Path, history: &History) -> io::Result<bo
         return Ok(false);
     };
     store::require_finished(dir)?;
-    match stored::is_scheduled(dir) {
-        true => stored::history::confirm(dir, file, history),
-        false => Ok(false),
+    if stored::is_scheduled(dir) {
+        stored::history::confirm(dir, file, history)
+    } else {
+        Ok(false)
     }
 }
 

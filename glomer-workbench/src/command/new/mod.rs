@@ -183,9 +183,10 @@ pub fn run(args: &Args) -> io::Result<ExitCode> {
         )),
     }
     store::write(&manifest, &text)?;
-    match args.skeleton {
-        true => write(folder, node.path, &node.unsolved())?,
-        false => write(folder, node.path, node.solution)?,
+    if args.skeleton {
+        write(folder, node.path, &node.unsolved())?
+    } else {
+        write(folder, node.path, node.solution)?
     }
     let files = node.files.iter();
     for (path, text) in files.filter(|(path, _)| has_alias || *path != EXAMPLE) {
@@ -208,13 +209,14 @@ pub fn run(args: &Args) -> io::Result<ExitCode> {
     write(folder, "README.md", &readme(&name, glomer, run.as_deref()))?;
     let ignored = fs::read_to_string(folder.join(".gitignore")).unwrap_or_default();
     write(folder, ".gitignore", &format!("{ignored}/store\n"))?;
-    let next = match args.skeleton {
-        true => format!(
+    let next = if args.skeleton {
+        format!(
             "Its test fails until you write the {} in {}",
             node.run.map_or("methods", |_| "handlers"),
             node.path
-        ),
-        false => "Next".to_owned(),
+        )
+    } else {
+        "Next".to_owned()
     };
     print(&format!(
         "Created {}. {next}:\n\n  cd {0}\n  cargo test{}",

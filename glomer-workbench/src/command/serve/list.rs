@@ -107,9 +107,10 @@ fn runs(store: &Path) -> io::Result<Vec<ListedRun>> {
 fn listed(store: &Path, folder: Option<&str>, name: &str) -> Option<ListedRun> {
     let path = folder.map_or(name.to_owned(), |folder| format!("{folder}/{name}"));
     let dir = store.join(&path);
-    let summary = match live::is_running(&dir) {
-        true => RunSummary::running(),
-        false => stored::is_run(&dir).then(|| RunSummary::read(&dir))?,
+    let summary = if live::is_running(&dir) {
+        RunSummary::running()
+    } else {
+        stored::is_run(&dir).then(|| RunSummary::read(&dir))?
     };
     let named = start(name).map(|time| time.timestamp().into());
     let workload = summary.workload.as_deref().or(folder);

@@ -164,9 +164,10 @@ impl Site<'_> {
             .store
             .join(path.trim_start_matches('/'))
             .canonicalize()?;
-        match file.starts_with(&self.store) {
-            true => Ok(file),
-            false => Err(io::Error::new(io::ErrorKind::NotFound, "not in the store")),
+        if file.starts_with(&self.store) {
+            Ok(file)
+        } else {
+            Err(io::Error::new(io::ErrorKind::NotFound, "not in the store"))
         }
     }
 

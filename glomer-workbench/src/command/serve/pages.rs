@@ -135,9 +135,10 @@ impl<'a> Pages<'a> {
         let folder = TempDir::with_prefix("glomer-")?;
         let page = self.page_of(dir, &folder);
         let run = page.write(None)?;
-        match with_comparison {
-            true => page.write_comparison(&run)?,
-            false => page.link_related(&run.tested.case.what_if)?,
+        if with_comparison {
+            page.write_comparison(&run)?
+        } else {
+            page.link_related(&run.tested.case.what_if)?
         }
         Ok(folder)
     }

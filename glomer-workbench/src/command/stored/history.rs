@@ -87,9 +87,10 @@ pub(super) fn add_probes(dir: &Path, entries: usize, run: &mut Run) -> io::Resul
 /// If the history is cut, or another file is damaged. The error names the file.
 pub(in crate::command) fn confirm(dir: &Path, file: &Path, history: &History) -> io::Result<bool> {
     let summary = RunSummary::open(dir)?.unwrap_or_default();
-    let recorded = match store::has_file(dir, results::FILE)? {
-        true => super::results::read(dir)?,
-        false => Edn::Nil,
+    let recorded = if store::has_file(dir, results::FILE)? {
+        super::results::read(dir)?
+    } else {
+        Edn::Nil
     };
     require_whole(file, history, &summary, &recorded)?;
     Ok(upgrade::lacks_final_phase(&summary, &recorded))

@@ -148,9 +148,10 @@ fn load_folder(folder: Folder<'_>, workload: Option<&str>) -> io::Result<StoredR
             Some(_) => tested.case.described(&tested.plan),
             None => summary.described(),
         },
-        replay: match tested.case.program.is_empty() {
-            true => test_command(&summary),
-            false => command(&tested, dir, &[]),
+        replay: if tested.case.program.is_empty() {
+            test_command(&summary)
+        } else {
+            command(&tested, dir, &[])
         },
         is_running: summary.is_running,
         tested,
@@ -214,9 +215,10 @@ impl Folder<'_> {
             run,
             remarks,
         };
-        match is_scheduled {
-            true => upgrade::findings(self.dir, record),
-            false => Ok(record),
+        if is_scheduled {
+            upgrade::findings(self.dir, record)
+        } else {
+            Ok(record)
         }
     }
 

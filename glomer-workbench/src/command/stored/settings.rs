@@ -25,9 +25,10 @@ const LOG_START: u64 = 64 << 10;
 /// If it is missing or damaged, or the run is half-written. The error names the file.
 pub(crate) fn schedule(dir: &Path) -> io::Result<StoredSchedule> {
     store::require_finished(dir)?;
-    match store::has_file(dir, SCHEDULE)? {
-        true => StoredSchedule::open(&dir.join(SCHEDULE)),
-        false => Err(store::missing(dir, SCHEDULE)),
+    if store::has_file(dir, SCHEDULE)? {
+        StoredSchedule::open(&dir.join(SCHEDULE))
+    } else {
+        Err(store::missing(dir, SCHEDULE))
     }
 }
 
@@ -85,9 +86,10 @@ impl CheckOptions {
                 availability: case.availability,
             });
         }
-        let (file, words) = match store::has_file(dir, SCHEDULE)? {
-            true => (SCHEDULE, schedule(dir)?.schedule.arguments),
-            false => (JEPSEN_LOG, maelstrom_command(dir)?),
+        let (file, words) = if store::has_file(dir, SCHEDULE)? {
+            (SCHEDULE, schedule(dir)?.schedule.arguments)
+        } else {
+            (JEPSEN_LOG, maelstrom_command(dir)?)
         };
         let options: BTreeMap<&str, String> = options_in(&words).into_iter().collect();
         let value = |name: &str| options.get(name).map(String::as_str);

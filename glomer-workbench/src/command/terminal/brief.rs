@@ -45,9 +45,12 @@ impl Paint {
 
     /// Shows the headline of each reason in bold.
     pub(crate) fn why(self, text: &str) -> String {
-        let lines = text.lines().map(|line| match line.starts_with(' ') {
-            true => line.to_owned(),
-            false => self.style(Style::new().bold(), line),
+        let lines = text.lines().map(|line| {
+            if line.starts_with(' ') {
+                line.to_owned()
+            } else {
+                self.style(Style::new().bold(), line)
+            }
         });
         lines.collect::<Vec<_>>().join("\n")
     }

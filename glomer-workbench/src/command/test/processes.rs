@@ -242,8 +242,9 @@ impl Job<'_> {
 
 /// Removes a folder, if it exists.
 pub(super) fn remove(folder: &Path) -> io::Result<()> {
-    match folder.exists() {
-        true => fs::remove_dir_all(folder),
-        false => Ok(()),
+    if folder.exists() {
+        fs::remove_dir_all(folder)
+    } else {
+        Ok(())
     }
 }

@@ -82,9 +82,10 @@ impl Observer for Series<'_> {
         if let Some(difference) = &self.saver.difference {
             job.progress.print_always(difference);
         }
-        let repeat: String = match self.prints_command {
-            true => format!("\nTo repeat the whole run:\n  {}", job.command(tested, dir)),
-            false => format!(". To repeat the run, add --seed {}", tested.seed),
+        let repeat: String = if self.prints_command {
+            format!("\nTo repeat the whole run:\n  {}", job.command(tested, dir))
+        } else {
+            format!(". To repeat the run, add --seed {}", tested.seed)
         };
         let lines = [
             Some(format!(

@@ -168,9 +168,10 @@ impl<'a> Head<'a> {
                         step,
                         node,
                         time,
-                        what: match failed.is_some_and(|it| it.breaks_invariant) {
-                            true => "breaks an invariant",
-                            false => "reports an error",
+                        what: if failed.is_some_and(|it| it.breaks_invariant) {
+                            "breaks an invariant"
+                        } else {
+                            "reports an error"
                         },
                         handled,
                         timer: timer.map(|(step, ..)| *step),

@@ -54,9 +54,10 @@ fn steps<'a>(pair: &Pair<'a>) -> Option<Vec<&'a [Edn]>> {
 fn transaction(steps: &[&[Edn]], others: &[&[Edn]]) -> String {
     let is_shared = |step: &[Edn]| others.iter().any(|other| other.get(1) == step.get(1));
     let shares = steps.iter().any(|step| is_shared(step));
-    let texts = steps.iter().map(|step| match shares && !is_shared(step) {
-        true => "…".to_owned(),
-        false => {
+    let texts = steps.iter().map(|step| {
+        if shares && !is_shared(step) {
+            "…".to_owned()
+        } else {
             let f = step[0].name().map(str::to_owned);
             let words: Vec<String> = f.into_iter().chain(step[1..].iter().map(end_of)).collect();
             words.join(" ")

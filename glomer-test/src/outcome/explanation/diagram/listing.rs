@@ -60,9 +60,10 @@ impl Diagram<'_> {
             let _ = write!(text, "\n{:>10}  {line}", seconds(time));
         }
         // The operations of the final phase are the same in each run.
-        let others = match self.is_small() {
-            true => 0,
-            false => self.tested.run.pairs().len() - operations.len(),
+        let others = if self.is_small() {
+            0
+        } else {
+            self.tested.run.pairs().len() - operations.len()
         };
         let more = [
             (others, "other operation"),

@@ -40,9 +40,10 @@ impl Diagram<'_> {
             };
             let (node, error) = (&event.node, &event.error);
             let words = Some((error.code, &error.function, &error.text));
-            let text: String = match std::mem::replace(&mut last, words) == words {
-                true => format!("{node}: the same error"),
-                false => format!("{node}: {error}"),
+            let text: String = if std::mem::replace(&mut last, words) == words {
+                format!("{node}: the same error")
+            } else {
+                format!("{node}: {error}")
             };
             rows.push(row(time, node, FAILURE, text));
         }

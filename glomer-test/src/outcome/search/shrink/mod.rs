@@ -126,9 +126,10 @@ impl NotShrunk {
 
 impl fmt::Display for NotShrunk {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let why = match self.is_smallest {
-            true => "Found no smaller run that fails in the same way",
-            false => "Not shrunk: the search reached its limit before it could remove anything",
+        let why = if self.is_smallest {
+            "Found no smaller run that fails in the same way"
+        } else {
+            "Not shrunk: the search reached its limit before it could remove anything"
         };
         write!(f, "{why} ({}).", self.size)
     }

@@ -30,9 +30,10 @@ pub(super) fn record(folder: Folder<'_>, workload: Option<&str>) -> io::Result<R
         .filter(|file| file.parent() == Some(dir));
     let file = file.ok_or_else(|| {
         let latest = dir.join("latest");
-        let advice = match is_run(&latest) {
-            true => format!("Its newest run is {}", latest.display()),
-            false => "For a single file, use `glomer check FILE`".to_owned(),
+        let advice = if is_run(&latest) {
+            format!("Its newest run is {}", latest.display())
+        } else {
+            "For a single file, use `glomer check FILE`".to_owned()
         };
         io::Error::other(format!(
             "{}: not the folder of a run, since it has neither {SCHEDULE} nor a history such as \
@@ -71,12 +72,13 @@ pub(super) fn record(folder: Folder<'_>, workload: Option<&str>) -> io::Result<R
         workloads.add(stand_in::workload(name, object.check(&history, &expected)));
     }
     workloads.get(name).map_err(io::Error::other)?;
-    let RecordedMessages { mut journal, nodes } = match has_messages {
-        true => messages::read(dir)?,
-        false => RecordedMessages {
+    let RecordedMessages { mut journal, nodes } = if has_messages {
+        messages::read(dir)?
+    } else {
+        RecordedMessages {
             journal: Journal::default(),
             nodes: nodes_with_logs(dir),
-        },
+        }
     };
     if !has_messages && page::has_messages(dir) {
         journal = page::journal(dir)?;

@@ -28,9 +28,10 @@ pub(super) fn without_summary(folder: Folder<'_>, workload: Option<&str>) -> io:
     if folder.dir.join(events::FILE).exists() {
         return Err(store::missing(folder.dir, RunSummary::FILE));
     }
-    match folder.dir.join(SCHEDULE).exists() {
-        true => folder.record(RunSummary::default()),
-        false => foreign::record(folder, workload),
+    if folder.dir.join(SCHEDULE).exists() {
+        folder.record(RunSummary::default())
+    } else {
+        foreign::record(folder, workload)
     }
 }
 
