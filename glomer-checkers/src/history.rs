@@ -6,6 +6,7 @@
 
 mod clock;
 mod collect;
+mod custom;
 mod entry;
 mod etcd;
 mod free_text;
@@ -13,7 +14,6 @@ mod lines;
 mod log;
 mod order;
 mod origins;
-mod own;
 mod pairing;
 mod reader;
 mod recording;

@@ -1,6 +1,6 @@
 //! Former names of functions, so that programs written for them still build.
 
-use crate::outcome::checks::verdicts::Verdicts;
+use crate::checks::verdicts::Verdicts;
 use crate::verdict::Verdict;
 
 impl Verdicts {

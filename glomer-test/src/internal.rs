@@ -8,8 +8,33 @@ pub use crate::test::stored_run::is_installed;
 /// The workload of `Test::replicas`, which no command can run.
 pub const REPLICA_WORKLOAD: &str = "replica";
 
+pub mod case {
+    pub use crate::case::*;
+}
+
+pub mod checks {
+    pub use crate::checks::*;
+}
+
+pub mod explanation {
+    pub use crate::explanation::*;
+}
+
+pub mod judge {
+    pub use crate::judge::*;
+}
+
+pub mod results {
+    pub use crate::results::*;
+}
+
+pub mod search {
+    pub use crate::search::*;
+}
+
+/// Former parent of these modules.
 pub mod outcome {
-    pub use crate::outcome::*;
+    pub use super::{case, checks, explanation, judge, results, search};
 }
 
 pub mod stored {

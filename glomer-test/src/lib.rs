@@ -26,14 +26,29 @@
 //! The documented items follow semantic versioning. All other public items serve Glomer's own commands
 //! and may change with any version.
 
+// Facts flow one way, as data:
+//
+// 1. A `case` gives the plan, which the engine runs and records.
+// 2. The `checks` turn the record into findings.
+// 3. The `judge`, a pure function, turns the findings into a verdict.
+// 4. The `explanation` puts the findings into words and a diagram.
+// 5. The `results` hold all of that, and `stored` saves them.
+//
+// A `search` repeats these steps for many seeds, and shrinks the runs that fail.
+
+mod case;
+mod checks;
+mod environment;
+mod explanation;
 mod former;
 #[doc(hidden)]
 pub mod internal;
-mod outcome;
+mod judge;
 pub mod record;
 pub mod replica;
+mod results;
+mod search;
 mod stored;
-mod surroundings;
 mod test;
 
 #[doc(inline)]
@@ -43,9 +58,9 @@ pub use glomer_engine::internal::drivers::Run;
 use glomer_engine::internal::{drivers, engine};
 #[doc(inline)]
 pub use glomer_engine::{faults, workloads};
-pub use outcome::results::Results;
-pub use outcome::results::tested::Tested;
-pub use outcome::search::shrink::Shrunk;
+pub use results::Results;
+pub use results::tested::Tested;
+pub use search::shrink::Shrunk;
 pub use test::{Test, Tests};
 
 /// The items that a file with a workload of your own needs.

@@ -16,6 +16,7 @@ pub use glomer_runtime::log::{CaughtPanic, UnhandledError};
 #[doc(inline)]
 pub use glomer_runtime::sim::{Crash, CrashCause};
 
+pub use crate::checks::verdicts::Verdicts;
 #[doc(inline)]
 pub use crate::drivers::node_errors::{Cause, NodeErrors, OtherLines};
 #[doc(inline)]
@@ -34,5 +35,4 @@ pub use crate::engine::journal::{
 pub use crate::engine::problem::{FirstTurnFailure, NonReply, Problem, ProblemKind};
 #[doc(inline)]
 pub use crate::engine::wire::LineError;
-pub use crate::outcome::checks::verdicts::Verdicts;
-pub use crate::outcome::explanation::Explanation;
+pub use crate::explanation::Explanation;

@@ -7,9 +7,9 @@ use std::path::Path;
 use super::History;
 use super::HistoryError;
 use super::collect::Collector;
+use super::custom::{self, Named, Survey};
 use super::entry::{OpType, is_transaction, plain_name};
 use super::origins::Place;
-use super::own::{self, Named, Survey};
 use super::recording::Recording;
 use super::source::Source;
 use super::{etcd, log};
@@ -276,7 +276,7 @@ fn read_entries(source: &Source<'_>, named: &Named) -> Result<Recording, History
         }
         Some(Entries::Jepsen(entries)) => {
             let collected = entries.finish()?;
-            if own::only_resembles_jepsens(&collected.0, source.is_edn()) {
+            if custom::only_resembles_jepsens(&collected.0, source.is_edn()) {
                 drop(collected);
                 Recording::of_log(source, &Survey::of(source)?, named)?
             } else {
@@ -311,6 +311,6 @@ fn is_jepsens(entry: &Edn) -> bool {
         .and_then(OpType::from_name);
     let has_function = field("f").is_some() || field("value").is_some_and(is_transaction);
     let has_client = field("client").is_some() && field("process").is_none();
-    let is_whole = kind != Some(OpType::Invoke) && own::has_end(entry);
+    let is_whole = kind != Some(OpType::Invoke) && custom::has_end(entry);
     kind.is_some() && has_function && !has_client && !is_whole
 }

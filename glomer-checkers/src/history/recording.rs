@@ -8,10 +8,10 @@ use rustc_hash::FxHashSet;
 use super::History;
 use super::HistoryError;
 use super::collect::Collected;
+use super::custom::{self, Log, Named, Strict, Survey};
 use super::entry::{KEY, LITERAL, OpType, Process};
 use super::order::CLIENT;
 use super::origins::{Origins, Style, Terms};
-use super::own::{self, Log, Named, Strict, Survey};
 use super::source::{LeftOut, Source};
 use crate::edn::Edn;
 use crate::verdict::{Reason, Validity};
@@ -66,7 +66,7 @@ impl Recording {
         survey: &Survey,
         named: &Named,
     ) -> Result<Recording, HistoryError> {
-        let (collected, log) = own::read(source, survey, named)?;
+        let (collected, log) = custom::read(source, survey, named)?;
         let text = if log.doubts.is_empty() {
             ""
         } else {
@@ -146,7 +146,7 @@ impl Recording {
             .collect();
         others.sort_unstable();
         if !others.is_empty() {
-            lines.push(format!("other keys: {}", own::some_of(others)));
+            lines.push(format!("other keys: {}", custom::some_of(others)));
         }
         lines
     }
@@ -268,10 +268,10 @@ impl Recording {
         let is_invalid = validity == Validity::False;
         let source = Source::of(text);
         let survey = OnceCell::new();
-        own::overturned(&log.doubts, named, is_invalid, |named| {
+        custom::overturned(&log.doubts, named, is_invalid, |named| {
             let survey = survey.get_or_init(|| Survey::of(&source)).as_ref();
             // A reading that the file contradicts is not a possible one.
-            let ((ops, ..), _) = own::read(&source, survey.ok()?, named).ok()?;
+            let ((ops, ..), _) = custom::read(&source, survey.ok()?, named).ok()?;
             Some(check(&History(ops)))
         })
         .map_err(|refusal| refusal + &log.advice)

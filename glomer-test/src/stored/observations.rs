@@ -2,13 +2,13 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::checks::FailedCheck;
 use crate::drivers::node_errors::Cause;
 use crate::drivers::run::{Incident, Run, Unsettled};
 use crate::drivers::unhandled::ErrorEvent;
 use crate::engine::epilogue::Epilogue;
-use crate::outcome::checks::FailedCheck;
-use crate::outcome::judge::rules::Rules;
-use crate::outcome::results::tested::Tested;
+use crate::judge::rules::Rules;
+use crate::results::tested::Tested;
 
 /// The rules of a run, and what its driver saw.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]

@@ -9,11 +9,11 @@ use super::folder::NODE_LOGS;
 use crate::drivers::node_errors::NodeErrors;
 use crate::drivers::run::{Incident, Run, Timing};
 use crate::engine::journal::Journal;
+use crate::explanation::incident;
 use crate::history::History;
 use crate::internal::AnyWorkload;
-use crate::outcome::explanation::incident;
-use crate::outcome::results::tested::Tested;
-use crate::outcome::results::{Ending, Results};
+use crate::results::tested::Tested;
+use crate::results::{Ending, Results};
 use crate::stored::logs::LOG;
 
 /// What the files and the page of a run show.

@@ -12,7 +12,7 @@ use crate::edn::Edn;
 use crate::faults::schedule::Schedule;
 use crate::history::{History, Op};
 use crate::internal::ScheduleExt;
-use crate::outcome::results::{self, Ending};
+use crate::results::{self, Ending};
 
 /// The files with the whole history of a run.
 pub const HISTORIES: [&str; 2] = ["history.edn", "history.jsonl"];

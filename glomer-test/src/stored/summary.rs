@@ -8,15 +8,15 @@ use glomer_engine::internal::version::{self, Versioned};
 use serde::{Deserialize, Serialize};
 
 use super::folder;
+use crate::case::Case;
 use crate::edn::Edn;
 use crate::engine::impact::Impact;
 use crate::engine::journal::MissingReply;
 use crate::history::History;
 use crate::internal::{ReasonExt, Subject, Workloads};
-use crate::outcome::case::Case;
-use crate::outcome::judge::finding::Identity;
-use crate::outcome::results::tested::Tested;
-use crate::outcome::results::{self, Results};
+use crate::judge::finding::Identity;
+use crate::results::tested::Tested;
+use crate::results::{self, Results};
 use crate::stored::observations::Observations;
 use crate::verdict::Validity;
 

@@ -12,16 +12,16 @@ use glomer_runtime::sim::Latency;
 
 use super::nodes::{InProcess, cores};
 use super::{Test, Tested, Tests};
+use crate::case::{Case, Concurrency, DeliveryOrder, LatencyDist, numbered_nodes};
 use crate::edn::Edn;
 use crate::engine::journal::EventKind;
 use crate::faults::plan::Plan;
 use crate::faults::schedule::{NamedEffect, PlannedFault, Schedule};
 use crate::faults::{ChangedFate, Fault, Kill, MessageChange};
 use crate::internal::counted;
-use crate::outcome::case::{Case, Concurrency, DeliveryOrder, LatencyDist, numbered_nodes};
-use crate::outcome::judge::rules::Role;
-use crate::outcome::search::summary::Summary;
-use crate::outcome::search::{Observer, Search, Step, Threads};
+use crate::judge::rules::Role;
+use crate::search::summary::Summary;
+use crate::search::{Observer, Search, Step, Threads};
 
 /// By how much a late message is late: less and more than the default timeout of an rpc, 1 s.
 const LATE: [Duration; 2] = [Duration::from_millis(500), Duration::from_millis(1_500)];

@@ -17,16 +17,14 @@ use std::time::Duration;
 
 use glomer_runtime::sim::{Delivery, Invariant, Latency, Turn};
 
+use crate::case::{Case, ClockKind, Concurrency, DeliveryOrder, LatencyDist, numbered_nodes};
 use crate::checker::{Availability, ConsistencyModel};
 use crate::faults::schedule::Schedule;
 use crate::faults::{Faults, LinkKind};
 use crate::internal::AnyWorkload;
-use crate::outcome::case::{
-    Case, ClockKind, Concurrency, DeliveryOrder, LatencyDist, numbered_nodes,
-};
-use crate::outcome::judge::rules::{ErrorRule, Role, Rules};
-use crate::outcome::results::tested::Tested;
-use crate::outcome::search::shrink::USUAL_LIMIT;
+use crate::judge::rules::{ErrorRule, Role, Rules};
+use crate::results::tested::Tested;
+use crate::search::shrink::USUAL_LIMIT;
 use crate::stored::schedule::StoredSchedule;
 use crate::workloads::{Topology, Workload};
 

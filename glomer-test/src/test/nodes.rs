@@ -11,17 +11,17 @@ use glomer_runtime::sim::{Program, catch_failure};
 
 use super::place::place_of_test;
 use super::{NewInvariant, Test, Tested};
+use crate::case::Case;
+use crate::checks::FailedCheck;
 use crate::drivers::node_records::NodeRecords;
 use crate::drivers::{Run, in_process};
+use crate::environment;
 use crate::faults::MessageChange;
 use crate::faults::plan::Plan;
 use crate::internal::ScheduleExt;
-use crate::outcome::case::Case;
-use crate::outcome::checks::FailedCheck;
-use crate::outcome::search::difference::{self, CAUSES};
-use crate::outcome::search::shrink::{Limits, TURNS_IN_PROCESS};
-use crate::outcome::search::{Nodes, Purpose};
-use crate::surroundings;
+use crate::search::difference::{self, CAUSES};
+use crate::search::shrink::{Limits, TURNS_IN_PROCESS};
+use crate::search::{Nodes, Purpose};
 
 /// Environment variable that turns the shrinking of failed runs off.
 const SHRINK_VARIABLE: &str = "GLOMER_SHRINK";
@@ -126,7 +126,7 @@ impl InProcess<'_> {
         let mut records = states.and_then(|_| NodeRecords::new(&plan.setting.nodes));
         let recorded = records.as_mut().zip(states);
         let (began, mut took) = (Instant::now(), Duration::ZERO);
-        let mut run = surroundings::around(plan.seed, recorded.is_some(), || {
+        let mut run = environment::around(plan.seed, recorded.is_some(), || {
             let programs = (self.programs)();
             let mut run = in_process::run_with(
                 plan.clone(),

@@ -10,16 +10,16 @@ use glomer_runtime::sim::command_for;
 
 use super::screen::Screen;
 use super::stored_run;
+use crate::explanation::diagram::Diagram;
+use crate::explanation::incident::without_backtraces;
+use crate::explanation::wrap::rows;
 use crate::internal::without_numbers;
-use crate::outcome::explanation::diagram::Diagram;
-use crate::outcome::explanation::incident::without_backtraces;
-use crate::outcome::explanation::wrap::rows;
-use crate::outcome::judge::Shortfall;
-use crate::outcome::judge::finding::Kind;
-use crate::outcome::judge::rules::ErrorRule;
-use crate::outcome::results::tested::{Tested, WIDTH};
-use crate::outcome::search::shrink::{Shrunk, Smallest};
-use crate::outcome::search::summary::Summary;
+use crate::judge::Shortfall;
+use crate::judge::finding::Kind;
+use crate::judge::rules::ErrorRule;
+use crate::results::tested::{Tested, WIDTH};
+use crate::search::shrink::{Shrunk, Smallest};
+use crate::search::summary::Summary;
 use crate::verdict::Validity;
 
 /// Maximum number of lines with the figures of a checker that gives no reason.

@@ -9,14 +9,14 @@ use glomer_runtime::sim::Program;
 
 use super::nodes::{InProcess, NewPrograms, cores};
 use super::{Test, Tests};
+use crate::case::{Case, DeliveryOrder, Style, millis, numbered_nodes};
 use crate::faults::MessageChange;
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
 use crate::internal::ProgramExt;
-use crate::outcome::case::{Case, DeliveryOrder, Style, millis, numbered_nodes};
-use crate::outcome::judge::rules::Role;
-use crate::outcome::search::summary::Summary;
-use crate::outcome::search::{Search, Step, Threads};
+use crate::judge::rules::Role;
+use crate::search::summary::Summary;
+use crate::search::{Search, Step, Threads};
 
 impl Test {
     /// Runs nodes whose handlers have the state type `S`. The state starts with its default value.

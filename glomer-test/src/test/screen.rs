@@ -2,8 +2,8 @@
 
 use std::env;
 
-use crate::outcome::explanation::wrap;
-use crate::outcome::results::tested::WIDTH;
+use crate::explanation::wrap;
+use crate::results::tested::WIDTH;
 
 /// Number of rows of a screen, without the two with which a panic starts.
 const ROWS: usize = 38;

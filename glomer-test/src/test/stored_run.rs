@@ -8,7 +8,7 @@ use glomer_runtime::sim::command_for;
 
 use super::Tested;
 use super::place::place_of_test;
-use crate::outcome::search::shrink::Shrunk;
+use crate::search::shrink::Shrunk;
 use crate::stored::folder::{self, NODE_LOGS, SMALLEST};
 use crate::stored::page_input::{PageWriter, ReportInput};
 use crate::stored::summary::RunSummary;

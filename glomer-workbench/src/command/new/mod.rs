@@ -117,13 +117,16 @@ const NODES: [Node; 12] = [
     Node {
         workload: OWN,
         path: "src/lib.rs",
-        solution: include_str!("own/lib.rs"),
-        skeleton: include_str!("skeletons/own.rs"),
+        solution: include_str!("custom/lib.rs"),
+        skeleton: include_str!("skeletons/custom.rs"),
         files: &[
-            ("src/main.rs", include_str!("own/main.rs")),
-            ("tests/tickets/main.rs", include_str!("own/test.rs")),
-            ("tests/tickets/workload.rs", include_str!("own/workload.rs")),
-            (EXAMPLE, include_str!("own/glomer.rs")),
+            ("src/main.rs", include_str!("custom/main.rs")),
+            ("tests/tickets/main.rs", include_str!("custom/test.rs")),
+            (
+                "tests/tickets/workload.rs",
+                include_str!("custom/workload.rs"),
+            ),
+            (EXAMPLE, include_str!("custom/glomer.rs")),
         ],
         needs: &[SERDE],
         run: Some("test -w tickets --node-count 3 --time-limit 10 --rate 50"),

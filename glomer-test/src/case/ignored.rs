@@ -1,0 +1,233 @@
+//! Finds settings that have no effect on a run. Programs may already use them, so they only get a warning.
+
+use super::{Case, InReplay, Style, seconds};
+use crate::faults::plan::Plan;
+use crate::faults::schedule::Schedule;
+use crate::faults::{Duplicate, Fault, LinkKind, Loss};
+use crate::internal::counted;
+use crate::judge::rules::Role;
+use crate::workloads::{Broadcast, Kafka, TxnListAppend, TxnRwRegister, Workload};
+
+/// Returns the names of those of these settings that a case has.
+macro_rules! given {
+    ($case:ident: $($field:ident),*) => {
+        Vec::from_iter([$($case.$field.as_ref().map(|_| stringify!($field))),*].into_iter().flatten())
+    };
+}
+
+/// Settings, whether a run ignores them, and the end of the sentence that says so.
+type Rule = (Vec<&'static str>, bool, String);
+
+fn warnings(rules: impl IntoIterator<Item = Rule>, style: Style) -> Vec<String> {
+    let mut all: Vec<String> = Vec::new();
+    for (names, _, why) in rules.into_iter().filter(|(_, is_ignored, _)| *is_ignored) {
+        all.extend(
+            names
+                .iter()
+                .map(|it| format!("{} has no effect {why}", style.name(it))),
+        );
+    }
+    all
+}
+
+impl Case {
+    /// Returns a warning for each setting that the run of this plan ignores.
+    pub fn ignored(&self, plan: &Plan, style: Style) -> Vec<String> {
+        let (workload, is_replay) = (plan.workload.name(), plan.schedule.is_some());
+        let has_faults: bool = self.faults().next().is_some();
+        let without = |field: &str| format!("without {}", style.name(field));
+        let on_workload = || format!("on the workload {workload}");
+        // A workload of another crate may read any setting.
+        let is_other_than = |users: &[&str]| !plan.workload.is_own() && !users.contains(&workload);
+        let [lists, registers] = [TxnListAppend::NAME, TxnRwRegister::NAME];
+        let has_latency: bool = self.latency.is_some()
+            || !plan.latency.mean().is_zero()
+            || self.rules.role == Role::Search;
+        let rules: [Rule; 7] = [
+            (
+                given!(self: nemesis_interval, nemesis_targets, nemesis_timing),
+                !has_faults && !is_replay,
+                without("nemesis"),
+            ),
+            (
+                given!(self: nemesis_targets),
+                has_faults && !is_replay && plan.keeps_majority && !strikes_nodes(plan),
+                "without three nodes and a fault such as kill or pause".to_owned(),
+            ),
+            (
+                given!(self: topology),
+                is_other_than(&[Broadcast::NAME]),
+                on_workload(),
+            ),
+            (
+                given!(self: consistency_models, max_txn_length),
+                is_other_than(&[lists, registers]),
+                on_workload(),
+            ),
+            (
+                given!(self: key_count, max_writes_per_key),
+                is_other_than(&[lists, registers, Kafka::NAME]),
+                on_workload(),
+            ),
+            (
+                given!(self: recovery_time),
+                !has_recovery(plan),
+                on_workload(),
+            ),
+            (given!(self: latency_dist), !has_latency, without("latency")),
+        ];
+        let mut all: Vec<String> = warnings(rules, style);
+        let left_out = self
+            .faults()
+            .filter(|it| plan.faults.named(it.name()).is_none());
+        let left_out: Vec<&str> = left_out.map(|it| it.name()).collect();
+        if !left_out.is_empty() && !is_replay {
+            let names: String = left_out.join(" and ");
+            all.push(format!(
+                "In real time, the set of faults lacks {names}, which need virtual time."
+            ));
+        }
+        all
+    }
+
+    /// Returns a warning for each setting that a schedule replaces with another value. `plan` is that of these
+    /// settings alone.
+    pub fn replaced(
+        &self,
+        plan: &Plan,
+        schedule: &Schedule,
+        recorded: &Case,
+        style: Style,
+    ) -> Vec<String> {
+        let setting = &plan.setting;
+        let has = |what: &str| format!("with {}, which has {what}", style.name("schedule"));
+        let faults = || has("its own faults");
+        let had = |fault: &str| {
+            recorded.has_fault(fault) || schedule.faults.iter().any(|it| it.fault == fault)
+        };
+        let adds_a_fault: bool = self.faults().any(|fault| {
+            let confines: bool = fault.name() == Loss.name() && self.p_loss.is_some()
+                || fault.name() == Duplicate.name() && self.p_duplicate.is_some();
+            !had(fault.name()) && !confines
+        });
+        let same = recorded.entries();
+        let changed = |kind: InReplay| {
+            let own = self
+                .entries()
+                .into_iter()
+                .filter(|it| it.in_replay == kind && !same.contains(it));
+            own.map(|it| it.name).collect()
+        };
+        let rules: [Rule; 9] = [
+            (
+                given!(self: nodes, node_count),
+                setting.nodes != schedule.nodes,
+                has(&format!("the nodes {}", schedule.nodes.join(", "))),
+            ),
+            (
+                given!(self: concurrency),
+                self.concurrency.map(|it| it.of(schedule.nodes.len()))
+                    != Some(schedule.concurrency),
+                has(&counted(schedule.concurrency, "client")),
+            ),
+            (
+                given!(self: time_limit),
+                plan.time_limit != schedule.time_limit,
+                has(&format!(
+                    "a time limit of {} s",
+                    seconds(schedule.time_limit)
+                )),
+            ),
+            (
+                changed(InReplay::Operations),
+                true,
+                has("its own operations"),
+            ),
+            (
+                vec!["swarm"],
+                self.swarm,
+                has("its own nodes and operations"),
+            ),
+            (given!(self: nemesis), adds_a_fault, faults()),
+            (changed(InReplay::Faults), true, faults()),
+            (
+                given!(self: p_loss),
+                had(Loss.name()) && self.p_loss != recorded.p_loss,
+                faults(),
+            ),
+            (
+                given!(self: p_duplicate),
+                had(Duplicate.name()) && self.p_duplicate != recorded.p_duplicate,
+                faults(),
+            ),
+        ];
+        let mut all: Vec<String> = warnings(rules, style);
+        all.extend(past_the_time_limit(schedule));
+        let reversed = schedule
+            .faults
+            .iter()
+            .position(|it| it.end.is_some_and(|end| end < it.begin));
+        all.extend(reversed.map(|index| format!("the end of faults[{index}] of the schedule has no effect, because it is before its begin")));
+        all
+    }
+
+    /// Returns a warning for each condition of the `recorded` run that this replay could not take from it.
+    pub fn lacking(&self, recorded: &Case, has_invariant: bool, style: Style) -> Vec<String> {
+        let links = recorded.links.filter(|it| *it != LinkKind::Unordered);
+        let progress = recorded.require_progress.filter(|is_required| *is_required);
+        let all = [
+            ("always", recorded.always.clone(), has_invariant),
+            (
+                "eventually",
+                recorded.eventually.clone(),
+                self.calms_down || self.eventually.is_some(),
+            ),
+            (
+                "links",
+                links.map(|it| it.to_string()),
+                self.links.is_some(),
+            ),
+            (
+                "require_progress",
+                progress.map(|it| it.to_string()),
+                self.require_progress.is_some(),
+            ),
+        ];
+        let warning = |(field, value, has_it): (&str, Option<String>, bool)| {
+            let (option, name) = (Style::Options.name(field), style.name(field));
+            let value: String = value.filter(|_| !has_it)?;
+            Some(format!(
+                "the schedule was recorded with {option} {value}; without {name}, the replay may pass although \
+                 its failure is not fixed"
+            ))
+        };
+        all.into_iter().filter_map(warning).collect()
+    }
+}
+
+/// Returns a warning for the first operation and the first fault of an edited schedule that never begin.
+fn past_the_time_limit(schedule: &Schedule) -> impl Iterator<Item = String> {
+    let limit = schedule.time_limit;
+    let operation = schedule.operations.iter().position(|it| it.at >= limit);
+    let fault = schedule
+        .faults
+        .iter()
+        .position(|it| it.is_fault() && it.begin >= limit);
+    [("operations", operation), ("faults", fault)].into_iter().filter_map(move |(list, index)| {
+        Some(format!(
+            "{list}[{}] of the schedule has no effect, because the run ends at {} s; raise \"time-limit\" in the file",
+            index?, seconds(limit)
+        ))
+    })
+}
+
+/// Returns whether the plan has a fault that may strike either a minority of the nodes or more.
+pub(super) fn strikes_nodes(plan: &Plan) -> bool {
+    plan.setting.nodes.len() > 2 && plan.faults.iter().any(|it| !it.ignores_targets())
+}
+
+/// Returns whether the nodes get time to recover, because something examines them afterwards.
+fn has_recovery(plan: &Plan) -> bool {
+    let setting = &plan.setting;
+    plan.workload.has_final_phase(setting) || setting.calms_down || plan.has_probes()
+}

@@ -1,0 +1,108 @@
+//! The plan that a case describes.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::{Case, Concurrency, numbered_nodes};
+use crate::drivers;
+use crate::faults::plan::Plan;
+use crate::faults::schedule::Schedule;
+use crate::faults::{Fault, Faults, Needs};
+use crate::internal::AnyWorkload;
+use crate::judge::rules::Role;
+
+/// Maximum number of clients for each node, if the user does not give a number.
+const MOST_PER_NODE: usize = 10;
+
+impl Case {
+    /// Returns the complete case of a seed, and its plan.
+    ///
+    /// # Errors
+    /// As [`plan`](Case::plan).
+    pub fn of_seed(&self, workload: &AnyWorkload, seed: u64) -> Result<(Case, Plan), String> {
+        let draws: bool =
+            self.schedule.is_none() && (self.rules.role == Role::Search || self.swarm);
+        let case: Case = if draws {
+            self.draw(workload, seed)
+        } else {
+            self.clone()
+        };
+        let plan: Plan = case.plan(workload, seed)?;
+        Ok((case, plan))
+    }
+
+    /// Returns the plan of a run. A setting without a value has Maelstrom's default.
+    ///
+    /// # Errors
+    /// If the workload cannot run with these settings, or with the schedule.
+    pub fn plan(&self, workload: &AnyWorkload, seed: u64) -> Result<Plan, String> {
+        let plan: Plan = self.unchecked_plan(workload, seed);
+        match &self.schedule {
+            Some(schedule) if schedule.seed == seed => schedule.plan(&plan),
+            Some(schedule) => Arc::new(Schedule {
+                seed,
+                ..Schedule::clone(schedule)
+            })
+            .plan(&plan),
+            None => workload.can_run(&plan.setting).map(|()| plan),
+        }
+    }
+
+    /// Returns the plan of the settings alone, whether or not the workload can run it.
+    pub fn unchecked_plan(&self, workload: &AnyWorkload, seed: u64) -> Plan {
+        let mut plan = Plan {
+            seed,
+            ..Plan::of(workload.clone(), 0)
+        };
+        let setting = &mut plan.setting;
+        setting.nodes = numbered_nodes(1..6);
+        setting.choices.clone_from(&self.choices);
+        setting.draws_choices = self.draws_choices;
+        setting.calms_down = self.calms_down || self.eventually.is_some();
+        setting.examines_replication = self.examines_replication;
+        setting.faults_share_time = self.faults().any(|it| it.is_of_set());
+        self.apply_to(&mut plan);
+        plan.faults = self
+            .faults()
+            .filter(|it| !self.leaves_out(it))
+            .cloned()
+            .collect();
+        if self.concurrency.is_none() {
+            let clients = Concurrency::fewest(&plan, drivers::clients_per_node(workload, seed));
+            plan.setting.concurrency = clients.map_or(plan.setting.nodes.len(), |it| {
+                it.of(plan.setting.nodes.len())
+            });
+        }
+        plan
+    }
+
+    /// Returns the maximum delay before a node handles a message, or `None` in real time.
+    pub fn turn_latency_of(&self, plan: &Plan) -> Option<Duration> {
+        let drawn = || drivers::turn_latency(plan.workload.name(), plan.seed);
+        self.is_virtual()
+            .then(|| self.turn_latency.unwrap_or_else(drawn))
+    }
+
+    /// Returns the faults that the user asked for.
+    pub fn faults(&self) -> impl Iterator<Item = &Arc<dyn Fault>> {
+        self.nemesis.iter().flat_map(Faults::iter)
+    }
+
+    /// Returns whether a run lacks this fault of a set, because the fault needs virtual time.
+    pub(super) fn leaves_out(&self, fault: &Arc<dyn Fault>) -> bool {
+        fault.is_of_set() && fault.needs() > Needs::Nothing && !self.is_virtual()
+    }
+}
+
+impl Concurrency {
+    /// Returns the fewest clients with which the workload of a plan can run, at least `least` for each node.
+    pub fn fewest(plan: &Plan, least: usize) -> Option<Concurrency> {
+        let mut setting = plan.setting.clone();
+        (least..=MOST_PER_NODE)
+            .map(Concurrency::PerNode)
+            .find(|clients| {
+                setting.concurrency = clients.of(setting.nodes.len());
+                plan.workload.can_run(&setting).is_ok()
+            })
+    }
+}

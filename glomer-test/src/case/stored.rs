@@ -1,0 +1,258 @@
+//! The stored forms of a case. `run.json` has its settings by the names of their options. A [`Schedule`] has them
+//! in its `arguments`, because programs may name all of its fields, so it cannot get another one.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+use super::{Case, DeliveryOrder, NodeProgram};
+use crate::faults::plan::Plan;
+use crate::faults::schedule::Schedule;
+use crate::faults::{Duplicate, Fault, Loss, Needs};
+use crate::internal::ScheduleExt;
+
+/// The turn latency of a stored command that names none: the default of the versions that left it out.
+const FORMER_TURN_LATENCY: Duration = Duration::from_millis(2);
+
+impl Case {
+    /// Returns the settings that the schedule of this run stores beside its own fields. They name the turn
+    /// latency, so that another default in a later version does not change the run.
+    #[must_use]
+    pub fn to_record(&self, plan: &Plan) -> Case {
+        Case {
+            turn_latency: self.turn_latency_of(plan),
+            choices: BTreeMap::new(),
+            ..self.clone().without_size()
+        }
+    }
+
+    fn without_size(self) -> Case {
+        Case {
+            nodes: None,
+            node_count: None,
+            concurrency: None,
+            time_limit: None,
+            ..self
+        }
+    }
+
+    /// Reads the case of a schedule of any version.
+    ///
+    /// # Errors
+    /// If a value is wrong.
+    pub fn recorded_in(schedule: &Schedule) -> Result<Case, String> {
+        let words: &[String] = schedule.command();
+        let mut case = Case {
+            args: words
+                .iter()
+                .skip_while(|it| *it != "--")
+                .skip(1)
+                .cloned()
+                .collect(),
+            ..Case::default()
+        };
+        for (name, text) in options_in(words) {
+            let wrong = |error: String| format!("arguments: {name:?}: {text:?}: {error}");
+            match name {
+                "bin" => case.program.bin = Some(text),
+                "package" => case.program.package = Some(text),
+                "example" => case.program.example = Some(text),
+                "always" => case.always = Some(text),
+                "eventually" => case.eventually = Some(text),
+                "what-if" => case.what_if.push(text.parse().map_err(wrong)?),
+                // Other options, such as `--store`, do not change a run.
+                _ => case.set(name, &text).unwrap_or(Ok(())).map_err(wrong)?,
+            }
+        }
+        // Only a whole command implies the defaults of the command. The schedule of a test may have options alone.
+        if words.first().is_some_and(|word| !word.starts_with('-')) {
+            case.turn_latency.get_or_insert(FORMER_TURN_LATENCY);
+            case.delivery.get_or_insert(DeliveryOrder::InTurn);
+        }
+        Ok(case.without_size())
+    }
+
+    /// Returns the case that replays a schedule. It has the `recorded` value of each setting that the user did not
+    /// give, but no recorded program, because the schedule may come from another person.
+    #[must_use]
+    pub fn replaying(mut self, schedule: Arc<Schedule>, mut recorded: Case) -> Case {
+        // The latency of a swarm is only the limit of what the recorded seed drew.
+        if self.swarm && !schedule.command().is_empty() {
+            (self.latency, self.latency_dist) = (None, None);
+        }
+        // Leave out what the given settings rule out.
+        self.clock = self.clock.or(recorded.clock);
+        if !self.is_virtual() {
+            (recorded.turn_latency, recorded.traced, recorded.links) = (None, None, None);
+        }
+        recorded
+            .require_progress
+            .take_if(|_| self.probes == Some(false));
+        recorded
+            .probes
+            .take_if(|_| self.require_progress == Some(true));
+        // A fault that never begins would turn off a probability that applied during the whole recorded run.
+        for (fault, given, then) in [
+            (Loss.name(), self.p_loss, recorded.p_loss),
+            (Duplicate.name(), self.p_duplicate, recorded.p_duplicate),
+        ] {
+            if given.is_none() && then.is_some() && !recorded.has_fault(fault) {
+                self.nemesis = Some(
+                    self.faults()
+                        .filter(|it| it.name() != fault)
+                        .cloned()
+                        .collect(),
+                );
+            }
+        }
+        let possible = recorded
+            .faults()
+            .filter(|it| self.is_virtual() || it.needs() == Needs::Nothing);
+        let further = possible.filter(|it| !self.has_fault(it.name()));
+        self.nemesis = Some(self.faults().chain(further).cloned().collect());
+        self.schedule = Some(schedule);
+        self.or(recorded).without_size()
+    }
+}
+
+/// Returns the options of a stored command line by their names without dashes, in their order. Earlier versions and
+/// Maelstrom stored the line as the user typed it.
+pub fn options_in(words: &[String]) -> Vec<(&str, String)> {
+    let mut words = words.iter().take_while(|it| *it != "--").peekable();
+    let is_value = |word: &&String| !word.starts_with('-') || word.parse::<f64>().is_ok();
+    let mut options: Vec<(&str, String)> = Vec::new();
+    while let Some(word) = words.find(|word| !is_value(word)) {
+        let word: &str = word.trim_start_matches('-');
+        let (name, value) = word
+            .split_once('=')
+            .unwrap_or_else(|| (word, words.next_if(is_value).map_or("true", |it| it)));
+        let adds_up: bool = matches!(name, "nemesis" | "consistency-models");
+        match adds_up
+            .then(|| options.iter_mut().find(|it| it.0 == name))
+            .flatten()
+        {
+            Some((_, earlier)) => earlier.extend([",", value]),
+            None => options.push((name, value.to_owned())),
+        }
+    }
+    options
+}
+
+/// A case in `run.json`.
+#[derive(Serialize, Deserialize)]
+pub(super) struct CaseFile {
+    settings: BTreeMap<String, String>,
+    program: NodeProgram,
+    args: Vec<String>,
+    always: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    eventually: Option<String>,
+    what_if: Vec<String>,
+}
+
+impl From<Case> for CaseFile {
+    fn from(case: Case) -> CaseFile {
+        let settings = case.entries().into_iter();
+        CaseFile {
+            settings: settings
+                .map(|it| (it.name.replace('_', "-"), it.text))
+                .collect(),
+            program: case.program,
+            args: case.args,
+            always: case.always,
+            eventually: case.eventually,
+            what_if: case.what_if.iter().map(ToString::to_string).collect(),
+        }
+    }
+}
+
+impl TryFrom<CaseFile> for Case {
+    type Error = String;
+
+    fn try_from(file: CaseFile) -> Result<Case, String> {
+        let mut case = Case {
+            program: file.program,
+            args: file.args,
+            always: file.always,
+            eventually: file.eventually,
+            what_if: file
+                .what_if
+                .iter()
+                .map(|it| it.parse())
+                .collect::<Result<_, String>>()?,
+            ..Case::default()
+        };
+        for (name, text) in &file.settings {
+            let unknown = || Err("unknown setting; a newer Glomer may know it".to_owned());
+            let set = case.set(name, text).unwrap_or_else(unknown);
+            set.map_err(|error| format!("{name:?}: {text:?}: {error}"))?;
+        }
+        Ok(case)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, from_value, json, to_value};
+
+    use super::*;
+    use crate::case::LatencyDist;
+
+    fn read(settings: &Value) -> serde_json::Result<Case> {
+        from_value(json!({"settings": settings, "program": {}, "args": [], "what_if": []}))
+    }
+
+    #[test]
+    fn the_words_of_an_earlier_version_are_read_as_the_user_typed_them() {
+        let typed = "test -qw echo --rate=5 -nn1 -n n2 --test-count 3 --traced --nemesis kill --rate 6 --bin=-b \
+        --nemesis=network --require-progress -- --rate 7 --";
+        let arguments: Vec<String> = typed.split(' ').map(str::to_owned).collect();
+        let case = Case::recorded_in(&Schedule {
+            arguments,
+            ..Schedule::default()
+        })
+        .unwrap();
+        let expected = "--bin=-b --delivery in-turn --traced true --turn-latency 2 --nemesis kill,network --rate 6 \
+        --require-progress true";
+        assert_eq!(case.options().join(" "), expected);
+        assert_eq!(case.args, ["--rate", "7", "--"]);
+    }
+
+    #[test]
+    fn each_setting_is_read_as_it_was_written() {
+        let stored = json!({
+            "availability": "0.5", "clock": "virtual", "consistency-models": "serializable,read-committed",
+            "delivery": "on-time", "key-count": "3", "latency": "0.3", "latency-dist": "uniform",
+            "links": "tcp", "max-txn-length": "7", "max-writes-per-key": "9", "nemesis": "kill,loss",
+            "nemesis-interval": "1.14", "p-duplicate": "0.25", "p-loss": "0.1", "rate": "33.3",
+            "recovery-time": "0", "require-progress": "true", "topology": "tree3", "traced": "true",
+            "turn-latency": "7.5", "probes": "false", "init-timeout": "12", "disk-latency": "uniform:0.5",
+        });
+        let case: Case = read(&stored).unwrap();
+        assert_eq!(case.latency, Some(Duration::from_micros(300)));
+        assert_eq!(case.latency_dist, Some(LatencyDist::Uniform));
+        assert_eq!(case.nemesis_interval, Some(Duration::from_millis(1_140)));
+        assert_eq!(to_value(case).unwrap()["settings"], stored);
+    }
+
+    #[test]
+    fn a_wrong_setting_is_named() {
+        for (name, text, problem) in [
+            ("latency", "NaN", "must be a number from 0"),
+            (
+                "key-count",
+                "0",
+                "must be an integer above 0, and at most 1000000",
+            ),
+            ("delivery", "never", "unknown value"),
+            ("nemesis", "kill,flood", "must be one of partition"),
+            ("store", "/elsewhere", "unknown setting"),
+        ] {
+            let error = read(&json!({ name: text })).unwrap_err();
+            let expected = format!("{name:?}: {text:?}: {problem}");
+            assert!(error.to_string().starts_with(&expected), "{error}");
+        }
+    }
+}

@@ -1,0 +1,153 @@
+//! Turns the verdicts of the checkers into findings.
+
+use super::expectations::Expectations;
+use super::verdicts::Verdicts;
+use crate::drivers::run::Run;
+use crate::edn::Edn;
+use crate::faults::plan::Plan;
+use crate::internal::period::FaultPeriod;
+use crate::internal::{ReasonExt, VerdictExt, without_numbers};
+use crate::judge::finding::{Finding, Kind};
+use crate::verdict::{Reason, Validity, Verdict};
+
+/// The figures of checkers that name a failure, unless they are empty or 0.
+const FAILURE_FIGURES: [&str; 5] = [
+    "anomaly-types",
+    "bad-error-types",
+    "lost-count",
+    "duplicated-count",
+    "stale-count",
+];
+
+pub(super) fn findings(
+    run: &Run,
+    plan: &Plan,
+    expected: &Expectations,
+    checked: &Verdicts,
+) -> Vec<Finding> {
+    if checked.validity() == Validity::True {
+        return Vec::new();
+    }
+    let repeated: Option<Verdict> = after_repeated_reads(run, plan, &checked.workload);
+    let workload: &Verdict = repeated.as_ref().unwrap_or(&checked.workload);
+    // A checker may not be able to read a history only because it lacks results.
+    let is_unreadable: bool = workload.error().is_some()
+        && !workload.is_inconclusive()
+        && checked.stats.validity() == Validity::True;
+    let of_workload = match workload.validity() {
+        Validity::False => Kind::BrokenPromise,
+        _ if is_unreadable => Kind::Unreadable,
+        _ => Kind::NothingChecked,
+    };
+    let faults = run.journal.faults();
+    let mut findings: Vec<Finding> = Vec::new();
+    for (part, verdict, kind) in [
+        ("workload", workload, of_workload),
+        ("availability", &checked.availability, Kind::TooFewSucceeded),
+        ("stats", &checked.stats, Kind::NeverSucceeded),
+    ] {
+        let name = |text: &str| match (verdict.validity(), text) {
+            (Validity::Unknown, "") => format!("unknown: {part}"),
+            (Validity::Unknown, _) => format!("unknown: {part}: {text}"),
+            (_, "") => part.to_owned(),
+            _ => format!("{part}: {text}"),
+        };
+        let all_dead = |span: (i64, i64)| all_dead(faults, &expected.setting.nodes, span);
+        match verdict.reasons() {
+            _ if verdict.validity() == Validity::True => {}
+            [] => findings.push(Finding::Rejected {
+                kind,
+                name: name(&failed_figures(verdict).join(", ")),
+                all_dead: all_dead((i64::MIN, i64::MAX)),
+                place: None,
+                reason: Box::new(reason_of_figures(verdict)),
+            }),
+            reasons => findings.extend(reasons.iter().map(|reason| {
+                // The headlines of Glomer's own checkers differ only in numbers.
+                let is_own: bool = kind == of_workload && expected.workload.is_own();
+                Finding::Rejected {
+                    kind,
+                    name: name(&reason.kind()),
+                    place: reason.place().filter(|_| is_own).map(ToString::to_string),
+                    all_dead: !faults.is_empty() && all_dead(span(run, reason)),
+                    reason: Box::new(reason.clone()),
+                }
+            })),
+        }
+    }
+    findings
+}
+
+/// Returns the verdict that replaces that of the cut, if the checker accepts the repeated final reads.
+fn after_repeated_reads(run: &Run, plan: &Plan, at_cut: &Verdict) -> Option<Verdict> {
+    run.epilogue.accepted.as_ref()?;
+    let Some(limit) = plan.given_recovery_time() else {
+        return Some(Verdict::new(true));
+    };
+    // The repeated reads do not show when the nodes agreed.
+    let Some(late) = &run.epilogue.late else {
+        return Some(Verdict::inconclusive(
+            "final reads failed at the end of the recovery time, and succeeded only later",
+        ));
+    };
+    let (node, time, limit) = (&late.node, late.time as f64 / 1e9, limit.as_secs_f64());
+    let text: String = format!(
+        "Nothing is lost: {node} caught up at {time:.3} s, after the recovery time of {limit} s."
+    );
+    let reason: Reason = at_cut.reasons().first()?.clone().of_late_value();
+    Some(Verdict::new(false).because(reason.because(text, [])))
+}
+
+/// Returns a reason for the verdict of a workload that has none.
+fn reason_of_figures(verdict: &Verdict) -> Reason {
+    Reason::new(match verdict.error() {
+        Some(error) => error.trim_end_matches('.').to_owned(),
+        None => format!(
+            "the checker of the workload finds the run {}; its figures are under :workload",
+            verdict.validity()
+        ),
+    })
+}
+
+/// Returns the failures that the figures of a verdict name.
+fn failed_figures(verdict: &Verdict) -> Vec<String> {
+    let mut names = Vec::new();
+    let figures = verdict.figures().iter();
+    for (name, value) in figures.filter(|(name, _)| FAILURE_FIGURES.contains(&&**name)) {
+        match value {
+            Edn::Int(count) if *count > 0 => {
+                names.push(name.trim_end_matches("-count").to_owned());
+            }
+            Edn::Vector(items) | Edn::List(items) | Edn::Set(items) => {
+                names.extend(items.iter().map(|item| without_numbers(&item.to_string())));
+            }
+            _ => {}
+        }
+    }
+    names
+}
+
+/// Returns the time from the first to the last operation of a reason, in ns.
+fn span(run: &Run, reason: &Reason) -> (i64, i64) {
+    let cited = run.pairs().into_iter();
+    let cited = cited.filter(|(invoked, _)| reason.operations().contains(&invoked.index));
+    cited.fold(
+        (i64::MAX, i64::MIN),
+        |(from, until), (invoked, completed)| {
+            let end: i64 = completed.map_or(i64::MAX, |op| op.time);
+            (from.min(invoked.time), until.max(end))
+        },
+    )
+}
+
+/// Returns whether all nodes were dead at some moment of this time.
+fn all_dead(faults: &[FaultPeriod], nodes: &[String], (from, until): (i64, i64)) -> bool {
+    let moments = faults.iter().map(|fault| fault.start);
+    let mut moments = moments.filter(|time| (from..=until).contains(time));
+    moments.any(|time| {
+        nodes.iter().all(|node| {
+            let mut faults = faults.iter();
+            faults.any(|fault| fault.covers(time) && fault.killed(node))
+        })
+    })
+}

@@ -1,0 +1,52 @@
+//! The checks, which turn the record of a run into [findings](Finding). None of them knows the rules.
+
+pub mod answers;
+mod checkers;
+pub(crate) mod expectations;
+mod nodes;
+mod progress;
+mod requests;
+pub mod verdicts;
+
+use serde::{Deserialize, Serialize};
+
+use self::answers::Answers;
+use self::expectations::Expectations;
+pub(crate) use self::progress::Scope;
+pub use self::progress::Symptom;
+use self::verdicts::Verdicts;
+use crate::drivers::run::Run;
+use crate::faults::plan::Plan;
+use crate::judge::finding::Finding;
+
+/// A check of a `Test` that failed. Only the test has its code, so a stored run keeps this result.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FailedCheck {
+    /// The message of the assertion.
+    pub text: String,
+    /// The place of the assertion in the source. Earlier versions did not store it.
+    pub place: Option<String>,
+}
+
+/// Returns all findings of a run.
+pub(super) fn findings(
+    run: &Run,
+    plan: &Plan,
+    expected: &Expectations,
+    checked: &Verdicts,
+    answers: &Answers,
+) -> Vec<Finding> {
+    let mut findings: Vec<Finding> = nodes::findings(run, plan);
+    findings.extend(checkers::findings(run, plan, expected, checked));
+    // An early end leaves operations without a result, and skips the last checks.
+    if run.problem.is_none() {
+        findings.extend(progress::findings(run, plan));
+        if answers.results < answers.operations {
+            findings.extend(requests::findings(run, plan, answers));
+        }
+    }
+    if answers.operations == 0 {
+        findings.push(Finding::NoOperation);
+    }
+    findings
+}

@@ -1,0 +1,158 @@
+//! Finds nodes that are late or stuck after the faults have ended.
+
+use crate::drivers::run::Run;
+use crate::edn::Edn;
+use crate::engine::epilogue::Stuck;
+use crate::faults::plan::Plan;
+use crate::history::{Op, Process};
+use crate::internal::{Answer, SettingExt};
+use crate::judge::finding::Finding;
+
+/// Returns the findings of late and stuck nodes, and of a check of the states that did not hold in the end.
+pub(super) fn findings(run: &Run, plan: &Plan) -> impl Iterator<Item = Finding> {
+    let unsettled = run.unsettled.clone().map(Finding::Unsettled);
+    // With a limit of the user, a late value breaks a promise.
+    let tolerated = run
+        .epilogue
+        .late
+        .as_ref()
+        .filter(|_| plan.given_recovery_time().is_none());
+    [
+        unsettled,
+        stuck_nodes(run, plan),
+        tolerated.cloned().map(Finding::Late),
+    ]
+    .into_iter()
+    .flatten()
+}
+
+/// A request to a node.
+struct Request<'a> {
+    invoked: &'a Op,
+    completed: Option<&'a Op>,
+    is_served: bool,
+}
+
+fn requests<'a>(run: &'a Run, plan: &Plan, node: &str) -> Vec<Request<'a>> {
+    let cast = plan.setting.cast();
+    let is_of_node =
+        |op: &Op| matches!(op.process, Process::Client(it) if cast.node(it) == Some(node));
+    let pairs = run.pairs().into_iter().filter(|(op, _)| is_of_node(op));
+    let requests = pairs.filter_map(|(invoked, completed)| {
+        let answer: Answer = plan.workload.answer(invoked, completed);
+        (answer != Answer::NotAsked).then_some(Request {
+            invoked,
+            completed,
+            is_served: answer.is_result(),
+        })
+    });
+    requests.collect()
+}
+
+/// What shows that a node is stuck.
+#[derive(Clone, Debug)]
+pub struct Symptom {
+    pub(crate) node: String,
+    pub(crate) scope: Scope,
+    /// The first request that the node did not serve.
+    pub(crate) first: Op,
+    /// Number of tries on a calm network, and the time of the first one in ns.
+    pub(crate) tries: usize,
+    pub(crate) first_try: i64,
+    /// The last try, and its error unless it timed out.
+    pub(crate) last: Op,
+    pub(crate) error: Option<Edn>,
+    /// The write that each try lacked.
+    pub(crate) lacks: Option<String>,
+}
+
+/// What a node is stuck on.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Scope {
+    Node,
+    Function(String),
+    Key(Edn),
+    Write,
+}
+
+impl Symptom {
+    pub(crate) fn name_of_all(symptoms: &[Symptom]) -> &'static str {
+        if symptoms.iter().all(|it| it.scope == Scope::Write) {
+            "a node did not show a write"
+        } else {
+            "a node made no progress"
+        }
+    }
+
+    fn of(stuck: &Stuck, run: &Run, plan: &Plan) -> Option<Symptom> {
+        let (node, tries) = (&stuck.node, &stuck.tries);
+        let requests: Vec<Request<'_>> = requests(run, plan, node);
+        let find = |index: &usize| requests.iter().find(|it| it.invoked.index == *index);
+        let (begun, end) = (find(tries.first()?)?.invoked, find(tries.last()?)?);
+        let (last, f) = (end.invoked, &end.invoked.f);
+        let keys: Vec<Edn> = plan.workload.keys_of(last);
+        let has_key = |op: &Op| {
+            op.f == *f
+                && keys
+                    .first()
+                    .is_some_and(|key| plan.workload.keys_of(op).contains(key))
+        };
+        // Each scope with the first request after the last one that the node served in it.
+        let since = |is_meant: &dyn Fn(&Op) -> bool| {
+            let meant = requests
+                .iter()
+                .rev()
+                .filter(|it| it.invoked.index <= last.index && is_meant(it.invoked));
+            meant
+                .take_while(|it| !it.is_served)
+                .last()
+                .map_or(begun, |it| it.invoked)
+        };
+        let is_probe = |op: &Op| run.epilogue.cut < Some(op.time);
+        let serves = |is_meant: &dyn Fn(&Op) -> bool| {
+            requests
+                .iter()
+                .any(|it| it.is_served && is_meant(it.invoked))
+        };
+        let (of_function, of_key) = (since(&|op| op.f == *f), since(&has_key));
+        let (scope, first) = match keys.first() {
+            _ if stuck.lacks.is_some() => (Scope::Write, begun),
+            Some(key) if !is_probe(of_key) && serves(&|op| op.f == *f && is_probe(op)) => {
+                (Scope::Key(key.clone()), of_key)
+            }
+            _ if serves(&|op| op.f != *f && (op.index > of_function.index || is_probe(op))) => {
+                (Scope::Function(f.clone()), of_function)
+            }
+            _ => (Scope::Node, since(&|_| true)),
+        };
+        let replied = end
+            .completed
+            .filter(|_| Answer::of(last, end.completed) != Answer::Timeout);
+        Some(Symptom {
+            node: node.clone(),
+            scope,
+            first: first.clone(),
+            tries: tries.len(),
+            first_try: begun.time,
+            last: last.clone(),
+            error: replied.and_then(|it| it.error.clone()),
+            lacks: stuck.lacks.clone(),
+        })
+    }
+}
+
+fn stuck_nodes(run: &Run, plan: &Plan) -> Option<Finding> {
+    let stuck: &[Stuck] = &run.epilogue.stuck;
+    let in_order = plan
+        .setting
+        .nodes
+        .iter()
+        .filter_map(|node| stuck.iter().find(|it| it.node == *node));
+    let symptoms: Vec<Symptom> = in_order
+        .filter_map(|it| Symptom::of(it, run, plan))
+        .collect();
+    (!symptoms.is_empty()).then_some(Finding::Stuck {
+        symptoms,
+        requires_progress: plan.setting.requires_progress,
+    })
+}

@@ -1,0 +1,77 @@
+//! Finds requests that failed for no reason, although the nodes work in the end.
+
+use std::time::Duration;
+
+use super::answers::Answers;
+use crate::drivers::run::Run;
+use crate::faults::plan::Plan;
+use crate::history::Process;
+use crate::internal::{Answer, ScheduleExt, SettingExt};
+use crate::judge::finding::{Finding, Requests};
+
+/// A correct node may need this many mean latencies for an operation.
+const LATENCIES: u32 = 20;
+
+pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding> {
+    let cast = plan.setting.cast();
+    let (calm_until, is_own) = (first_fault(run), plan.workload.is_own());
+    let explained: Duration = plan.latency.mean().saturating_mul(LATENCIES);
+    // The reason of a stuck node, or of a run without any answer, says more.
+    let doubts_timeouts: bool =
+        run.epilogue.stuck.is_empty() && run.epilogue.former_doubts.is_none() && answers.has_answer;
+    // A panic has a finding of its own. A fault excuses no crash, because many runs begin with a fault.
+    let doubts_crashes: bool = run.epilogue.former_doubts.is_none() && run.node_errors.total() == 0;
+    let [mut timeouts, mut crashes, mut rejections]: [Option<Requests>; 3] = Default::default();
+    for (invoked, completed) in run.history.pairs() {
+        if let (Process::Client(process), Some(end)) = (invoked.process, completed)
+            && let Some(node) = cast.node(process)
+        {
+            let waited = Duration::from_nanos(end.time.abs_diff(invoked.time));
+            let alike: &mut Option<Requests> = match Answer::of(invoked, completed) {
+                Answer::Timeout
+                    if doubts_timeouts && end.time < calm_until && waited > explained =>
+                {
+                    &mut timeouts
+                }
+                Answer::Crash if doubts_crashes => &mut crashes,
+                Answer::Rejected if !is_own && answers.succeeded.contains(&invoked.f) => {
+                    &mut rejections
+                }
+                _ => continue,
+            };
+            let requests: &mut Requests = alike.get_or_insert_with(|| Requests {
+                count: 0,
+                first: Box::new(invoked.clone()),
+                node: node.to_owned(),
+                error: end.error.clone(),
+            });
+            requests.count += 1;
+        }
+    }
+    let doubts = [
+        timeouts.map(Finding::TimedOut),
+        crashes.map(Finding::Crashed),
+        rejections.map(Finding::Unsupported),
+    ];
+    doubts.into_iter().flatten().collect()
+}
+
+/// Returns the time from which a fault may explain a timeout.
+fn first_fault(run: &Run) -> i64 {
+    let mut permanent = run.impact.faults.iter().filter(|it| it.began.is_none());
+    if permanent.any(|it| it.disturbs()) || run.schedule.changes_messages() {
+        return i64::MIN;
+    }
+    let is_harmless = |name: &str| {
+        run.impact
+            .faults
+            .iter()
+            .any(|it| it.name == name && !it.disturbs())
+    };
+    let faults = run.journal.faults().iter();
+    faults
+        .filter(|it| !is_harmless(&it.kind))
+        .map(|it| it.start)
+        .min()
+        .unwrap_or(i64::MAX)
+}

@@ -1,0 +1,101 @@
+//! All verdicts on a history: that of the workload's checker, and those of the checkers for every
+//! history.
+
+use crate::checker::{Availability, availability};
+use crate::edn::Edn;
+use crate::explanation::Explanation;
+use crate::history::History;
+use crate::internal::{AnyWorkload, exceptions, stats};
+use crate::verdict::{Validity, Verdict, merge_validity};
+use crate::workloads::Setting;
+
+/// All verdicts on a history.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Verdicts {
+    /// Verdict of [`exceptions`].
+    pub exceptions: Verdict,
+    /// Verdict of [`stats`].
+    pub stats: Verdict,
+    /// Verdict of [`availability`].
+    pub availability: Verdict,
+    /// Verdict of the workload's checker.
+    pub workload: Verdict,
+}
+
+impl Verdicts {
+    /// Returns the verdicts with their names in the results.
+    pub fn parts(&self) -> [(&'static str, &Verdict); 4] {
+        [
+            ("exceptions", &self.exceptions),
+            ("stats", &self.stats),
+            ("availability", &self.availability),
+            ("workload", &self.workload),
+        ]
+    }
+
+    /// Returns the verdicts, the most important first. The workload's checker explains more than a
+    /// count of failures.
+    pub fn by_importance(&self) -> [(&'static str, &Verdict); 4] {
+        let mut parts = self.parts();
+        parts.reverse();
+        parts
+    }
+
+    /// Returns the combined verdict.
+    pub fn validity(&self) -> Validity {
+        merge_validity(self.parts().map(|(_, verdict)| verdict.validity()))
+    }
+
+    /// Returns the warnings, which do not affect the verdict.
+    pub fn warnings(&self) -> impl Iterator<Item = &str> {
+        let parts = self.parts().into_iter();
+        parts.flat_map(|(_, verdict)| verdict.warnings().iter().map(String::as_str))
+    }
+
+    /// Returns the map for the results.
+    pub fn to_edn(&self, record: &History) -> Edn {
+        let parts = self.parts().into_iter();
+        let mut map = Edn::map(parts.map(|(name, verdict)| (name, verdict.to_edn(record))));
+        let warnings = Edn::vector(self.warnings());
+        if warnings != Edn::Vector(Vec::new()) {
+            map.insert(WARNINGS, warnings);
+        }
+        if let Some(why) = Explanation::of_history(self.by_importance()).to_edn() {
+            map.insert(WHY, why);
+        }
+        map.insert("valid?", self.validity().into());
+        map
+    }
+}
+
+/// Checks the history of a workload with this setting. `expected` is the fraction of operations
+/// that must succeed; without it, the workload's own applies.
+pub fn check_history(
+    workload: &AnyWorkload,
+    setting: &Setting,
+    record: &History,
+    expected: Option<Availability>,
+) -> Verdicts {
+    let expected = expected.or_else(|| workload.availability());
+    with_verdict(workload.check(setting, record), record, expected)
+}
+
+/// Checks a history of which the workload's checker has already given its verdict.
+pub fn with_verdict(
+    workload: Verdict,
+    record: &History,
+    expected: Option<Availability>,
+) -> Verdicts {
+    Verdicts {
+        exceptions: exceptions(record),
+        stats: stats(record),
+        availability: availability(record, expected),
+        workload,
+    }
+}
+
+/// The key of the explanation in the results.
+pub const WHY: &str = "why";
+
+/// The key of the warnings in the results.
+pub const WARNINGS: &str = "warnings";

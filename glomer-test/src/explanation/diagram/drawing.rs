@@ -1,0 +1,424 @@
+//! Draws messages, faults, timers and failures, with a lane for each participant.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::fmt::Write;
+
+use glomer_runtime::driver::is_client;
+use glomer_runtime::internal::{Lanes, Mark, timed_out_request};
+
+use super::{Diagram, seconds, selection, words};
+use crate::engine::journal::EventKind;
+use crate::explanation::incident::first_error;
+use crate::explanation::traffic::{End, Message, SOON};
+use crate::explanation::wrap::{columns, wrap};
+use crate::internal::period::{Change, FaultPeriod};
+use crate::internal::{ReasonExt, Subject};
+use crate::verdict::Reason;
+
+/// Maximum number of characters of a body, unless the whole run is shown.
+const BODY: usize = 110;
+/// Width of the times, with the space behind them.
+const TIMES: usize = 13;
+/// Width of the text beside the lanes: from what most messages need to the minimum.
+const TEXT: [usize; 4] = [60, 50, 40, 32];
+
+const TIMER: char = '○';
+pub(super) const FAILURE: char = '!';
+const DROPPED: char = '×';
+
+/// A line of the diagram.
+pub(super) struct Row {
+    pub(super) time: i64,
+    /// The order among the rows of the same time. Faults come first, and failures last.
+    pub(super) order: usize,
+    pub(super) what: What,
+}
+
+pub(super) enum What {
+    /// The sending of a message, with its first end if that has no row of its own.
+    Sent(usize, Option<End>),
+    /// An end of a message, and the number of its earlier ends.
+    Ended(usize, End, usize),
+    /// A text about all nodes.
+    Note(String),
+    /// A sign in the lane of a node, with its text.
+    Sign(String, char, String),
+}
+
+impl Diagram<'_> {
+    /// Draws these messages and faults. Returns no text if there is nothing to draw.
+    pub(super) fn drawing(&self, shown: &BTreeSet<usize>, faults: &[&FaultPeriod]) -> String {
+        let mut rows = self.other_rows(shown);
+        for place in shown {
+            let message = &self.traffic.messages[*place];
+            let row = |time, order: usize, what| Row {
+                time,
+                order: order + 2,
+                what,
+            };
+            rows.push(row(
+                message.sent.time,
+                message.order,
+                What::Sent(*place, None),
+            ));
+            let ends = message.ends.iter().enumerate();
+            rows.extend(
+                ends.map(|(before, end)| {
+                    row(end.time, end.order, What::Ended(*place, *end, before))
+                }),
+            );
+        }
+        rows.extend(self.node_lines(shown));
+        let Some(last) = rows.iter().map(|row| row.time).max() else {
+            return String::new();
+        };
+        // In a small run, a fault after the last message may be the cause, too.
+        rows.extend(
+            self.fault_rows(faults, shown)
+                .into_iter()
+                .filter(|row| row.time <= last || self.is_small()),
+        );
+        rows.sort_by_key(|row| (row.time, row.order));
+        self.join_ends(&mut rows);
+
+        let names = self.participants(shown);
+        let of_text = |text: usize| Lanes::within(self.width.saturating_sub(TIMES + text), &names);
+        let lanes = TEXT
+            .map(of_text)
+            .into_iter()
+            .find(|lanes| lanes.width() > 0);
+        let (heading, lanes) = match lanes {
+            Some(lanes) => (lanes.names(), lanes),
+            None => (names.join(" "), Lanes::within(0, &names)),
+        };
+        let room = self.width.saturating_sub(TIMES + lanes.width());
+        let heading = wrap(heading.trim_end(), self.width.saturating_sub(TIMES), &[' ']);
+        let mut out = format!(
+            "{:>12} {}",
+            "seconds",
+            heading.join(&format!("\n{:TIMES$}", ""))
+        );
+        let repetitions = self.repetitions(shown);
+        for row in &rows {
+            let (cells, text) = self.row(&row.what, &lanes, room, &repetitions);
+            let mut start = format!("{:>12.6} {cells}", row.time as f64 / 1e9);
+            for line in wrap(&text, room, &[' ', ',']) {
+                let _ = write!(out, "\n{start}{line}");
+                start = format!("{:TIMES$}{}", "", lanes.row(Mark::Nothing));
+            }
+        }
+        out
+    }
+
+    /// Returns the names of the lanes: the nodes, and then the others. Of many nodes, only those that take
+    /// part or that the first reason names have a lane.
+    fn participants(&self, shown: &BTreeSet<usize>) -> Vec<&str> {
+        const FEW_NODES: usize = 5;
+        let sent = shown
+            .iter()
+            .map(|place| &self.traffic.messages[*place].sent);
+        let named = self.why().map(Reason::nodes).unwrap_or_default().iter();
+        let taking_part = sent.flat_map(|it| [&*it.src, &*it.dest]);
+        let taking_part: Vec<&str> = taking_part.chain(named.map(String::as_str)).collect();
+        let nodes = &self.tested.plan.setting.nodes;
+        let mut names: Vec<&str> = nodes.iter().map(String::as_str).collect();
+        names.retain(|name| nodes.len() <= FEW_NODES || taking_part.contains(name));
+        for name in taking_part {
+            if !names.contains(&name) {
+                names.push(name);
+            }
+        }
+        names
+    }
+
+    /// Puts the sending and the first end of a message into one row, unless it was late, or something else
+    /// happened to its receiver in between. So each lane keeps the order of its node.
+    fn join_ends(&self, rows: &mut Vec<Row>) {
+        let messages = &self.traffic.messages;
+        let mut joined: Vec<Row> = Vec::new();
+        for row in rows.drain(..) {
+            if let What::Ended(place, end, 0) = row.what
+                && !messages[place].is_late
+                && (!self.is_whole || end.time == messages[place].sent.time)
+            {
+                let own = &messages[place].sent;
+                let dest = &*own.dest;
+                let last = joined.iter_mut().rev().find(|row| match &row.what {
+                    What::Sent(other, _) if *other == place => true,
+                    What::Note(_) => true,
+                    // The receiver does not notice a dropped message.
+                    _ if end.kind != EventKind::Recv => false,
+                    What::Sent(other, end) => {
+                        let sent = &messages[*other].sent;
+                        let is_same_turn = (sent.time, &sent.src) == (own.time, &own.src);
+                        *sent.src == *dest && !is_same_turn || end.is_some() && *sent.dest == *dest
+                    }
+                    What::Ended(other, ..) => *messages[*other].sent.dest == *dest,
+                    What::Sign(node, ..) => node == dest,
+                });
+                let last = match last {
+                    Some(Row {
+                        what: What::Sent(other, first @ None),
+                        ..
+                    }) if *other == place => Some(first),
+                    _ => None,
+                };
+                if let Some(first) = last {
+                    *first = Some(end);
+                    continue;
+                }
+            }
+            joined.push(row);
+        }
+        *rows = joined;
+    }
+
+    /// Returns for shown messages how many later ones have the same link, content and fate, and are left out,
+    /// and when the last of them was sent.
+    fn repetitions(&self, shown: &BTreeSet<usize>) -> HashMap<usize, (usize, i64)> {
+        let messages = &self.traffic.messages;
+        let kinds: HashSet<&str> = shown.iter().map(|it| &*messages[*it].kind).collect();
+        let timeouts: Vec<i64> = self.named_timeouts();
+        let (mut last, mut counts) = (HashMap::new(), HashMap::new());
+        for (place, message) in messages.iter().enumerate() {
+            if message.involves_client() || !kinds.contains(&*message.kind) {
+                continue;
+            }
+            let sent = &message.sent;
+            let key = (
+                &sent.src,
+                &sent.dest,
+                words::likeness(&self.traffic, message),
+                selection::fate(message),
+                timeouts.iter().filter(|it| **it <= sent.time).count(),
+            );
+            if shown.contains(&place) {
+                last.insert(key, place);
+            } else if let Some(earlier) = last.get(&key) {
+                let (count, until) = counts.entry(*earlier).or_insert((0, 0));
+                *count += 1;
+                *until = sent.time;
+            }
+        }
+        counts
+    }
+
+    /// Returns whether the first reason gives the time of this end of a message, and that time is not
+    /// the one of its sending.
+    fn cites_time(&self, message: &Message<'_>, end: &End) -> bool {
+        let subject = Subject::Ended(message.sent.id, end.time);
+        let cites = |why: &Reason| {
+            why.lines_with_subjects()
+                .iter()
+                .any(|it| it.1.contains(&subject))
+        };
+        seconds(end.time) != seconds(message.sent.time) && self.why().is_some_and(cites)
+    }
+
+    /// Returns the cells and the text of a row.
+    fn row(
+        &self,
+        what: &What,
+        lanes: &Lanes<'_>,
+        room: usize,
+        repetitions: &HashMap<usize, (usize, i64)>,
+    ) -> (String, String) {
+        let messages = &self.traffic.messages;
+        match what {
+            What::Note(text) => (lanes.row(Mark::Nothing), text.clone()),
+            What::Sign(node, sign, text) => (lanes.row(Mark::Sign(node, *sign)), text.clone()),
+            What::Sent(place, end) => {
+                let message = &messages[*place];
+                let (src, dest) = (&*message.sent.src, &*message.sent.dest);
+                let mut cells = lanes.row(Mark::Sent(src, dest, end.is_some()));
+                let operation = message.operation.filter(|_| is_client(src));
+                let operation = operation.map(|index| format!("operation {index}: "));
+                let content = self.cut(&words::content(message), BODY);
+                let text = format!(
+                    "{} {}{content}",
+                    name(message),
+                    operation.unwrap_or_default()
+                );
+                let mut fate = String::new();
+                if let Some(EventKind::Drop(why)) = end.map(|end| end.kind) {
+                    cells = cells.replace(['►', '◄'], &DROPPED.to_string());
+                    let _ = write!(fate, ": {}", words::dropped(why, message));
+                }
+                if let Some(end) =
+                    end.filter(|it| message.is_dropped() && self.cites_time(message, it))
+                {
+                    let _ = write!(fate, " at {}", seconds(end.time));
+                }
+                if message.ends.is_empty() {
+                    fate.push_str(": still in flight at the end");
+                }
+                if let Some((count, until)) = repetitions.get(place) {
+                    let _ = write!(fate, " (and {count} like it until {})", seconds(*until));
+                }
+                let with_ids = format!("{text}{}{fate}", words::ids(message));
+                let shows_ids =
+                    self.is_whole || !message.involves_client() && columns(&with_ids) <= room;
+                (cells, if shows_ids { with_ids } else { text + &fate })
+            }
+            What::Ended(place, end, before) => {
+                let message = &messages[*place];
+                let (src, dest) = (&*message.sent.src, &*message.sent.dest);
+                let (mark, fate) = match end.kind {
+                    EventKind::Drop(why) => {
+                        (Mark::Sign(dest, DROPPED), words::dropped(why, message))
+                    }
+                    _ => (Mark::Delivered(src, dest), "delivered"),
+                };
+                let delay = (end.time - message.sent.time) as f64 / 1e9;
+                let how = match (before, message.is_late) {
+                    (0, false) => String::new(),
+                    (0, true) => format!(" after {delay:.3} s"),
+                    _ => format!(": a copy, after {delay:.3} s"),
+                };
+                let text = format!("{} {} {fate}{how}", name(message), message.kind);
+                (lanes.row(mark), text)
+            }
+        }
+    }
+
+    /// Returns the rows of failures, of the timers that sent one of these messages or failed, and of the
+    /// operations without a message.
+    fn other_rows(&self, shown: &BTreeSet<usize>) -> Vec<Row> {
+        let run = &self.tested.run;
+        let failures = [
+            (first_error(run), "reports an error"),
+            (run.violation.clone(), "breaks an invariant"),
+        ];
+        let failures = failures
+            .into_iter()
+            .filter_map(|(it, what)| Some((it?, what)));
+        let failures: Vec<_> = failures.collect();
+        let shown = || shown.iter().map(|place| &self.traffic.messages[*place]);
+
+        let timers = run.journal.timers();
+        let unasked = shown().filter(|message| !self.traffic.follows_a_delivery(message));
+        let turns = unasked.map(|it| (it.sent.time - SOON..=it.sent.time, &*it.sent.src));
+        let turns = turns.chain(
+            failures
+                .iter()
+                .map(|(it, _)| (it.time..=it.time, &*it.node)),
+        );
+        let ran: BTreeSet<usize> = turns
+            .flat_map(|(times, node)| {
+                let end = timers.partition_point(|timer| timer.time <= *times.end());
+                let before = (0..end)
+                    .rev()
+                    .take_while(move |it| times.contains(&timers[*it].time));
+                let mut own = before.filter(move |it| timers[*it].node == node).peekable();
+                let last = own.peek().map(|it| timers[*it].time);
+                own.take_while(move |it| Some(timers[*it].time) == last)
+            })
+            .collect();
+        let mut rows: Vec<Row> = Vec::new();
+        let mut timeouts: BTreeSet<(i64, &str)> = BTreeSet::new();
+        for (time, Message { sent, kind, .. }) in shown().filter_map(|it| Some((it.timeout?, it))) {
+            timeouts.insert((time, &sent.src));
+            let text = format!(
+                "{}: the timeout of its request #{} {kind}",
+                sent.src, sent.id
+            );
+            rows.push(Row {
+                time,
+                order: 1,
+                what: What::Sign(sent.src.to_string(), TIMER, text),
+            });
+        }
+        for timer in ran.into_iter().map(|place| &timers[place]) {
+            if timed_out_request(&timer.what).is_some()
+                && timeouts.contains(&(timer.time, &timer.node))
+            {
+                continue;
+            }
+            let text = format!(
+                "{}: {}",
+                timer.node,
+                self.cut(without_place(&timer.what), BODY)
+            );
+            let what = What::Sign(timer.node.clone(), TIMER, text);
+            rows.push(Row {
+                time: timer.time,
+                order: 1,
+                what,
+            });
+        }
+        for (incident, what) in &failures {
+            let text = format!("{} {what}", incident.node);
+            let what = What::Sign(incident.node.clone(), FAILURE, text);
+            rows.push(Row {
+                time: incident.time,
+                order: usize::MAX,
+                what,
+            });
+        }
+        let drawn: HashSet<usize> = shown().filter_map(|message| message.operation).collect();
+        for (begun, ended) in self.operations() {
+            if !drawn.contains(&begun.index) {
+                let what = What::Note(self.operation(begun, ended));
+                rows.push(Row {
+                    time: begun.time,
+                    order: 1,
+                    what,
+                });
+            }
+        }
+        rows
+    }
+
+    /// Returns the rows at which faults begin and end.
+    fn fault_rows(&self, faults: &[&FaultPeriod], shown: &BTreeSet<usize>) -> Vec<Row> {
+        let row = |time, text: String| Row {
+            time,
+            order: 0,
+            what: What::Note(format!("== {text} ==")),
+        };
+        let mut rows = Vec::new();
+        for fault in faults {
+            let note = |verb: &str, effect: Option<String>| match effect {
+                Some(effect) => format!("{} {verb}: {}", fault.kind, self.cut(&effect, BODY)),
+                None => format!("{} {verb}", fault.kind),
+            };
+            // The listing has the changes to the network.
+            let is_of_node = |it: &Change| matches!(it, Change::Node(..) | Change::Speed(_));
+            let effect = words::effect(fault).filter(|_| fault.changes.iter().any(is_of_node));
+            rows.push(row(fault.start, note("begins", effect)));
+            // A period lasts until its nodes have started again, and they send messages before that.
+            let (time, effect) = match (&fault.repair, fault.stop) {
+                (Some((time, changes)), _) => (*time, words::changes(changes)),
+                (None, Some(stop)) => (stop, None),
+                (None, None) => continue,
+            };
+            let end = row(time, note("ends", effect));
+            // The fault may have dropped a message in its last moment.
+            let ends = shown.iter().flat_map(|it| &self.traffic.messages[*it].ends);
+            let drops = ends.filter(|it| it.time == time && it.kind != EventKind::Recv);
+            let order = drops
+                .map(|it| it.order + 2)
+                .max()
+                .filter(|_| fault.start < time);
+            rows.push(Row {
+                order: order.unwrap_or(0),
+                ..end
+            });
+        }
+        rows
+    }
+}
+
+/// Names a message: `n0 → n1 #12`.
+fn name(message: &Message<'_>) -> String {
+    let sent = &message.sent;
+    format!("{} → {} #{}", sent.src, sent.dest, sent.id)
+}
+
+/// Removes the place in the source from the description of a timer, which then fits into a line.
+fn without_place(timer: &str) -> &str {
+    let end = timer
+        .rfind(" (handler `")
+        .or_else(|| Some(timer.rfind("` at ")? + 1));
+    &timer[..end.unwrap_or(timer.len())]
+}

@@ -1,0 +1,120 @@
+//! Lists the operations and faults of a run.
+
+use std::fmt::Write;
+
+use super::{Diagram, seconds, words};
+use crate::edn::Edn;
+use crate::explanation::wrap::shortened;
+use crate::faults::ChangedFate;
+use crate::history::{Op, OpType, Process};
+use crate::internal::period::FaultPeriod;
+use crate::internal::{SettingExt, counted};
+
+/// Maximum number of characters of a value, unless the whole run is shown.
+const VALUE: usize = 70;
+/// Maximum number of characters of the effect of a fault.
+const EFFECT: usize = 160;
+
+impl Diagram<'_> {
+    /// Returns a line for each operation and for each of these faults, in the order of their start.
+    pub(super) fn listing(&self, faults: &[&FaultPeriod]) -> String {
+        let operations = self.operations();
+        let of_operations = operations.iter();
+        let of_operations = of_operations.map(|(begun, ended)| {
+            let same: String = match self.agreeing(begun, *ended).len() {
+                0 => String::new(),
+                count => format!(
+                    ", like {}",
+                    counted(count, &format!("other final {}", begun.f))
+                ),
+            };
+            (begun.time, self.operation(begun, *ended) + &same)
+        });
+        let of_faults = faults.iter().map(|fault| {
+            let until = fault.stop.map(|stop| format!(" until {}", seconds(stop)));
+            let effect = words::effect(fault).map(|it| format!(": {it}"));
+            let effect = self.cut(&effect.unwrap_or_default(), EFFECT);
+            let text = format!("{}{}{effect}", fault.kind, until.unwrap_or_default());
+            (fault.start, text)
+        });
+        let changes = self.traffic.changed(&self.tested.run).into_iter();
+        let of_changes = changes.map(|(change, fate, place)| {
+            let message = &self.traffic.messages[place];
+            let (kind, sent) = (&message.kind, &message.sent);
+            let fate = match fate {
+                ChangedFate::Drop => "gets lost".to_owned(),
+                ChangedFate::Delay(by) => format!("arrives {} s late", by.as_secs_f64()),
+                _ => "arrives".to_owned(),
+            };
+            let (id, src, dest) = (sent.id, &sent.src, &sent.dest);
+            let text =
+                format!("changed message: {kind} #{id} from {src} to {dest} {fate} ({change})");
+            (sent.time, text)
+        });
+        let mut lines: Vec<(i64, String)> =
+            of_faults.chain(of_operations).chain(of_changes).collect();
+        lines.sort_by_key(|(time, _)| *time);
+
+        let mut text = String::new();
+        for (time, line) in lines {
+            let _ = write!(text, "\n{:>10}  {line}", seconds(time));
+        }
+        // The operations of the final phase are the same in each run.
+        let others = if self.is_small() {
+            0
+        } else {
+            self.tested.run.pairs().len() - operations.len()
+        };
+        let more = [
+            (others, "other operation"),
+            (self.faults.len() - faults.len(), "other fault"),
+        ];
+        let more = more.into_iter().filter(|(count, _)| *count > 0);
+        let more: Vec<String> = more.map(|(count, what)| counted(count, what)).collect();
+        if text.is_empty() {
+            let count = counted(others, "operation");
+            return match others {
+                0 => text,
+                _ => format!("Operations and faults: {count}, which the reason does not name"),
+            };
+        }
+        if !more.is_empty() {
+            let _ = write!(text, "\n{:>10}  and {}", "", more.join(", "));
+        }
+        format!("Operations and faults:{text}")
+    }
+
+    /// Describes an operation: `operation 2 at n0: read → ok [7] at 0.514 s`.
+    pub(super) fn operation(&self, begun: &Op, ended: Option<&Op>) -> String {
+        let cast = self.tested.plan.setting.cast();
+        let node = match begun.process {
+            Process::Client(process) => cast.node(process),
+            Process::Nemesis => None,
+        };
+        let node = node.map(|node| format!(" at {node}")).unwrap_or_default();
+        let value = |value: &Edn| match value {
+            Edn::Nil => String::new(),
+            _ => format!(" {}", self.cut(&value.to_string(), VALUE)),
+        };
+        let result = ended.map_or("no result".to_owned(), |ended| {
+            let error = || value(ended.error.as_ref().unwrap_or(&Edn::Nil));
+            let result = match ended.kind {
+                OpType::Ok if ended.value == begun.value => "ok".to_owned(),
+                OpType::Ok => format!("ok{}", value(&ended.value)),
+                OpType::Fail => format!("failed{}", error()),
+                OpType::Info | OpType::Invoke => format!("unknown{}", error()),
+            };
+            format!("{result} at {}", seconds(ended.time))
+        });
+        let (index, f) = (begun.index, &begun.f);
+        format!(
+            "operation {index}{node}: {f}{} → {result}",
+            value(&begun.value)
+        )
+    }
+
+    /// Cuts a text, unless the whole run is shown.
+    pub(super) fn cut(&self, text: &str, most: usize) -> String {
+        shortened(text, if self.is_whole { usize::MAX } else { most })
+    }
+}

@@ -1,0 +1,232 @@
+//! A failed run as text: its operations and faults, and a diagram of the messages that explain the failure.
+
+mod drawing;
+mod listing;
+mod node_lines;
+mod selection;
+mod words;
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Write;
+
+use self::selection::Selection;
+use super::traffic::Traffic;
+use super::{MOST_EVENTS, is_small, seconds};
+use crate::engine::journal::{NetEvent, involves_client};
+use crate::history::{Op, OpType};
+use crate::internal::counted;
+use crate::internal::period::FaultPeriod;
+use crate::results::tested::Tested;
+use crate::verdict::Reason;
+
+/// Maximum number of faults, unless the whole run is shown.
+const MOST_FAULTS: usize = 8;
+/// Maximum number of types by which the messages that are left out are counted.
+const MOST_TYPES: usize = 4;
+/// Number of lines by which the chains between the subjects may exceed the room of a diagram.
+const OVERFLOW: usize = 20;
+
+/// The operations, faults and messages of a run.
+#[derive(Debug)]
+pub struct Diagram<'a> {
+    tested: &'a Tested,
+    traffic: Traffic<'a>,
+    /// The faults that changed something.
+    faults: Vec<&'a FaultPeriod>,
+    /// Number of columns of the terminal.
+    width: usize,
+    is_whole: bool,
+}
+
+impl<'a> Diagram<'a> {
+    /// Returns the text of a whole run: all operations, faults, messages and known states.
+    pub fn whole(tested: &'a Tested, width: usize) -> String {
+        let diagram = Diagram::new(tested, width, true);
+        let mut text = diagram.text(&(0..diagram.traffic.messages.len()).collect());
+        let run = &tested.run;
+        let incident = run.violation.as_ref().or(run.first_error.as_ref());
+        let states = incident.map(|it| &it.states);
+        let states = states.or(run.unsettled.as_ref().map(|it| &it.states));
+        for (node, state) in states.unwrap_or(&run.last_states) {
+            let _ = write!(text, "\nState of {node}: {state}");
+        }
+        text
+    }
+
+    /// Reads a run for a terminal of this width.
+    pub fn of(tested: &'a Tested, width: usize) -> Diagram<'a> {
+        Diagram::new(tested, width, false)
+    }
+
+    fn new(tested: &'a Tested, width: usize, is_whole: bool) -> Diagram<'a> {
+        let run = &tested.run;
+        let why = tested.reasons().next();
+        let cited = why.map(Reason::operations).unwrap_or_default();
+        let pairs = run.pairs().into_iter();
+        let spans: Vec<_> = pairs
+            .filter(|(begun, _)| cited.contains(&begun.index))
+            .map(|(begun, ended)| begun.time..=ended.map_or(i64::MAX, |it| it.time))
+            .collect();
+        let named = why.map(Reason::named_messages).unwrap_or_default();
+        let keeps_all = is_whole || run.journal.count() <= MOST_EVENTS;
+        let keep = |event: &NetEvent| {
+            keeps_all
+                || named.contains(&event.id)
+                || involves_client(&event.src, &event.dest)
+                    && spans.iter().any(|span| span.contains(&event.time))
+        };
+        let faults = run.journal.faults().iter();
+        let faults = faults.filter(|it| !it.changes.is_empty()).collect();
+        Diagram {
+            tested,
+            traffic: Traffic::of(run, &tested.plan, keep),
+            faults,
+            width,
+            is_whole,
+        }
+    }
+
+    /// Returns the text with the subjects of the first reason, the messages that faults struck, and the
+    /// chains between them. Further messages fill it up to this number of lines. `way_to_all` is the
+    /// sentence that follows the messages that are left out.
+    pub fn in_lines(&self, lines: usize, way_to_all: &str) -> String {
+        let Selection {
+            mut shown,
+            mut spare,
+            further,
+        } = Selection::of(self);
+        let with_note = |shown: &BTreeSet<usize>| match self.left_out(shown) {
+            Some(note) => format!("{}\n{note} {way_to_all}", self.text(shown)),
+            None => self.text(shown),
+        };
+        let rows = |text: &str| crate::explanation::wrap::rows(text, self.width);
+        let all = self.traffic.select(|it| !selection::sets_up(it));
+        if all.len() <= lines {
+            let text = with_note(&shown.iter().copied().chain(all).collect());
+            if rows(&text) <= lines {
+                return text;
+            }
+        }
+        let mut text = with_note(&shown);
+        while rows(&text) > lines + OVERFLOW
+            && let Some(place) = spare.pop()
+        {
+            shown.remove(&place);
+            text = with_note(&shown);
+        }
+        for place in further {
+            shown.insert(place);
+            let longer = with_note(&shown);
+            if rows(&longer) > lines {
+                break;
+            }
+            text = longer;
+        }
+        text
+    }
+
+    fn text(&self, shown: &BTreeSet<usize>) -> String {
+        let faults = self.faults_near(shown);
+        let parts = [self.listing(&faults), self.drawing(shown, &faults)];
+        let parts: Vec<String> = parts.into_iter().filter(|it| !it.is_empty()).collect();
+        parts.join("\n\n")
+    }
+
+    /// Counts the messages that are not shown, apart from those that set up nodes.
+    fn left_out(&self, shown: &BTreeSet<usize>) -> Option<String> {
+        let journal = &self.tested.run.journal;
+        if journal.count() > MOST_EVENTS {
+            let all = (journal.clients().sent + journal.servers().sent) as usize;
+            let count = counted(all.saturating_sub(shown.len()), "message");
+            return Some(format!("Left out: {count}."));
+        }
+        let messages = self.traffic.messages.iter().enumerate();
+        let hidden =
+            messages.filter(|(place, it)| !shown.contains(place) && !selection::sets_up(it));
+        let (mut types, mut all, mut struck) = (BTreeMap::<&str, usize>::new(), 0, 0);
+        for (_, message) in hidden {
+            *types.entry(&message.kind).or_default() += 1;
+            all += 1;
+            struck += usize::from(message.is_struck());
+        }
+        let mut types: Vec<(&str, usize)> = types.into_iter().collect();
+        types.sort_by_key(|(_, count)| Reverse(*count));
+        let counts = types.iter().map(|(kind, count)| format!("{count} {kind}"));
+        let mut counts: Vec<String> = counts.take(MOST_TYPES).collect();
+        counts.extend((types.len() > MOST_TYPES).then(|| "…".to_owned()));
+        let struck = match struck {
+            0 => String::new(),
+            _ => format!(", {struck} of them dropped, copied or late"),
+        };
+        let (count, counts) = (counted(all, "message"), counts.join(", "));
+        (all > 0).then(|| format!("Left out: {count} ({counts}){struck}."))
+    }
+
+    /// Returns the faults, or those nearest to these messages if the run has many.
+    fn faults_near(&self, shown: &BTreeSet<usize>) -> Vec<&FaultPeriod> {
+        let mut faults: Vec<&FaultPeriod> = self.faults.clone();
+        if !self.is_whole {
+            faults.sort_by_cached_key(|fault| {
+                let times = shown
+                    .iter()
+                    .map(|it| self.traffic.messages[*it].last_time());
+                let stop = fault.stop.unwrap_or(i64::MAX).max(fault.start);
+                times
+                    .map(|time| time.abs_diff(time.clamp(fault.start, stop)))
+                    .min()
+            });
+            faults.truncate(MOST_FAULTS);
+            faults.sort_by_key(|fault| fault.start);
+        }
+        faults
+    }
+
+    fn why(&self) -> Option<&'a Reason> {
+        self.tested.reasons().next()
+    }
+
+    fn is_small(&self) -> bool {
+        is_small(&self.tested.run)
+    }
+
+    /// Returns the times of the timeouts that the first reason names. No message is folded across them.
+    fn named_timeouts(&self) -> Vec<i64> {
+        let named: Vec<u64> = self.why().map(Reason::named_messages).unwrap_or_default();
+        let places = self.traffic.places(&named).into_iter();
+        places
+            .filter_map(|it| self.traffic.messages[it].timeout)
+            .collect()
+    }
+
+    /// Returns the other final operations with the same result as this one. They share its line.
+    fn agreeing(&self, begun: &Op, ended: Option<&Op>) -> Vec<&'a Op> {
+        let Some(ended) =
+            ended.filter(|it| begun.is_final && it.kind == OpType::Ok && !self.is_whole)
+        else {
+            return Vec::new();
+        };
+        let cited = self.why().map(Reason::operations).unwrap_or_default();
+        let agrees = |it: &Op| (it.kind, &it.f, &it.value) == (ended.kind, &ended.f, &ended.value);
+        let pairs = self.tested.run.history.pairs().into_iter();
+        let same = pairs.filter(|(other, end)| {
+            other.is_final && !cited.contains(&other.index) && end.is_some_and(agrees)
+        });
+        same.map(|(other, _)| other).collect()
+    }
+
+    /// Returns the operations that the text has: those of the first reason, and all that a small run has
+    /// before its final phase.
+    fn operations(&self) -> Vec<(&'a Op, Option<&'a Op>)> {
+        let cited = self.why().map(Reason::operations).unwrap_or_default();
+        let first = match (self.is_whole, self.is_small()) {
+            (true, _) => usize::MAX,
+            (false, true) => self.tested.run.schedule.operations.len(),
+            (false, false) => 0,
+        };
+        let all = self.tested.run.pairs().into_iter().enumerate();
+        all.filter(|(number, (begun, _))| *number < first || cited.contains(&begun.index))
+            .map(|(_, pair)| pair)
+            .collect()
+    }
+}

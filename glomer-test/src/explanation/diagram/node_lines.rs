@@ -1,0 +1,100 @@
+//! The rows with the words of nodes: errors that no client saw, crashes, and log lines.
+
+use std::collections::{BTreeSet, HashMap};
+
+use glomer_runtime::sim::CrashCause;
+
+use super::drawing::{FAILURE, Row, What};
+use super::{Diagram, MOST_FAULTS};
+use crate::engine::journal::{CrashEvent, EventKind};
+use crate::explanation::crashes;
+
+const LOG: char = '»';
+const CRASH: char = '†';
+
+impl Diagram<'_> {
+    /// Returns the errors that the first reason quotes, and those of these messages. The whole run has all errors,
+    /// and the log lines of a `Test`.
+    pub(super) fn node_lines(&self, shown: &BTreeSet<usize>) -> Vec<Row> {
+        let (run, quoted) = (&self.tested.run, &self.tested.results.why.quoted);
+        let orders = self.orders_in_turns(shown);
+        let row = |time: i64, node: &str, sign: char, text: String| Row {
+            time,
+            order: orders.get(&(time, node)).copied().unwrap_or(1),
+            what: What::Sign(node.to_owned(), sign, text.replace(char::is_control, " ")),
+        };
+        let mut rows: Vec<Row> = Vec::new();
+        let records = self.tested.records.iter().filter(|_| self.is_whole);
+        for (now, node, line) in records.flat_map(|it| &it.lines) {
+            let node: &str = &self.tested.plan.setting.nodes[*node];
+            rows.push(row(run.time_of(*now), node, LOG, format!("{node}: {line}")));
+        }
+        let mut last = None;
+        for event in &run.unhandled {
+            let mut messages = shown.iter().map(|place| &self.traffic.messages[*place]);
+            let is_shown: bool = self.is_whole
+                || quoted.contains(event)
+                || messages.any(|it| it.ends.iter().any(|end| event.follows(&it.sent, end.time)));
+            let Some(time) = event.time.filter(|_| is_shown) else {
+                continue;
+            };
+            let (node, error) = (&event.node, &event.error);
+            let words = Some((error.code, &error.function, &error.text));
+            let text: String = if std::mem::replace(&mut last, words) == words {
+                format!("{node}: the same error")
+            } else {
+                format!("{node}: {error}")
+            };
+            rows.push(row(time, node, FAILURE, text));
+        }
+        for CrashEvent {
+            time, node, crash, ..
+        } in self.crashes()
+        {
+            rows.push(row(*time, node, CRASH, format!("{node} {crash}")));
+        }
+        rows
+    }
+
+    /// Returns the crash that the first reason names, and in a small run the last ones that say more than their faults.
+    fn crashes(&self) -> Vec<&CrashEvent> {
+        let run = &self.tested.run;
+        let most: usize = match (self.is_whole, self.is_small()) {
+            (true, _) => usize::MAX,
+            (false, true) => MOST_FAULTS,
+            (false, false) => 0,
+        };
+        // The probes may repeat the error after a restart that the diagram leaves out.
+        let is_about_error: bool =
+            !self.is_whole && self.why().is_some_and(|it| it.operations().is_empty());
+        let error = run
+            .violation
+            .as_ref()
+            .or(run.first_error.as_ref())
+            .filter(|_| is_about_error);
+        let all = run
+            .journal
+            .crashes()
+            .iter()
+            .filter(|it| error.is_none_or(|error| it.time <= error.time));
+        let mut shown: Vec<&CrashEvent> = all
+            .filter(|it| it.crash.undid_something() || it.crash.cause != CrashCause::Kill)
+            .collect();
+        shown.drain(..shown.len().saturating_sub(most));
+        let named = self.why().and_then(|why| crashes::concerning(why, run));
+        shown.extend(named.filter(|it| !shown.contains(it)));
+        shown
+    }
+
+    /// Returns the order of the row of the last delivery, for each time and node. The words of the node follow it.
+    fn orders_in_turns(&self, shown: &BTreeSet<usize>) -> HashMap<(i64, &str), usize> {
+        let mut orders: HashMap<(i64, &str), usize> = HashMap::new();
+        for message in shown.iter().map(|place| &self.traffic.messages[*place]) {
+            for end in message.ends.iter().filter(|it| it.kind == EventKind::Recv) {
+                let order = orders.entry((end.time, &message.sent.dest)).or_default();
+                *order = (end.order + 2).max(*order);
+            }
+        }
+        orders
+    }
+}

@@ -1,0 +1,283 @@
+//! Chooses the messages of a diagram.
+//!
+//! The operations and messages that the reason names are the failure. In a small run, each other operation may be a
+//! cause. Dropped, copied and late messages, timeouts, and the chains around them show how the failure arose. A chain
+//! is an estimate: it connects a reply with its request, and any other message with one that its sender just received.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeSet, HashMap, HashSet};
+
+use super::{Diagram, words};
+use crate::explanation::traffic::{Message, Traffic};
+use crate::verdict::Reason;
+
+/// Maximum number of messages that faults struck, and that the chains between the subjects have.
+const MOST_LINKS: usize = 30;
+/// Maximum number of messages that faults struck, and that belong to no chain.
+const MOST_STRUCK: usize = 2;
+/// Number of further messages that a small run always shows. Timers send them, so no chain leads to them.
+const LEAST_OTHERS: usize = 8;
+/// Number of different last messages to each node whose state the reason shows.
+const LAST_HEARD: usize = 2;
+/// A type is periodic if it occurs in this many eighths of the run.
+const PERIODIC: u32 = 6;
+
+/// The messages of a diagram, by their places.
+pub(super) struct Selection {
+    /// The messages that explain the failure.
+    pub(super) shown: BTreeSet<usize>,
+    /// Those of them that are not subjects, the most important first. A long diagram does without the last ones.
+    pub(super) spare: Vec<usize>,
+    /// The other messages that are worth a line, the most important first.
+    pub(super) further: Vec<usize>,
+}
+
+impl Selection {
+    pub(super) fn of(diagram: &Diagram<'_>) -> Selection {
+        let (traffic, why) = (&diagram.traffic, diagram.why());
+        let messages = &traffic.messages;
+        let news = News::of(diagram);
+        let operations = diagram.operations().into_iter();
+        let operations: Vec<usize> = operations.map(|(begun, _)| begun.index).collect();
+        let requests = traffic.of_operations(&operations);
+        let mut named = traffic.places(&why.map(Reason::named_messages).unwrap_or_default());
+        named.extend(traffic.changed(&diagram.tested.run).iter().map(|it| it.2));
+        let subjects = [named, requests.clone()].concat();
+        let mut shown: BTreeSet<usize> = subjects.iter().copied().collect();
+
+        let marked = traffic.places(why.map(Reason::messages).unwrap_or_default());
+        let mut related = traffic.with_consequences(&requests);
+        let consequences: Vec<usize> = related.iter().copied().collect();
+        related.extend(&marked);
+        let is_small = diagram.is_small();
+        let agreeing = diagram
+            .operations()
+            .into_iter()
+            .flat_map(|(begun, ended)| diagram.agreeing(begun, ended));
+        let agreeing: Vec<usize> = agreeing.map(|it| it.index).collect();
+        let mut repeated = traffic.with_consequences(&traffic.of_operations(&agreeing));
+        repeated.retain(|it| !related.contains(it));
+        let is_timed_out = |it: &Message<'_>| it.timeout.is_some();
+        let mut struck = traffic.select(|it| (it.is_struck() || is_timed_out(it)) && !sets_up(it));
+        struck.retain(|it| news.is_first[*it] && !repeated.contains(it));
+        sort_by_distance(diagram, &shown, &mut struck);
+        let (struck, stray): (Vec<usize>, Vec<usize>) = struck
+            .into_iter()
+            .partition(|it| related.contains(it) || is_small && news.is_notable[*it]);
+        // What follows the last cited operation cannot explain it.
+        let cited = traffic.of_operations(why.map(Reason::operations).unwrap_or_default());
+        let end = cited.iter().map(|it| messages[*it].last_time()).max();
+        let recovery = recovery(diagram, &subjects, end);
+        // The recovery says more about a named loss than other losses do.
+        let most_stray = MOST_STRUCK.saturating_sub(recovery.len());
+        let with_effects = traffic.with_consequences(&[&subjects[..], &struck].concat());
+        let first = |places: Vec<usize>| places.into_iter().filter(|it| news.is_first[*it]);
+        let links = (traffic.causes(&subjects).into_iter())
+            .chain(struck.iter().copied().take(MOST_LINKS / 3))
+            .chain(
+                stray
+                    .into_iter()
+                    .take(if is_small { most_stray } else { 0 }),
+            )
+            .chain(first(consequences))
+            .chain(traffic.causes(&struck))
+            .chain(first(with_effects.into_iter().collect()));
+        let links = links.filter(|it| !sets_up(&messages[*it]));
+        let mut spare: Vec<usize> = add(
+            &mut shown,
+            links,
+            if is_small { MOST_LINKS } else { MOST_LINKS / 3 },
+        );
+
+        let mut further = traffic.select(|it| !sets_up(it));
+        further.retain(|it| {
+            !shown.contains(it)
+                && !repeated.contains(it)
+                && end.is_none_or(|end| messages[*it].sent.time <= end)
+        });
+        sort_by_distance(diagram, &shown, &mut further);
+        // The diagram has an example of each type, since the lack of a reply may be the cause.
+        let mut types: HashSet<&str> = shown.iter().map(|it| &*messages[*it].kind).collect();
+        further.sort_by_key(|place| !news.is_first[*place]);
+        further.retain(|place| {
+            let message = &messages[*place];
+            let is_notable = news.is_notable[*place] && news.is_first[*place];
+            !message.involves_client() && (types.insert(&message.kind) || is_notable)
+        });
+        let telling = [last_heard(diagram), recovery].concat();
+        if is_small {
+            let before = shown.len();
+            spare.extend(add(&mut shown, telling.iter().copied(), LEAST_OTHERS));
+            let room = LEAST_OTHERS - (shown.len() - before) / 2;
+            spare.extend(add(&mut shown, further.iter().copied(), room));
+        } else {
+            further.retain(|place| related.contains(place));
+        }
+        // A reason without subjects gets a diagram, too, even if the list of faults fills the screen.
+        if shown.is_empty() {
+            let last = traffic.select(|it| !sets_up(it)).into_iter().rev();
+            add(&mut shown, telling.iter().copied().chain(last), LAST_HEARD);
+        }
+        spare.sort_by_key(|it| !marked.contains(it) && !telling.contains(it));
+        further.splice(0..0, telling);
+        further.retain(|it| !shown.contains(it));
+        let also = diagram.tested.reasons().skip(1).take(1);
+        let also = also.flat_map(|it| {
+            [
+                traffic.of_operations(it.operations()),
+                traffic.places(&it.named_messages()),
+            ]
+        });
+        further.splice(0..0, also.flatten());
+        Selection {
+            shown,
+            spare,
+            further,
+        }
+    }
+}
+
+/// Returns the last different messages that each node of the reason got, each with its request. If the reason
+/// cites no operation, it is about the states that these messages left.
+fn last_heard(diagram: &Diagram<'_>) -> Vec<usize> {
+    let traffic = &diagram.traffic;
+    let why = diagram.why().filter(|it| it.operations().is_empty());
+    let mut ranked: Vec<(usize, usize)> = Vec::new();
+    for node in why.map(Reason::nodes).unwrap_or_default() {
+        let mut heard = traffic
+            .select(|it| *it.sent.dest == **node && has_arrived(it) && !it.involves_client());
+        heard.sort_by_key(|it| Reverse(traffic.messages[*it].last_time()));
+        let mut seen = HashSet::new();
+        let different = heard.into_iter().filter(|place| {
+            let message = &traffic.messages[*place];
+            seen.insert((&message.sent.src, words::likeness(traffic, message)))
+        });
+        ranked.extend(different.take(LAST_HEARD).enumerate());
+    }
+    ranked.sort_by_key(|(rank, _)| *rank);
+    let places = ranked.into_iter().map(|(_, place)| place);
+    let requests = places.clone().filter_map(|it| traffic.messages[it].request);
+    places.chain(requests).collect()
+}
+
+/// Returns the first message that arrived in each direction of a link, after the fault that dropped the last
+/// subject on it had ended. These messages could have repaired the loss until the time `end`.
+fn recovery(diagram: &Diagram<'_>, subjects: &[usize], end: Option<i64>) -> Vec<usize> {
+    let messages = &diagram.traffic.messages;
+    let lost = subjects.iter().map(|it| &messages[*it]);
+    let lost = lost.filter(|it| it.is_dropped() && !it.involves_client());
+    let Some(lost) = lost.max_by_key(|it| it.last_time()) else {
+        return Vec::new();
+    };
+    let faults = diagram.faults.iter();
+    let faults = faults.filter(|it| it.covers(lost.last_time()));
+    let healed = faults.filter_map(|it| it.stop).min();
+    let times = healed.unwrap_or(lost.last_time())..=end.unwrap_or(i64::MAX);
+    let (src, dest) = (&lost.sent.src, &lost.sent.dest);
+    let first = |link| {
+        messages.iter().position(|it| {
+            (&it.sent.src, &it.sent.dest) == link
+                && times.contains(&it.sent.time)
+                && has_arrived(it)
+        })
+    };
+    [(dest, src), (src, dest)]
+        .into_iter()
+        .filter_map(first)
+        .collect()
+}
+
+fn has_arrived(message: &Message<'_>) -> bool {
+    !message.ends.is_empty() && !message.is_dropped()
+}
+
+/// Returns whether a message sets up a node, as `init` does.
+pub(super) fn sets_up(message: &Message<'_>) -> bool {
+    message.involves_client() && message.operation.is_none()
+}
+
+/// Adds up to this number of messages, and returns them.
+fn add(
+    shown: &mut BTreeSet<usize>,
+    places: impl Iterator<Item = usize>,
+    most: usize,
+) -> Vec<usize> {
+    places.filter(|it| shown.insert(*it)).take(most).collect()
+}
+
+/// Sorts messages by their distance in time from those that are shown, or from the end of a fault.
+fn sort_by_distance(diagram: &Diagram<'_>, shown: &BTreeSet<usize>, places: &mut [usize]) {
+    let messages = &diagram.traffic.messages;
+    let of_messages = shown.iter().map(|it| messages[*it].last_time());
+    let of_faults = diagram.faults.iter().filter_map(|fault| fault.stop);
+    let of_faults = of_faults.filter(|_| diagram.is_small());
+    let times: Vec<i64> = of_messages.chain(of_faults).collect();
+    places.sort_by_cached_key(|place| {
+        let time = messages[*place].last_time();
+        times.iter().map(|other| other.abs_diff(time)).min()
+    });
+}
+
+/// For each message, whether it shows something that earlier ones did not.
+struct News {
+    /// Whether no earlier message has the same link, content and fate, since a fault last began or ended,
+    /// or a named request timed out.
+    is_first: Vec<bool>,
+    /// Whether the message is no heartbeat: its type is not periodic, or its content has changed for once.
+    is_notable: Vec<bool>,
+}
+
+impl News {
+    fn of(diagram: &Diagram<'_>) -> News {
+        let Traffic { messages, .. } = &diagram.traffic;
+        let end = messages.last().map_or(0, |it| it.sent.time).max(0) + 1;
+        let mut eighths: HashMap<&str, u8> = HashMap::new();
+        // For each type on each link: its number of messages, and its different contents in order.
+        let mut streams: HashMap<_, (usize, HashMap<String, usize>)> = HashMap::new();
+        let mut seen = HashSet::new();
+        let timeouts: Vec<i64> = diagram.named_timeouts();
+        let (mut is_first, mut versions) = (Vec::new(), Vec::new());
+        for message in messages {
+            let sent = &*message.sent;
+            *eighths.entry(&message.kind).or_default() |= 1 << (sent.time.max(0) / (end / 8 + 1));
+            let stream = (&*sent.src, &*sent.dest, &*message.kind);
+            let (count, contents) = streams.entry(stream).or_default();
+            let next = contents.len();
+            let version = *contents
+                .entry(words::likeness(&diagram.traffic, message))
+                .or_insert(next);
+            *count += 1;
+            let ends = diagram
+                .faults
+                .iter()
+                .flat_map(|it| [Some(it.start), it.stop]);
+            let period = ends
+                .flatten()
+                .chain(timeouts.iter().copied())
+                .filter(|it| *it <= sent.time)
+                .count();
+            is_first.push(seen.insert((stream, version, fate(message), period)));
+            versions.push(version);
+        }
+        let is_notable = messages.iter().zip(versions).map(|(message, version)| {
+            let (count, contents) =
+                &streams[&(&*message.sent.src, &*message.sent.dest, &*message.kind)];
+            eighths[&*message.kind].count_ones() < PERIODIC
+                || version > 0 && 2 * contents.len() <= *count
+        });
+        News {
+            is_first,
+            is_notable: is_notable.collect(),
+        }
+    }
+}
+
+/// Returns a value that is equal for messages with the same fate.
+pub(super) fn fate(message: &Message<'_>) -> (bool, usize, bool, bool) {
+    (
+        message.is_dropped(),
+        message.ends.len(),
+        message.is_late,
+        message.timeout.is_some(),
+    )
+}

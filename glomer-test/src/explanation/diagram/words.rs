@@ -1,0 +1,105 @@
+//! Messages and faults in words.
+
+use std::borrow::Cow;
+
+use glomer_runtime::sim::Dropped;
+
+use crate::edn::Edn;
+use crate::engine::readable;
+use crate::explanation::traffic::{Message, Traffic};
+use crate::internal::listed;
+use crate::internal::period::{Change, FaultPeriod};
+
+/// The fields that only connect a reply with its request.
+const IDS: [&str; 2] = ["msg_id", "in_reply_to"];
+
+/// Returns the type of a message and its fields, without its ids: `decide tx=7 commit=true`.
+pub(super) fn content(message: &Message<'_>) -> String {
+    match readable(&message.sent.body) {
+        // The journal may have only the start of a body.
+        Cow::Borrowed(body) if body.ends_with('}') => {
+            message.kind.clone() + &fields(message, |name| !IDS.contains(&name))
+        }
+        other => other.into_owned(),
+    }
+}
+
+/// Returns a text that is equal for messages with the same content, which reply to the same content.
+pub(super) fn likeness(traffic: &Traffic<'_>, message: &Message<'_>) -> String {
+    let request = message.request.map(|it| content(&traffic.messages[it]));
+    content(message) + &request.unwrap_or_default()
+}
+
+/// Returns the ids of a message, each behind a space.
+pub(super) fn ids(message: &Message<'_>) -> String {
+    fields(message, |name| IDS.contains(&name))
+}
+
+fn fields(message: &Message<'_>, is_shown: impl Fn(&str) -> bool) -> String {
+    let fields = message
+        .body
+        .fields
+        .iter()
+        .filter(|(name, _)| is_shown(name));
+    let fields = fields.map(|(name, value)| {
+        let value = serde_json::to_string(value).unwrap_or_else(|_| value.to_string());
+        format!(" {name}={value}")
+    });
+    fields.collect::<String>().replace(char::is_control, " ")
+}
+
+pub(super) fn dropped(why: Dropped, message: &Message<'_>) -> &'static str {
+    match why {
+        Dropped::Loss if message.is_disconnected => "lost with its connection",
+        Dropped::Loss => "lost",
+        Dropped::Partition => "dropped by a partition",
+        Dropped::Down => "dropped, its receiver is down",
+    }
+}
+
+/// Describes what a fault did: `n0 drops messages from n1`, `n2 killed`, `factor 10`.
+pub(super) fn effect(fault: &FaultPeriod) -> Option<String> {
+    changes(&fault.changes).or_else(|| fault.detail.as_ref().map(amount))
+}
+
+/// Describes the changes to links and to the conditions of nodes, if there are any.
+pub(super) fn changes(changes: &[Change]) -> Option<String> {
+    let all = |names: &[String]| listed(&names.iter().map(String::as_str).collect::<Vec<_>>());
+    let parts = changes.iter().filter_map(|change| match change {
+        Change::Cut(node, from) => Some(format!("{node} drops messages from {}", all(from))),
+        Change::Hold(node, from) => Some(format!("{node} waits for messages from {}", all(from))),
+        Change::Node(node, condition) => Some(format!("{node} {}", condition.name())),
+        Change::Speed(_) | Change::Loss | Change::Network => None,
+    });
+    parts.reduce(|text, part| format!("{text}; {part}"))
+}
+
+/// Describes the value of a fault in a history.
+fn amount(value: &Edn) -> String {
+    match value {
+        Edn::Map(entries) => {
+            let parts = entries
+                .iter()
+                .map(|(name, it)| format!("{} {}", plain(name), plain(it)));
+            parts.collect::<Vec<String>>().join("; ")
+        }
+        Edn::Float(_) => format!("each message with probability {value}"),
+        _ => plain(value),
+    }
+}
+
+/// Returns a name without its colon or quotes, and any other value as EDN.
+fn plain(value: &Edn) -> String {
+    value.name().map_or(value.to_string(), str::to_owned)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_fault_is_described_with_its_number() {
+        assert_eq!(amount(&Edn::map([("factor", 10.into())])), "factor 10");
+        assert_eq!(amount(&0.5.into()), "each message with probability 0.5");
+    }
+}

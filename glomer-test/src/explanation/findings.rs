@@ -1,0 +1,225 @@
+//! Puts findings into words, after the judge has decided.
+
+use glomer_runtime::Error;
+
+use super::incident;
+use super::states::with_states;
+use crate::checks::{FailedCheck, Scope, Symptom};
+use crate::drivers::run::Run;
+use crate::engine::epilogue::Late;
+use crate::faults::plan::Plan;
+use crate::history::Op;
+use crate::internal::{Excerpt, ReasonExt, counted, listed};
+use crate::judge::finding::{Finding, Requests};
+use crate::verdict::Reason;
+
+/// Maximum number of stuck nodes that a headline names.
+const NAMED: usize = 5;
+
+impl Finding {
+    /// Returns the sentences, and their subjects.
+    pub fn reason(&self, run: &Run, plan: &Plan) -> Reason {
+        let nodes: usize = plan.setting.nodes.len();
+        match self {
+            Finding::EarlyEnd { problem, .. } => incident::of_problem(run, problem),
+            Finding::NodeErrors { .. } => incident::of_errors(run),
+            Finding::Rejected { reason, .. } => Reason::clone(reason),
+            Finding::Stuck {
+                symptoms,
+                requires_progress,
+            } => {
+                if requires_progress {
+                    with_states(stuck(symptoms), &run.last_states, nodes)
+                } else {
+                    stuck(symptoms)
+                }
+            }
+            Finding::Unsettled(check) if run.explains_itself() => {
+                incident::of_message(&check.message, "")
+            }
+            Finding::Unsettled(check) => {
+                let origin = format!(" (`eventually` at {}, after the faults ended)", check.place);
+                with_states(
+                    incident::of_message(&check.message, &origin),
+                    &check.states,
+                    nodes,
+                )
+            }
+            Finding::FailedCheck(check) => failed_check(check),
+            Finding::IdleInvariant(why) => {
+                Reason::new(self.name()).because(format!("{}.", why.trim_end_matches('.')), [])
+            }
+            Finding::NoOperation => {
+                Reason::new("clients performed no operation, so the run shows nothing")
+            }
+            Finding::Late(value) => late(value),
+            Finding::TimedOut(requests) => {
+                let reason: Reason = failed(requests, "timed out without a fault");
+                match plan.latency.mean().as_millis() {
+                    0 => reason,
+                    mean => reason.because(
+                        format!("To rule out the mean latency of {mean} ms, set a lower one."),
+                        [],
+                    ),
+                }
+            }
+            Finding::Crashed(requests) => requests
+                .error
+                .iter()
+                .fold(failed(requests, "got error 13 (crash)"), |reason, error| {
+                    reason.because(format!("It ended with {}.", Excerpt(error)), [])
+                }),
+            Finding::Unsupported(requests) => {
+                failed(requests, "failed as malformed or not supported")
+            }
+            Finding::RefusedMessage(index) => {
+                let (node, error) = (&run.unhandled[*index].node, &run.unhandled[*index].error);
+                let sender: &str = error.sender.as_deref().unwrap_or_default();
+                let how: &str = match error.code {
+                    Error::NOT_SUPPORTED => "not supported",
+                    _ => "malformed",
+                };
+                Reason::new(format!("{node} refused a message from {sender} as {how}"))
+                    .because(format!("It had {error}."), [])
+            }
+            Finding::Unasked(unasked) => {
+                let reason = Reason::new(match unasked.len() {
+                    ..=3 => format!(
+                        "no client asked {}",
+                        listed(&Vec::from_iter(unasked.iter().map(String::as_str)))
+                    ),
+                    count => format!("no client asked {count} of the {nodes} nodes"),
+                });
+                reason.because(
+                    format!(
+                        "Raise the concurrency from {} to {nodes}.",
+                        plan.setting.concurrency
+                    ),
+                    [],
+                )
+            }
+            Finding::UnusedOption(name) => {
+                Reason::new(format!("no node offered the option `{name}`"))
+            }
+            Finding::Reported { what, remedy } => remedy
+                .iter()
+                .fold(Reason::new(what), |reason, it| reason.because(it, [])),
+            Finding::Stored(_) => Reason::new(self.name()),
+        }
+    }
+
+    /// Returns the finding as a warning, in one line.
+    pub(crate) fn warning(&self, run: &Run, plan: &Plan) -> String {
+        let reason: Reason = self.reason(run, plan);
+        let mut warning: String = reason.headline().to_owned();
+        for line in reason.lines() {
+            let mut letters = line.trim_end_matches('.').chars();
+            warning.push_str("; ");
+            warning.extend(letters.next().map(|first| first.to_ascii_lowercase()));
+            warning.extend(letters);
+        }
+        warning
+    }
+}
+
+fn failed_check(check: &FailedCheck) -> Reason {
+    let mut lines = check.text.lines().filter(|line| !line.is_empty());
+    let first: &str = lines.next().unwrap_or_default().trim_end_matches('.');
+    let reason = Reason::new(match &check.place {
+        Some(place) => format!("{first} (a check of the test at {place})"),
+        None => first.to_owned(),
+    });
+    lines.fold(reason, |reason, line| reason.because(line, []))
+}
+
+fn late(late: &Late) -> Reason {
+    let text: String = format!(
+        "The final read lacked it, which Maelstrom may reject, and a read on a calm network had it at {:.3} s.",
+        late.time as f64 / 1e9
+    );
+    let remedy: &str =
+        "To fail such a run and see the cause, set --recovery-time or `Test::recovery_time`.";
+    Reason::new(format!("{} was late at {}", late.lacked, late.node))
+        .because(text, [])
+        .because(remedy, [])
+}
+
+fn failed(requests: &Requests, how: &str) -> Reason {
+    let Requests {
+        count, first, node, ..
+    } = requests;
+    let (f, time) = (&first.f, first.time as f64 / 1e9);
+    let text: String = format!("The first was the `{f}` of {time:.3} s at {node}.");
+    Reason::new(format!("{} {how}", counted(*count, "operation"))).because(text, [first.index])
+}
+
+fn stuck(symptoms: &[Symptom]) -> Reason {
+    // The others may only wait for the node that stopped first.
+    let earliest = symptoms
+        .iter()
+        .min_by_key(|it| it.first.index)
+        .expect("a node is stuck");
+    let (alike, others): (Vec<&Symptom>, Vec<&Symptom>) =
+        symptoms.iter().partition(|it| it.scope == earliest.scope);
+    let names: Vec<&str> = alike.iter().map(|it| &*it.node).collect();
+    let Symptom {
+        node,
+        first,
+        last,
+        tries,
+        ..
+    } = earliest;
+    let who: String = match names.len() {
+        1 => format!("{node} is"),
+        ..=NAMED => format!("{} are", listed(&names)),
+        count => format!("{count} nodes are"),
+    };
+    let cited = |op: &Op| {
+        format!(
+            "`{}` of {:.3} s (operation {})",
+            op.f,
+            op.time as f64 / 1e9,
+            op.index
+        )
+    };
+    let start: String = match &earliest.lacks {
+        Some(lacks) => format!("The {} at {node} lacks {lacks}.", cited(first)),
+        None => format!(
+            "The first request that {node} did not serve was the {}.",
+            cited(first)
+        ),
+    };
+    let end: String = match (&earliest.lacks, &earliest.error) {
+        (Some(_), _) => "still lacks it".to_owned(),
+        (None, Some(error)) => format!("ended with {}", Excerpt(error)),
+        (None, None) => "got no reply in time".to_owned(),
+    };
+    let seconds: f64 = (last.time - earliest.first_try) as f64 / 1e9;
+    let tried = format!(
+        "On a calm network, its client tried {tries} times in {seconds:.0} s. The {} {end}.",
+        cited(last)
+    );
+    let mut reason = Reason::new(format!("{who} stuck{}", on(&earliest.scope)))
+        .of_kind(Symptom::name_of_all(symptoms))
+        .because(start, [first.index])
+        .because(tried, [last.index]);
+    if !others.is_empty() {
+        let others: Vec<String> = others
+            .iter()
+            .map(|it| it.node.clone() + &on(&it.scope))
+            .collect();
+        reason = reason.because(format!("Also stuck: {}.", others.join(", ")), []);
+    }
+    reason.name_nodes([node.as_str()]);
+    reason
+}
+
+/// Returns the end of a headline.
+fn on(scope: &Scope) -> String {
+    match scope {
+        Scope::Node => String::new(),
+        Scope::Function(f) => format!(" on `{f}`"),
+        Scope::Key(key) => format!(" on key {key}"),
+        Scope::Write => " on a write that never shows".to_owned(),
+    }
+}

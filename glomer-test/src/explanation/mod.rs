@@ -1,0 +1,477 @@
+//! Explains in words why a run or a history is not valid.
+//!
+//! Checkers return [`Reason`]s, which refer to operations. For a run, the journal adds what
+//! happened to the messages that carried a missing value.
+
+mod copied_requests;
+mod crashes;
+pub mod diagram;
+pub mod fields;
+mod findings;
+pub mod incident;
+pub mod journal_body;
+mod messages;
+mod mishaps;
+mod neighbours;
+mod replies;
+mod stale_reads;
+pub(crate) mod states;
+mod store_calls;
+pub(crate) mod traffic;
+mod unhandled;
+pub mod wrap;
+
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+use std::fmt::{self, Write};
+use std::ops::RangeInclusive;
+
+use self::copied_requests::{CopiedRequest, Handling};
+use self::fields::ValueFields;
+use self::messages::Messages;
+use self::stale_reads::StaleRead;
+use self::traffic::Traffic;
+use self::wrap::shortened;
+use crate::drivers::run::Run;
+use crate::drivers::unhandled::ErrorEvent;
+use crate::edn::Edn;
+use crate::faults::plan::Plan;
+use crate::faults::{Faults, MessageChange};
+use crate::history::Process;
+use crate::internal::{AnyWorkload, Cast, ReasonExt, SettingExt, Subject};
+use crate::judge::finding::{Finding, Kind};
+use crate::verdict::{Reason, Validity, Verdict};
+use crate::workloads::Setting;
+
+/// Maximum number of lines in a terminal.
+const LINES: usize = 8;
+/// Maximum number of reasons that have only their headline in a terminal, and of its characters.
+const HEADLINES: (usize, usize) = (3, 200);
+/// Maximum number of reasons.
+const MOST: usize = 50;
+/// In a run with at most this many operations, as after shrinking, each of them may cause the failure.
+const FEW_OPERATIONS: usize = 10;
+/// Of a journal with more events, only the subjects are read.
+const MOST_EVENTS: usize = 50_000;
+
+/// The reasons why a run or a history is not valid, the most important first.
+///
+/// As text, the first reason starts with `Why: `, and the others with `Also: `.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Explanation {
+    reasons: Vec<Reason>,
+    /// Number of first reasons that a brief explanation shows whole.
+    leading: usize,
+    /// Number of further reasons.
+    left_out: usize,
+    /// The errors that the first reason quotes.
+    pub(crate) quoted: Vec<ErrorEvent>,
+    /// The index of the first reason that gives the run its verdict. Tolerated errors come before it.
+    #[doc(hidden)]
+    pub decisive: usize,
+    /// The write that undid another one, if that reason names it.
+    #[doc(hidden)]
+    pub race: Option<Subject>,
+    /// A change to a message with which the run would have been valid.
+    #[doc(hidden)]
+    pub remedy: Option<MessageChange>,
+}
+
+impl Explanation {
+    /// Explains the verdicts on a history. The verdicts have names, and the most important one
+    /// comes first.
+    pub fn of_history<'v>(
+        verdicts: impl IntoIterator<Item = (&'static str, &'v Verdict)>,
+    ) -> Explanation {
+        let verdicts = verdicts.into_iter().map(|(_, verdict)| verdict);
+        let wrong = verdicts.filter(|verdict| verdict.validity() != Validity::True);
+        let mut reasons = wrong.flat_map(|verdict| verdict.reasons());
+        Explanation {
+            reasons: reasons.by_ref().take(MOST).cloned().collect(),
+            left_out: reasons.count(),
+            ..Explanation::default()
+        }
+    }
+
+    /// Replaces each reason, for example by one in the terms of a file.
+    #[must_use]
+    pub fn map_reasons(mut self, new: impl Fn(&Reason) -> Reason) -> Explanation {
+        self.reasons = self.reasons.iter().map(new).collect();
+        self
+    }
+
+    /// Explains the verdicts on a run, and adds what happened to messages.
+    #[doc(hidden)]
+    pub fn of_run<'v>(
+        verdicts: impl IntoIterator<Item = (&'static str, &'v Verdict)>,
+        run: &Run,
+        workload: &AnyWorkload,
+        setting: &Setting,
+        _: &Faults,
+    ) -> Explanation {
+        let verdicts: Vec<(&str, &Verdict)> = verdicts.into_iter().collect();
+        let is_unavailable = verdicts
+            .iter()
+            .any(|(name, verdict)| *name == "availability" && verdict.validity() != Validity::True);
+        let why = Explanation::of_history(verdicts);
+        why.with_messages(run, workload, setting, is_unavailable)
+    }
+
+    /// Explains the findings of the checkers in a run, and adds what happened to messages.
+    pub(super) fn of_findings(findings: &[&Finding], run: &Run, plan: &Plan) -> Explanation {
+        let reasons = findings.iter().take(MOST).map(|it| it.reason(run, plan));
+        let why = Explanation {
+            reasons: reasons.collect(),
+            left_out: findings.len().saturating_sub(MOST),
+            ..Explanation::default()
+        };
+        let is_unavailable = findings.iter().any(|it| it.kind() == Kind::TooFewSucceeded);
+        let (workload, setting) = (&plan.workload, &plan.setting);
+        why.with_messages(run, workload, setting, is_unavailable)
+    }
+
+    /// `is_unavailable` says whether too few operations succeeded.
+    fn with_messages(
+        self,
+        run: &Run,
+        workload: &AnyWorkload,
+        setting: &Setting,
+        is_unavailable: bool,
+    ) -> Explanation {
+        let mut why = self;
+        if why.reasons.is_empty() {
+            return why;
+        }
+        let cast = setting.cast();
+        let missing = replies::missing(run, is_unavailable);
+        let malformed = replies::malformed(&run.history, &cast, is_unavailable);
+        // After an early end, operations lack replies anyway.
+        let unusable = missing.into_iter().chain(malformed);
+        why.reasons
+            .splice(0..0, unusable.filter(|_| run.problem.is_none()));
+        let fields = ValueFields::new(workload.value_fields(), &run.journal);
+        let wanted = RefCell::new(Vec::new());
+        for reason in &why.reasons {
+            let _ = reason.clone().with_messages(|what| {
+                wanted.borrow_mut().push(what.clone());
+                (None, Vec::new())
+            });
+        }
+        // One search for all values reads a long journal once.
+        let messages = Messages::new(
+            &run.journal,
+            &fields,
+            run.journal.faults(),
+            wanted.into_inner(),
+        );
+        let cited = why.reasons.iter().flat_map(Reason::operations);
+        let numbers = Traffic::numbers_by_operation(run, &cited.copied().collect());
+        for reason in &mut why.reasons {
+            let named = RefCell::new(Vec::new());
+            let describe = |what: &_| messages.describe(what, &mut named.borrow_mut());
+            *reason = reason.clone().with_messages(describe);
+            reason.name_nodes(named.into_inner().iter().map(String::as_str));
+            let nodes = reason.operations().iter().filter_map(|index| {
+                let op = [&run.history.0, &run.epilogue.history.0]
+                    .into_iter()
+                    .find_map(|ops| ops.get(ops.binary_search_by_key(index, |op| op.index).ok()?));
+                match op?.process {
+                    Process::Client(process) => cast.node(process),
+                    Process::Nemesis => None,
+                }
+            });
+            reason.name_nodes(nodes.collect::<Vec<&str>>());
+            let of_operations = reason.operations().iter();
+            let of_operations: Vec<u64> = of_operations
+                .filter_map(|index| numbers.get(index))
+                .flatten()
+                .copied()
+                .collect();
+            reason.mark(of_operations);
+        }
+        why.add_stale_read(run, setting);
+        why.add_copied_request(run, &cast);
+        why
+    }
+
+    /// Adds a reason before all others. A brief explanation shows all its lines.
+    pub(crate) fn lead(&mut self, reason: Reason) {
+        self.reasons.insert(0, reason);
+        self.leading += 1;
+    }
+
+    /// Lets a brief explanation show all lines of the first reason.
+    pub(crate) fn keep_first_whole(&mut self) {
+        self.leading = self.leading.max(1).min(self.reasons.len());
+    }
+
+    /// Returns whether the explanation says that Maelstrom would accept the run.
+    pub(crate) fn names_maelstrom(&self) -> bool {
+        self.reasons.iter().any(Reason::is_accepted_by_maelstrom)
+    }
+
+    /// Removes the sentence that Maelstrom would accept the run.
+    pub(crate) fn forget_maelstrom(&mut self) {
+        self.reasons.iter_mut().for_each(Reason::forget_maelstrom);
+    }
+
+    /// Names an old value that `seq-kv` returned during the operation that the first reason is about.
+    fn add_stale_read(&mut self, run: &Run, setting: &Setting) -> Option<()> {
+        let first = self.reasons.first_mut()?;
+        let index = *first.operations().first()?;
+        let mut pairs = run.pairs().into_iter();
+        let (begun, end) = pairs.find(|(op, _)| op.index == index)?;
+        let end = end?;
+        let Process::Client(process) = begun.process else {
+            return None;
+        };
+        let cast = setting.cast();
+        let node = cast.node(process)?;
+        let stale = StaleRead::find(&run.journal, node, begun.time..=end.time)?;
+        first.mark([stale.message]);
+        self.explain(&stale.describe(node), Some(Subject::Sent(stale.message)));
+        Some(())
+    }
+
+    /// Names a request that a service handled twice, if it belongs to an operation of the first reason.
+    fn add_copied_request(&mut self, run: &Run, cast: &Cast) -> Option<()> {
+        let first = self.reasons.first_mut()?;
+        let pairs = run.history.pairs();
+        let is_small: bool = pairs.len() <= FEW_OPERATIONS;
+        let suspects: Vec<Handling<'_>> = (pairs.into_iter())
+            .filter(|(op, _)| is_small || first.operations().contains(&op.index))
+            .filter_map(|(begun, ended)| {
+                let Process::Client(process) = begun.process else {
+                    return None;
+                };
+                Some((cast.node(process)?, begun.time..=ended?.time))
+            })
+            .collect();
+        let copied = CopiedRequest::find(&run.journal, &suspects)?;
+        first.mark([copied.message()]);
+        self.explain(&copied.describe(), Some(Subject::Sent(copied.message())));
+        Some(())
+    }
+
+    /// Names the crash that concerns the decisive reason. The reason of a broken invariant has its own.
+    pub(crate) fn name_crash(&mut self, run: &Run) {
+        if run.violation.is_none() && !run.explains_itself() {
+            self.amend(|reason| crashes::with_crash(reason, run));
+        }
+    }
+
+    /// Adds sentences to the decisive reason. A brief explanation does not cut them off.
+    pub(crate) fn amend(&mut self, add: impl FnOnce(Reason) -> Reason) {
+        let Some(reason) = self.reasons.get_mut(self.decisive) else {
+            return;
+        };
+        let before: usize = reason.lines().len();
+        *reason = add(reason.clone());
+        let after: usize = reason.lines().len();
+        if after > before && after + 1 >= LINES {
+            self.leading = self.leading.max(self.decisive + 1);
+        }
+    }
+
+    /// Adds a sentence to the first reason.
+    pub(crate) fn explain(&mut self, sentence: &str, subject: Option<Subject>) {
+        if let Some(first) = self.reasons.first_mut() {
+            *first = first.clone().conclude(sentence).about(subject);
+        }
+    }
+
+    /// Returns whether the explanation has no reasons.
+    pub fn is_empty(&self) -> bool {
+        self.reasons.is_empty()
+    }
+
+    /// Returns the reasons, the most important first.
+    pub fn reasons(&self) -> &[Reason] {
+        &self.reasons
+    }
+
+    /// Returns the numbers of the messages that the reasons refer to.
+    pub fn messages(&self) -> BTreeSet<u64> {
+        let reasons = self.reasons.iter();
+        reasons.flat_map(Reason::messages).copied().collect()
+    }
+
+    /// Returns the value for the results; `None` without a reason.
+    pub fn to_edn(&self) -> Option<Edn> {
+        let shown = self.reasons.iter().map(|reason| {
+            let operations = reason.operations().iter().map(|index| Edn::from(*index));
+            Edn::map([
+                ("what", reason.headline().into()),
+                ("because", Edn::vector(reason.lines())),
+                ("operations", Edn::vector(operations)),
+                ("messages", Edn::vector(reason.named_messages())),
+                (
+                    "nodes",
+                    Edn::vector(reason.nodes().iter().map(String::as_str)),
+                ),
+            ])
+        });
+        (!self.is_empty()).then(|| Edn::vector(shown))
+    }
+
+    /// Returns the text: the leading reasons, eight lines of the others, and the headlines of further kinds.
+    pub fn brief(&self) -> String {
+        let mut paragraphs =
+            (self.reasons.iter().enumerate()).map(|(number, it)| paragraph(number, it));
+        let leading: Vec<String> = paragraphs.by_ref().take(self.leading).collect();
+        let others = &self.reasons[self.leading..];
+        let mut lines: Vec<String> = Vec::new();
+        let mut shown_reasons = 0;
+        for (number, text) in paragraphs.enumerate() {
+            let new: Vec<&str> = text.lines().collect();
+            // The last line says how many reasons are left out.
+            let more_follow = number + 1 < others.len() || self.left_out > 0;
+            let room = LINES - lines.len() - usize::from(more_follow);
+            if new.len() <= room {
+                lines.extend(new.into_iter().map(str::to_owned));
+            } else if number == 0 {
+                lines.extend(new.iter().take(LINES - 1).map(|line| (*line).to_owned()));
+            } else {
+                break;
+            }
+            shown_reasons += 1;
+            if lines.len() + 1 >= LINES {
+                break;
+            }
+        }
+        let (shown, hidden) = self.reasons.split_at(self.leading + shown_reasons);
+        let mut kinds: BTreeSet<String> = shown.iter().map(Reason::kind).collect();
+        let of_new_kind = hidden.iter().filter(|it| kinds.insert(it.kind()));
+        let named: Vec<&Reason> = of_new_kind.take(HEADLINES.0).collect();
+        for reason in &named {
+            let headline = shortened(reason.headline(), HEADLINES.1);
+            lines.push(format!("Also: {headline}."));
+        }
+        let left = hidden.len() - named.len() + self.left_out;
+        let is_cut = |first: &Reason| first.lines().len() + 1 > LINES;
+        let cut =
+            others.first().is_some_and(is_cut) || named.iter().any(|it| !it.lines().is_empty());
+        match (left, cut) {
+            (0, false) => {}
+            (0, true) => lines.push("  The report and --json have the rest.".to_owned()),
+            (1, _) => lines.push("The report and --json have one more reason.".to_owned()),
+            (left, _) => {
+                lines.push(format!("The report and --json have {left} more reasons."));
+            }
+        }
+        [leading, lines].concat().join("\n")
+    }
+}
+
+fn is_small(run: &Run) -> bool {
+    !run.schedule.nodes.is_empty() && run.schedule.operations.len() <= FEW_OPERATIONS
+}
+
+/// Returns the times from the first to the last operation that a reason cites, or all times if it cites none.
+fn cited_times(reason: &Reason, run: &Run) -> RangeInclusive<i64> {
+    let mut cited = run.pairs();
+    cited.retain(|(begun, _)| reason.operations().contains(&begun.index));
+    let start = cited.iter().map(|(begun, _)| begun.time).min();
+    let ends = cited
+        .iter()
+        .map(|(_, ended)| ended.map_or(i64::MAX, |it| it.time));
+    start.unwrap_or(i64::MIN)..=ends.max().unwrap_or(i64::MAX)
+}
+
+fn seconds(ns: i64) -> String {
+    format!("{:.3} s", ns as f64 / 1e9)
+}
+
+fn paragraph(number: usize, reason: &Reason) -> String {
+    let begin = if number == 0 { "Why" } else { "Also" };
+    format!("{begin}: {reason}")
+}
+
+impl fmt::Display for Explanation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for (number, reason) in self.reasons.iter().enumerate() {
+            if number > 0 {
+                f.write_char('\n')?;
+            }
+            f.write_str(&paragraph(number, reason))?;
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn why(lines: &[usize]) -> Explanation {
+        let reasons = lines.iter().enumerate().map(|(number, lines)| {
+            (0..*lines).fold(
+                Reason::new(format!("value {number} is lost")),
+                |reason, line| reason.because(format!("Line {line}."), []),
+            )
+        });
+        Explanation {
+            reasons: reasons.collect(),
+            ..Explanation::default()
+        }
+    }
+
+    #[test]
+    fn a_brief_explanation_has_at_most_eight_lines() {
+        let count = |lines: &[usize]| why(lines).brief().lines().count();
+        assert_eq!(count(&[]), 0);
+        assert_eq!(count(&[2, 2]), 6);
+        for first in 0..12 {
+            for others in 0..12 {
+                let mut lines = vec![first];
+                lines.extend((0..others).map(|n| n % 4));
+                assert!(count(&lines) <= LINES, "{}", why(&lines).brief());
+            }
+        }
+    }
+
+    #[test]
+    fn the_line_about_maelstrom_can_be_removed_after_another_sentence() {
+        let mut why = Explanation::default();
+        why.lead(Reason::new("a sum is wrong").accepted_by_maelstrom());
+        why.explain("A read was stale.", None);
+        let text: &str = "Why: a sum is wrong.\n  A read was stale.";
+        assert_eq!(
+            why.brief(),
+            format!("{text}\n  Maelstrom would accept this.")
+        );
+        why.forget_maelstrom();
+        assert_eq!(why.brief(), text);
+    }
+
+    #[test]
+    fn a_reason_of_another_kind_keeps_its_headline() {
+        let mut why = why(&[6, 3]);
+        let differ = Reason::new("the sets differ").because("State of n0: {}", []);
+        why.reasons.push(differ);
+        let end = "  Line 5.\nAlso: the sets differ.\nThe report and --json have one more reason.";
+        assert!(why.brief().ends_with(end), "{}", why.brief());
+        why.reasons.remove(1);
+        let end = "  Line 5.\nAlso: the sets differ.\n  The report and --json have the rest.";
+        assert!(why.brief().ends_with(end), "{}", why.brief());
+    }
+
+    #[test]
+    fn reasons_that_do_not_fit_are_counted() {
+        assert_eq!(
+            why(&[2, 3, 1]).brief(),
+            "Why: value 0 is lost.\n  Line 0.\n  Line 1.\nAlso: value 1 is lost.\n  Line 0.\n  \
+             Line 1.\n  Line 2.\nThe report and --json have one more reason."
+        );
+        let long = why(&[9]).brief();
+        assert!(
+            long.ends_with("  The report and --json have the rest."),
+            "{long}"
+        );
+        let many = why(&[4, 4, 4]).brief();
+        assert!(
+            many.ends_with("The report and --json have 2 more reasons."),
+            "{many}"
+        );
+    }
+}

@@ -1,0 +1,224 @@
+//! What a check found in a run. The [judge](crate::judge) decides what it means for the verdict.
+
+use serde::{Deserialize, Serialize};
+
+use crate::checks::{FailedCheck, Symptom};
+use crate::drivers::run::Unsettled;
+use crate::edn::Edn;
+use crate::engine::epilogue::Late;
+use crate::engine::problem::Problem;
+use crate::history::Op;
+use crate::verdict::{Reason, Validity};
+
+/// Something that is wrong in a run, or that the run fails to show. [`reason`](Finding::reason) puts it into words.
+#[derive(Clone, Debug)]
+#[allow(missing_docs, reason = "the variants describe their fields")]
+pub enum Finding {
+    /// A problem ended the run.
+    EarlyEnd { kind: Kind, problem: Box<Problem> },
+    /// Nodes reported errors, the first one at this place. Another run may have them on other nodes and in other
+    /// numbers.
+    NodeErrors { place: Option<String> },
+    /// A checker does not accept the history. Checkers are public, so they bring their own words.
+    Rejected {
+        kind: Kind,
+        /// The checker, and its name for this kind of reason.
+        name: String,
+        /// The place in the source at which a user's checker made the reason.
+        place: Option<String>,
+        reason: Box<Reason>,
+        /// Whether all nodes were dead at the same time during the failure. They then lose all data in
+        /// memory, even if they are correct.
+        all_dead: bool,
+    },
+    /// Nodes failed their probes.
+    Stuck {
+        symptoms: Vec<Symptom>,
+        requires_progress: bool,
+    },
+    /// A check of `eventually` failed.
+    Unsettled(Unsettled),
+    /// A check of a `Test` failed.
+    FailedCheck(FailedCheck),
+    /// An invariant checked no state, for this reason.
+    IdleInvariant(String),
+    /// Clients performed no operation.
+    NoOperation,
+    /// A value arrived only after the final reads.
+    Late(Late),
+    /// Requests timed out without a fault.
+    TimedOut(Requests),
+    /// Requests got error 13.
+    Crashed(Requests),
+    /// Nodes refused requests as malformed or not supported, although others of their function succeeded.
+    Unsupported(Requests),
+    /// A node could not read the message of another one. The number is an index of the run's unhandled errors.
+    RefusedMessage(usize),
+    /// These nodes had no client.
+    Unasked(Vec<String>),
+    /// The user set this option, and no node offered it.
+    UnusedOption(String),
+    /// A doubt that a node, a driver or an earlier version reported in its own words.
+    Reported {
+        what: String,
+        remedy: Option<String>,
+    },
+    /// A stored verdict other than valid, which today's checks cannot replace.
+    Stored(Validity),
+}
+
+/// Requests that failed in the same way.
+#[derive(Clone, Debug)]
+pub struct Requests {
+    pub(crate) count: usize,
+    pub(crate) first: Box<Op>,
+    /// The node of the first one, and its error.
+    pub(crate) node: String,
+    pub(crate) error: Option<Edn>,
+}
+
+/// What findings of the same mistake have in common. Searches and lists group runs by it, shrinking keeps it, and
+/// the cache of smallest runs has it in its key.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct Identity {
+    pub(crate) kind: Kind,
+    /// The place in the source, or else the name.
+    what: String,
+}
+
+/// The kinds of findings, the highest rank first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Kind {
+    /// An invariant did not hold, which ended the run.
+    BrokenInvariant,
+    /// A node wrote something other than a message, which ended the run.
+    BrokenProtocol,
+    /// Something else ended the run early, such as a crash or the user.
+    CutShort,
+    /// A node reported an error, such as a panic.
+    NodeError,
+    /// A node refused `init` or `topology` after an error. Its reply lacks the text of the error.
+    RefusedStart,
+    /// The workload's checker rejects the history.
+    BrokenPromise,
+    /// The nodes failed probes that the user requires, or a check of `eventually`.
+    NoProgress,
+    /// Fewer operations succeeded than the user demands.
+    TooFewSucceeded,
+    /// A check of a `Test` failed.
+    FailedCheck,
+    /// A node failed its probes, and the user does not require progress.
+    Stuck,
+    /// An invariant checked no state.
+    IdleInvariant,
+    /// The workload's checker cannot read the history.
+    Unreadable,
+    /// No operation of a function succeeded.
+    NeverSucceeded,
+    /// The workload's checker found nothing wrong, but too little to decide.
+    NothingChecked,
+    /// Clients performed no operation.
+    NoOperation,
+    /// Something looks wrong, and breaks no promise.
+    Doubt,
+    /// The user set an option that no node offered.
+    UnusedOption,
+}
+
+impl Kind {
+    /// Returns whether a finding of this kind ended its run.
+    pub(crate) fn ends_the_run(self) -> bool {
+        use Kind::{BrokenInvariant, BrokenProtocol, CutShort, RefusedStart};
+        matches!(
+            self,
+            BrokenInvariant | BrokenProtocol | CutShort | RefusedStart
+        )
+    }
+}
+
+impl Finding {
+    /// Returns the kind, which has the rank.
+    pub fn kind(&self) -> Kind {
+        match self {
+            Finding::EarlyEnd { kind, .. } | Finding::Rejected { kind, .. } => *kind,
+            Finding::NodeErrors { .. } => Kind::NodeError,
+            Finding::Stuck {
+                requires_progress, ..
+            } if !requires_progress => Kind::Stuck,
+            Finding::Stuck { .. } | Finding::Unsettled(_) => Kind::NoProgress,
+            Finding::FailedCheck(_) | Finding::Stored(Validity::False) => Kind::FailedCheck,
+            Finding::Stored(_) => Kind::Unreadable,
+            Finding::IdleInvariant(_) => Kind::IdleInvariant,
+            Finding::NoOperation => Kind::NoOperation,
+            Finding::UnusedOption(_) => Kind::UnusedOption,
+            Finding::Late(_)
+            | Finding::TimedOut(_)
+            | Finding::Crashed(_)
+            | Finding::Unsupported(_)
+            | Finding::RefusedMessage(_)
+            | Finding::Unasked(_)
+            | Finding::Reported { .. } => Kind::Doubt,
+        }
+    }
+
+    /// Returns a short name, which is the same for findings that differ only in their data.
+    pub(crate) fn name(&self) -> &str {
+        match self {
+            Finding::EarlyEnd { problem, .. } => problem.name(),
+            Finding::Rejected { name, .. } | Finding::UnusedOption(name) => name,
+            Finding::NodeErrors { .. } => "node-error",
+            Finding::Stuck { symptoms, .. } => Symptom::name_of_all(symptoms),
+            Finding::Unsettled(_) => "eventually",
+            Finding::FailedCheck(_) => "a check of the test",
+            Finding::IdleInvariant(_) => "an invariant checked no state",
+            Finding::NoOperation => "no operation",
+            Finding::Late(_) => "late",
+            Finding::TimedOut(_) => "timed out",
+            Finding::Crashed(_) => "crashed",
+            Finding::Unsupported(_) => "unsupported",
+            Finding::RefusedMessage(_) => "refused message",
+            Finding::Unasked(_) => "unasked",
+            Finding::Reported { what, .. } => what,
+            Finding::Stored(_) => "the stored verdict",
+        }
+    }
+
+    /// Returns the place in the source of the assertion, the panic or the check.
+    pub(crate) fn place(&self) -> Option<&str> {
+        match self {
+            Finding::EarlyEnd { problem, .. } => problem.place(),
+            Finding::NodeErrors { place } | Finding::Rejected { place, .. } => place.as_deref(),
+            Finding::FailedCheck(check) => check.place.as_deref(),
+            Finding::Unsettled(check) => Some(&check.place),
+            _ => None,
+        }
+    }
+
+    /// Returns the identity. With a place, no words count.
+    pub fn identity(&self) -> Identity {
+        let what: String = self.place().unwrap_or(self.name()).to_owned();
+        Identity {
+            kind: self.kind(),
+            what,
+        }
+    }
+
+    /// Returns the identity without the place, which moves when the program changes.
+    pub fn identity_anywhere(&self) -> Identity {
+        Identity {
+            kind: self.kind(),
+            what: self.name().to_owned(),
+        }
+    }
+
+    /// Returns whether all nodes were dead during the failure.
+    pub(crate) fn all_dead(&self) -> bool {
+        matches!(self, Finding::Rejected { all_dead: true, .. })
+    }
+
+    /// Returns whether the finding of a smaller run is the same failure, and no likelier to happen to correct nodes.
+    pub(crate) fn recurs_as(&self, other: &Finding) -> bool {
+        self.identity() == other.identity() && other.all_dead() <= self.all_dead()
+    }
+}

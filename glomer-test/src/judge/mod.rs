@@ -1,0 +1,215 @@
+//! The judge: a pure function from the findings of a run to its verdict. It serves `Test`, the commands
+//! and stored runs, and nothing changes a verdict after it.
+
+pub mod ending;
+pub mod finding;
+pub mod rules;
+mod search;
+
+use self::ending::Ending;
+use self::finding::Kind;
+use self::rules::{ErrorRule, Role, Rules};
+pub use self::search::{Shortfall, Tally, judge_challenge};
+use crate::checks::answers::{Answers, Lack, Missing, Probes};
+use crate::verdict::Validity;
+
+/// Without probes, a replay of up to this many operations counts as a smallest run. A schedule that a person
+/// copied or wrote does not say that it is one.
+const SMALL: u64 = 50;
+
+/// The verdict of a run. The numbers are indices of its findings.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Judgement {
+    /// The verdict.
+    pub validity: Validity,
+    /// The verdict, or that the run was cut short.
+    pub ending: Ending,
+    /// Whether the run fails its search: it is not valid, not inconclusive, and the user does not accept it.
+    pub has_failed: bool,
+    /// The findings that explain the verdict, the highest rank first. Empty for a valid run.
+    pub reasons: Vec<usize>,
+    /// Those of the reasons that give the run its verdict.
+    pub failures: Vec<usize>,
+    /// The findings that a valid verdict would hide.
+    pub caveats: Vec<usize>,
+    /// Why the run shows nothing, if that is all that keeps it from being valid. It then ends no search.
+    pub inconclusive: Option<Inconclusive>,
+}
+
+/// The reason why a run shows nothing, although nothing is wrong in it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Inconclusive {
+    /// Operations failed in a run with faults.
+    Outage,
+    /// The run had too few operations to find suitable data.
+    NoData,
+    /// Operations succeeded, but no two of them depend on each other.
+    NoDependencies,
+    /// Operations timed out or failed in a run without faults.
+    NoReply,
+    /// Nodes refused operations in a run without faults.
+    Refused,
+    /// The checker could not decide.
+    Undecided,
+}
+
+/// What a finding does to a verdict, from least to most.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Weight {
+    Nothing,
+    Caveat,
+    /// Unknown, and a search goes on.
+    Inconclusive,
+    Unknown,
+    Invalid,
+}
+
+/// Decides the verdict of a run from the kinds of its findings.
+pub fn judge(findings: &[Kind], answers: &Answers, rules: Rules) -> Judgement {
+    let has = |kinds: fn(Kind) -> bool| findings.iter().any(|it| kinds(*it));
+    let ended_early: bool = has(Kind::ends_the_run);
+    let is_stuck: bool = has(|kind| kind == Kind::Stuck);
+    let kind = |index: usize| findings[index];
+    let weight = |index: usize| {
+        if ended_early && may_follow_from_early_end(kind(index), answers) {
+            Weight::Nothing
+        } else {
+            weigh(kind(index), answers, rules, is_stuck)
+        }
+    };
+    let mut ranked: Vec<usize> = (0..findings.len()).collect();
+    ranked.sort_by_key(|index| kind(*index));
+    let select = |is_wanted: &dyn Fn(usize) -> bool| -> Vec<usize> {
+        ranked.iter().copied().filter(|it| is_wanted(*it)).collect()
+    };
+
+    let worst = ranked.iter().map(|index| weight(*index)).max();
+    let worst: Weight = worst.unwrap_or(Weight::Nothing);
+    let validity = match worst {
+        Weight::Nothing | Weight::Caveat => Validity::True,
+        Weight::Inconclusive | Weight::Unknown => Validity::Unknown,
+        Weight::Invalid => Validity::False,
+    };
+    let is_cut_short: bool = has(|kind| matches!(kind, Kind::CutShort | Kind::RefusedStart));
+    let is_wrong = |index: usize| weight(index) == Weight::Invalid && kind(index) <= Kind::Stuck;
+    let shows_a_mistake: bool = ranked.iter().any(|index| is_wrong(*index));
+    let is_reason = |index: usize| match kind(index) {
+        Kind::NodeError => weight(index) > Weight::Nothing,
+        // A run with a mistake does show something. Shrinking removes operations on purpose.
+        Kind::NeverSucceeded if shows_a_mistake && !is_hopeless(answers, rules) => false,
+        Kind::NothingChecked | Kind::NoOperation if shows_a_mistake => false,
+        // Operations that failed cannot depend on each other.
+        Kind::NothingChecked
+            if answers.lack == Some(Lack::Dependencies) && !answers.failed.is_empty() =>
+        {
+            false
+        }
+        _ => weight(index) > Weight::Caveat,
+    };
+    let reasons = select(&|index| validity != Validity::True && is_reason(index));
+    // An early end is the failure, also if a promise broke before it.
+    let mut failures = select(&|index| kind(index).ends_the_run());
+    failures.extend(select(&|index| {
+        weight(index) == worst && reasons.contains(&index) && !kind(index).ends_the_run()
+    }));
+    let is_tolerated: bool = rules.tolerates_unknown
+        && worst == Weight::Unknown
+        && reasons
+            .iter()
+            .all(|index| kind(*index) != Kind::IdleInvariant);
+    Judgement {
+        validity,
+        has_failed: worst > Weight::Inconclusive && !is_tolerated,
+        ending: if is_cut_short {
+            Ending::Broken
+        } else {
+            Ending::of(None, validity)
+        },
+        reasons,
+        failures,
+        caveats: select(&|index| weight(index) == Weight::Caveat),
+        inconclusive: (worst == Weight::Inconclusive).then(|| why_inconclusive(answers)),
+    }
+}
+
+fn may_follow_from_early_end(kind: Kind, answers: &Answers) -> bool {
+    match kind {
+        Kind::BrokenPromise => answers.succeeded.is_empty(),
+        Kind::FailedCheck | Kind::Doubt | Kind::UnusedOption => false,
+        _ => kind > Kind::RefusedStart,
+    }
+}
+
+fn weigh(kind: Kind, answers: &Answers, rules: Rules, is_stuck: bool) -> Weight {
+    let is_alone: bool = rules.role == Role::Alone;
+    let shows_nothing: Weight = match rules.role {
+        Role::Replay if passes_as_replay(answers, rules, is_stuck) => Weight::Caveat,
+        _ => Weight::Inconclusive,
+    };
+    match kind {
+        Kind::BrokenInvariant
+        | Kind::BrokenProtocol
+        | Kind::NoProgress
+        | Kind::TooFewSucceeded
+        | Kind::FailedCheck => Weight::Invalid,
+        Kind::CutShort | Kind::RefusedStart | Kind::IdleInvariant | Kind::Unreadable => {
+            Weight::Unknown
+        }
+        Kind::NodeError => match rules.errors {
+            ErrorRule::Fail => Weight::Invalid,
+            ErrorRule::Warn => Weight::Caveat,
+            ErrorRule::Tolerate => Weight::Nothing,
+        },
+        // Checkers may reject a history only because nothing succeeded in it.
+        Kind::BrokenPromise if !is_alone && answers.succeeded.is_empty() => shows_nothing,
+        Kind::BrokenPromise => Weight::Invalid,
+        Kind::Stuck if answers.probes == Probes::Failed && !rules.tolerates_unknown => {
+            Weight::Invalid
+        }
+        Kind::NeverSucceeded
+            if is_hopeless(answers, rules) || is_alone && answers.is_unexplained() =>
+        {
+            Weight::Invalid
+        }
+        Kind::NothingChecked if answers.is_rejected() || is_alone && answers.failed.is_empty() => {
+            Weight::Unknown
+        }
+        Kind::NoOperation if is_alone => Weight::Caveat,
+        Kind::NeverSucceeded | Kind::NothingChecked | Kind::NoOperation => shows_nothing,
+        Kind::Stuck | Kind::Doubt | Kind::UnusedOption => Weight::Caveat,
+    }
+}
+
+/// Returns whether a function that never succeeded would not succeed in a longer run either.
+fn is_hopeless(answers: &Answers, rules: Rules) -> bool {
+    answers.is_rejected() || answers.probes == Probes::Failed && !rules.tolerates_unknown
+}
+
+/// Returns whether a replay that shows nothing passes, as a smallest run must once its failure is gone.
+fn passes_as_replay(answers: &Answers, rules: Rules, is_stuck: bool) -> bool {
+    let is_small: bool = rules.is_shrunk || answers.operations <= SMALL;
+    let is_mute: bool = !answers.has_answer
+        && (is_stuck || !answers.has_faults && answers.missing > Some(Missing::Refused));
+    match answers.probes {
+        _ if answers.lacks_final => false,
+        Probes::Passed => is_small || why_inconclusive(answers) != Inconclusive::Undecided,
+        Probes::Absent => is_small && !is_mute,
+        Probes::Failed => false,
+    }
+}
+
+fn why_inconclusive(answers: &Answers) -> Inconclusive {
+    match (answers.missing, answers.lack) {
+        (Some(Missing::NoData), _) => Inconclusive::NoData,
+        (Some(_), _) if answers.has_faults => Inconclusive::Outage,
+        (Some(Missing::Refused), _) => Inconclusive::Refused,
+        (Some(_), _) => Inconclusive::NoReply,
+        (None, _) if answers.succeeded.is_empty() => Inconclusive::NoData,
+        (None, Some(Lack::Dependencies)) => Inconclusive::NoDependencies,
+        (None, Some(Lack::Results)) => Inconclusive::NoData,
+        (None, None) => Inconclusive::Undecided,
+    }
+}
+
+#[cfg(test)]
+mod tests;

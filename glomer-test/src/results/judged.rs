@@ -1,0 +1,162 @@
+//! The findings of a run with their judgement, and the reasons and warnings that follow from both.
+
+use std::time::Duration;
+
+use super::remarks::Remarks;
+use crate::case::millis;
+use crate::checks;
+use crate::checks::answers::{Answers, Missing, Probes};
+use crate::checks::expectations::Expectations;
+use crate::checks::verdicts::Verdicts;
+use crate::drivers::run::Run;
+use crate::engine::CALM_LATENCY;
+use crate::explanation::Explanation;
+use crate::faults::plan::Plan;
+use crate::judge::finding::{Finding, Kind};
+use crate::judge::rules::{ErrorRule, Rules};
+use crate::judge::{Inconclusive, Judgement, judge};
+use crate::verdict::Validity;
+
+/// A judgement, with the input of the judge.
+#[derive(Clone, Debug)]
+pub(crate) struct Judged {
+    pub(crate) findings: Vec<Finding>,
+    pub(crate) answers: Answers,
+    pub(crate) rules: Rules,
+    pub(crate) judgement: Judgement,
+}
+
+impl Judged {
+    /// Checks a run, and judges its findings.
+    pub(crate) fn of(
+        run: &Run,
+        plan: &Plan,
+        expected: &Expectations,
+        checked: &Verdicts,
+        rules: Rules,
+        remarks: &Remarks,
+    ) -> Judged {
+        let answers = Answers::of(run, plan, &checked.workload);
+        let findings = checks::findings(run, plan, expected, checked, &answers);
+        let findings: Vec<Finding> = remarks.findings(findings);
+        let kinds: Vec<Kind> = findings.iter().map(Finding::kind).collect();
+        Judged {
+            judgement: judge(&kinds, &answers, rules),
+            findings,
+            answers,
+            rules,
+        }
+    }
+
+    /// Returns the findings with these indices.
+    pub(crate) fn at<'a>(&'a self, indices: &'a [usize]) -> impl Iterator<Item = &'a Finding> {
+        indices.iter().map(|index| &self.findings[*index])
+    }
+
+    /// Returns whether faults kept clients from asking anything.
+    pub(crate) fn asked_nothing(&self) -> bool {
+        self.judgement.inconclusive == Some(Inconclusive::Outage) && !self.answers.failed.is_empty()
+    }
+
+    /// Explains why a function that never succeeded does not make the run invalid.
+    fn why_nothing_is_shown(&self, latency: Duration) -> Option<String> {
+        let answers: &Answers = &self.answers;
+        if self.judgement.inconclusive.is_none()
+            || answers.failed.is_empty()
+            || answers.missing <= Some(Missing::NoData)
+        {
+            return None;
+        }
+        let what: &str = if answers.has_answer {
+            "too little"
+        } else {
+            "nothing"
+        };
+        let latency =
+            (latency > CALM_LATENCY).then(|| format!(" at a latency of {} ms", millis(latency)));
+        let faults: &str = if answers.has_faults {
+            " under these faults"
+        } else {
+            ""
+        };
+        let cause: String = match latency.unwrap_or_default() + faults {
+            cause if cause.is_empty() => " before the time limit".to_owned(),
+            cause => cause,
+        };
+        match answers.probes {
+            Probes::Passed => Some(format!(
+                "It works on a calm network, but {what} succeeded{cause}. So the run shows nothing."
+            )),
+            Probes::Absent if answers.has_faults => Some(
+                "Faults may be the cause, and no probe examined that. So the run shows nothing."
+                    .to_owned(),
+            ),
+            Probes::Absent | Probes::Failed => None,
+        }
+    }
+
+    /// Returns the reasons, with the fates of their messages.
+    pub(crate) fn explanation(&self, run: &Run, plan: &Plan) -> Explanation {
+        let reasons: Vec<&Finding> = self.at(&self.judgement.reasons).collect();
+        let is_of_driver = |finding: &&&Finding| {
+            finding.kind() < Kind::BrokenPromise
+                || matches!(finding.kind(), Kind::NoProgress | Kind::FailedCheck)
+        };
+        let (leading, others) = reasons.split_at(reasons.iter().take_while(is_of_driver).count());
+        let mut why = Explanation::of_findings(others, run, plan);
+        if others
+            .first()
+            .is_some_and(|it| it.all_dead() && it.kind() == Kind::BrokenPromise)
+            && run.schedule.nodes.len() > 1
+        {
+            let sentence =
+                "Faults killed all nodes at once, so only data on their disks could survive.";
+            why.explain(sentence, None);
+        }
+        if let Some(sentence) = self.why_nothing_is_shown(plan.setting.latency) {
+            why.explain(&sentence, None);
+        }
+        // Maelstrom may reject the run that a schedule was shrunk from, or reject this run for another reason.
+        if self.rules.is_shrunk
+            || !self.answers.failed.is_empty() && self.answers.missing > Some(Missing::NoData)
+        {
+            why.forget_maelstrom();
+        }
+        for finding in leading.iter().rev() {
+            why.lead(finding.reason(run, plan));
+        }
+        let tolerated = self.judgement.reasons.iter().take(leading.len());
+        why.decisive = tolerated
+            .take_while(|it| !self.judgement.failures.contains(it))
+            .count();
+        if self.judgement.validity == Validity::False {
+            why.name_crash(run);
+            why.name_mishaps(run, plan);
+        }
+        why.quote_errors(run);
+        why
+    }
+
+    /// Returns the warnings that follow from the findings.
+    pub(crate) fn warnings(&self, run: &Run, plan: &Plan) -> Vec<String> {
+        let caveats = self.at(&self.judgement.caveats);
+        let caveats = caveats.filter_map(|finding| match finding.kind() {
+            // The run has its own warnings for these.
+            Kind::NodeError | Kind::UnusedOption => None,
+            Kind::Stuck | Kind::Doubt | Kind::NoOperation => Some(finding.warning(run, plan)),
+            _ => (self.judgement.validity == Validity::True).then(|| {
+                let what: String = finding.reason(run, plan).headline().to_owned();
+                format!("{what}; in a replay, that can happen to correct nodes")
+            }),
+        });
+        let ended = run.node_errors.ended.iter();
+        let ended = ended.filter(|_| self.rules.errors == ErrorRule::Tolerate);
+        let ended = ended.map(|node| {
+            format!(
+                "{node} ended after a panic, as `end_on_panic` or a part demands; it stays down \
+                 unless a fault restarts it, and checks of states skip it"
+            )
+        });
+        ended.chain(caveats).collect()
+    }
+}

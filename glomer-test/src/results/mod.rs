@@ -1,0 +1,280 @@
+//! The results of a run, in Maelstrom's terms.
+
+pub mod failures;
+pub(crate) mod judged;
+pub mod remarks;
+pub mod tested;
+
+use hdrhistogram::Histogram;
+
+use self::failures::Failures;
+use self::judged::Judged;
+use self::remarks::Remarks;
+pub use crate::checks::expectations::Expectations;
+use crate::checks::verdicts::{Verdicts, WARNINGS, WHY, check_history, with_verdict};
+use crate::drivers::run::{Run, Timing};
+use crate::edn::Edn;
+use crate::engine::journal::{Counts, Journal};
+use crate::explanation::Explanation;
+use crate::faults::plan::Plan;
+use crate::history::{History, OpType};
+use crate::internal::VerdictExt;
+pub use crate::judge::ending::{Ending, FAILURE};
+use crate::judge::rules::Rules;
+use crate::verdict::{Validity, Verdict};
+use glomer_engine::internal::version::{self, Versioned};
+
+/// Name of the file with the results as JSON.
+pub const FILE: &str = "results.json";
+
+/// Version of that file's format.
+const VERSION: u64 = 1;
+
+/// A note for a valid run that may have hidden stale reads.
+const STALE_READS_MAY_HIDE: &str = "in turn, as under Maelstrom: requests of clients waited \
+    behind the latency between nodes, which can hide stale reads; --delivery on-time shows them";
+
+/// The results of a run.
+#[derive(Clone, Debug)]
+pub struct Results {
+    /// Verdicts of the checkers.
+    pub checked: Verdicts,
+    /// Verdict of the run.
+    pub validity: Validity,
+    /// Explanation of the verdict.
+    pub why: Explanation,
+    /// Warnings, which do not affect the verdict: first those of the run, then those of the
+    /// checkers.
+    pub warnings: Vec<String>,
+    /// Whether faults kept clients from asking anything, so that the run shows nothing.
+    pub asked_nothing: bool,
+    /// How messages were delivered, if that may have hidden stale reads.
+    pub delivery: Option<&'static str>,
+    /// Messages between nodes per operation.
+    pub messages_per_operation: Option<f64>,
+    /// The map that the command prints: Maelstrom's keys in Maelstrom's order, then further keys,
+    /// then the verdict.
+    pub map: Edn,
+}
+
+impl Results {
+    /// Writes the warnings, the explanation and the verdict to the end of the map.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_closed_map(mut self) -> Results {
+        let warnings = Edn::vector(self.warnings.iter().map(String::as_str));
+        let last = [
+            (WARNINGS, (!self.warnings.is_empty()).then_some(warnings)),
+            (WHY, self.why.to_edn()),
+            (
+                "delivery",
+                self.delivery
+                    .filter(|_| self.validity == Validity::True)
+                    .map(Edn::from),
+            ),
+            ("valid?", Some(self.validity.into())),
+        ];
+        for (key, value) in last {
+            if let Edn::Map(entries) = &mut self.map {
+                entries.retain(|(known, _)| known.name() != Some(key));
+            }
+            if let Some(value) = value {
+                self.map.insert(key, value);
+            }
+        }
+        self
+    }
+}
+
+/// Returns the content of the file with the results.
+///
+/// # Errors
+/// If a number has no form in JSON.
+pub(crate) fn json(map: &Edn) -> serde_json::Result<String> {
+    serde_json::to_string_pretty(&Versioned {
+        version: VERSION,
+        object: map,
+    })
+}
+
+/// Reads the verdict from the content of that file.
+///
+/// # Errors
+/// If the content is not JSON, or a newer version of Glomer wrote it in a newer format.
+pub fn validity(json: &str) -> serde_json::Result<Option<Validity>> {
+    version::check(json, VERSION)?;
+    Ok(Validity::of(&Edn::from_json(json)?))
+}
+
+/// Returns the results of a run that stands alone, and whose plan is not known.
+pub fn check_run(run: &Run, expected: &Expectations) -> Results {
+    let plan = Plan {
+        setting: expected.setting.clone(),
+        faults: expected.faults.clone(),
+        ..Plan::of(expected.workload.clone(), 1)
+    };
+    let checked = verdicts(run, expected);
+    let judged = Judged::of(
+        run,
+        &plan,
+        expected,
+        &checked,
+        Rules::default(),
+        &Remarks::default(),
+    );
+    Results::of(run, &plan, expected, checked, &judged).with_closed_map()
+}
+
+/// Returns the verdicts of the checkers on a run.
+pub(super) fn verdicts(run: &Run, expected: &Expectations) -> Verdicts {
+    let (workload, availability) = (&expected.workload, expected.availability);
+    let mut checked = match run.epilogue.refuted.as_ref().or(run.journal.verdict()) {
+        Some(verdict) => with_verdict(
+            verdict.clone(),
+            &run.history,
+            availability.or_else(|| workload.availability()),
+        ),
+        None => check_history(workload, &expected.setting, &run.history, availability),
+    };
+    if run.lacks_final_phase {
+        checked.workload = checked.workload.without_final_phase();
+    }
+    checked
+}
+
+impl Results {
+    /// Writes a judgement in Maelstrom's terms. The map still lacks [its end](Results::with_closed_map).
+    pub(super) fn of(
+        run: &Run,
+        plan: &Plan,
+        expected: &Expectations,
+        checked: Verdicts,
+        judged: &Judged,
+    ) -> Results {
+        // The figures of a promise that broke after the cut show later entries.
+        let whole = run
+            .epilogue
+            .refuted
+            .as_ref()
+            .map(|_| History(run.entries().cloned().collect()));
+        let shown = |verdict: &Verdict| verdict.to_edn(whole.as_ref().unwrap_or(&run.history));
+        let mut map = Edn::map([
+            ("exceptions", shown(&checked.exceptions)),
+            ("stats", shown(&checked.stats)),
+            ("availability", shown(&checked.availability)),
+            ("net", net(&run.journal, invocations(run))),
+            ("workload", shown(&checked.workload)),
+            timing(&run.timing),
+            ("seed", expected.seed.into()),
+        ]);
+        if lacks_messages(run) {
+            map.remove("net");
+        }
+        if let Some(failures) = Failures::of(&run.history).to_edn() {
+            map.insert("failures", failures);
+        }
+        if let Some(errors) = run.node_errors.to_edn() {
+            map.insert("node-errors", errors);
+        }
+        if let Some(problem) = &run.problem {
+            map.insert("problem", problem.to_edn());
+        }
+        let of_run = run.warnings.iter().cloned();
+        let of_checkers: Vec<String> = match &run.epilogue.accepted {
+            Some(warnings) => warnings.clone(),
+            None => checked.warnings().map(str::to_owned).collect(),
+        };
+        let warnings = of_run.chain(of_checkers).chain(judged.warnings(run, plan));
+        let validity: Validity = judged.judgement.validity;
+        let hides: bool = expected.stale_reads_may_hide && validity == Validity::True;
+        Results {
+            warnings: warnings.collect(),
+            checked,
+            validity,
+            why: judged.explanation(run, plan),
+            asked_nothing: judged.asked_nothing(),
+            delivery: hides.then_some(STALE_READS_MAY_HIDE),
+            messages_per_operation: per_operation(run.journal.servers(), invocations(run))
+                .filter(|_| !lacks_messages(run)),
+            map,
+        }
+    }
+}
+
+fn invocations(run: &Run) -> usize {
+    let ops = run.history.client_ops();
+    ops.filter(|op| op.kind == OpType::Invoke).count()
+}
+
+/// Returns whether a run has a history but not its messages, as a folder of Maelstrom does.
+fn lacks_messages(run: &Run) -> bool {
+    run.journal.total() == 0 && invocations(run) > 0
+}
+
+fn per_operation(these: Counts, invocations: usize) -> Option<f64> {
+    (invocations > 0).then(|| these.sent as f64 / invocations as f64)
+}
+
+/// Returns the figures of the network, as Maelstrom's `net.checker` counts them.
+fn net(journal: &Journal, invocations: usize) -> Edn {
+    let (clients, servers) = (journal.clients(), journal.servers());
+    let all = Counts {
+        sent: clients.sent + servers.sent,
+        received: clients.received + servers.received,
+    };
+    let counts = |counts: Counts| {
+        Edn::map([
+            ("send-count", counts.sent.into()),
+            ("recv-count", counts.received.into()),
+            ("msg-count", counts.sent.into()),
+        ])
+    };
+    let with_rate = |these: Counts| {
+        let mut map = counts(these);
+        if let Some(rate) = per_operation(these, invocations) {
+            map.insert("msgs-per-op", Edn::float32(rate as f32));
+        }
+        map
+    };
+    Edn::map([
+        ("all", with_rate(all)),
+        ("clients", counts(clients)),
+        ("servers", with_rate(servers)),
+        ("valid?", true.into()),
+    ])
+}
+
+/// Returns the figures for real or virtual time.
+fn timing(timing: &Timing) -> (&'static str, Edn) {
+    match timing {
+        Timing::Real { lateness: how_late } => ("lateness", lateness(how_late)),
+        Timing::Elsewhere => ("clock", Edn::map([("time", Edn::kw("real"))])),
+        Timing::Virtual {
+            turn_latency,
+            turns,
+            unrepeatable,
+        } => {
+            let most = Edn::from(turn_latency.as_secs_f64() * 1_000.0);
+            let mut clock = Edn::map([
+                ("time", Edn::kw("virtual")),
+                ("turn-latency-ms", Edn::vector([0.0.into(), most])),
+                ("turns", (*turns).into()),
+            ]);
+            if let Some(why) = unrepeatable {
+                clock.insert("unrepeatable", why.as_str().into());
+            }
+            ("clock", clock)
+        }
+    }
+}
+
+/// Returns the delays with which messages reached nodes, in milliseconds.
+fn lateness(histogram: &Histogram<u64>) -> Edn {
+    let ms = |micros: u64| Edn::from(micros as f64 / 1_000.0);
+    Edn::map([
+        ("count", histogram.len().into()),
+        ("p50-ms", ms(histogram.value_at_quantile(0.5))),
+        ("p99-ms", ms(histogram.value_at_quantile(0.99))),
+        ("max-ms", ms(histogram.max())),
+    ])
+}

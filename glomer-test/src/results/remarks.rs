@@ -1,0 +1,91 @@
+//! The facts about a run that its record lacks, and that no check can find.
+
+use super::Results;
+use crate::checks::FailedCheck;
+use crate::checks::verdicts::WARNINGS;
+use crate::edn::Edn;
+use crate::explanation::Explanation;
+use crate::judge::finding::Finding;
+use crate::search::what_if::SavingChange;
+use crate::verdict::{Validity, Verdict};
+
+/// Figures of the original run that do not follow from its files. Logs may lack errors of nodes.
+const MEASURED: [&str; 4] = ["net", "lateness", "clock", "node-errors"];
+
+/// What a test, a search or a folder knows of a run. The judge gets it together with the record.
+#[derive(Debug, Default)]
+pub struct Remarks {
+    /// The checks of its test that failed.
+    pub failed_checks: Vec<FailedCheck>,
+    /// The objections of its test that do not decide the verdict.
+    pub notes: Vec<String>,
+    /// The stored results.
+    pub results: Edn,
+    /// The stored verdict, if today's checks cannot replace it. The run then keeps its stored results.
+    pub verdict: Option<Verdict>,
+    /// The name of the stored verdict and its reason, for a warning if today's verdict differs.
+    pub earlier: Option<(String, Option<String>)>,
+    /// Further warnings, such as the stored ones.
+    pub warnings: Vec<String>,
+    /// The reasons in the terms of somebody's own log.
+    pub why: Option<Explanation>,
+    /// The change to a message with which the run was valid.
+    pub remedy: Option<SavingChange>,
+}
+
+impl Remarks {
+    /// Returns the findings for the judge, given those of today's checks.
+    pub(crate) fn findings(&self, mut found: Vec<Finding>) -> Vec<Finding> {
+        let Some(verdict) = &self.verdict else {
+            found.extend(self.failed_checks.iter().cloned().map(Finding::FailedCheck));
+            return found;
+        };
+        found.retain(|finding| finding.kind().ends_the_run());
+        let stored = Some(verdict.validity()).filter(|it| *it != Validity::True);
+        found.extend(stored.map(Finding::Stored));
+        found
+    }
+
+    /// Returns today's results with the stored words and figures. The verdict stays.
+    pub(crate) fn results(&self, mut results: Results, is_of_command: bool) -> Results {
+        let mut new: Vec<String> = std::mem::replace(&mut results.warnings, self.warnings.clone());
+        if let Some(verdict) = &self.verdict {
+            results.why = Explanation::of_history([("workload", verdict)]);
+            results.map = self.results.clone();
+            results.map.remove("version");
+            new.clear();
+        } else if let Some(why) = &self.why {
+            results.why = why.clone();
+        } else if let Some(change) = &self.remedy {
+            change.explain(&mut results.why, is_of_command);
+        }
+        for key in MEASURED {
+            if let Some(figures) = self.results.get(key) {
+                results.map.insert(key, figures.clone());
+            }
+        }
+        let today: String = results.validity.to_string();
+        if let Some((then, reason)) = self.earlier.as_ref().filter(|(then, _)| *then != today) {
+            let reason = reason
+                .as_ref()
+                .map(|it| format!(" ({it})"))
+                .unwrap_or_default();
+            new.push(format!(
+                "This run was {then} when it was stored{reason}, and is {today} by today's checkers."
+            ));
+        }
+        new.retain(|warning| !self.warnings.contains(warning));
+        results.warnings.extend(new);
+        match self.verdict {
+            None => results.with_closed_map(),
+            Some(_) => {
+                if !results.warnings.is_empty() {
+                    results
+                        .map
+                        .insert(WARNINGS, results.warnings.clone().into());
+                }
+                results
+            }
+        }
+    }
+}

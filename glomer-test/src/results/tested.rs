@@ -1,0 +1,349 @@
+//! A run with its plan and its results. The command and `Test` both check, shrink and show this type.
+
+use std::fmt;
+use std::panic::AssertUnwindSafe;
+
+use super::judged::Judged;
+use super::remarks::Remarks;
+use super::{Ending, Expectations, Results};
+use crate::case::Case;
+use crate::checks::answers::{Lack, Missing};
+use crate::checks::verdicts::Verdicts;
+use crate::drivers::node_records::NodeRecords;
+use crate::drivers::run::{Run, Timing};
+use crate::edn::Edn;
+use crate::engine::problem::{Problem, ProblemKind};
+use crate::explanation::incident::without_backtraces;
+use crate::faults::plan::Plan;
+use crate::internal::counted;
+use crate::judge::finding::{Finding, Identity, Kind};
+use crate::judge::rules::{ErrorRule, Rules};
+use crate::verdict::{Reason, Validity};
+
+/// Width of the results in an explanation.
+pub(crate) const WIDTH: usize = 100;
+
+/// A run of a [`Test`](crate::Test).
+#[non_exhaustive]
+pub struct Tested {
+    /// Seed of the run.
+    pub seed: u64,
+    /// Recorded history, messages and errors.
+    pub run: Run,
+    /// Results of the checkers, as the command prints them, and the verdict of the run.
+    pub results: Results,
+    /// Other problems of the run, in sentences.
+    pub objections: Vec<String>,
+    pub(crate) remarks: Remarks,
+    pub(crate) judged: Judged,
+    /// The logs and states of nodes in this process, if the run gets a page.
+    pub(crate) records: Option<NodeRecords>,
+    // Tests may catch the panic of `assert_valid`.
+    /// The plan of the run.
+    #[doc(hidden)]
+    pub plan: AssertUnwindSafe<Plan>,
+    /// The complete input of the run.
+    #[doc(hidden)]
+    pub case: AssertUnwindSafe<Case>,
+}
+
+impl fmt::Debug for Tested {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Tested")
+            .field("seed", &self.seed)
+            .field("validity", &self.validity())
+            .field("objections", &self.objections)
+            .finish_non_exhaustive()
+    }
+}
+
+impl Tested {
+    /// Checks and judges the run of a case.
+    #[doc(hidden)]
+    pub fn of(case: Case, plan: Plan, run: Run) -> Tested {
+        Tested::with_remarks(case, plan, run, Remarks::default())
+    }
+
+    /// Checks and judges a run of which more is known than its record.
+    #[doc(hidden)]
+    pub fn with_remarks(case: Case, plan: Plan, run: Run, remarks: Remarks) -> Tested {
+        let checked = super::verdicts(&run, &Expectations::of(&plan, case.availability));
+        Tested::derived(case, plan, run, remarks, checked)
+    }
+
+    /// Derives the verdict and all words from the facts. Nothing else makes or changes them.
+    fn derived(case: Case, plan: Plan, run: Run, remarks: Remarks, checked: Verdicts) -> Tested {
+        let expected = Expectations::of(&plan, case.availability);
+        let judged = Judged::of(&run, &plan, &expected, &checked, case.rules, &remarks);
+        let results = Results::of(&run, &plan, &expected, checked, &judged);
+        let mut objections: Vec<String> = Vec::new();
+        if case.program.is_empty() {
+            objections.extend(run.problem.iter().map(Problem::to_string));
+            if run.node_errors.total() > 0 && case.rules.errors == ErrorRule::Fail {
+                objections.push(without_backtraces(&run.node_errors.to_string()));
+            }
+        }
+        objections.extend(
+            remarks
+                .failed_checks
+                .iter()
+                .map(|it| &it.text)
+                .chain(&remarks.notes)
+                .cloned(),
+        );
+        let mut results: Results = remarks.results(results, !case.program.is_empty());
+        if run.explains_itself() {
+            results.why.keep_first_whole();
+        }
+        Tested {
+            seed: plan.seed,
+            results,
+            run,
+            objections,
+            remarks,
+            judged,
+            records: None,
+            plan: AssertUnwindSafe(plan),
+            case: AssertUnwindSafe(case),
+        }
+    }
+
+    /// Returns the run with facts that only a later experiment or check could show. The history must stay, because
+    /// the checkers do not run again.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn amended(mut self, add: impl FnOnce(&mut Run, &mut Remarks)) -> Tested {
+        add(&mut self.run, &mut self.remarks);
+        Tested {
+            records: self.records,
+            ..Tested::derived(
+                self.case.0,
+                self.plan.0,
+                self.run,
+                self.remarks,
+                self.results.checked,
+            )
+        }
+    }
+
+    /// Returns the run with an objection that does not decide the verdict.
+    pub(crate) fn noting(self, text: String) -> Tested {
+        self.amended(|_, remarks| remarks.notes.push(text))
+    }
+
+    /// Returns the run with the reason why its seed does not repeat it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn unrepeatable(self, why: String) -> Tested {
+        self.amended(|run, _| {
+            if let Timing::Virtual { unrepeatable, .. } = &mut run.timing {
+                *unrepeatable = Some(why);
+            }
+        })
+    }
+
+    /// Returns whether a problem ended the run that every seed has.
+    #[doc(hidden)]
+    pub fn fails_with_any_seed(&self) -> bool {
+        self.run
+            .problem
+            .as_ref()
+            .is_some_and(|it| !it.depends_on_the_seed())
+    }
+
+    /// Returns whether a node hung, or nodes exceeded a limit. Each further run would take as long.
+    #[doc(hidden)]
+    pub fn hangs(&self) -> bool {
+        use ProblemKind::{Flood, Hangs, Stored, Storm};
+        let kind = self.run.problem.as_ref().map(|it| &it.kind);
+        matches!(
+            kind,
+            Some(Hangs { .. } | Storm { .. } | Flood { .. } | Stored { .. })
+        )
+    }
+
+    /// Returns whether a repetition or a replay can show something, in reasonable time.
+    #[doc(hidden)]
+    pub fn can_run_again(&self) -> bool {
+        self.case.is_virtual() && !self.fails_with_any_seed() && !self.hangs()
+    }
+
+    /// Returns whether most functions never succeeded, and not only for lack of data.
+    #[doc(hidden)]
+    pub fn lacks_most_functions(&self) -> bool {
+        let answers = &self.judged.answers;
+        answers.missing > Some(Missing::NoData) && answers.failed.len() >= answers.succeeded.len()
+    }
+
+    /// Returns the largest number of states that an invariant checked.
+    pub(crate) fn checked_states(&self) -> u64 {
+        self.run
+            .checked_states
+            .iter()
+            .flatten()
+            .copied()
+            .max()
+            .unwrap_or(0)
+    }
+
+    /// Returns the rules by which the run was judged.
+    pub(crate) fn rules(&self) -> Rules {
+        self.judged.rules
+    }
+
+    /// Returns the findings that give the run its verdict, the most important first.
+    #[doc(hidden)]
+    pub fn failures(&self) -> impl Iterator<Item = &Finding> {
+        self.judged.at(&self.judged.judgement.failures)
+    }
+
+    /// Returns the failure that shrinking must keep. A run that only shows nothing has none, because any
+    /// node shows nothing in a run that is small enough.
+    #[doc(hidden)]
+    pub fn failure(&self) -> Option<&Finding> {
+        let answers = &self.judged.answers;
+        self.failures()
+            .next()
+            .filter(|finding| match finding.kind() {
+                _ if answers.is_rejected() => true,
+                Kind::BrokenPromise => !answers.succeeded.is_empty(),
+                kind => kind < Kind::NeverSucceeded,
+            })
+    }
+
+    /// Returns whether a reason of the run has this kind.
+    pub(crate) fn has_reason(&self, kind: Kind) -> bool {
+        let mut reasons = self.judged.at(&self.judged.judgement.reasons);
+        reasons.any(|finding| finding.kind() == kind)
+    }
+
+    /// Returns whether a small run without faults shows as much as its size allows: a result that the
+    /// checker could examine, or without clients a state.
+    pub(crate) fn examined_something(&self) -> bool {
+        let answers = &self.judged.answers;
+        let is_decided: bool = self.results.checked.workload.validity() == Validity::True
+            || answers.lack == Some(Lack::Dependencies);
+        match answers.operations {
+            _ if self.judged.judgement.inconclusive.is_some() => false,
+            0 => self.checked_states() > 0,
+            _ => {
+                !answers.succeeded.is_empty()
+                    && is_decided
+                    && (answers.has_faults || !answers.fails_after_success)
+            }
+        }
+    }
+
+    /// Returns what a valid verdict would hide, each in a few words.
+    pub(crate) fn caveats(&self) -> impl Iterator<Item = (Identity, String)> {
+        let errors = &self.run.node_errors;
+        let caveats = self.judged.at(&self.judged.judgement.caveats);
+        let words = move |finding: &Finding| match (finding.kind(), errors.causes.first()) {
+            (Kind::NodeError, Some(first)) => {
+                let is_alone = errors.causes.iter().all(|cause| cause.node == first.node);
+                let who: &str = if is_alone { &first.node } else { "nodes" };
+                let count: String = counted(errors.total() as usize, "error");
+                format!("{who} reported {count}")
+            }
+            _ => finding.reason(&self.run, &self.plan).headline().to_owned(),
+        };
+        caveats.map(move |it| (it.identity(), words(it)))
+    }
+
+    /// Returns whether the run is neither valid nor excused.
+    #[doc(hidden)]
+    pub fn has_failed(&self) -> bool {
+        self.judged.judgement.has_failed
+    }
+
+    /// Returns how the run ended.
+    #[doc(hidden)]
+    pub fn ending(&self) -> Ending {
+        self.judged.judgement.ending
+    }
+
+    /// Returns the identity of the most important failure.
+    #[doc(hidden)]
+    pub fn identity(&self) -> Option<Identity> {
+        self.failures().next().map(Finding::identity)
+    }
+
+    /// Returns the reason that gives the run its verdict. Errors of nodes may come before it.
+    #[doc(hidden)]
+    pub fn decisive_reason(&self) -> Option<&Reason> {
+        self.results.why.reasons().get(self.results.why.decisive)
+    }
+
+    /// Names the most important failure in a few words.
+    #[doc(hidden)]
+    pub fn main_failure(&self) -> String {
+        match self.failures().next().map(|it| (it, it.place())) {
+            None => "valid".to_owned(),
+            Some((Finding::Rejected { reason, .. }, _)) => reason.headline().to_owned(),
+            Some((finding, Some(place))) => {
+                format!("{}: {}", finding.name(), place.trim_end_matches(':'))
+            }
+            Some((finding, None)) => finding.name().to_owned(),
+        }
+    }
+
+    /// Describes the problems that the reasons do not explain in full, if the run has any.
+    #[doc(hidden)]
+    pub fn problems(&self) -> Option<String> {
+        let problem = self.detailed_problem().map(ToString::to_string);
+        let all: Vec<String> = problem
+            .into_iter()
+            .chain(self.remarks.notes.clone())
+            .collect();
+        (!all.is_empty()).then(|| all.join("\n"))
+    }
+
+    /// Returns the problem that ended the run, unless its reason says all about it.
+    #[doc(hidden)]
+    pub fn detailed_problem(&self) -> Option<&Problem> {
+        let problem = self.run.problem.as_ref();
+        problem.filter(|_| !self.has_reason(Kind::BrokenInvariant))
+    }
+
+    /// Explains why the run is not valid, in the lines of a terminal. Empty for a valid run.
+    #[doc(hidden)]
+    pub fn why(&self) -> String {
+        let why = match self.detailed_problem() {
+            Some(problem) if !self.has_reason(Kind::RefusedStart) => {
+                format!("Why: {}", problem.to_string().trim_end())
+            }
+            _ => self.results.why.brief(),
+        };
+        let parts = self.remarks.notes.iter().cloned().chain([why]);
+        parts
+            .filter(|it| !it.is_empty())
+            .collect::<Vec<_>>()
+            .join("\n")
+    }
+
+    /// Returns the verdict of the run.
+    pub fn validity(&self) -> Validity {
+        self.judged.judgement.validity
+    }
+
+    /// Returns a figure of the workload's checker.
+    pub fn figure(&self, name: &str) -> Option<&Edn> {
+        self.results.checked.workload.get(name)
+    }
+
+    /// Returns the reasons for the verdict, the most important first.
+    pub fn reasons(&self) -> impl Iterator<Item = &Reason> {
+        self.results.why.reasons().iter()
+    }
+}
+
+/// Explains why the run is not valid, and shows the results.
+impl fmt::Display for Tested {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let why = self.why();
+        if !why.is_empty() {
+            writeln!(f, "{why}")?;
+        }
+        f.write_str(&self.results.map.shown(WIDTH))
+    }
+}

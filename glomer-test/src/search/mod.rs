@@ -1,0 +1,202 @@
+//! The search of `Test` and of all commands. A single run is a search with one seed.
+//!
+//! The search decides which runs to repeat and to shrink, and when to stop. Its callers print and store.
+
+pub(super) mod cache;
+pub(crate) mod coverage;
+pub mod difference;
+mod nodes;
+mod open_runs;
+pub mod shrink;
+pub mod summary;
+pub mod what_if;
+
+use std::io;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use glomer_runtime::internal::find_first_on;
+
+pub use self::nodes::{Nodes, Purpose};
+use self::open_runs::OpenRuns;
+use self::shrink::Smallest;
+use self::shrink::replays::Replays;
+use self::summary::Summary;
+use crate::case::Case;
+use crate::engine::problem::Problem;
+use crate::faults::plan::Plan;
+use crate::results::tested::Tested;
+
+/// The threads on which a search runs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Threads {
+    /// The thread of the caller, one run after the other.
+    This,
+    /// This number of new threads.
+    New(usize),
+}
+
+/// A search for runs that fail.
+#[allow(missing_debug_implementations, reason = "nodes hold closures")]
+pub struct Search<'a> {
+    /// The nodes.
+    pub nodes: &'a dyn Nodes,
+    /// The threads.
+    pub threads: Threads,
+    /// Whether the first failure ends the search.
+    pub ends_at_failure: bool,
+    /// Whether the first run takes place twice, even if it passes. A run that fails always does.
+    pub repeats_first: bool,
+    /// The runs so far.
+    pub summary: Mutex<Summary>,
+}
+
+/// A run in its search.
+#[derive(Debug)]
+pub struct Step {
+    /// The run.
+    pub tested: Tested,
+    /// Its place among the runs, from 0.
+    pub place: u64,
+    /// Number of its thread. The nodes still have the logs of the run.
+    pub thread: usize,
+    /// Whether the run ends the search.
+    pub is_last: bool,
+    /// Number of runs up to this one that fail in the same way; 0 if it did not fail.
+    pub of_its_kind: u64,
+    /// Whether the search shrinks the run.
+    pub is_shrunk: bool,
+    /// The result of shrinking, once that is over.
+    pub smallest: Option<Smallest>,
+}
+
+/// Prints and stores the runs of a search. It gets failed runs in the order of their places, one at a time.
+/// An error ends the search.
+pub trait Observer: Send {
+    /// Returns whether the search ends with this run, although it could go on.
+    fn ends_with(&mut self, _: &Tested) -> bool {
+        false
+    }
+
+    /// Gets a run before the search shrinks it, so that neither a kill nor a full disk loses a failure.
+    fn ran(&mut self, _: &mut Step) -> io::Result<()> {
+        Ok(())
+    }
+
+    /// Gets the same run again, with its smallest one.
+    fn examined(&mut self, _: &mut Step) -> io::Result<()> {
+        Ok(())
+    }
+
+    /// Gets the run instead if an error stops its shrinking.
+    fn stopped(&mut self, _: &Step) {}
+}
+
+impl Observer for () {}
+
+/// Returns the case and the plan of the run at a place.
+pub type Inputs<'a> = dyn Fn(u64) -> Result<(Case, Plan), String> + Sync + 'a;
+
+impl Search<'_> {
+    /// Returns the runs so far.
+    pub fn summary(&self) -> MutexGuard<'_, Summary> {
+        locked(&self.summary)
+    }
+
+    /// Runs the inputs at these ascending places. Returns the run that ended the search early, if any.
+    ///
+    /// # Errors
+    /// If an input is wrong, a run cannot take place, or the observer fails.
+    pub fn run(
+        &self,
+        places: impl Iterator<Item = u64> + Send,
+        inputs: &Inputs<'_>,
+        observer: &mut dyn Observer,
+    ) -> io::Result<Option<Step>> {
+        let (open, observer) = (OpenRuns::default(), Mutex::new(observer));
+        let mut places = places
+            .take_while(|place| *place == 0 || !self.note_interruption())
+            .inspect(|place| open.begin(*place));
+        let run = |thread: usize, place: u64| -> io::Result<Option<Step>> {
+            let turn = open.guard(place);
+            let (case, plan) = inputs(place).map_err(io::Error::other)?;
+            let mut tested: Tested = self.nodes.run(case, plan, Purpose::Search(thread))?;
+            let is_interrupted: bool = tested
+                .run
+                .problem
+                .as_ref()
+                .is_some_and(Problem::is_interruption);
+            // Of many parallel runs, the user does not wait for a certain one.
+            if is_interrupted && self.note_interruption() && self.threads != Threads::This {
+                return Ok(None);
+            }
+            let is_last: bool = tested.has_failed()
+                && (self.ends_at_failure || tested.fails_with_any_seed())
+                || locked(&observer).ends_with(&tested);
+            if !is_last {
+                tested = self.repeat(tested, place, thread);
+            }
+            let step = Step {
+                tested,
+                place,
+                thread,
+                is_last,
+                of_its_kind: 0,
+                is_shrunk: false,
+                smallest: None,
+            };
+            if is_last {
+                return Ok(Some(step));
+            }
+            if step.tested.has_failed() {
+                turn.wait_for_earlier_runs();
+            }
+            self.add(step, &observer).map(|_| None)
+        };
+        let run = |thread: usize, place: u64| run(thread, place).transpose();
+        let last = match self.threads {
+            Threads::This => places.find_map(|place| run(0, place)),
+            Threads::New(count) => find_first_on(count, places, run).map(|(_, last)| last),
+        };
+        // Several threads may have a last run, and only the earliest of these counts.
+        let Some(mut last) = last.transpose()? else {
+            return Ok(None);
+        };
+        last.tested = self.repeat(last.tested, last.place, last.thread);
+        self.add(last, &observer).map(Some)
+    }
+
+    /// Returns whether the user wants to stop, and notes that the search then lacks runs.
+    fn note_interruption(&self) -> bool {
+        let is_interrupted: bool = self.nodes.is_interrupted();
+        if is_interrupted {
+            self.summary().tally.is_interrupted = true;
+        }
+        is_interrupted
+    }
+
+    /// Repeats a failed run or the first one, to find out whether seeds repeat their runs.
+    fn repeat(&self, tested: Tested, place: u64, thread: usize) -> Tested {
+        if tested.has_failed() || self.repeats_first && place == 0 {
+            self.nodes.repeat(tested, thread)
+        } else {
+            tested
+        }
+    }
+
+    /// Counts a run, and shrinks it if it is the first of its kind of failure.
+    fn add(&self, mut step: Step, observer: &Mutex<&mut dyn Observer>) -> io::Result<Step> {
+        step.of_its_kind = self.summary().add(&step.tested);
+        step.is_shrunk = step.of_its_kind == 1 && Replays::of(&step.tested, self.nodes).is_some();
+        locked(observer).ran(&mut step)?;
+        let replays = Replays::of(&step.tested, self.nodes).filter(|_| step.is_shrunk);
+        let smallest = replays.map(|it| it.smallest()).transpose();
+        step.smallest = smallest.inspect_err(|_| locked(observer).stopped(&step))?;
+        locked(observer).examined(&mut step)?;
+        Ok(step)
+    }
+}
+
+/// Locks a mutex, also after a panic of another thread, which ends the search anyway.
+pub fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

@@ -1,0 +1,876 @@
+//! Shrinks a failing run to the smallest one that fails in the same way, by delta debugging over
+//! schedules (Zeller and Hildebrandt, Simplifying and Isolating Failure-Inducing Input, 2002).
+//!
+//! 1. Large cuts come first, each with one run of the same seed. They remove the operations that the reason does
+//!    not cite, the time after the failure, other keys and other clients. Then they remove all faults and all
+//!    operations, or halves, quarters and eighths of them.
+//! 2. If much remains, other seeds show whether the failure is rare. A rare failure needs certain latencies, and
+//!    each removed message changes those of the later messages on its link. So shrinking keeps the seed, and removes
+//!    the end of the run and then random stretches of time.
+//! 3. It tries to remove each remaining operation, fault, client and node, with several seeds.
+//! 4. If more than a few parts remain and other seeds fail too, it starts again with several seeds for each step,
+//!    and keeps the smaller result.
+//!
+//! For a failure that shows without probes, the smaller runs have none.
+
+mod frequency;
+mod race;
+pub mod replays;
+mod stretch;
+mod suspects;
+
+use std::fmt;
+use std::mem;
+use std::ops::Range;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use glomer_runtime::Rng;
+
+use self::frequency::Frequency;
+use self::race::Race;
+use self::stretch::{draw_stretch, without_stretch};
+use self::suspects::{Cut, Suspects};
+use crate::faults::schedule::Schedule;
+use crate::internal::{AnyWorkload, ScheduleExt, counted};
+use crate::results::tested::Tested;
+
+/// Number of turns that processes take within the default limit.
+pub const TURNS: u64 = 1_000_000;
+/// The same for nodes in this process, which need no pipes.
+pub(crate) const TURNS_IN_PROCESS: u64 = 10 * TURNS;
+/// The default limit.
+pub(crate) const USUAL_LIMIT: Duration = Duration::from_secs(30);
+/// Minimum limit of real time for nodes whose turns count. Shrinking reaches it only if handlers block or are
+/// slow.
+const PATIENCE: Duration = Duration::from_secs(300);
+/// Number of parts into which the first steps cut the operations and the faults.
+const LARGE_PARTS: usize = 8;
+/// Number of seeds with which a smaller schedule must pass before it counts as passing.
+const REDRAWS: usize = 8;
+/// A failure is rare unless two of this many other seeds show it with the same schedule.
+const OTHER_SEEDS: usize = 6;
+/// Number of runs without fewer operations or faults, after which the search for stretches of time ends.
+const STRETCH_RUNS: u64 = 1_000;
+/// Number of operations and faults that is too small to be worth the search for stretches of time.
+const FEW_PARTS: usize = 6;
+/// Number of operations and faults that is too small to be worth a second search.
+const FEWEST_PARTS: usize = 3;
+/// Time for which a smaller run continues after its last operation or fault.
+const REMAINING_TIME: Duration = Duration::from_millis(1);
+
+/// The smallest run that shrinking found.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Shrunk<T> {
+    /// Schedule of the smallest run, with the seed that fails.
+    pub schedule: Schedule,
+    /// Result of the smallest run.
+    pub outcome: T,
+    /// Size of the original schedule.
+    pub before: String,
+    /// Number of runs that the search took.
+    pub runs: u64,
+    /// Duration of the search in real time.
+    pub took: Duration,
+    /// Whether no further part can be left out. Otherwise, the search reached its limit.
+    pub is_smallest: bool,
+    /// Whether an earlier run of the same test found it.
+    pub is_remembered: bool,
+    /// Whether the user ended the search.
+    is_interrupted: bool,
+    /// How often runs with the schedule failed, if they differ.
+    frequency: Option<Frequency>,
+}
+
+/// Shows the size before and after: `412 operations, 14 faults → 3 operations, 1 fault`.
+impl<T> fmt::Display for Shrunk<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (runs, seconds) = (counted(self.runs as usize, "run"), self.took.as_secs_f64());
+        write!(f, "{} → {} (", self.before, self.schedule.size())?;
+        if self.is_remembered {
+            f.write_str("found by an earlier run of this test")?;
+        } else {
+            write!(f, "{runs} in {seconds:.1} s")?;
+        }
+        if self.is_interrupted && !self.is_smallest {
+            f.write_str("; the search was interrupted")?;
+        } else if !self.is_smallest {
+            f.write_str("; the search reached its limit")?;
+        }
+        f.write_str(")")?;
+        self.frequency
+            .map_or(Ok(()), |frequency| write!(f, "\n{frequency}"))
+    }
+}
+
+/// The result of shrinking.
+pub type Smallest = Result<Shrunk<Tested>, NotShrunk>;
+
+/// A search that could leave out no part of a run.
+#[derive(Clone, Debug)]
+pub struct NotShrunk {
+    /// Size of the schedule.
+    size: String,
+    /// Whether no part can be left out. Otherwise, the search reached its limit.
+    pub is_smallest: bool,
+}
+
+impl NotShrunk {
+    pub(crate) fn new(schedule: &Schedule, is_smallest: bool) -> NotShrunk {
+        let size = schedule.size();
+        NotShrunk { size, is_smallest }
+    }
+}
+
+impl fmt::Display for NotShrunk {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let why = if self.is_smallest {
+            "Found no smaller run that fails in the same way"
+        } else {
+            "Not shrunk: the search reached its limit before it could remove anything"
+        };
+        write!(f, "{why} ({}).", self.size)
+    }
+}
+
+/// The result of a run with a smaller schedule.
+#[derive(Debug)]
+struct Tried<T> {
+    /// Number of turns that its nodes had.
+    turns: u64,
+    /// Result of the run, if it fails in the same way.
+    outcome: Option<T>,
+}
+
+/// The limits of a search.
+#[derive(Clone, Copy, Debug)]
+pub struct Limits {
+    /// Maximum number of turns of nodes. The result depends on this number, not on the speed of the
+    /// machine.
+    pub turns: u64,
+    /// Maximum duration in real time.
+    pub time: Duration,
+    /// Number of parallel runs.
+    pub threads: usize,
+}
+
+impl Limits {
+    /// Returns the limits for a time that the user gave, and for nodes that take `usual_turns` within the default
+    /// limit. The real time may be ten times as long.
+    pub fn within(limit: Duration, usual_turns: u64, threads: usize) -> Limits {
+        Limits {
+            turns: (usual_turns as f64 * limit.div_duration_f64(USUAL_LIMIT)) as u64,
+            time: limit.saturating_mul(10).max(PATIENCE),
+            threads,
+        }
+    }
+}
+
+/// Shrinks a failing schedule. It leaves out operations, faults, clients, nodes, and the time after
+/// the last of them. For a rare failure, it also leaves out stretches of time. The end of faults, the
+/// recovery time and the final phase stay, since correct nodes fail without them.
+///
+/// `attempt` runs a schedule; its first argument is the number of the thread.
+fn shrink<T: Send>(
+    schedule: &Schedule,
+    suspects: &Suspects,
+    workload: &AnyWorkload,
+    limits: Limits,
+    is_interrupted: impl Fn() -> bool + Sync,
+    attempt: impl Fn(usize, &Schedule) -> Tried<T> + Sync,
+) -> Result<Shrunk<T>, NotShrunk> {
+    let began = Instant::now();
+    let mut shrinker = Shrinker {
+        smallest: schedule.clone(),
+        outcome: None,
+        workload,
+        keeps_seed: true,
+        attempt,
+        is_interrupted: || is_interrupted() || began.elapsed() >= limits.time,
+        limits,
+        is_over: false,
+        runs: 0,
+    };
+    // Each smaller schedule first gets one run, since slow nodes have time for only a few dozen.
+    shrinker.cut_large_parts(suspects);
+    if parts(&shrinker.smallest) > FEW_PARTS && shrinker.is_rare() {
+        shrinker.shrink_rare_failure();
+    } else {
+        shrinker.leave_out_all();
+    }
+    shrinker.keeps_seed = false;
+    shrinker.leave_out_all();
+    let is_smallest = !shrinker.is_over;
+    if is_smallest && parts(&shrinker.smallest) > FEWEST_PARTS {
+        shrinker.start_again(schedule);
+    }
+    Ok(Shrunk {
+        schedule: shrinker.smallest,
+        outcome: shrinker
+            .outcome
+            .ok_or_else(|| NotShrunk::new(schedule, is_smallest))?,
+        before: schedule.size(),
+        runs: shrinker.runs,
+        took: began.elapsed(),
+        is_smallest,
+        is_remembered: false,
+        is_interrupted: is_interrupted(),
+        frequency: None,
+    })
+}
+
+/// Returns the number of operations and faults.
+pub fn parts(schedule: &Schedule) -> usize {
+    schedule.operations.len() + schedule.faults.len()
+}
+
+struct Shrinker<'a, T, A, I> {
+    /// The smallest failing schedule so far, and the result of its run.
+    smallest: Schedule,
+    outcome: Option<T>,
+    workload: &'a AnyWorkload,
+    /// Whether a smaller schedule gets one run, instead of one for each of [`REDRAWS`] seeds.
+    keeps_seed: bool,
+    attempt: A,
+    is_interrupted: I,
+    /// The remaining limits.
+    limits: Limits,
+    is_over: bool,
+    runs: u64,
+}
+
+impl<T, A, I> Shrinker<'_, T, A, I>
+where
+    T: Send,
+    A: Fn(usize, &Schedule) -> Tried<T> + Sync,
+    I: Fn() -> bool + Sync,
+{
+    /// Leaves out what the reason does not point to, and then large parts of the faults and the operations.
+    fn cut_large_parts(&mut self, suspects: &Suspects) {
+        for cut in Cut::ALL {
+            let smaller = suspects.cut(cut, &self.smallest, self.workload);
+            if let Some(smaller) = smaller.filter(|it| *it != self.smallest) {
+                self.fails(&smaller);
+            }
+        }
+        // Halves of both come first, since each run without them is faster.
+        self.leave_out_faults(2);
+        self.leave_out_operations(2);
+        let mut before = usize::MAX;
+        while (FEW_PARTS + 1..before).contains(&parts(&self.smallest)) {
+            before = parts(&self.smallest);
+            self.leave_out_faults(LARGE_PARTS);
+            self.leave_out_operations(LARGE_PARTS);
+        }
+    }
+
+    /// Shrinks the whole schedule once more, with several seeds for each step, and keeps the smaller result.
+    /// Steps with one seed may have kept operations only because they decide the latencies of others: for the
+    /// planted mistake `counter-loses-adds`, they leave 4 operations, and this search leaves 2.
+    fn start_again(&mut self, whole: &Schedule) {
+        let first = (
+            mem::replace(&mut self.smallest, whole.clone()),
+            self.outcome.take(),
+        );
+        if first.0 != *whole && !self.is_rare() {
+            self.end_early();
+            for parts in [2, LARGE_PARTS] {
+                self.leave_out_faults(parts);
+                self.leave_out_operations(parts);
+            }
+            self.leave_out_all();
+        }
+        if self.is_over || parts(&first.0) <= parts(&self.smallest) {
+            (self.smallest, self.outcome) = first;
+        }
+    }
+
+    /// Returns whether the failure needs luck with the seed, such as rare latencies.
+    fn is_rare(&mut self) -> bool {
+        let whole = self.smallest.clone();
+        let other = |place| (place < OTHER_SEEDS).then(|| redrawn(whole.clone(), place + 1));
+        let Some((first, ..)) = self.race(other) else {
+            return true;
+        };
+        self.race(|place| other(first + 1 + place)).is_none()
+    }
+
+    /// Shrinks a failure that other seeds hardly show, so runs with them would use up the limit.
+    ///
+    /// With the same seed, a run stays the same up to the first removed part, and often similar after it.
+    /// When no part can be left out, a run without a stretch of time may fail, and need other parts.
+    fn shrink_rare_failure(&mut self) {
+        let (mut fewest, mut last_run) = (usize::MAX, 0);
+        loop {
+            self.cut_end();
+            self.leave_out_all();
+            if parts(&self.smallest) < fewest {
+                (fewest, last_run) = (parts(&self.smallest), self.runs + STRETCH_RUNS);
+            }
+            if fewest <= FEW_PARTS || !self.leave_out_stretch(last_run) {
+                break;
+            }
+        }
+    }
+
+    /// Leaves out a random stretch of time. Tries until the search has had `last_run` runs.
+    fn leave_out_stretch(&mut self, last_run: u64) -> bool {
+        let (whole, workload, runs) = (self.smallest.clone(), self.workload, self.runs);
+        let found = self.first(|place| {
+            let run = Some(runs + place as u64).filter(|run| *run < last_run)?;
+            let rng = Rng::named(run, &["stretch"]);
+            let stretch = draw_stretch(whole.time_limit, &rng);
+            let shorter = without_stretch(&whole, stretch, workload);
+            // With this seed, the failure may need the start of the run, which decides who leads.
+            Some(redrawn(
+                shorter,
+                if rng.chance(0.25) { run as usize } else { 0 },
+            ))
+        });
+        found.is_some()
+    }
+
+    /// Leaves out faults, clients, operations, nodes and the time after them, until no more can be left out.
+    fn leave_out_all(&mut self) {
+        loop {
+            let before = self.smallest.clone();
+            self.leave_out_faults(usize::MAX);
+            let threads = |schedule: &Schedule| schedule.used_threads().len();
+            self.leave_out(usize::MAX, threads, Schedule::without_threads);
+            self.leave_out_operations(usize::MAX);
+            self.leave_out_nodes();
+            let end = self.smallest.last() + REMAINING_TIME;
+            if end < self.smallest.time_limit {
+                let shorter = Schedule {
+                    time_limit: end,
+                    ..self.smallest.clone()
+                };
+                self.fails(&shorter);
+            }
+            let stays = Schedule {
+                seed: before.seed,
+                ..self.smallest.clone()
+            };
+            if stays == before || self.is_over {
+                return;
+            }
+        }
+    }
+
+    /// Runs a smaller schedule. If it fails, it becomes the smallest so far.
+    fn fails(&mut self, candidate: &Schedule) -> bool {
+        let one = |place| (place == 0).then(|| candidate.clone());
+        self.first(one).is_some()
+    }
+
+    /// Runs several schedules and returns the index of the first that fails, which becomes the
+    /// smallest so far.
+    fn first(&mut self, candidate: impl Fn(usize) -> Option<Schedule> + Sync) -> Option<usize> {
+        let seeds = if self.keeps_seed { 1 } else { REDRAWS };
+        let (place, schedule, outcome) =
+            self.race(|place| Some(redrawn(candidate(place / seeds)?, place % seeds)))?;
+        self.smallest = schedule;
+        self.outcome = Some(outcome);
+        Some(place / seeds)
+    }
+
+    /// Runs each schedule once, and returns the first that fails, with its index and its result. The runs are
+    /// parallel, but the result is the same as for one run after the other.
+    fn race(
+        &mut self,
+        candidate: impl Fn(usize) -> Option<Schedule> + Sync,
+    ) -> Option<(usize, Schedule, T)> {
+        if self.is_over {
+            return None;
+        }
+        let race = Mutex::new(Race::new(self.limits.turns));
+        let (attempt, is_interrupted) = (&self.attempt, &self.is_interrupted);
+        let run = |thread| {
+            loop {
+                // This line holds the lock only while it takes the next run.
+                let next = locked(&race).next();
+                let schedule = next.and_then(&candidate);
+                let (Some(place), Some(schedule)) = (next, schedule) else {
+                    return;
+                };
+                if is_interrupted() {
+                    locked(&race).is_interrupted = true;
+                    return;
+                }
+                let Tried { turns, outcome } = attempt(thread, &schedule);
+                let found = outcome.map(|outcome| (place, schedule, outcome));
+                locked(&race).end(place, turns, found);
+            }
+        };
+        match self.limits.threads {
+            0 | 1 => run(0),
+            threads => thread::scope(|scope| {
+                let run = &run;
+                for thread in 0..threads {
+                    scope.spawn(move || run(thread));
+                }
+            }),
+        }
+        let race = race.into_inner().unwrap_or_else(PoisonError::into_inner);
+        let (runs, left, found) = race.result();
+        self.runs += runs;
+        self.limits.turns = left;
+        self.is_over = left == 0 || found.is_none() && (self.is_interrupted)();
+        found
+    }
+
+    fn leave_out_faults(&mut self, parts: usize) {
+        self.leave_out(parts, |it| it.faults.len(), Schedule::without_faults);
+    }
+
+    fn leave_out_operations(&mut self, parts: usize) {
+        let workload = self.workload;
+        let without = |it: &Schedule, removed| it.without_operations(removed, workload);
+        self.leave_out(parts, |it| it.operations.len(), without);
+    }
+
+    /// Leaves out as many parts as possible: first all, then halves, quarters and so on, down to this number
+    /// of parts.
+    fn leave_out(
+        &mut self,
+        parts: usize,
+        count: impl Fn(&Schedule) -> usize,
+        without: impl Fn(&Schedule, Range<usize>) -> Schedule + Sync,
+    ) {
+        let mut size = count(&self.smallest);
+        let least = (size / parts).max(1);
+        while size >= least && !self.is_over {
+            let (mut from, mut any) = (0, false);
+            loop {
+                let whole = self.smallest.clone();
+                let all = count(&whole);
+                // With the same seed, late parts go first, since the run before them stays the same.
+                let is_backwards = self.keeps_seed;
+                let found = self.first(|place| {
+                    let begin = Some(from + place * size).filter(|begin| *begin < all)?;
+                    let end = (begin + size).min(all);
+                    let removed = if is_backwards {
+                        all - end..all - begin
+                    } else {
+                        begin..end
+                    };
+                    Some(without(&whole, removed))
+                });
+                let Some(place) = found else { break };
+                from += place * size;
+                any = true;
+            }
+            if size > 1 || !any {
+                size /= 2;
+            }
+        }
+    }
+
+    /// Leaves out the end of the run, as much as possible in steps of an eighth. Shorter runs take less of
+    /// the limits.
+    fn end_early(&mut self) {
+        let whole = self.smallest.clone();
+        self.first(|place| {
+            let part = place as u32 + 1;
+            (part < 8).then(|| whole.until(whole.time_limit * part / 8))
+        });
+    }
+
+    /// Leaves out the end of the run by bisection, which needs the same seed for each run.
+    fn cut_end(&mut self) {
+        let length = self.smallest.time_limit;
+        for part in [2, 4, 8, 16, 32] {
+            let end = self.smallest.time_limit - length / part;
+            self.fails(&self.smallest.until(end));
+        }
+    }
+
+    /// Leaves out as many nodes as possible, starting with the last.
+    fn leave_out_nodes(&mut self) {
+        let mut untried = self.smallest.nodes.len();
+        loop {
+            let whole = self.smallest.clone();
+            if whole.nodes.len() == 1 {
+                return;
+            }
+            let found = self.first(|place| {
+                let node = untried.checked_sub(place + 1)?;
+                Some(whole.without_node(node))
+            });
+            let Some(place) = found else { return };
+            untried -= place + 1;
+        }
+    }
+}
+
+/// Returns a schedule with a later seed.
+fn redrawn(mut schedule: Schedule, later_by: usize) -> Schedule {
+    schedule.seed = schedule.seed.wrapping_add(later_by as u64);
+    schedule
+}
+
+fn locked<T>(race: &Mutex<Race<T>>) -> MutexGuard<'_, Race<T>> {
+    // Runs never panic while they hold the lock.
+    race.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+    use crate::edn::Edn;
+    use crate::faults::schedule::{NamedEffect, Planned, PlannedFault};
+    use crate::internal::ScheduleExt;
+    use crate::prelude::*;
+    use crate::workloads::{Broadcast, Notation, NotedOp};
+
+    fn second(number: u64) -> Duration {
+        Duration::from_secs(number)
+    }
+
+    fn schedule() -> Schedule {
+        let operation = |number: usize| Planned {
+            thread: number % 6,
+            at: second(number as u64),
+            f: "broadcast".to_owned(),
+            value: number.into(),
+            extra: Vec::new(),
+        };
+        let fault = |number: u64| PlannedFault {
+            fault: "kill".to_owned(),
+            value: Edn::Nil,
+            begin: second(10 * number),
+            end: Some(second(10 * number + 5)),
+            effects: vec![NamedEffect::Kill(format!("n{}", number % 3))],
+        };
+        Schedule {
+            workload: "broadcast".to_owned(),
+            seed: 1,
+            nodes: ["n0", "n1", "n2"].map(str::to_owned).to_vec(),
+            concurrency: 6,
+            time_limit: second(500),
+            arguments: Vec::new(),
+            operations: (0..400).map(operation).collect(),
+            faults: (0..14).map(fault).collect(),
+        }
+    }
+
+    const LIMITS: Limits = Limits {
+        turns: TURNS,
+        time: Duration::MAX,
+        threads: 2,
+    };
+
+    fn shrunk(fails: impl Fn(&Schedule) -> bool + Sync) -> Option<Shrunk<()>> {
+        shrunk_within(LIMITS, fails)
+    }
+
+    /// In these tests, each operation takes one turn.
+    fn shrunk_within(
+        limits: Limits,
+        fails: impl Fn(&Schedule) -> bool + Sync,
+    ) -> Option<Shrunk<()>> {
+        let workload = AnyWorkload::new(Broadcast::default());
+        let attempt = |_, schedule: &Schedule| Tried {
+            turns: schedule.operations.len() as u64,
+            outcome: fails(schedule).then_some(()),
+        };
+        let whole = schedule();
+        shrink(
+            &whole,
+            &Suspects::default(),
+            &workload,
+            limits,
+            || false,
+            attempt,
+        )
+        .ok()
+    }
+
+    /// Clients take locks and return them.
+    #[derive(Clone)]
+    struct Locks;
+
+    #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+    enum Op {
+        Take(u64),
+        Give(u64),
+    }
+
+    impl Workload for Locks {
+        const NAME: &'static str = "locks";
+        const ABOUT: &'static str = "Clients take locks and give them back";
+        type Op = Op;
+        type Output = ();
+        type Session = ();
+
+        fn next(&mut self, _: &mut OpContext<'_, Self>) -> Option<Op> {
+            None
+        }
+
+        async fn perform(_: &mut (), _: &Client, _: &Op) -> Result<(), Error> {
+            Ok(())
+        }
+
+        fn goes_with(earlier: &Op, later: &Op) -> bool {
+            matches!((earlier, later), (Op::Take(taken), Op::Give(given)) if taken == given)
+        }
+
+        fn check(&self, _: &TypedHistory<Op, ()>) -> Verdict {
+            Verdict::new(true)
+        }
+    }
+
+    #[test]
+    fn an_operation_is_removed_together_with_the_one_that_it_needs() {
+        // The thread that took a lock returns it after it has taken the next one.
+        let operations = (0..50).flat_map(|lock| [Op::Take(lock), Op::Give(lock.wrapping_sub(1))]);
+        let operations = operations
+            .filter(|op| *op != Op::Give(u64::MAX))
+            .chain([Op::Give(49)]);
+        let operations = operations.enumerate().map(|(number, op)| {
+            let Notation { f, value, extra } = op.note().unwrap();
+            Planned {
+                thread: 0,
+                at: second(number as u64),
+                f,
+                value,
+                extra,
+            }
+        });
+        let schedule = Schedule {
+            operations: operations.collect(),
+            ..schedule()
+        };
+        let operations_of = |schedule: &Schedule| -> Vec<Op> {
+            let operations = schedule.operations.iter();
+            operations
+                .map(|op| Op::read(&op.notation()).unwrap())
+                .collect()
+        };
+        // The run fails only if every lock that was taken is returned, and the reverse.
+        let fails = |schedule: &Schedule| {
+            let operations = operations_of(schedule);
+            let is_whole = operations.iter().all(|op| match op {
+                Op::Take(lock) => operations.contains(&Op::Give(*lock)),
+                Op::Give(lock) => operations.contains(&Op::Take(*lock)),
+            });
+            is_whole && operations.contains(&Op::Take(17))
+        };
+        let workload = AnyWorkload::new(Locks);
+        let attempt = |_, schedule: &Schedule| Tried {
+            turns: 1,
+            outcome: fails(schedule).then_some(()),
+        };
+        let none = Suspects::default();
+        let shrunk = shrink(&schedule, &none, &workload, LIMITS, || false, attempt);
+        let smallest = operations_of(&shrunk.unwrap().schedule);
+        assert_eq!(smallest, [Op::Take(17), Op::Give(17)]);
+    }
+
+    fn has(schedule: &Schedule, value: i64) -> bool {
+        schedule
+            .operations
+            .iter()
+            .any(|op| op.value == Edn::Int(value))
+    }
+
+    #[test]
+    fn the_parts_that_cause_the_failure_stay_and_all_others_are_removed() {
+        let shrunk = shrunk(|schedule| {
+            let kills = |name: &str| {
+                let kill = NamedEffect::Kill(name.to_owned());
+                let mut faults = schedule.faults.iter();
+                faults.any(|fault| fault.effects.contains(&kill))
+            };
+            has(schedule, 17) && has(schedule, 300) && kills("n1")
+        });
+        let shrunk = shrunk.unwrap();
+        let Schedule {
+            operations,
+            faults,
+            nodes,
+            time_limit,
+            ..
+        } = &shrunk.schedule;
+        let values: Vec<String> = operations.iter().map(|op| op.value.to_string()).collect();
+        assert_eq!(values, ["17", "300"]);
+        assert_eq!(faults.len(), 1);
+        // The client of 17 belongs to n2, and that of 300 to n0.
+        assert_eq!(*nodes, ["n0", "n1", "n2"]);
+        assert_eq!(*time_limit, second(300) + REMAINING_TIME);
+        assert!(shrunk.is_smallest);
+        assert!(
+            shrunk
+                .to_string()
+                .starts_with("400 operations, 14 faults → 2 operations, 1 fault (")
+        );
+    }
+
+    #[test]
+    fn a_smaller_schedule_that_fails_only_with_another_seed_is_found() {
+        let shrunk = shrunk(|schedule| {
+            has(schedule, 5) && (schedule.operations.len() == 400 || schedule.seed == 4)
+        });
+        let schedule = shrunk.unwrap().schedule;
+        assert_eq!((schedule.operations.len(), schedule.seed), (1, 4));
+    }
+
+    #[test]
+    fn a_rare_failure_shrinks_without_the_cost_of_other_seeds() {
+        let needed = [17, 120, 230, 300];
+        let limits = Limits {
+            turns: 15_000,
+            ..LIMITS
+        };
+        let shrunk = shrunk_within(limits, |schedule| {
+            schedule.seed == 1 && needed.iter().all(|value| has(schedule, *value))
+        });
+        let shrunk = shrunk.unwrap();
+        assert_eq!(shrunk.schedule.size(), "4 operations, 0 faults");
+        assert!(shrunk.is_smallest);
+    }
+
+    #[test]
+    fn a_rare_failure_moves_to_the_start_of_the_run_with_any_number_of_threads() {
+        // The operation needs one before it in each second, as if they decided the fates of its messages.
+        let fails = |schedule: &Schedule| {
+            let mut operations = schedule.operations.iter().enumerate();
+            schedule.seed == 1
+                && operations
+                    .any(|(before, op)| op.value == Edn::Int(40) && op.at <= second(before as u64))
+        };
+        let [alone, parallel] = [1, 4].map(|threads| {
+            let shrunk = shrunk_within(Limits { threads, ..LIMITS }, fails).unwrap();
+            (shrunk.schedule, shrunk.runs)
+        });
+        assert!(alone.0.operations.len() <= FEW_PARTS, "{}", alone.0.size());
+        assert_eq!(alone, parallel);
+    }
+
+    #[test]
+    fn a_stretch_takes_its_operations_and_faults_with_it_and_shortens_others() {
+        let workload = AnyWorkload::new(Broadcast::default());
+        let shorter = without_stretch(&schedule(), second(12)..second(33), &workload);
+        assert_eq!(shorter.time_limit, second(479));
+        let next = &shorter.operations[12];
+        assert_eq!((next.at, &next.value), (second(12), &Edn::Int(33)));
+        let faults = shorter.faults[..4].iter();
+        let times = faults.map(|it| (it.begin.as_secs(), it.end.unwrap().as_secs()));
+        assert_eq!(
+            Vec::from_iter(times),
+            [(0, 5), (10, 12), (12, 14), (19, 24)]
+        );
+    }
+
+    #[test]
+    fn shrinking_finds_nothing_without_removable_parts_or_time() {
+        let whole = schedule();
+        assert!(shrunk(|schedule| *schedule == whole).is_none());
+        let workload = AnyWorkload::new(Broadcast::default());
+        let attempt = |_, _: &Schedule| Tried {
+            turns: 1,
+            outcome: Some(()),
+        };
+        let none = Suspects::default();
+        let shrunk = shrink(&whole, &none, &workload, LIMITS, || true, attempt);
+        let text = shrunk.unwrap_err().to_string();
+        assert!(
+            text.starts_with("Not shrunk: the search reached its limit"),
+            "{text}"
+        );
+    }
+
+    #[test]
+    fn the_result_depends_on_the_number_of_turns_and_not_on_threads() {
+        let within = |turns, threads| {
+            let limits = Limits {
+                turns,
+                threads,
+                ..LIMITS
+            };
+            let fails = |schedule: &Schedule| {
+                // Some runs take longer than others.
+                (0..schedule.seed % 3 * 9).for_each(|_| thread::yield_now());
+                has(schedule, 17) && has(schedule, 300) && schedule.seed % 3 != 2
+            };
+            let found = shrunk_within(limits, fails);
+            found.map(|found| (found.schedule, found.runs, found.is_smallest))
+        };
+        let mut sizes = BTreeSet::new();
+        for turns in [500, 1_000, 1_500, 2_000, 4_000, TURNS] {
+            let alone = within(turns, 1);
+            assert_eq!(alone, within(turns, 4), "{turns} turns");
+            let Some((schedule, _, is_smallest)) = alone else {
+                continue;
+            };
+            let size = schedule.operations.len();
+            assert!(size == 2 || !is_smallest, "{size} with {turns} turns");
+            assert!(is_smallest || turns < TURNS);
+            sizes.insert(size);
+        }
+        assert!(sizes.len() > 1 && sizes.contains(&2), "{sizes:?}");
+    }
+
+    #[test]
+    fn what_the_reason_does_not_point_to_is_removed_first_with_one_run_each() {
+        let mut whole = schedule();
+        for (number, op) in whole.operations.iter_mut().enumerate() {
+            (op.f, op.value) = ("write".to_owned(), Edn::vector([number % 5, number]));
+        }
+        // The reason cites a later operation of the same key and client.
+        let [needed, cited] = [40, 100].map(|place| whole.operations[place].clone());
+        let suspects = Suspects {
+            operations: vec![cited.clone()],
+            end: Some(cited.at),
+        };
+        let tried = Mutex::new(Vec::new());
+        let attempt = |_, schedule: &Schedule| {
+            let Schedule {
+                operations, faults, ..
+            } = schedule;
+            tried.lock().unwrap().push((operations.len(), faults.len()));
+            let fails = operations.contains(&needed) && operations.contains(&cited);
+            Tried {
+                turns: 1,
+                outcome: fails.then_some(()),
+            }
+        };
+        let workload = AnyWorkload::new(crate::workloads::LinKv::default());
+        let limits = Limits {
+            threads: 1,
+            ..LIMITS
+        };
+        let shrunk = shrink(&whole, &suspects, &workload, limits, || false, attempt);
+        assert_eq!(shrunk.unwrap().schedule.size(), "2 operations, 0 faults");
+        let sizes = [(1, 14), (101, 11), (21, 11), (4, 11), (4, 0)];
+        assert_eq!(tried.into_inner().unwrap()[..5], sizes);
+    }
+
+    #[test]
+    fn a_node_is_removed_with_its_clients_and_later_nodes_close_the_gap() {
+        let changes = ["drop:n2:n0:3", "drop:n1:n0:4"].map(|text| text.parse().unwrap());
+        let whole = changes.iter().fold(schedule(), Schedule::with_message);
+        let without = whole.without_node(1);
+        assert_eq!(without.nodes, ["n0", "n1"]);
+        assert_eq!(
+            without.messages().unwrap(),
+            ["drop:n1:n0:3".parse().unwrap()]
+        );
+        assert_eq!(without.concurrency, 4);
+        for op in &without.operations {
+            let Edn::Int(number) = op.value else {
+                panic!("{op:?}")
+            };
+            assert_eq!(op.thread % 2, [0, 9, 1][number as usize % 3]);
+        }
+        // These were the kills of n2.
+        let killed = [NamedEffect::Kill("n1".to_owned())];
+        let kills = without.faults.iter().filter(|it| it.effects == killed);
+        let times: Vec<u64> = kills.map(|fault| fault.begin.as_secs()).collect();
+        assert_eq!(times, [20, 50, 80, 110]);
+    }
+}

@@ -1,0 +1,265 @@
+//! Replays a failed run with other schedules, for nodes of any kind: to shrink it, and to find a
+//! message without which it would be valid.
+
+use std::io;
+use std::sync::{Arc, OnceLock};
+use std::time::Instant;
+
+use super::suspects::Suspects;
+use super::{Limits, NotShrunk, Shrunk, Smallest, Tried, frequency, shrink};
+use crate::drivers::run::CrashedCheck;
+use crate::faults::schedule::Schedule;
+use crate::internal::ScheduleExt;
+use crate::judge::finding::Finding;
+use crate::results::Ending;
+use crate::results::tested::Tested;
+use crate::search::cache::SearchCache;
+use crate::search::what_if::{self, SavingChange, silences_operations};
+use crate::search::{Nodes, Purpose};
+use crate::workloads::Asks;
+
+/// The search for a saving message gets one of this many parts of the limits.
+const PARTS: u32 = 10;
+
+/// A failed run, and the nodes that can run it again. All errors are those of the nodes.
+#[allow(missing_debug_implementations, reason = "nodes hold closures")]
+pub struct Replays<'a> {
+    whole: &'a Tested,
+    failure: &'a Finding,
+    nodes: &'a dyn Nodes,
+    limits: Limits,
+}
+
+impl<'a> Replays<'a> {
+    /// Returns `None` unless the run has a failure that a smaller run may have, too, and shrinking is on.
+    pub fn of(whole: &'a Tested, nodes: &'a dyn Nodes) -> Option<Replays<'a>> {
+        let (run, failure) = (&whole.run, whole.failure()?);
+        let never_began: bool =
+            run.schedule.is_empty() && run.problem.is_some() && run.violation.is_none();
+        if whole.ending() < Ending::Invalid || !whole.can_run_again() || never_began {
+            return None;
+        }
+        let limits: Limits = nodes.limits()?;
+        Some(Replays {
+            whole,
+            failure,
+            nodes,
+            limits,
+        })
+    }
+
+    /// Returns the smallest run that fails in the same way, with a message without which it would be valid.
+    pub fn smallest(&self) -> io::Result<Smallest> {
+        let began = Instant::now();
+        let mut found = match self.remember_or_search()? {
+            Ok(found) => found,
+            not_shrunk => return Ok(not_shrunk),
+        };
+        if let Some(saving) = self.saving_change(&found, began)? {
+            found.outcome = found
+                .outcome
+                .amended(|_, remarks| remarks.remedy = Some(saving));
+        }
+        Ok(Ok(found))
+    }
+
+    /// Returns whether a schedule fails in the same way.
+    pub fn fails(&self, schedule: &Schedule) -> io::Result<bool> {
+        let (_, failed) = self.failing(schedule, Purpose::Verdict(0), self.asks())?;
+        Ok(failed.is_some())
+    }
+
+    fn remember_or_search(&self) -> io::Result<Smallest> {
+        let (whole, failure) = (&self.whole.run.schedule, self.failure.identity());
+        let file = self.nodes.cache().filter(|_| !self.runs_differ());
+        let cache =
+            file.and_then(|file| SearchCache::new(file, whole, &failure, self.limits.turns));
+        if let Some(cached) = cache.as_ref().and_then(SearchCache::get) {
+            let Some(schedule) = cached.schedule else {
+                return Ok(Err(NotShrunk::new(whole, cached.is_smallest)));
+            };
+            if let Some(found) = self.remembered(schedule, cached.is_smallest)? {
+                return Ok(Ok(found));
+            }
+        }
+        let found: Smallest = self.search()?;
+        match (cache, &found) {
+            (Some(cache), Ok(found)) => cache.store(Some(&found.schedule), found.is_smallest),
+            (Some(cache), Err(whole)) => cache.store(None, whole.is_smallest),
+            (None, _) => {}
+        }
+        Ok(found)
+    }
+
+    /// Searches for the smallest run. It leaves a part of the limits to [`saving_change`](Replays::saving_change).
+    fn search(&self) -> io::Result<Smallest> {
+        let (Tested { run, plan, .. }, limits) = (self.whole, self.limits);
+        let limits = Limits {
+            turns: limits.turns - limits.turns / u64::from(PARTS),
+            time: limits.time - limits.time / PARTS,
+            ..limits
+        };
+        let failed = OnceLock::new();
+        let asks: Asks = self.least_to_ask()?;
+        let attempt = |thread, schedule: &Schedule| {
+            let once = || self.failing(schedule, Purpose::Verdict(thread), asks);
+            let tried = if self.runs_differ() {
+                frequency::mostly_fails(once)
+            } else {
+                once()
+            };
+            let (turns, outcome) = tried.unwrap_or_else(|error| {
+                let _ = failed.set(error);
+                (0, None)
+            });
+            Tried { turns, outcome }
+        };
+        let ends = || failed.get().is_some() || self.nodes.is_interrupted();
+        let found = shrink(
+            &run.schedule,
+            &Suspects::of(self.whole),
+            &plan.workload,
+            limits,
+            ends,
+            attempt,
+        );
+        if let Some(error) = failed.into_inner() {
+            return Err(error);
+        }
+        let mut found = match found {
+            Ok(found) => found,
+            not_shrunk => return Ok(not_shrunk),
+        };
+        // The run keeps the options that the user set, although the search removed them from its schedule.
+        found.schedule = found.schedule.with_choices_of(&found.outcome.run.schedule);
+        let for_page = || self.failing(&found.schedule, Purpose::Page, self.asks());
+        if self.runs_differ() {
+            let Some((outcome, frequency)) = frequency::count(for_page)? else {
+                return Ok(Err(NotShrunk::new(&run.schedule, found.is_smallest)));
+            };
+            (found.outcome, found.frequency) = (outcome, Some(frequency));
+        } else if let (_, Some(outcome)) = for_page()? {
+            found.outcome = outcome;
+        }
+        Ok(Ok(found))
+    }
+
+    /// Replays the result of an earlier search. Returns `None` if it no longer fails in the same way.
+    fn remembered(
+        &self,
+        schedule: Schedule,
+        is_smallest: bool,
+    ) -> io::Result<Option<Shrunk<Tested>>> {
+        let began = Instant::now();
+        let (_, outcome) = self.failing(&schedule, Purpose::Page, self.asks())?;
+        Ok(outcome.map(|outcome| Shrunk {
+            outcome,
+            schedule,
+            before: self.whole.run.schedule.size(),
+            runs: 1,
+            took: began.elapsed(),
+            is_smallest,
+            is_remembered: true,
+            is_interrupted: false,
+            frequency: None,
+        }))
+    }
+
+    /// Looks for a change to a single message that makes the smallest run valid, with the rest of the limits
+    /// of a search that began at this time.
+    fn saving_change(
+        &self,
+        found: &Shrunk<Tested>,
+        began: Instant,
+    ) -> io::Result<Option<SavingChange>> {
+        // If runs differ, a valid one says nothing about the message.
+        if self.runs_differ() || found.outcome.run.explains_itself() {
+            return Ok(None);
+        }
+        // A fixed number of turns gives the same message for a remembered run.
+        let mut turns = self.limits.turns / u64::from(PARTS);
+        for saving in what_if::candidates(&found.outcome) {
+            if turns == 0 || began.elapsed() >= self.limits.time || self.nodes.is_interrupted() {
+                break;
+            }
+            let changed = found.schedule.clone().with_message(&saving.change);
+            let Some(tried) = self.replay(changed, Purpose::Verdict(0), self.asks())? else {
+                continue;
+            };
+            if tried.ending() == Ending::Valid
+                && !silences_operations(&found.outcome.run, &tried.run)
+            {
+                return Ok(Some(saving));
+            }
+            turns = turns.saturating_sub(tried.run.timing.turns());
+        }
+        Ok(None)
+    }
+
+    fn asks(&self) -> Asks {
+        self.whole.plan.setting.asks
+    }
+
+    /// Returns what smaller runs must ask the nodes. They need no probes if the whole run fails without them.
+    fn least_to_ask(&self) -> io::Result<Asks> {
+        let run = &self.whole.run;
+        let is_enough: bool = self.asks() == Asks::Probes
+            && (!run.epilogue.has_probed
+                || self
+                    .failing(&run.schedule, Purpose::Verdict(0), Asks::Reads)?
+                    .1
+                    .is_some());
+        Ok(if is_enough { Asks::Reads } else { self.asks() })
+    }
+
+    fn runs_differ(&self) -> bool {
+        self.whole.run.timing.unrepeatable().is_some()
+    }
+
+    /// Returns the number of turns of a replay, and the replay if it fails in the same way.
+    fn failing(
+        &self,
+        schedule: &Schedule,
+        purpose: Purpose,
+        asks: Asks,
+    ) -> io::Result<(u64, Option<Tested>)> {
+        // Correct nodes may make no progress in a smaller cluster, and a check of `eventually` may count them.
+        let whole = &self.whole.run;
+        let keeps_nodes: bool =
+            whole.unsettled.is_some() || matches!(self.failure, Finding::Stuck { .. });
+        if keeps_nodes && schedule.nodes != whole.schedule.nodes {
+            return Ok((0, None));
+        }
+        let Some(tested) = self.replay(schedule.clone(), purpose, asks)? else {
+            return Ok((0, None));
+        };
+        // A smaller run whose main failure is another one would explain the wrong mistake.
+        let fails = tested.ending() == self.whole.ending()
+            && tested
+                .failure()
+                .is_some_and(|it| self.failure.recurs_as(it));
+        Ok((tested.run.timing.turns(), fails.then_some(tested)))
+    }
+
+    /// Runs a schedule. Returns `None` if it has too few nodes or clients for the workload, or if
+    /// its check crashes.
+    fn replay(
+        &self,
+        schedule: Schedule,
+        purpose: Purpose,
+        asks: Asks,
+    ) -> io::Result<Option<Tested>> {
+        let Ok(mut plan) = Arc::new(schedule).plan(&self.whole.plan) else {
+            return Ok(None);
+        };
+        plan.setting.asks = asks;
+        (plan.log_net_send, plan.log_net_recv) = (false, false);
+        let mut case = self.whole.case.clone();
+        case.schedule.clone_from(&plan.schedule);
+        case.rules.is_shrunk |= !self.whole.results.why.names_maelstrom();
+        match self.nodes.run(case, plan, purpose) {
+            Err(error) if error.get_ref().is_some_and(|it| it.is::<CrashedCheck>()) => Ok(None),
+            tested => tested.map(Some),
+        }
+    }
+}

@@ -1,0 +1,88 @@
+//! The parts of a schedule that the reason of its failure points to, and the large cuts that keep only them.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use super::REMAINING_TIME;
+use crate::faults::schedule::{Planned, Schedule};
+use crate::internal::{AnyWorkload, ScheduleExt};
+use crate::results::tested::Tested;
+use crate::verdict::Reason;
+
+/// What the first reason of a run says about its schedule.
+#[derive(Debug, Default)]
+pub(super) struct Suspects {
+    /// The operations of the schedule that the reason cites.
+    pub(super) operations: Vec<Planned>,
+    /// The time of the turn that failed, or at which the last of these operations ended.
+    pub(super) end: Option<Duration>,
+}
+
+/// A way to leave out much of a schedule at once.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Cut {
+    OtherOperations,
+    LaterTime,
+    /// A later fault may have lost what an operation stored.
+    LaterOperations,
+    OtherKeys,
+    OtherClients,
+}
+
+impl Cut {
+    /// All cuts, the most promising first.
+    pub(super) const ALL: [Cut; 5] = [
+        Cut::OtherOperations,
+        Cut::LaterTime,
+        Cut::LaterOperations,
+        Cut::OtherKeys,
+        Cut::OtherClients,
+    ];
+}
+
+impl Suspects {
+    pub(super) fn of(tested: &Tested) -> Suspects {
+        let run = &tested.run;
+        let cited = tested.reasons().next().map(Reason::operations);
+        let cited: &[usize] = cited.unwrap_or_default();
+        // Later operations belong to the final phase.
+        let scheduled = run.history.pairs().into_iter();
+        let scheduled = scheduled.zip(&run.schedule.operations);
+        let (ends, operations): (Vec<i64>, Vec<Planned>) = scheduled
+            .filter(|((begun, _), _)| cited.contains(&begun.index))
+            .map(|((begun, ended), planned)| (ended.unwrap_or(begun).time, planned.clone()))
+            .unzip();
+        let turn = run.violation.as_ref().or(run.first_error.as_ref());
+        let end = ends.into_iter().max().or(turn.map(|turn| turn.time));
+        let end = end.map(|end| Duration::from_nanos(end.max(0).unsigned_abs()));
+        Suspects { operations, end }
+    }
+
+    /// Returns a schedule after a cut. Returns `None` if the reason does not say where to cut.
+    pub(super) fn cut(
+        &self,
+        cut: Cut,
+        schedule: &Schedule,
+        workload: &AnyWorkload,
+    ) -> Option<Schedule> {
+        let only = |keep: &dyn Fn(&Planned) -> bool| {
+            let places = schedule.operations.iter().enumerate();
+            let kept: BTreeSet<usize> = places.filter(|(_, op)| keep(op)).map(|it| it.0).collect();
+            (!kept.is_empty()).then(|| schedule.with_operations(&kept))
+        };
+        let end = self.end.map(|end| end + REMAINING_TIME);
+        match cut {
+            Cut::OtherOperations => only(&|op| self.operations.contains(op)),
+            Cut::LaterTime => Some(schedule.until(end?.min(schedule.time_limit))),
+            Cut::LaterOperations => only(&|op| Some(op.at) < end),
+            Cut::OtherKeys => {
+                let keys = |op: &Planned| workload.keys(&op.notation());
+                let cited: Vec<_> = self.operations.iter().flat_map(keys).collect();
+                only(&|op| keys(op).iter().any(|key| cited.contains(key)))
+            }
+            Cut::OtherClients => {
+                only(&|op| self.operations.iter().any(|it| it.thread == op.thread))
+            }
+        }
+    }
+}

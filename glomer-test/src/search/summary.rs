@@ -1,0 +1,510 @@
+//! Sums up the runs of a search: their failures, their evidence and their warnings.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::{self, Write};
+
+use super::coverage::Coverage;
+use crate::engine::Hits;
+use crate::engine::impact::{Awaited, FaultUse};
+use crate::explanation::incident::without_backtraces;
+use crate::faults::Faults;
+use crate::internal::{counted, listed, without_numbers};
+use crate::judge::ending::Ending;
+use crate::judge::finding::{Identity, Kind};
+use crate::judge::rules::{ErrorRule, Role};
+use crate::judge::{Inconclusive, Shortfall, Tally};
+use crate::results::tested::Tested;
+use crate::verdict::Validity;
+
+/// A search warns if at least one of this many runs showed nothing.
+const MANY_INCONCLUSIVE: u64 = 5;
+
+/// Maximum number of further seeds that are kept of runs that are alike.
+const OTHER_SEEDS: usize = 5;
+
+/// Maximum number of kinds of warnings.
+const MOST_WARNINGS: usize = 1_000;
+
+/// The judgements of all runs of a search.
+#[derive(Clone, Debug, Default)]
+pub struct Summary {
+    /// What decides the verdict.
+    pub tally: Tally,
+    /// What the faults struck.
+    pub hits: Hits,
+    /// The failed runs, by their kind of failure.
+    pub failures: BTreeMap<Identity, Repeated>,
+    /// The runs that their seeds may not repeat, with the reason.
+    pub unrepeatable: Option<Repeated>,
+    validities: [usize; 3],
+    inconclusive: BTreeMap<Inconclusive, InconclusiveRuns>,
+    operations: u64,
+    /// Number of operations with a result.
+    results: u64,
+    invariants: usize,
+    states: u64,
+    coverage: Coverage,
+    faults: BTreeMap<String, FaultUse>,
+    /// The faults from which the seeds draw.
+    offered: Vec<String>,
+    /// The faults that the user asked for only through a set.
+    of_set: BTreeSet<String>,
+    /// Whether a node sent a message to another one.
+    nodes_talked: bool,
+    role: Role,
+    /// Whether the search runs only a few of its seeds.
+    is_partial: bool,
+    /// Whether a run showed nothing in its final phase, which a longer recovery time may change.
+    lacks_recovery: bool,
+    /// Whether the runs have no probes.
+    lacks_probes: bool,
+    /// Warnings of the runs, by their common part.
+    warnings: BTreeMap<String, Repeated>,
+    /// What the valid runs would hide, by its kind.
+    caveats: BTreeMap<Identity, Repeated>,
+}
+
+/// The runs that are inconclusive for the same reason.
+#[derive(Clone, Debug)]
+struct InconclusiveRuns {
+    runs: u64,
+    /// The smallest of their seeds.
+    seed: u64,
+    /// The first reason of the run with that seed.
+    reason: String,
+    /// The range of the setting that causes such runs.
+    setting: (f64, f64),
+}
+
+/// Something that several runs had.
+#[derive(Clone, Debug, Default)]
+pub struct Repeated {
+    /// Number of the runs.
+    pub runs: u64,
+    /// The smallest of their seeds.
+    pub seed: u64,
+    /// The next few seeds.
+    pub others: BTreeSet<u64>,
+    /// The words of the run with the smallest seed.
+    pub text: String,
+}
+
+impl Repeated {
+    fn add(&mut self, seed: u64, text: String) {
+        if self.runs > 0 {
+            self.others.insert(seed.max(self.seed));
+        }
+        if self.others.len() > OTHER_SEEDS {
+            self.others.pop_last();
+        }
+        if self.runs == 0 || seed < self.seed {
+            (self.seed, self.text) = (seed, text);
+        }
+        self.runs += 1;
+    }
+}
+
+impl Summary {
+    /// Returns the summary of a search that need not reach these cases of `sometimes`.
+    pub fn allowing_unreached(cases: &[String]) -> Summary {
+        Summary {
+            coverage: Coverage::with_optional(cases),
+            ..Summary::default()
+        }
+    }
+
+    /// Returns the summary of a search that runs only a few of its seeds.
+    pub(crate) fn of_some_seeds() -> Summary {
+        Summary {
+            is_partial: true,
+            ..Summary::default()
+        }
+    }
+
+    /// Returns the summary of a single run.
+    pub fn of(tested: &Tested) -> Summary {
+        let mut summary = Summary::default();
+        summary.add(tested);
+        summary
+    }
+
+    /// Adds a run. Returns the number of runs that have failed in the same way, or 0 if it did not fail.
+    pub fn add(&mut self, tested: &Tested) -> u64 {
+        let (seed, run) = (tested.seed, &tested.run);
+        self.hits += tested.run.hits;
+        self.validities[tested.validity() as usize] += 1;
+        let (answers, rules) = (&tested.judged.answers, tested.rules());
+        self.tally
+            .add(seed, &tested.judged.judgement, answers, rules);
+        if let Some(why) = tested.judged.judgement.inconclusive {
+            self.add_inconclusive(tested, why);
+        }
+        self.operations += answers.operations;
+        self.lacks_probes = !tested.plan.has_probes();
+        self.results += answers.results;
+        self.invariants = run.checked_states.len();
+        self.states += tested.checked_states();
+        self.coverage.add(&tested.run);
+        self.role = rules.role;
+        self.nodes_talked |= tested.run.impact.nodes_talked;
+        let of_set = tested.plan.faults.iter().filter(|it| it.is_of_set());
+        self.of_set.extend(of_set.map(|it| it.name().to_owned()));
+        for fault in &run.impact.faults {
+            let all = self.faults.entry(fault.name.clone());
+            all.and_modify(|all| all.add(fault))
+                .or_insert_with(|| fault.clone());
+        }
+        let errors = tested.run.node_errors.causes.iter();
+        let errors = errors
+            .filter(|_| rules.errors == ErrorRule::Warn)
+            .map(|cause| {
+                format!(
+                    "{} reported an error: {}",
+                    cause.node,
+                    without_backtraces(&cause.sample)
+                )
+            });
+        let warnings = tested.results.warnings.iter().cloned().chain(errors);
+        // Checkers and nodes give their warnings as sentences.
+        count(
+            &mut self.warnings,
+            seed,
+            warnings.map(|it| (without_numbers(&it), it)),
+        );
+        count(&mut self.caveats, seed, tested.caveats());
+        if let Some(why) = run.timing.unrepeatable() {
+            self.unrepeatable
+                .get_or_insert_default()
+                .add(seed, why.to_owned());
+        }
+        let Some(failure) = tested.identity().filter(|_| tested.has_failed()) else {
+            return 0;
+        };
+        let alike: &mut Repeated = self.failures.entry(failure).or_default();
+        alike.add(seed, tested.main_failure());
+        alike.runs
+    }
+
+    fn add_inconclusive(&mut self, tested: &Tested, why: Inconclusive) {
+        let (seed, plan, answers) = (tested.seed, &tested.plan, &tested.judged.answers);
+        let setting = match why {
+            Inconclusive::NoData | Inconclusive::NoDependencies | Inconclusive::Undecided => {
+                answers.operations as f64
+            }
+            Inconclusive::Outage | Inconclusive::NoReply | Inconclusive::Refused => {
+                plan.latency.mean().as_millis() as f64
+            }
+        };
+        let all = self.inconclusive.entry(why).or_insert(InconclusiveRuns {
+            runs: 0,
+            seed,
+            reason: String::new(),
+            setting: (setting, setting),
+        });
+        self.lacks_recovery |= answers.lacks_final;
+        all.runs += 1;
+        if let Some(reason) = tested.reasons().next().filter(|_| seed <= all.seed) {
+            (all.seed, all.reason) = (seed, reason.headline().to_owned());
+        }
+        all.setting = (all.setting.0.min(setting), all.setting.1.max(setting));
+    }
+
+    /// Returns the summary of a search whose seeds draw from these faults.
+    #[must_use]
+    pub fn drawing(mut self, faults: &Faults) -> Summary {
+        self.offered = faults.iter().map(|it| it.name().to_owned()).collect();
+        self
+    }
+
+    /// Returns the number of runs.
+    pub fn total(&self) -> u64 {
+        self.tally.endings.iter().sum()
+    }
+
+    /// Returns the number of runs with this verdict.
+    pub(crate) fn count(&self, validity: Validity) -> usize {
+        self.validities[validity as usize]
+    }
+
+    fn inconclusive_runs(&self) -> u64 {
+        self.inconclusive.values().map(|it| it.runs).sum()
+    }
+
+    /// Returns the verdict on all runs, and why the search fails if none of its runs did.
+    pub fn verdict(&self) -> (Ending, Option<Shortfall>) {
+        let unreached = self.must_reach_cases().then(|| self.coverage.unreached());
+        self.tally.judge(unreached.unwrap_or_default())
+    }
+
+    /// Returns the verdict on all runs.
+    pub fn ending(&self) -> Ending {
+        self.verdict().0
+    }
+
+    /// Returns whether the runs must reach each case. A single run or a replay may leave one out.
+    fn must_reach_cases(&self) -> bool {
+        self.total() > 1 && self.role != Role::Replay && !self.is_partial
+    }
+
+    /// Returns one line that says what the runs examined.
+    pub fn evidence(&self) -> String {
+        let mut line = format!(
+            "{}: {}",
+            amount(self.total(), "run"),
+            amount(self.operations, "operation")
+        );
+        if self.results < self.operations {
+            let _ = write!(line, " ({} with a result)", grouped(self.results));
+        }
+        let struck = self.faults.values().filter(|fault| fault.struck);
+        let began: Vec<(&str, u64)> = struck
+            .filter_map(|it| Some((&*it.name, it.began?)))
+            .collect();
+        if !began.is_empty() {
+            let all = amount(began.iter().map(|(_, count)| count).sum(), "fault");
+            let kinds = began.iter().map(|(name, count)| match began.len() {
+                1 => (*name).to_owned(),
+                _ => format!("{} {name}", grouped(*count)),
+            });
+            let _ = write!(line, ", {all} ({})", kinds.collect::<Vec<_>>().join(", "));
+        }
+        if self.invariants > 0 {
+            let (states, invariants) = (
+                amount(self.states, "state"),
+                counted(self.invariants, "invariant"),
+            );
+            let _ = write!(line, ", {states} checked by {invariants}");
+        }
+        if self.inconclusive_runs() > 0 {
+            let _ = write!(
+                line,
+                "; {} showed nothing",
+                amount(self.inconclusive_runs(), "run")
+            );
+        }
+        if self.lacks_probes {
+            line.push_str("; no probes, so progress was not examined");
+        }
+        if let Some(needless) = self.needless_faults() {
+            let _ = write!(line, "; {needless}");
+        }
+        let idle = self
+            .faults
+            .values()
+            .filter(|it| !it.struck && !self.is_needless(it));
+        let idle = idle.filter(|it| self.of_set.contains(&it.name));
+        let idle: Vec<String> = idle.map(|it| format!("`{}`", it.name)).collect();
+        if !idle.is_empty() && self.role != Role::Replay {
+            let _ = write!(line, "; {} struck nothing", idle.join(", "));
+        }
+        let left_out = self
+            .offered
+            .iter()
+            .filter(|it| !self.faults.contains_key(*it));
+        let left_out: Vec<String> = left_out.map(|name| format!("`{name}`")).collect();
+        if !left_out.is_empty() && self.role != Role::Replay {
+            let _ = write!(line, "; no seed drew {}", left_out.join(", "));
+        }
+        line + &self.coverage.evidence()
+    }
+
+    /// Names the faults of the network if the nodes do not use it. Such nodes are immune to these faults.
+    pub fn needless_faults(&self) -> Option<String> {
+        let needless = self.faults.values().filter(|it| self.is_needless(it));
+        let names: Vec<String> = needless.map(|it| format!("`{}`", it.name)).collect();
+        let names: Vec<&str> = names.iter().map(String::as_str).collect();
+        (!names.is_empty()).then(|| {
+            let names: String = listed(&names);
+            format!("the nodes sent each other no message, so {names} had no effect")
+        })
+    }
+
+    fn is_needless(&self, fault: &FaultUse) -> bool {
+        // Who aims a fault at a node or at a type of messages expects messages.
+        let is_aimed: bool = fault.is_aimed || fault.awaits == Some(Awaited::OneMessage);
+        !self.nodes_talked && !fault.struck && fault.awaits_messages() && !is_aimed
+    }
+
+    /// Returns the warnings about the search as a whole: many runs showed nothing, or a fault did nothing.
+    pub fn warnings(&self) -> Vec<String> {
+        let idle = self.idle_faults().map(|fault| match fault.began {
+            Some(0) if fault.is_aimed => {
+                idle(fault) + "; check that a node has its state type and meets its condition, or raise the time limit"
+            }
+            Some(0) => idle(fault) + "; raise the time limit, or lower the nemesis interval",
+            _ => format!("{}, because {}", idle(fault), fault.why_idle()),
+        });
+        let all = self.many_inconclusive().into_iter().chain(idle);
+        all.chain(self.coverage.unknown_optional()).collect()
+    }
+
+    /// Returns the faults that the user asked for and that struck in no run. A schedule has its own, and a
+    /// set has done its job if one of its faults struck.
+    fn idle_faults(&self) -> impl Iterator<Item = &FaultUse> {
+        let is_of_set = |fault: &FaultUse| self.of_set.contains(&fault.name);
+        let set_struck: bool = self.faults.values().any(|it| it.struck && is_of_set(it));
+        let is_asked_for = move |fault: &&FaultUse| {
+            (self.role != Role::Replay || fault.began.is_none())
+                && !(set_struck && is_of_set(fault))
+        };
+        self.faults
+            .values()
+            .filter(is_asked_for)
+            .filter(|fault| !fault.struck && !self.is_needless(fault))
+    }
+
+    fn many_inconclusive(&self) -> Option<String> {
+        let (runs, total) = (self.inconclusive_runs(), self.total());
+        let (why, most) = self.inconclusive.iter().max_by_key(|(_, it)| it.runs)?;
+        let range = match most.setting {
+            (least, most) if least == most => least.to_string(),
+            (least, most) => format!("{least} to {most}"),
+        };
+        let remedy: &str = if self.lacks_recovery {
+            "raise the recovery time"
+        } else {
+            "raise the time limit, and set a higher rate"
+        };
+        let cause = match why {
+            Inconclusive::Outage if most.setting.1 == 0.0 || !self.nodes_talked => {
+                format!("faults kept operations from succeeding; {remedy}")
+            }
+            Inconclusive::Outage => format!(
+                "operations failed under faults, at a mean latency of {range} ms; set a lower latency, or {remedy}"
+            ),
+            Inconclusive::Undecided => format!("the checker could not decide: {}", most.reason),
+            Inconclusive::NoData | Inconclusive::NoDependencies => format!(
+                "too few operations ran ({range}): {}; raise the rate or the time limit",
+                most.reason
+            ),
+            Inconclusive::Refused if most.setting.1 == 0.0 => {
+                format!("nodes refused operations without a fault: {}", most.reason)
+            }
+            Inconclusive::NoReply if most.setting.1 == 0.0 => {
+                "operations failed without a fault and without latency; run that seed alone, and read the files in node-logs of its folder"
+                    .to_owned()
+            }
+            Inconclusive::NoReply | Inconclusive::Refused => format!(
+                "operations failed without a fault, at a mean latency of {range} ms; set a lower latency"
+            ),
+        };
+        (runs * MANY_INCONCLUSIVE >= total).then(|| match total {
+            1 => format!("the run showed nothing: {cause}"),
+            _ => format!(
+                "{runs} of {total} runs showed nothing. In {} of them, first with seed {}, {cause}",
+                most.runs, most.seed
+            ),
+        })
+    }
+
+    /// Returns the warnings of the single runs, the most frequent first, each with the number of its runs.
+    pub fn warnings_of_runs(&self) -> Vec<String> {
+        let line = |Repeated {
+                        runs, seed, text, ..
+                    }: &Repeated| {
+            format!(
+                "in {}, first with seed {seed}: {text}",
+                amount(*runs, "run")
+            )
+        };
+        let of_runs = by_frequency(&self.warnings).into_iter().map(line);
+        self.unreached_cases().into_iter().chain(of_runs).collect()
+    }
+
+    /// Returns the warning about cases that no run reached, unless they fail the search.
+    pub fn unreached_cases(&self) -> Option<String> {
+        Some(self.coverage.unreached())
+            .filter(|it| !it.is_empty() && !self.must_reach_cases())
+            .map(|it| Shortfall::Unreached(it).to_string())
+    }
+
+    /// Returns what the verdict would hide if it is valid.
+    pub fn caveat(&self) -> Option<String> {
+        // No other doubt may hide a stuck node.
+        let stuck = self.caveats.iter().filter(|(it, _)| it.kind == Kind::Stuck);
+        let stuck: Option<&Repeated> = stuck.map(|(_, it)| it).min_by_key(|it| it.seed);
+        if stuck.is_none() && self.many_inconclusive().is_some() {
+            return Some(format!(
+                "{} of {} runs showed nothing",
+                self.inconclusive_runs(),
+                self.total()
+            ));
+        }
+        let most_frequent = by_frequency(&self.caveats).first().copied();
+        let Some(Repeated {
+            runs, seed, text, ..
+        }) = stuck.or(most_frequent)
+        else {
+            let unrepeatable = self
+                .unrepeatable
+                .as_ref()
+                .filter(|_| self.role == Role::Search);
+            let idle = self.idle_faults().next().map(idle);
+            return idle
+                .or(unrepeatable.map(|it| format!("seed {} may not repeat its run", it.seed)));
+        };
+        Some(match self.total() {
+            1 => text.clone(),
+            total => format!("{text} (seed {seed}; {runs} of {total} runs are like it)"),
+        })
+    }
+
+    /// Shows the number of runs with each ending.
+    pub fn counts(&self) -> String {
+        let [valid, unknown, invalid, broken] = self.tally.endings;
+        format!("{valid} valid, {invalid} invalid, {unknown} unknown, {broken} not completed")
+    }
+}
+
+impl fmt::Display for Summary {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let runs = if self.total() == 1 { "run" } else { "runs" };
+        write!(f, "{} {runs}: {}", self.total(), self.counts())
+    }
+}
+
+/// Says that a fault did nothing.
+fn idle(fault: &FaultUse) -> String {
+    match fault.began {
+        Some(0) => format!("the fault `{}` never began", fault.name),
+        _ => format!("the fault `{}` had no effect", fault.name),
+    }
+}
+
+/// Counts the texts of a run, each kind once.
+fn count<K: Ord>(
+    all: &mut BTreeMap<K, Repeated>,
+    seed: u64,
+    texts: impl Iterator<Item = (K, String)>,
+) {
+    let mut kinds: BTreeMap<K, String> = BTreeMap::new();
+    for (kind, text) in texts {
+        kinds.entry(kind).or_insert(text);
+    }
+    for (kind, text) in kinds {
+        if all.len() < MOST_WARNINGS || all.contains_key(&kind) {
+            all.entry(kind).or_default().add(seed, text);
+        }
+    }
+}
+
+/// Sorts what runs had, the most frequent first.
+pub fn by_frequency<K>(all: &BTreeMap<K, Repeated>) -> Vec<&Repeated> {
+    let mut all: Vec<&Repeated> = all.values().collect();
+    all.sort_by_key(|&it| (Reverse(it.runs), it.seed, &it.text));
+    all
+}
+
+/// Returns a number of things: `18,204 operations`.
+fn amount(count: u64, singular: &str) -> String {
+    let plural = if count == 1 { "" } else { "s" };
+    format!("{} {singular}{plural}", grouped(count))
+}
+
+fn grouped(count: u64) -> String {
+    match count {
+        0..1_000 => count.to_string(),
+        _ => format!("{},{:03}", grouped(count / 1_000), count % 1_000),
+    }
+}
