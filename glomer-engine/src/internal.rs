@@ -1,9 +1,6 @@
 //! The items that the other crates of Glomer use. They are not part of the API, and may change in any
 //! version.
 
-pub use glomer_checkers_core::internal::*;
-pub use glomer_runtime::internal::*;
-
 pub use crate::faults::nemesis::separates;
 pub use crate::faults::nemesis::{Nemesis, NemesisOp};
 pub use crate::faults::replay::{ScheduleStrikes, replayed};

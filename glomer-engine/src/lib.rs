@@ -14,5 +14,3 @@ pub mod faults;
 pub mod internal;
 mod version;
 pub mod workloads;
-
-use glomer_checkers_core::{checker, edn, history, objects, verdict};

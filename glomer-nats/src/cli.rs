@@ -5,9 +5,9 @@ use std::process::ExitCode;
 
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 #[cfg(feature = "test")]
-use glomer_workbench::internal::{AnyWorkload, Workloads};
+use glomer_engine::internal::{AnyWorkload, Workloads};
 #[cfg(feature = "test")]
-use glomer_workbench::workloads::Workload;
+use glomer_engine::workloads::Workload;
 use tracing::level_filters::LevelFilter;
 use tracing_subscriber::filter::Targets;
 use tracing_subscriber::layer::SubscriberExt;

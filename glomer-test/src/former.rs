@@ -1,7 +1,8 @@
 //! Former names of functions, so that programs written for them still build.
 
+use glomer_checkers_core::verdict::Verdict;
+
 use crate::checks::verdicts::Verdicts;
-use crate::verdict::Verdict;
 
 impl Verdicts {
     /// Former name of [`by_importance`](Verdicts::by_importance).

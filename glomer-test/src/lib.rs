@@ -55,7 +55,6 @@ mod test;
 pub use glomer_checkers_core::{checker, edn, history, objects, verdict};
 #[doc(inline)]
 pub use glomer_engine::internal::drivers::Run;
-use glomer_engine::internal::{drivers, engine};
 #[doc(inline)]
 pub use glomer_engine::{faults, workloads};
 pub use results::Results;
@@ -67,21 +66,21 @@ pub use test::{Test, Tests};
 ///
 /// `Message` and `Error` come from the runtime, `Serialize` and `Deserialize` from serde.
 pub mod prelude {
-    pub use crate::checker::{
+    pub use glomer_checkers_core::checker::{
         ConsistencyModel, CounterOp, Effect, ListOp, Model, RegisterOp, SetOp, counter,
         linearizable, list_append, rw_register, sequentially_consistent, set_full, unique,
     };
     #[allow(deprecated)]
     #[doc(hidden)]
-    pub use crate::history::typed::History;
-    pub use crate::history::typed::{Operation, Outcome, TypedHistory};
-    pub use crate::verdict::{Reason, Validity, Verdict};
-    pub use crate::workloads::{
+    pub use glomer_checkers_core::history::typed::History;
+    pub use glomer_checkers_core::history::typed::{Operation, Outcome, TypedHistory};
+    pub use glomer_checkers_core::verdict::{Reason, Validity, Verdict};
+    pub use glomer_engine::workloads::{
         Client, Errors, FinalContext, FinalStep, OpContext, Setting, Workload,
     };
     #[allow(deprecated, reason = "programs may use the former names")]
     #[doc(hidden)]
-    pub use crate::workloads::{FinalTurn, Turn};
+    pub use glomer_engine::workloads::{FinalTurn, Turn};
     pub use glomer_runtime::{Error, Message};
     pub use serde::{Deserialize, Serialize};
 }

@@ -17,22 +17,24 @@ pub use glomer_runtime::log::{CaughtPanic, UnhandledError};
 pub use glomer_runtime::sim::{Crash, CrashCause};
 
 pub use crate::checks::verdicts::Verdicts;
+pub use crate::explanation::Explanation;
 #[doc(inline)]
-pub use crate::drivers::node_errors::{Cause, NodeErrors, OtherLines};
+pub use glomer_engine::internal::drivers::node_errors::{Cause, NodeErrors, OtherLines};
 #[doc(inline)]
-pub use crate::drivers::run::{Incident, Timing, Unsettled};
+pub use glomer_engine::internal::drivers::run::{Incident, Timing, Unsettled};
 #[doc(inline)]
-pub use crate::drivers::unhandled::ErrorEvent;
+pub use glomer_engine::internal::drivers::unhandled::ErrorEvent;
 #[doc(inline)]
-pub use crate::engine::Hits;
+pub use glomer_engine::internal::engine::Hits;
 #[doc(inline)]
-pub use crate::engine::epilogue::{Epilogue, Late, Stuck};
+pub use glomer_engine::internal::engine::epilogue::{Epilogue, Late, Stuck};
 #[doc(inline)]
-pub use crate::engine::journal::{
+pub use glomer_engine::internal::engine::journal::{
     Counts, CrashEvent, EventKind, Journal, MissingReply, NetEvent, TimerEvent,
 };
 #[doc(inline)]
-pub use crate::engine::problem::{FirstTurnFailure, NonReply, Problem, ProblemKind};
+pub use glomer_engine::internal::engine::problem::{
+    FirstTurnFailure, NonReply, Problem, ProblemKind,
+};
 #[doc(inline)]
-pub use crate::engine::wire::LineError;
-pub use crate::explanation::Explanation;
+pub use glomer_engine::internal::engine::wire::LineError;

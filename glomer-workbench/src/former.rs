@@ -4,8 +4,8 @@
 #[doc(hidden)]
 #[deprecated(note = "renamed to `workloads`")]
 pub mod workload {
-    pub use crate::internal::{AnyWorkload, Workloads};
-    pub use crate::workloads::*;
+    pub use glomer_engine::internal::{AnyWorkload, Workloads};
+    pub use glomer_engine::workloads::*;
 }
 
 /// Former module of faults, plans and schedules.
@@ -14,45 +14,51 @@ pub mod workload {
 pub mod run {
     /// Former name of [`faults`](crate::faults).
     pub mod nemesis {
-        pub use crate::faults::*;
+        pub use glomer_engine::faults::*;
     }
-    pub use crate::faults::{plan, schedule};
+    pub use glomer_engine::faults::{plan, schedule};
 
     #[doc(hidden)]
     pub mod clients {
-        pub use crate::engine::clients::*;
-        pub use crate::internal::request_error::RequestError as Failure;
+        pub use glomer_engine::internal::engine::clients::*;
+        pub use glomer_engine::internal::request_error::RequestError as Failure;
     }
     #[doc(hidden)]
     pub mod problem {
-        pub use crate::engine::problem::*;
-        pub use crate::internal::text::excerpt;
+        pub use glomer_engine::internal::engine::problem::*;
+        pub use glomer_engine::internal::text::excerpt;
     }
     #[doc(hidden)]
     #[cfg(feature = "command")]
     pub use crate::drivers::{process, progress, stderr};
     #[doc(hidden)]
-    pub use crate::internal::drivers::{self as drive, Run, Timing, node_errors};
+    pub use crate::internal::drivers as drive;
     #[doc(hidden)]
-    pub use crate::internal::engine::{self, journal, wire};
+    pub use glomer_engine::internal::drivers::{Run, Timing, node_errors};
     #[doc(hidden)]
-    pub use crate::internal::pace;
+    pub use glomer_engine::internal::engine::{self, journal, wire};
     #[doc(hidden)]
-    pub use crate::internal::threads;
+    pub use glomer_engine::internal::pace;
     #[doc(hidden)]
-    pub use crate::outcome::explanation::diagram;
+    pub use glomer_engine::internal::threads;
+    #[doc(hidden)]
+    pub use glomer_test::internal::explanation::diagram;
     #[doc(hidden)]
     #[cfg(feature = "command")]
-    pub use crate::outcome::search::difference;
+    pub use glomer_test::internal::search::difference;
 }
 
 #[doc(hidden)]
 #[cfg(feature = "command")]
 pub use crate::command::cli;
 #[doc(hidden)]
-pub use crate::outcome::{
-    checks::verdicts as checked, explanation as why, results, results::failures, search::shrink,
-};
-#[doc(hidden)]
 #[cfg(feature = "command")]
 pub use crate::report::store;
+#[doc(hidden)]
+pub use glomer_test::internal::checks::verdicts as checked;
+#[doc(hidden)]
+pub use glomer_test::internal::explanation as why;
+#[doc(hidden)]
+pub use glomer_test::internal::results::{self, failures};
+#[doc(hidden)]
+pub use glomer_test::internal::search::shrink;

@@ -32,7 +32,6 @@ mod report;
 pub use command::cli::Cli;
 pub use former::*;
 pub use glomer_checkers::history;
-use glomer_test::internal::{engine, outcome};
 #[doc(inline)]
 pub use glomer_test::{
     Results, Run, Shrunk, Test, Tested, Tests, checker, edn, faults, objects, record, replica,

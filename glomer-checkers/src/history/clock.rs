@@ -2,10 +2,9 @@
 
 use std::borrow::Cow;
 
+use glomer_checkers_core::edn::Edn;
 use jiff::Timestamp;
 use jiff::fmt::strtime::BrokenDownTime;
-
-use crate::edn::Edn;
 
 /// The nanoseconds of a second.
 pub(super) const SECOND: i64 = 1_000_000_000;

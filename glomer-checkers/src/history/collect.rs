@@ -1,15 +1,15 @@
 //! Collects the entries of a history, and puts them in order.
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::HistoryError;
+use glomer_checkers_core::internal::Excerpt;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::HistoryError;
 use super::clock::{Clock, time_text};
 use super::entry::{self, Op, OpType, Process};
 use super::order::{CLIENT, in_order};
 use super::origins::{Origins, Place};
 use super::pairing::{are_finished_transactions, ids_fit, ordered_by_time, paired, sort_by_time};
-use crate::edn::Edn;
-use crate::internal::Excerpt;
 
 /// The entries read so far.
 #[derive(Debug)]

@@ -1,10 +1,11 @@
 //! Reads an entry in the notation of Jepsen.
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::internal::Excerpt;
+
 use super::clock::Clock;
-pub(super) use super::{Op, OpType, Process};
-use crate::edn::Edn;
-use crate::internal::Excerpt;
-pub(super) use crate::internal::entries::*;
+pub(super) use glomer_checkers_core::history::{Op, OpType, Process};
+pub(super) use glomer_checkers_core::internal::entries::*;
 
 /// Reads an operation from its map, and returns which fields the map has.
 ///

@@ -5,9 +5,8 @@
 
 use std::collections::BTreeSet;
 
+use glomer_checkers_core::edn::Edn;
 use rustc_hash::FxHashMap;
-
-use crate::edn::Edn;
 
 use super::entry::{Op, OpType, Process};
 

@@ -4,10 +4,10 @@
 use std::ops::Range;
 use std::time::Duration;
 
+use glomer_checkers_core::history::typed::Moment;
 use glomer_checkers_core::internal::{Form, Part, Phrase};
 
 use super::entry::Op;
-use super::typed::Moment;
 
 /// A part of a sentence that refers to the history.
 #[derive(Clone, Copy)]

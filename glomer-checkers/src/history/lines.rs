@@ -2,10 +2,11 @@
 
 use std::io::{self, BufRead};
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::{History, Op};
+
 use super::collect::Collector;
 use super::origins::Place;
-use super::{History, Op};
-use crate::edn::Edn;
 
 /// Reads a history with one entry of EDN in each line. `each` sees each entry at once, and may shorten it.
 ///

@@ -1,7 +1,8 @@
 //! Reads operations in the logs of Jepsen: `history.txt`, `jepsen.log`, and copied terminal output.
 
+use glomer_checkers_core::edn::Edn;
+
 use super::entry::OpType;
-use crate::edn::Edn;
 
 /// The separators between the parts of an operation: tabs, or spaces in copied terminal output.
 const BLANK: [char; 2] = ['\t', ' '];

@@ -7,7 +7,7 @@
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::entry::{Op, OpType, Process};
-pub(super) use crate::internal::entries::CLIENT;
+pub(super) use glomer_checkers_core::internal::entries::CLIENT;
 
 /// An operation with the times or positions of its start and end.
 pub(super) struct Whole {

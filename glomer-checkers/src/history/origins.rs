@@ -2,10 +2,11 @@
 
 use std::fmt;
 
+use glomer_checkers_core::history::{History, HistoryError};
 use glomer_checkers_core::internal::{Form, Part, Phrase};
 
 use super::entry::{Op, Process};
-use super::{History, HistoryError, free_text};
+use super::free_text;
 
 /// The place of an entry in its file, from 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

@@ -1,10 +1,10 @@
 //! Finds the start of each end among the entries of a file.
 
+use glomer_checkers_core::edn::Edn;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::entry::{KEY, Op, OpType, Process, is_transaction};
 use super::order::Whole;
-use crate::edn::Edn;
 
 /// Returns whether the result of a function repeats its request.
 pub(super) fn repeats_request(f: &str) -> bool {

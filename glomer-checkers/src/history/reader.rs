@@ -1,11 +1,13 @@
 //! Reads histories in every known form.
 
-use std::fmt;
-use std::io;
 use std::path::Path;
+use std::{fmt, io};
 
-use super::History;
-use super::HistoryError;
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::{History, HistoryError};
+use glomer_checkers_core::input;
+use glomer_checkers_core::internal::entries::Parsers;
+
 use super::collect::Collector;
 use super::custom::{self, Named, Survey};
 use super::entry::{OpType, is_transaction, plain_name};
@@ -13,9 +15,6 @@ use super::origins::Place;
 use super::recording::Recording;
 use super::source::Source;
 use super::{etcd, log};
-use crate::edn::Edn;
-use crate::input;
-use crate::internal::entries::Parsers;
 
 /// The maximum number of lines before the first operation of a log of Jepsen.
 const LOG_HEAD: usize = 10_000;

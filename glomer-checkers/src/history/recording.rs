@@ -2,19 +2,18 @@
 
 use std::cell::OnceCell;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::{History, HistoryError};
 use glomer_checkers_core::internal::ReasonExt;
+use glomer_checkers_core::verdict::{Reason, Validity};
 use rustc_hash::FxHashSet;
 
-use super::History;
-use super::HistoryError;
 use super::collect::Collected;
 use super::custom::{self, Log, Named, Strict, Survey};
 use super::entry::{KEY, LITERAL, OpType, Process};
 use super::order::CLIENT;
 use super::origins::{Origins, Style, Terms};
 use super::source::{LeftOut, Source};
-use crate::edn::Edn;
-use crate::verdict::{Reason, Validity};
 
 /// A history from a file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

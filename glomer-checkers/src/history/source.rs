@@ -3,13 +3,13 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::HistoryError;
+use glomer_checkers_core::internal::Items;
 use serde_json::value::RawValue;
 
-use super::HistoryError;
 use super::origins::Place;
 use super::table::Table;
-use crate::edn::Edn;
-use crate::internal::Items;
 
 /// A text with entries.
 pub(super) struct Source<'a> {

@@ -3,9 +3,8 @@
 use std::borrow::Cow;
 
 use csv::{ReaderBuilder, StringRecord};
-
-use super::HistoryError;
-use crate::edn::Edn;
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::HistoryError;
 
 const SEPARATORS: [u8; 4] = *b",;\t|";
 

@@ -18,10 +18,9 @@ use std::fs::File;
 use std::io::{self, BufRead, BufReader};
 use std::path::Path;
 
+use glomer_checkers_core::edn::Edn;
 use glomer_runtime::log::CaughtPanic;
 use memchr::{memchr, memchr_iter, memmem, memrchr_iter};
-
-use crate::edn::Edn;
 
 /// Start of a line that reports an error.
 const MARK: &str = "glomer error: ";

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
+use glomer_checkers_core::history::{History, Op, OpType};
 use glomer_runtime::sim::{Chooser, Chosen};
 use hdrhistogram::Histogram;
 use serde::{Deserialize, Serialize};
@@ -16,7 +17,6 @@ use crate::engine::journal::Journal;
 use crate::engine::problem::{Problem, ProblemKind};
 use crate::engine::{Engine, Hits};
 use crate::faults::schedule::Schedule;
-use crate::history::{History, Op, OpType};
 
 /// The record of a run.
 pub struct Run {

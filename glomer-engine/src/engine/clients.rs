@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::time::Duration;
 
+use glomer_checkers_core::edn::Edn;
 use glomer_runtime::sim::{Address, Network, Role};
 use rustc_hash::{FxHashMap, FxHashSet};
 use serde_json::Value;
 
-use crate::edn::Edn;
 use crate::workloads::text::json_text;
 
 /// The purpose of a client. A number stands for a node or a thread.

@@ -1,9 +1,8 @@
 //! The record of the experiment that ends a run.
 
+use glomer_checkers_core::history::History;
+use glomer_checkers_core::verdict::Verdict;
 use serde::{Deserialize, Serialize};
-
-use crate::history::History;
-use crate::verdict::Verdict;
 
 /// What happened after the *cut*, at which a run's history and figures end. On a calm network, clients
 /// repeat the final reads that lack something, and then probe each node.

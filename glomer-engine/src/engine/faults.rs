@@ -2,15 +2,15 @@
 
 use std::time::Duration;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::{Op, OpType, Process};
 use glomer_runtime::sim::{Handling, Health, Host, Latency};
 
 use super::{Action, Engine, NodeState, Phase, nanos};
-use crate::edn::Edn;
 use crate::faults::effect::noted_value;
 use crate::faults::period::{Change, Condition, FaultPeriod, stop_active};
 use crate::faults::plan::Plan;
 use crate::faults::{Effect, NemesisOp};
-use crate::history::{Op, OpType, Process};
 
 /// The state of the links to a node.
 #[derive(Clone, Debug, PartialEq)]

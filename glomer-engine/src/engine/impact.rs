@@ -394,10 +394,11 @@ impl Run {
 
 #[cfg(test)]
 mod tests {
+    use glomer_checkers_core::history::History;
+
     use super::*;
     use crate::engine::journal::Journal;
     use crate::faults::{Partition, Slow};
-    use crate::history::History;
     use crate::workloads::Echo;
 
     #[test]

@@ -11,12 +11,12 @@ use std::io;
 use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::{Arc, OnceLock};
 
+use glomer_checkers_core::verdict::Verdict;
 use glomer_runtime::driver::is_client;
 use glomer_runtime::sim::{Crash, Dropped};
 use serde::{Deserialize, Serialize};
 
 use crate::faults::period::FaultPeriod;
-use crate::verdict::Verdict;
 
 /// What happened to a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,7 +1,8 @@
 //! Limits on the memory that the messages of nodes can fill. docs/reference/limits.md lists them.
 
+use glomer_checkers_core::edn::Edn;
+
 use super::problem::{Problem, ProblemKind};
-use crate::edn::Edn;
 
 /// The share of a node in the [`memory_limit`], in bytes.
 pub const PER_NODE: usize = 2 << 20;

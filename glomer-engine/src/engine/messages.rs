@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use glomer_checkers_core::edn::Edn;
 use glomer_runtime::Rng;
 use glomer_runtime::sim::{Address, Fate, Passage, Role};
 use serde_json::json;
@@ -12,9 +13,7 @@ use super::foreign::foreign_kind;
 use super::journal::{EventKind, MissingReply};
 use super::limits::PER_MESSAGE;
 use super::problem::{NonReply, ProblemKind};
-use super::wire;
-use super::{Action, Engine, NodeState, Phase, nanos};
-use crate::edn::Edn;
+use super::{Action, Engine, NodeState, Phase, nanos, wire};
 use crate::workloads::client::ClientRequest;
 use crate::workloads::received::{ReceivedReply, is_error};
 use crate::workloads::run::SetUp;

@@ -39,6 +39,9 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::typed::Moment;
+use glomer_checkers_core::history::{History, Op};
 use glomer_runtime::Rng;
 use glomer_runtime::sim::service::{self, Service};
 use glomer_runtime::sim::{Address, Held, Network, Role};
@@ -48,21 +51,17 @@ use self::clients::Clients;
 use self::epilogue::Epilogue;
 use self::impact::Impact;
 use self::inboxes::Inboxes;
-use self::journal::Journal;
-use self::journal::{NetEvent, StoredEvents};
+use self::journal::{Journal, NetEvent, StoredEvents};
 use self::limits::Allowance;
 use self::probes::{Probing, Step};
 use self::problem::{Problem, ProblemKind};
 use self::storm::MessageCount;
 use self::unread::UnreadNodes;
-use crate::edn::Edn;
 use crate::faults::grudge::Grudge;
 use crate::faults::pace::Pace;
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
 use crate::faults::{Duplicate, Fault, LinkKind, Loss, MessageChange, Nemesis, NemesisOp};
-use crate::history::typed::Moment;
-use crate::history::{History, Op};
 use crate::workloads::run::{FinalChoice, Invocation, WorkloadRun};
 use crate::workloads::text::excerpt;
 use crate::workloads::threads::Threads;
@@ -117,7 +116,8 @@ pub fn bytes(value: &Edn) -> usize {
 
 /// Cuts off a long result.
 pub fn shorten(op: &mut Op) {
-    if op.kind != crate::history::OpType::Invoke && bytes(&op.value) > EXCERPT_BYTES {
+    if op.kind != glomer_checkers_core::history::OpType::Invoke && bytes(&op.value) > EXCERPT_BYTES
+    {
         let shown = excerpt(op.value.to_string().as_bytes());
         op.value = Edn::Tagged("glomer/cut".to_owned(), Box::new(shown.into()));
     }

@@ -2,12 +2,13 @@
 
 use std::time::Duration;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::typed::Moment;
+use glomer_checkers_core::history::{Op, OpType, Process};
+
 use super::clients::Owner;
 use super::problem::Problem;
 use super::{Engine, InvokedOp, Phase, ThreadClient, bytes, nanos, shorten};
-use crate::edn::Edn;
-use crate::history::typed::Moment;
-use crate::history::{Op, OpType, Process};
 use crate::workloads::Notation;
 use crate::workloads::answer::{Answer, WITHOUT_REQUEST};
 use crate::workloads::received::{MalformedReply, ReceivedReply};

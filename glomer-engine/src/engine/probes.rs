@@ -5,14 +5,14 @@
 
 use std::time::Duration;
 
+use glomer_checkers_core::history::OpType;
+use glomer_checkers_core::verdict::{Validity, Verdict};
 use glomer_runtime::Rng;
 use glomer_runtime::sim::{Address, Role};
 
 use super::epilogue::{Late, Stuck};
 use super::problem::Problem;
 use super::{Engine, Phase, nanos};
-use crate::history::OpType;
-use crate::verdict::{Validity, Verdict};
 use crate::workloads::answer::Answer;
 use crate::workloads::{Asks, Unseen};
 

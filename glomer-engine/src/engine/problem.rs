@@ -4,8 +4,9 @@ use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use glomer_checkers_core::edn::Edn;
+
 use super::wire::LineError;
-use crate::edn::Edn;
 use crate::workloads::text::excerpt;
 
 /// Returns the current directory of processes in real time: the temporary directory, as under

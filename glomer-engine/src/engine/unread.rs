@@ -9,11 +9,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use glomer_checkers_core::edn::Edn;
 use glomer_runtime::sim::{Address, Delivery, Role};
 
 use super::wire::Header;
 use super::{Engine, Phase};
-use crate::edn::Edn;
 
 /// The field of `init_ok` with which a node says that it holds its messages until the others run.
 const HOLDS: &str = "holds_messages";

@@ -2,6 +2,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 
+use glomer_checkers_core::edn::Edn;
 use glomer_runtime::Rng;
 use glomer_runtime::sim::Host;
 
@@ -9,7 +10,6 @@ use super::grudge::Grudge;
 use super::plan::Plan;
 use super::schedule::HOLD_ONE;
 use super::{Effect, Fault, Hold, Kill, Needs, Partition, Pause, Strike};
-use crate::edn::Edn;
 
 /// A fault that strikes a node because of its state, such as the leader. It needs a `Test`.
 ///

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use glomer_checkers_core::edn::Edn;
 use glomer_runtime::sim::{Chooser, Chosen};
 
 use super::plan::Plan;
 use super::schedule::{CHOICE, Meaning, PlannedFault, Schedule};
-use crate::edn::Edn;
 
 impl Plan {
     /// Returns the source of the nodes' options. The values of the plan override those of its schedule.

@@ -1,8 +1,8 @@
+use glomer_checkers_core::edn::Edn;
 use glomer_runtime::Rng;
 
 use super::plan::Plan;
 use super::{Effect, Fault, Strike};
-use crate::edn::Edn;
 
 /// Default probability that a message arrives twice.
 const DEFAULT_PROBABILITY: f64 = 0.5;

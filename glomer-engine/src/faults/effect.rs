@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
+use glomer_checkers_core::edn::Edn;
 use glomer_runtime::sim::{Health, Latency};
 
 use super::grudge::{self, Grudge};
-use crate::edn::Edn;
 
 /// The nodes that a fault can strike. Each variant includes the ones before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

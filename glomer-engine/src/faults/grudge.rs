@@ -2,9 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use glomer_checkers_core::edn::Edn;
 use glomer_runtime::Rng;
-
-use crate::edn::Edn;
 
 /// For each node, the nodes whose messages it drops. Nodes are numbers.
 pub type Grudge = BTreeMap<usize, BTreeSet<usize>>;

@@ -1,8 +1,8 @@
+use glomer_checkers_core::edn::Edn;
 use glomer_runtime::Rng;
 
 use super::plan::Plan;
 use super::{Effect, Fault, Needs, Strike};
-use crate::edn::Edn;
 
 /// Probability that a message gets a copy.
 const PROBABILITY: f64 = 0.5;

@@ -227,11 +227,13 @@ pub fn separates(grudge: &super::grudge::Grudge, nodes: usize) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use std::collections::{BTreeMap, BTreeSet};
+
+    use glomer_checkers_core::edn::Edn;
+
     use super::*;
-    use crate::edn::Edn;
     use crate::faults::{Faults, Kill, Loss, OneWayPartition, Partition, Pause, Skew, Slow};
     use crate::workloads::Echo;
-    use std::collections::{BTreeMap, BTreeSet};
 
     type Struck = (Duration, String, Strike);
 

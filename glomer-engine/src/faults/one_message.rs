@@ -1,11 +1,11 @@
 use std::time::Duration;
 
+use glomer_checkers_core::edn::Edn;
 use glomer_runtime::Rng;
 use glomer_runtime::sim::Handling;
 
 use super::plan::Plan;
 use super::{Effect, Fault, Strike};
-use crate::edn::Edn;
 
 const DROP: &str = "drop-next";
 const DELAY: &str = "delay-next";

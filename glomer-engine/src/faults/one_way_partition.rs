@@ -1,11 +1,11 @@
 use std::collections::BTreeSet;
 
+use glomer_checkers_core::edn::Edn;
 use glomer_runtime::Rng;
 
 use super::grudge::Grudge;
 use super::plan::Plan;
 use super::{Effect, Fault, Strike, Target};
-use crate::edn::Edn;
 
 /// Cuts off some nodes in one direction: they do not receive the messages of the others, or the
 /// others do not receive theirs. The other direction works, so that the two sides disagree about

@@ -1,11 +1,11 @@
 use std::collections::BTreeSet;
 
+use glomer_checkers_core::edn::Edn;
 use glomer_runtime::Rng;
 
 use super::grudge::Split;
 use super::plan::Plan;
 use super::{Effect, Fault, Strike};
-use crate::edn::Edn;
 
 /// Partitions the network: one node is alone, a minority is cut off, or each node reaches a
 /// majority of its own.

@@ -1,10 +1,10 @@
 //! The record of a fault: when it was active, and what it changed.
 
+use glomer_checkers_core::edn::Edn;
 use serde::{Deserialize, Serialize};
 
 use super::Effect;
 use super::grudge::Grudge;
-use crate::edn::Edn;
 
 /// A fault, from the operation that began it to the one that ended it. Times are in ns, as in the history.
 #[derive(Clone, Debug, Default, PartialEq)]

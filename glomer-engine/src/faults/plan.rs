@@ -5,13 +5,13 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+use glomer_checkers_core::edn::Edn;
 use glomer_runtime::Rng;
 use glomer_runtime::sim::{Delivery, Host, Latency};
 
 use super::effect::{Effect, Needs};
 use super::schedule::Schedule;
 use super::target::Target;
-use crate::edn::Edn;
 use crate::workloads::{AnyWorkload, Asks, Setting, Workload};
 
 /// Maelstrom's recovery time.

@@ -52,6 +52,8 @@ use std::io::{self, Write};
 use std::ops::Range;
 use std::time::Duration;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::{Op, OpType, Process};
 use glomer_checkers_core::internal::counted;
 use glomer_runtime::sim::{Health, Latency};
 use serde::{Deserialize, Serialize};
@@ -60,9 +62,7 @@ use super::OneMessage;
 use super::effect::Effect;
 use super::grudge::Grudge;
 use super::limits::{self, MOST_SLOW};
-use crate::edn::Edn;
 use crate::faults::schedule::edits::ScheduleExt;
-use crate::history::{Op, OpType, Process};
 use crate::version;
 use crate::workloads::{AnyWorkload, Notation};
 
@@ -627,9 +627,9 @@ mod maybe_seconds {
 
 /// A value as EDN text.
 mod edn {
+    use glomer_checkers_core::edn::Edn;
     use serde::{Deserialize, Deserializer, Serializer, de};
 
-    use crate::edn::Edn;
     use crate::workloads::text::excerpt;
 
     pub(super) fn serialize<S: Serializer>(value: &Edn, output: S) -> Result<S::Ok, S::Error> {
@@ -652,9 +652,8 @@ mod edn {
 mod named_edn {
     use std::collections::BTreeMap;
 
+    use glomer_checkers_core::edn::Edn;
     use serde::{Deserialize, Deserializer, Serializer};
-
-    use crate::edn::Edn;
 
     pub(super) fn serialize<S: Serializer>(
         values: &[(String, Edn)],

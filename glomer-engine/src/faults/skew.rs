@@ -1,10 +1,10 @@
 use std::time::Duration;
 
+use glomer_checkers_core::edn::Edn;
 use glomer_runtime::Rng;
 
 use super::plan::Plan;
 use super::{Effect, Fault, Needs, Strike, Target};
-use crate::edn::Edn;
 
 /// Range of the factor by which a fast clock is too fast, or a slow one too slow.
 const FACTOR: [f64; 2] = [1.1, 3.0];

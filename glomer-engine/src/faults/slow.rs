@@ -1,11 +1,11 @@
 use std::time::Duration;
 
+use glomer_checkers_core::edn::Edn;
 use glomer_runtime::Rng;
 use glomer_runtime::sim::Latency;
 
 use super::plan::Plan;
 use super::{Effect, Fault, Strike};
-use crate::edn::Edn;
 
 /// Factor by which the latency grows, as in Maelstrom's `slow!`.
 const FACTOR: f64 = 10.0;

@@ -1,9 +1,9 @@
 //! The number of nodes that a fault strikes.
 
+use glomer_checkers_core::edn::Edn;
 use glomer_runtime::Rng;
 
 use super::grudge::{majority, minority_third};
-use crate::edn::Edn;
 
 /// The groups of nodes that a fault chooses from, as in `jepsen.nemesis.combined`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,11 +1,11 @@
 //! The operations of counters and grow-only sets: add an element, and read the whole value.
 
+use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::internal::objects::AddOrRead;
 use glomer_runtime::Error;
 use serde_json::json;
 
 use super::{Client, Errors, ReplyForm, take};
-use crate::edn::Edn;
 
 const ADD_OK: ReplyForm = ReplyForm {
     kind: "add_ok",

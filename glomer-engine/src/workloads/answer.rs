@@ -1,7 +1,7 @@
 //! What a client got for an operation, as its completion in the history says it.
 
-use crate::edn::Edn;
-use crate::history::{Op, OpType};
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::{Op, OpType};
 
 /// The key of a completion that has the name of its error, if `:error` is only a text.
 pub(super) const ERROR_NAME: &str = "error-name";
@@ -106,8 +106,9 @@ fn name_in_earlier_versions(text: &str) -> Option<&str> {
 
 #[cfg(test)]
 mod tests {
+    use glomer_checkers_core::history::Process;
+
     use super::*;
-    use crate::history::Process;
     use crate::workloads::Errors;
     use crate::workloads::request_error::RequestError;
 

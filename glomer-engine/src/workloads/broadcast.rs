@@ -1,7 +1,10 @@
 //! `broadcast`: every value must reach every node.
 
-use glomer_checkers_core::internal::objects::BroadcastOp as Op;
-use glomer_checkers_core::internal::{SetOnlooker, objects, set_full};
+use glomer_checkers_core::checker::Onlooker;
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::internal::objects::{self, BroadcastOp as Op};
+use glomer_checkers_core::internal::{SetOnlooker, set_full};
+use glomer_checkers_core::verdict::Verdict;
 use glomer_runtime::Error;
 use serde_json::json;
 
@@ -12,9 +15,6 @@ use super::{
     Client, Errors, FinalContext, FinalStep, OpContext, Operation, ReplyForm, Setting, Shape,
     TypedHistory, Workload, take,
 };
-use crate::checker::Onlooker;
-use crate::edn::Edn;
-use crate::verdict::Verdict;
 
 const TOPOLOGY_OK: ReplyForm = ReplyForm {
     kind: "topology_ok",

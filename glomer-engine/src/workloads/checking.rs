@@ -1,12 +1,12 @@
 //! Keeps the operations of a run for its checker, which gives a verdict at the cut, and again after it.
 
+use glomer_checkers_core::checker::Onlooker;
+use glomer_checkers_core::history::typed::{Moment, Operation, TypedHistory};
 use glomer_checkers_core::internal::{Cast, TypedHistoryExt};
+use glomer_checkers_core::verdict::Verdict;
 
 use super::cast::SettingExt;
 use super::{Setting, Workload};
-use crate::checker::Onlooker;
-use crate::history::typed::{Moment, Operation, TypedHistory};
-use crate::verdict::Verdict;
 
 type Ended<W> = Operation<<W as Workload>::Op, <W as Workload>::Output>;
 

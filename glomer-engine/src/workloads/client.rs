@@ -7,6 +7,7 @@ use std::pin::Pin;
 use std::rc::Rc;
 use std::task::{Context, Poll, Waker};
 
+use glomer_checkers_core::edn::Edn;
 use glomer_runtime::{Error, Message, client};
 use rustc_hash::{FxHashMap, FxHashSet};
 use serde::Serialize;
@@ -17,7 +18,6 @@ use super::received::{MalformedReply, ReceivedReply};
 use super::reply_form::ReplyForm;
 use super::request_error::RequestError;
 use super::text::json_text;
-use crate::edn::Edn;
 
 /// A client on the network. It sends requests to nodes and waits for their replies.
 ///

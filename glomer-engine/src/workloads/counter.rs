@@ -1,7 +1,8 @@
 //! `g-counter` and `pn-counter`: counters whose final value must be the same on all nodes.
 
-use glomer_checkers_core::internal::objects;
-use glomer_checkers_core::internal::objects::AddOrRead;
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::internal::objects::{self, AddOrRead};
+use glomer_checkers_core::verdict::Verdict;
 use glomer_runtime::{Error, Rng};
 
 use super::add_or_read::{errors, perform};
@@ -10,8 +11,6 @@ use super::{
     Client, Errors, FinalContext, FinalStep, OpContext, ReplyForm, Setting, Shape, TypedHistory,
     Workload,
 };
-use crate::edn::Edn;
-use crate::verdict::Verdict;
 
 const READ_OK: ReplyForm = ReplyForm {
     kind: "read_ok",

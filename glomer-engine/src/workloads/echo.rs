@@ -1,13 +1,13 @@
 //! `echo`: nodes send back the values that they receive.
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::typed::{Operation, Outcome};
 use glomer_checkers_core::internal::{Excerpt, ReasonExt};
+use glomer_checkers_core::verdict::{Reason, Verdict};
 use glomer_runtime::Error;
 use serde_json::json;
 
 use super::{Client, Notation, NotedOp, OpContext, ReplyForm, Shape, TypedHistory, Workload};
-use crate::edn::Edn;
-use crate::history::typed::{Operation, Outcome};
-use crate::verdict::{Reason, Verdict};
 
 const ECHO_OK: ReplyForm = ReplyForm {
     kind: "echo_ok",

@@ -4,18 +4,18 @@ use std::any::Any;
 use std::fmt;
 use std::sync::Arc;
 
+use glomer_checkers_core::checker::Availability;
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::typed::TypedHistory;
+use glomer_checkers_core::history::{History, Op};
 use glomer_checkers_core::internal::{TypedHistoryExt, objects};
+use glomer_checkers_core::verdict::Verdict;
 
 use super::answer::Answer;
 use super::cast::SettingExt;
 use super::recheck::{Recheck, TypedRecheck};
 use super::run::{TypedRun, WorkloadRun};
 use super::{Notation, NotedOp, Setting, Workload};
-use crate::checker::Availability;
-use crate::edn::Edn;
-use crate::history::typed::TypedHistory;
-use crate::history::{History, Op};
-use crate::verdict::Verdict;
 
 /// A workload of any type.
 #[derive(Clone)]

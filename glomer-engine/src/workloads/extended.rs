@@ -2,7 +2,12 @@
 
 use std::time::Duration;
 
+use glomer_checkers_core::checker::Availability;
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::typed::{Operation, Outcome, TypedHistory};
+use glomer_checkers_core::history::{History, Op as Entry};
 use glomer_checkers_core::internal::{Cast, TypedHistoryExt};
+use glomer_checkers_core::verdict::{Validity, Verdict};
 use glomer_runtime::{Error, Rng};
 
 use super::cast::SettingExt;
@@ -10,11 +15,6 @@ use super::{
     Client, Errors, FinalContext, FinalStep, Notation, NotedOp, NotedOutput, OpContext, Readback,
     Setting, Stage, Threads, Unseen, Workload,
 };
-use crate::checker::Availability;
-use crate::edn::Edn;
-use crate::history::typed::{Operation, Outcome, TypedHistory};
-use crate::history::{History, Op as Entry};
-use crate::verdict::{Validity, Verdict};
 
 /// The key that marks the added operations in histories and schedules.
 const ADDED: &str = "added";

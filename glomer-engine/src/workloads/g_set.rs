@@ -1,7 +1,10 @@
 //! `g-set`: a set that only grows.
 
-use glomer_checkers_core::internal::objects::AddOrRead;
-use glomer_checkers_core::internal::{SetOnlooker, objects, set_full};
+use glomer_checkers_core::checker::Onlooker;
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::internal::objects::{self, AddOrRead};
+use glomer_checkers_core::internal::{SetOnlooker, set_full};
+use glomer_checkers_core::verdict::Verdict;
 use glomer_runtime::Error;
 
 use super::add_or_read::{errors, perform};
@@ -11,9 +14,6 @@ use super::{
     Client, Errors, FinalContext, FinalStep, OpContext, Operation, ReplyForm, Setting, Shape,
     TypedHistory, Workload,
 };
-use crate::checker::Onlooker;
-use crate::edn::Edn;
-use crate::verdict::Verdict;
 
 const READ_OK: ReplyForm = ReplyForm {
     kind: "read_ok",

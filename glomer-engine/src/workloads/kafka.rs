@@ -16,8 +16,10 @@ mod readback;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
-use glomer_checkers_core::internal::objects;
-use glomer_checkers_core::internal::objects::{LogsOp as Op, LogsOutput as Output};
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::typed::{Operation, Outcome};
+use glomer_checkers_core::internal::objects::{self, LogsOp as Op, LogsOutput as Output};
+use glomer_checkers_core::verdict::Verdict;
 use glomer_runtime::{Error, Rng};
 use serde_json::json;
 
@@ -28,9 +30,6 @@ use super::{
     Client, Errors, FinalContext, FinalStep, OpContext, Readback, ReplyForm, Setting, Shape,
     TypedHistory, Workload, take,
 };
-use crate::edn::Edn;
-use crate::history::typed::{Operation, Outcome};
-use crate::verdict::Verdict;
 
 const SEND_OK: ReplyForm = ReplyForm {
     kind: "send_ok",

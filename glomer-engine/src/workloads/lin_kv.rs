@@ -3,6 +3,9 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::objects::{self, Function, KeyedOp as Op, KeyedOutput};
+use glomer_checkers_core::verdict::Verdict;
 use glomer_runtime::{Error, Rng};
 use serde_json::json;
 
@@ -12,9 +15,6 @@ use super::{
     Client, Errors, OpContext, Operation, ReplyForm, Setting, Shape, Threads, TypedHistory,
     Workload, take,
 };
-use crate::edn::Edn;
-use crate::objects::{self, Function, KeyedOp as Op, KeyedOutput};
-use crate::verdict::Verdict;
 
 const READ_OK: ReplyForm = ReplyForm {
     kind: "read_ok",

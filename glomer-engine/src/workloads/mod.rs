@@ -75,7 +75,7 @@
 //!
 //! [`Workload::check`] reads the [`TypedHistory`] of a run, which holds operations and results in the
 //! workload's own types, and returns a [`Verdict`]. The checkers of Maelstrom's workloads are in
-//! [`checker`](crate::checker), for use in other workloads.
+//! [`checker`](glomer_checkers_core::checker), for use in other workloads.
 //!
 //! # What errors mean
 //!
@@ -127,16 +127,15 @@ use std::fmt::{self, Debug};
 use std::future::Future;
 use std::time::Duration;
 
+use glomer_checkers_core::checker::{Availability, ConsistencyModel, Onlooker};
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::typed::{Operation, TypedHistory};
+use glomer_checkers_core::verdict::Verdict;
 use glomer_runtime::{Error, Rng};
 
 use self::link_kind::LinkKind;
-use crate::checker::{Availability, ConsistencyModel, Onlooker};
-use crate::edn::Edn;
-use crate::history::typed::{Operation, TypedHistory};
-use crate::verdict::Verdict;
 
 pub use self::threads::Threads;
-pub use crate::history::notation::{Notation, NotedOp, NotedOutput};
 pub use broadcast::Broadcast;
 pub use client::Client;
 pub use counter::{GCounter, PnCounter};
@@ -144,6 +143,7 @@ pub use echo::{Echo, EchoOp};
 pub use erased::AnyWorkload;
 pub use extended::{Either, Extended};
 pub use g_set::GSet;
+pub use glomer_checkers_core::history::notation::{Notation, NotedOp, NotedOutput};
 pub use kafka::{Kafka, KafkaConsumer};
 pub use lin_kv::LinKv;
 #[doc(hidden)]
@@ -273,7 +273,7 @@ pub trait Workload: Clone + Send + Sync + Sized + 'static {
     }
 
     /// Returns the fraction of operations that must succeed, unless the user sets one. Default:
-    /// none. See [`availability`](crate::checker::availability).
+    /// none. See [`availability`](glomer_checkers_core::checker::availability).
     fn availability(&self) -> Option<Availability> {
         None
     }

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use glomer_checkers_core::edn::Edn;
+
 use super::Setting;
 use super::unique_numbers::UniqueNumbers;
-use crate::edn::Edn;
 
 /// Follows the operations of a run until its first probe. `F` is a kind of operation.
 #[derive(Clone, Debug)]

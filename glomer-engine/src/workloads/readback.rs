@@ -5,7 +5,7 @@ mod sets;
 
 pub(super) use self::counters::CounterReads;
 pub(super) use self::sets::SetReads;
-use crate::history::typed::Operation;
+use glomer_checkers_core::history::typed::Operation;
 
 /// What a run asks the nodes after the cut.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

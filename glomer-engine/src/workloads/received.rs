@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
+use glomer_checkers_core::edn::Edn;
+
 use super::request_error::RequestError;
-use crate::edn::Edn;
 
 /// A malformed reply.
 #[derive(Clone, Debug)]

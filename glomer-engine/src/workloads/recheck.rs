@@ -2,11 +2,12 @@
 
 use std::collections::HashMap;
 
+use glomer_checkers_core::history::typed::Operation;
+use glomer_checkers_core::history::{Op, OpType, Process};
+use glomer_checkers_core::verdict::Verdict;
+
 use super::checking::Checking;
 use super::{Setting, Workload};
-use crate::history::typed::Operation;
-use crate::history::{Op, OpType, Process};
-use crate::verdict::Verdict;
 
 /// The checker of a workload of any type.
 pub trait Recheck {

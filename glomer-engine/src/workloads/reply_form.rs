@@ -4,7 +4,7 @@
 //! workloads): the right type, every field, and no other field. A reply of another form leaves the
 //! outcome of the operation unknown.
 
-use crate::edn::Edn;
+use glomer_checkers_core::edn::Edn;
 
 /// The required form of the reply to one kind of request.
 #[derive(Debug)]

@@ -2,11 +2,11 @@
 
 use std::fmt;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::OpType;
 use glomer_runtime::Error;
 
 use super::answer::{ERROR_NAME, MALFORMED_REPLY, TIMEOUT};
-use crate::edn::Edn;
-use crate::history::OpType;
 
 /// What errors mean for an operation. After a timeout or a malformed reply, its outcome is unknown,
 /// unless a variant says otherwise.

@@ -4,6 +4,10 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::time::Duration;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::OpType;
+use glomer_checkers_core::history::typed::{Moment, Operation, Outcome};
+use glomer_checkers_core::verdict::Verdict;
 use glomer_runtime::Rng;
 
 use super::checking::Checking;
@@ -15,10 +19,6 @@ use super::{
     FinalContext, FinalStep, Notation, NotedOp, NotedOutput, OpContext, Readback, Setting, Stage,
     Unseen, Workload,
 };
-use crate::edn::Edn;
-use crate::history::OpType;
-use crate::history::typed::{Moment, Operation, Outcome};
-use crate::verdict::Verdict;
 
 /// An operation that a client has to perform, as the history notes it.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,6 +1,6 @@
 //! Shortens lines and messages for texts.
 
-use crate::edn::Edn;
+use glomer_checkers_core::edn::Edn;
 
 /// Returns a body as printable JSON, shortened if it is long.
 pub(crate) fn json_text(body: &Edn) -> String {

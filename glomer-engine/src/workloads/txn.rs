@@ -4,7 +4,12 @@ mod readback;
 
 use std::collections::BTreeMap;
 
+use glomer_checkers_core::checker::{
+    ConsistencyModel, ListOp, RegisterOp, list_append, rw_register,
+};
+use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::internal::objects::{NotedMop, Txn};
+use glomer_checkers_core::verdict::Verdict;
 use glomer_runtime::{Error, Rng};
 use serde_json::json;
 
@@ -13,9 +18,6 @@ use super::probe_keys::ProbeKeys;
 use super::{
     Client, OpContext, Operation, Readback, ReplyForm, Setting, Shape, TypedHistory, Workload, take,
 };
-use crate::checker::{ConsistencyModel, ListOp, RegisterOp, list_append, rw_register};
-use crate::edn::Edn;
-use crate::verdict::Verdict;
 
 const LIST_TXN_OK: ReplyForm = ReplyForm {
     kind: "txn_ok",

@@ -1,13 +1,12 @@
 //! `unique-ids`: nodes generate identifiers, and no two operations may get the same one.
 
-use glomer_checkers_core::internal::objects;
-use glomer_checkers_core::internal::objects::Generate;
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::internal::objects::{self, Generate};
+use glomer_checkers_core::verdict::Verdict;
 use glomer_runtime::Error;
 use serde_json::json;
 
 use super::{Client, OpContext, ReplyForm, Shape, TypedHistory, Workload, take};
-use crate::edn::Edn;
-use crate::verdict::Verdict;
 
 const GENERATE_OK: ReplyForm = ReplyForm {
     kind: "generate_ok",

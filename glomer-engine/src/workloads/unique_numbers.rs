@@ -1,8 +1,7 @@
 //! Numbers in random order, each of them once.
 
+use glomer_checkers_core::edn::Edn;
 use glomer_runtime::Rng;
-
-use crate::edn::Edn;
 
 /// Number of candidates for the next number.
 const BLOCK: u64 = 8;

@@ -1,18 +1,20 @@
 //! Tests the stores on a log with all faults of JetStream. It answers late or never, returns
 //! outdated records, and accepts an append after the client has given up.
 
-use super::linear::Linear;
-use super::log::{Appended, LoadError, Log, Record};
-use super::tso::Timestamps;
-use crate::registers::{Answer, Clients, Op, answered, check};
-use glomer_runtime::Rng;
-use glomer_runtime::sim::service::{Flavour, KvRequest};
-use glomer_workbench::history::typed::TypedHistory;
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
+
+use glomer_checkers_core::history::typed::TypedHistory;
+use glomer_runtime::Rng;
+use glomer_runtime::sim::service::{Flavour, KvRequest};
 use tokio::time::sleep;
+
+use super::linear::Linear;
+use super::log::{Appended, LoadError, Log, Record};
+use super::tso::Timestamps;
+use crate::registers::{Answer, Clients, Op, answered, check};
 
 /// The probability of each fault.
 #[derive(Clone, Copy)]

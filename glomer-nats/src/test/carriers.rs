@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use async_nats::{Message, Request as Ask, RequestError, RequestErrorKind};
-use glomer_workbench::internal::engine::problem::ProblemKind;
+use glomer_engine::internal::engine::problem::ProblemKind;
 use serde::Serialize;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep};

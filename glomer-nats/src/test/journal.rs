@@ -3,8 +3,8 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use glomer_engine::internal::engine::journal::{EventKind, NetEvent, involves_client};
 use glomer_runtime::sim::Dropped;
-use glomer_workbench::internal::engine::journal::{EventKind, NetEvent, involves_client};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 

@@ -47,13 +47,13 @@ mod output;
 use std::process::ExitCode;
 
 use futures_util::future::join_all;
+use glomer_engine::internal::Workloads;
 use glomer_runtime::driver::NodeName;
-use glomer_workbench::internal::Workloads;
+use glomer_test::internal::case::{Case, ClockKind, numbered_nodes};
+use glomer_test::internal::results::FAILURE;
+use glomer_test::internal::stored::schedule::StoredSchedule;
 use glomer_workbench::internal::command::options::TestOptions;
 use glomer_workbench::internal::command::test::{fit, run_elsewhere};
-use glomer_workbench::internal::outcome::case::{Case, ClockKind, numbered_nodes};
-use glomer_workbench::internal::outcome::results::FAILURE;
-use glomer_workbench::internal::stored::schedule::StoredSchedule;
 use tokio::runtime::Handle;
 
 use self::carriers::Carriers;

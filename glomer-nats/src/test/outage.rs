@@ -2,12 +2,12 @@
 
 use std::time::{Duration, Instant};
 
-use glomer_workbench::Tested;
-use glomer_workbench::faults::plan::Plan;
-use glomer_workbench::internal::drivers::Run;
-use glomer_workbench::internal::engine::problem::Problem;
-use glomer_workbench::internal::outcome::case::Case;
-use glomer_workbench::verdict::Validity;
+use glomer_checkers_core::verdict::Validity;
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::internal::drivers::Run;
+use glomer_engine::internal::engine::problem::Problem;
+use glomer_test::Tested;
+use glomer_test::internal::case::Case;
 use tokio::time::{sleep, timeout};
 
 use super::carriers::{Carriers, out_of_reach};

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use glomer_workbench::internal::drivers::node_errors::NodeErrors;
-use glomer_workbench::internal::engine::problem::ProblemKind;
-use glomer_workbench::internal::engine::wire::{self, WrittenMessage};
-use glomer_workbench::internal::text::excerpt;
+use glomer_engine::internal::drivers::node_errors::NodeErrors;
+use glomer_engine::internal::engine::problem::ProblemKind;
+use glomer_engine::internal::engine::wire::{self, WrittenMessage};
+use glomer_engine::internal::text::excerpt;
 
 use crate::Name;
 use crate::carrier::message::reply_subject;

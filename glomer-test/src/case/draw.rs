@@ -3,6 +3,11 @@
 
 use std::time::Duration;
 
+use glomer_checkers_core::internal::counted;
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::faults::{Duplicate, Fault, Loss};
+use glomer_engine::internal::AnyWorkload;
+use glomer_engine::internal::drivers::{SearchSettings, up_to};
 use glomer_runtime::Rng;
 
 use super::ignored::strikes_nodes;
@@ -10,10 +15,6 @@ use super::{
     Case, Concurrency, DeliveryOrder, LatencyDist, NemesisTargets, NemesisTiming, duration, millis,
     seconds,
 };
-use crate::drivers::{SearchSettings, up_to};
-use crate::faults::plan::Plan;
-use crate::faults::{Duplicate, Fault, Loss};
-use crate::internal::{AnyWorkload, counted};
 
 impl Case {
     /// Completes the case: the seed draws each setting that the user did not give.

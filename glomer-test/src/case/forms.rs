@@ -11,13 +11,13 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use clap::ValueEnum;
+use glomer_checkers_core::checker::ConsistencyModel;
+use glomer_engine::faults::{self, Faults};
+use glomer_engine::internal::limits::{LONGEST, MOST_KEYS, MOST_NODES, MOST_TXN_LENGTH};
+use glomer_engine::workloads::Topology;
 use glomer_runtime::sim::Latency;
 
 use super::{Case, DeliveryOrder, LatencyDist};
-use crate::checker::ConsistencyModel;
-use crate::faults::{self, Faults};
-use crate::internal::limits::{LONGEST, MOST_KEYS, MOST_NODES, MOST_TXN_LENGTH};
-use crate::workloads::Topology;
 
 /// How to read and write a value.
 #[derive(Debug)]

@@ -1,12 +1,13 @@
 //! Finds settings that have no effect on a run. Programs may already use them, so they only get a warning.
 
+use glomer_checkers_core::internal::counted;
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::faults::schedule::Schedule;
+use glomer_engine::faults::{Duplicate, Fault, LinkKind, Loss};
+use glomer_engine::workloads::{Broadcast, Kafka, TxnListAppend, TxnRwRegister, Workload};
+
 use super::{Case, InReplay, Style, seconds};
-use crate::faults::plan::Plan;
-use crate::faults::schedule::Schedule;
-use crate::faults::{Duplicate, Fault, LinkKind, Loss};
-use crate::internal::counted;
 use crate::judge::rules::Role;
-use crate::workloads::{Broadcast, Kafka, TxnListAppend, TxnRwRegister, Workload};
 
 /// Returns the names of those of these settings that a case has.
 macro_rules! given {

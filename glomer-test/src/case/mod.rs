@@ -16,20 +16,21 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use glomer_checkers_core::checker::{Availability, ConsistencyModel};
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::faults::schedule::Schedule;
+use glomer_engine::faults::{Faults, LinkKind, MessageChange};
+use glomer_engine::workloads::{Asks, Topology};
 use glomer_runtime::sim::Latency;
 use serde::{Deserialize, Serialize};
+
+use self::table::{Entry, InReplay, table};
+use crate::judge::rules::Rules;
 
 pub use self::forms::{duration, millis, seconds};
 pub use self::print::{Style, option};
 pub use self::stored::options_in;
-use self::table::{Entry, InReplay, table};
 pub use self::values::*;
-use crate::checker::{Availability, ConsistencyModel};
-use crate::faults::plan::Plan;
-use crate::faults::schedule::Schedule;
-use crate::faults::{Faults, LinkKind, MessageChange};
-use crate::judge::rules::Rules;
-use crate::workloads::{Asks, Topology};
 
 table! {
     /// The input of a run, apart from its workload and its seed.

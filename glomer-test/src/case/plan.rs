@@ -3,12 +3,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::faults::schedule::Schedule;
+use glomer_engine::faults::{Fault, Faults, Needs};
+use glomer_engine::internal::{AnyWorkload, drivers};
+
 use super::{Case, Concurrency, numbered_nodes};
-use crate::drivers;
-use crate::faults::plan::Plan;
-use crate::faults::schedule::Schedule;
-use crate::faults::{Fault, Faults, Needs};
-use crate::internal::AnyWorkload;
 use crate::judge::rules::Role;
 
 /// Maximum number of clients for each node, if the user does not give a number.

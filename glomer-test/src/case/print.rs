@@ -2,12 +2,13 @@
 
 use std::path::Path;
 
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::faults::{Duplicate, Fault, LinkKind, Loss};
+use glomer_engine::internal::AnyWorkload;
+use glomer_runtime::internal::quoted;
 use glomer_runtime::sim::{Delivery, Latency};
 
 use super::{Case, InReplay, millis, seconds};
-use crate::faults::plan::Plan;
-use crate::faults::{Duplicate, Fault, LinkKind, Loss};
-use crate::internal::{AnyWorkload, quoted};
 
 /// The way in which a user gives settings.
 #[derive(Clone, Copy, Debug)]
@@ -199,10 +200,11 @@ impl Case {
 
 #[cfg(test)]
 mod tests {
+    use glomer_checkers_core::verdict::Verdict;
+    use glomer_engine::workloads::Echo;
+
     use super::*;
     use crate::stored::stand_in;
-    use crate::verdict::Verdict;
-    use crate::workloads::Echo;
 
     #[test]
     fn an_own_workload_with_a_known_name_gets_no_line_of_code() {

@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::faults::schedule::Schedule;
+use glomer_engine::faults::{Duplicate, Fault, Loss, Needs};
+use glomer_engine::internal::ScheduleExt;
 use serde::{Deserialize, Serialize};
 
 use super::{Case, DeliveryOrder, NodeProgram};
-use crate::faults::plan::Plan;
-use crate::faults::schedule::Schedule;
-use crate::faults::{Duplicate, Fault, Loss, Needs};
-use crate::internal::ScheduleExt;
 
 /// The turn latency of a stored command that names none: the default of the versions that left it out.
 const FORMER_TURN_LATENCY: Duration = Duration::from_millis(2);

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use crate::drivers::run::Run;
-use crate::faults::plan::Plan;
-use crate::history::{Op, OpType};
-use crate::internal::{Answer, ScheduleExt, VerdictExt};
-use crate::verdict::Verdict;
+use glomer_checkers_core::history::{Op, OpType};
+use glomer_checkers_core::internal::VerdictExt;
+use glomer_checkers_core::verdict::Verdict;
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::{Answer, ScheduleExt};
 
 /// What clients got in a run, up to the cut.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -1,14 +1,15 @@
 //! Turns the verdicts of the checkers into findings.
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::internal::{ReasonExt, VerdictExt, without_numbers};
+use glomer_checkers_core::verdict::{Reason, Validity, Verdict};
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::period::FaultPeriod;
+
 use super::expectations::Expectations;
 use super::verdicts::Verdicts;
-use crate::drivers::run::Run;
-use crate::edn::Edn;
-use crate::faults::plan::Plan;
-use crate::internal::period::FaultPeriod;
-use crate::internal::{ReasonExt, VerdictExt, without_numbers};
 use crate::judge::finding::{Finding, Kind};
-use crate::verdict::{Reason, Validity, Verdict};
 
 /// The figures of checkers that name a failure, unless they are empty or 0.
 const FAILURE_FIGURES: [&str; 5] = [

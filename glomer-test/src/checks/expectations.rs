@@ -1,12 +1,11 @@
 //! What a run is checked against.
 
+use glomer_checkers_core::checker::Availability;
+use glomer_engine::faults::Faults;
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::internal::AnyWorkload;
+use glomer_engine::workloads::Setting;
 use glomer_runtime::sim::Delivery;
-
-use crate::checker::Availability;
-use crate::faults::Faults;
-use crate::faults::plan::Plan;
-use crate::internal::AnyWorkload;
-use crate::workloads::Setting;
 
 /// The requirements for a run, and its setting.
 #[derive(Clone, Debug)]

@@ -8,6 +8,8 @@ mod progress;
 mod requests;
 pub mod verdicts;
 
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::internal::drivers::run::Run;
 use serde::{Deserialize, Serialize};
 
 use self::answers::Answers;
@@ -15,8 +17,6 @@ use self::expectations::Expectations;
 pub(crate) use self::progress::Scope;
 pub use self::progress::Symptom;
 use self::verdicts::Verdicts;
-use crate::drivers::run::Run;
-use crate::faults::plan::Plan;
 use crate::judge::finding::Finding;
 
 /// A check of a `Test` that failed. Only the test has its code, so a stored run keeps this result.

@@ -1,10 +1,10 @@
 //! Finds what the driver saw of the nodes: an early end, errors, and checks or options without an effect.
 
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::engine::problem::Problem;
 use glomer_runtime::Error;
 
-use crate::drivers::run::Run;
-use crate::engine::problem::Problem;
-use crate::faults::plan::Plan;
 use crate::judge::finding::{Finding, Kind};
 
 pub(super) fn findings(run: &Run, plan: &Plan) -> Vec<Finding> {

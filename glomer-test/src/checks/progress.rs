@@ -1,11 +1,12 @@
 //! Finds nodes that are late or stuck after the faults have ended.
 
-use crate::drivers::run::Run;
-use crate::edn::Edn;
-use crate::engine::epilogue::Stuck;
-use crate::faults::plan::Plan;
-use crate::history::{Op, Process};
-use crate::internal::{Answer, SettingExt};
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::{Op, Process};
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::engine::epilogue::Stuck;
+use glomer_engine::internal::{Answer, SettingExt};
+
 use crate::judge::finding::Finding;
 
 /// Returns the findings of late and stuck nodes, and of a check of the states that did not hold in the end.

@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
+use glomer_checkers_core::history::Process;
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::{Answer, ScheduleExt, SettingExt};
+
 use super::answers::Answers;
-use crate::drivers::run::Run;
-use crate::faults::plan::Plan;
-use crate::history::Process;
-use crate::internal::{Answer, ScheduleExt, SettingExt};
 use crate::judge::finding::{Finding, Requests};
 
 /// A correct node may need this many mean latencies for an operation.

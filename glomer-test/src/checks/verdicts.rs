@@ -1,13 +1,15 @@
 //! All verdicts on a history: that of the workload's checker, and those of the checkers for every
 //! history.
 
-use crate::checker::{Availability, availability};
-use crate::edn::Edn;
+use glomer_checkers_core::checker::{Availability, availability};
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::History;
+use glomer_checkers_core::internal::{exceptions, stats};
+use glomer_checkers_core::verdict::{Validity, Verdict, merge_validity};
+use glomer_engine::internal::AnyWorkload;
+use glomer_engine::workloads::Setting;
+
 use crate::explanation::Explanation;
-use crate::history::History;
-use crate::internal::{AnyWorkload, exceptions, stats};
-use crate::verdict::{Validity, Verdict, merge_validity};
-use crate::workloads::Setting;
 
 /// All verdicts on a history.
 #[derive(Clone, Debug, PartialEq)]

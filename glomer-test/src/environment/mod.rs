@@ -9,7 +9,7 @@ mod hash_keys;
 #[cfg(feature = "logs")]
 mod loggers;
 
-use crate::drivers::Run;
+use glomer_engine::internal::drivers::Run;
 
 /// Performs a run in the environment that the features ask for. `keeps_logs` says whether someone reads its logs.
 #[allow(unused_variables, reason = "each feature uses one parameter")]

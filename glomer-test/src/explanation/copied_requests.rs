@@ -4,10 +4,11 @@ use std::collections::{HashMap, HashSet};
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::internal::Excerpt;
+use glomer_engine::internal::engine::journal::{EventKind, Journal};
+
 use super::store_calls::{StoreCall, store_calls};
-use crate::edn::Edn;
-use crate::engine::journal::{EventKind, Journal};
-use crate::internal::Excerpt;
 
 const SERVICES: &[&str] = &["lin-kv", "seq-kv", "lww-kv"];
 

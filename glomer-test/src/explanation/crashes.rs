@@ -1,12 +1,12 @@
 //! Names the crash that undid what a failure is about.
 
+use glomer_checkers_core::internal::ReasonExt;
+use glomer_checkers_core::verdict::Reason;
+use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::engine::journal::CrashEvent;
 use glomer_runtime::sim::{Crash, CrashCause};
 
 use super::{cited_times, is_small, seconds};
-use crate::drivers::run::Run;
-use crate::engine::journal::CrashEvent;
-use crate::internal::ReasonExt;
-use crate::verdict::Reason;
 
 /// Adds the crash that concerns a reason, if one does.
 pub(super) fn with_crash(reason: Reason, run: &Run) -> Reason {

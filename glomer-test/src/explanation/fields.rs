@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_engine::internal::engine::journal::{EventKind, Journal};
 use glomer_runtime::driver::is_client;
 use serde::Serialize;
 
 use super::journal_body::JournalBody;
-use crate::edn::Edn;
-use crate::engine::journal::{EventKind, Journal};
 
 /// Maximum number of events from which fields are inferred, from the start of the run.
 const EVENTS: usize = 50_000;

@@ -1,17 +1,17 @@
 //! Puts findings into words, after the judge has decided.
 
+use glomer_checkers_core::history::Op;
+use glomer_checkers_core::internal::{Excerpt, ReasonExt, counted, listed};
+use glomer_checkers_core::verdict::Reason;
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::engine::epilogue::Late;
 use glomer_runtime::Error;
 
 use super::incident;
 use super::states::with_states;
 use crate::checks::{FailedCheck, Scope, Symptom};
-use crate::drivers::run::Run;
-use crate::engine::epilogue::Late;
-use crate::faults::plan::Plan;
-use crate::history::Op;
-use crate::internal::{Excerpt, ReasonExt, counted, listed};
 use crate::judge::finding::{Finding, Requests};
-use crate::verdict::Reason;
 
 /// Maximum number of stuck nodes that a headline names.
 const NAMED: usize = 5;
@@ -28,7 +28,7 @@ impl Finding {
                 symptoms,
                 requires_progress,
             } => {
-                if requires_progress {
+                if *requires_progress {
                     with_states(stuck(symptoms), &run.last_states, nodes)
                 } else {
                     stuck(symptoms)

@@ -3,6 +3,12 @@
 
 use std::collections::BTreeMap;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::internal::{ReasonExt, Subject};
+use glomer_checkers_core::verdict::Reason;
+use glomer_engine::internal::drivers::run::{Incident, Run};
+use glomer_engine::internal::engine::journal::{EventKind, NetEvent};
+use glomer_engine::internal::engine::problem::{Problem, ProblemKind};
 use glomer_runtime::driver::is_client;
 use glomer_runtime::sim::Dropped;
 
@@ -11,12 +17,6 @@ use super::journal_body::JournalBody;
 use super::seconds;
 use super::states::with_states;
 use super::wrap::shortened;
-use crate::drivers::run::{Incident, Run};
-use crate::edn::Edn;
-use crate::engine::journal::{EventKind, NetEvent};
-use crate::engine::problem::{Problem, ProblemKind};
-use crate::internal::{ReasonExt, Subject};
-use crate::verdict::Reason;
 
 /// The code of Maelstrom's error `crash`.
 const CRASH: i64 = 13;
@@ -160,7 +160,10 @@ fn with_circumstances(mut reason: Reason, run: &Run, incident: &Incident) -> Rea
             EventKind::Drop(Dropped::Down) => ", while the node was down",
             EventKind::Send | EventKind::Recv => "",
         };
-        let body = shortened(&crate::engine::readable(&event.body), BODY);
+        let body = shortened(
+            &glomer_engine::internal::engine::readable(&event.body),
+            BODY,
+        );
         let (time, id, src) = (seconds(event.time), event.id, &event.src);
         reason = reason.because(format!("  {time} #{id} from {src}{fate}: {body}"), []);
         reason = reason.about([Subject::Ended(event.id, event.time)]);

@@ -2,11 +2,10 @@
 
 use std::fmt;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_engine::internal::engine::limits::parsed_size;
 use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, Visitor};
 use serde_json::value::RawValue;
-
-use crate::edn::Edn;
-use crate::engine::limits::parsed_size;
 
 /// The body of a message, as far as the journal has it.
 #[derive(Debug)]

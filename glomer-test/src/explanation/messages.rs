@@ -4,6 +4,11 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::internal::{Sentence, Subject, capital, counted, listed};
+use glomer_checkers_core::verdict::Carried;
+use glomer_engine::internal::engine::journal::{EventKind, Journal, NetEvent, involves_client};
+use glomer_engine::internal::period::{Change, FaultPeriod};
 use glomer_runtime::driver::is_client;
 use glomer_runtime::sim::Dropped;
 use memchr::memmem;
@@ -12,11 +17,6 @@ use super::fields::ValueFields;
 use super::journal_body::JournalBody;
 use super::neighbours::NeighbourGraph;
 use super::seconds;
-use crate::edn::Edn;
-use crate::engine::journal::{EventKind, Journal, NetEvent, involves_client};
-use crate::internal::period::{Change, FaultPeriod};
-use crate::internal::{Sentence, Subject, capital, counted, listed};
-use crate::verdict::Carried;
 
 /// Maximum number of messages that are marked for a value. If there are more, the marked ones are
 /// those that first brought the value to a node, and those to the node that lacks it.
@@ -677,8 +677,9 @@ fn marked(node: &str, requests: &[&ValueMessage<'_>], carrying: &[&ValueMessage<
 mod tests {
     use std::time::Duration;
 
+    use glomer_engine::internal::period::Condition;
+
     use super::*;
-    use crate::internal::period::Condition;
 
     /// A journal under construction, with times in milliseconds.
     #[derive(Default)]

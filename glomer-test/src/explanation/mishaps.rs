@@ -2,15 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::internal::{Excerpt, ReasonExt, Sentence, Subject};
+use glomer_checkers_core::verdict::Reason;
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::internal::drivers::run::Run;
 use glomer_runtime::driver::is_service;
 
 use super::traffic::{Message, Traffic};
 use super::{Explanation, MOST_EVENTS, cited_times, is_small, seconds};
-use crate::drivers::run::Run;
-use crate::edn::Edn;
-use crate::faults::plan::Plan;
-use crate::internal::{Excerpt, ReasonExt, Sentence, Subject};
-use crate::verdict::Reason;
 
 impl Explanation {
     /// Adds at most one mishap of each kind to the decisive reason.

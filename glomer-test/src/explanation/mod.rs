@@ -26,22 +26,24 @@ use std::collections::BTreeSet;
 use std::fmt::{self, Write};
 use std::ops::RangeInclusive;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::Process;
+use glomer_checkers_core::internal::{Cast, ReasonExt, Subject};
+use glomer_checkers_core::verdict::{Reason, Validity, Verdict};
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::faults::{Faults, MessageChange};
+use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::drivers::unhandled::ErrorEvent;
+use glomer_engine::internal::{AnyWorkload, SettingExt};
+use glomer_engine::workloads::Setting;
+
 use self::copied_requests::{CopiedRequest, Handling};
 use self::fields::ValueFields;
 use self::messages::Messages;
 use self::stale_reads::StaleRead;
 use self::traffic::Traffic;
 use self::wrap::shortened;
-use crate::drivers::run::Run;
-use crate::drivers::unhandled::ErrorEvent;
-use crate::edn::Edn;
-use crate::faults::plan::Plan;
-use crate::faults::{Faults, MessageChange};
-use crate::history::Process;
-use crate::internal::{AnyWorkload, Cast, ReasonExt, SettingExt, Subject};
 use crate::judge::finding::{Finding, Kind};
-use crate::verdict::{Reason, Validity, Verdict};
-use crate::workloads::Setting;
 
 /// Maximum number of lines in a terminal.
 const LINES: usize = 8;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use crate::edn::Edn;
+use glomer_checkers_core::edn::Edn;
 
 /// The neighbours of each node.
 #[derive(Debug, PartialEq, Eq)]

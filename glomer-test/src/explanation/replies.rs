@@ -3,10 +3,10 @@
 
 use std::collections::BTreeSet;
 
-use crate::drivers::run::Run;
-use crate::history::{History, Op, OpType, Process};
-use crate::internal::{Cast, capital};
-use crate::verdict::Reason;
+use glomer_checkers_core::history::{History, Op, OpType, Process};
+use glomer_checkers_core::internal::{Cast, capital};
+use glomer_checkers_core::verdict::Reason;
+use glomer_engine::internal::drivers::run::Run;
 
 /// The start of the error of an operation whose reply lacks a field or has a wrong one.
 const MALFORMED: &str = "indeterminate: Malformed RPC response: ";

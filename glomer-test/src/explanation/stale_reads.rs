@@ -3,10 +3,11 @@
 use std::collections::HashMap;
 use std::ops::RangeInclusive;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::internal::Excerpt;
+use glomer_engine::internal::engine::journal::Journal;
+
 use super::store_calls::store_calls;
-use crate::edn::Edn;
-use crate::engine::journal::Journal;
-use crate::internal::Excerpt;
 
 const SERVICE: &str = "seq-kv";
 /// The code of the error `key-does-not-exist`.

@@ -3,9 +3,10 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_engine::internal::engine::journal::{EventKind, Journal, NetEvent};
+
 use super::journal_body::JournalBody;
-use crate::edn::Edn;
-use crate::engine::journal::{EventKind, Journal, NetEvent};
 
 /// One delivery of a request to a key-value service, and the reply.
 pub(super) struct StoreCall {

@@ -4,16 +4,16 @@ use std::borrow::Cow;
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_engine::faults::ChangedFate;
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::engine::foreign_kind;
+use glomer_engine::internal::engine::journal::{EventKind, NetEvent, involves_client};
 use glomer_runtime::driver::is_client;
 use glomer_runtime::internal::timed_out_request;
 
 use super::journal_body::JournalBody;
-use crate::drivers::run::Run;
-use crate::edn::Edn;
-use crate::engine::foreign_kind;
-use crate::engine::journal::{EventKind, NetEvent, involves_client};
-use crate::faults::ChangedFate;
-use crate::faults::plan::Plan;
 
 /// A message counts as a consequence of one that its sender received within this time before, in ns. The
 /// node may have waited for its disk.

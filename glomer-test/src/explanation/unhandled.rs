@@ -3,12 +3,13 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
+use glomer_checkers_core::internal::{ReasonExt, Subject};
+use glomer_checkers_core::verdict::Reason;
+use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::drivers::unhandled::ErrorEvent;
+use glomer_engine::internal::engine::journal::{EventKind, NetEvent};
+
 use super::{Explanation, LINES};
-use crate::drivers::run::Run;
-use crate::drivers::unhandled::ErrorEvent;
-use crate::engine::journal::{EventKind, NetEvent};
-use crate::internal::{ReasonExt, Subject};
-use crate::verdict::Reason;
 
 /// Maximum number of errors that a reason quotes.
 const MOST: usize = 2;

@@ -2,8 +2,8 @@
 
 use std::process::ExitCode;
 
-use crate::engine::problem::Problem;
-use crate::verdict::Validity;
+use glomer_checkers_core::verdict::Validity;
+use glomer_engine::internal::engine::problem::Problem;
 
 /// Exit code for wrong usage, and for runs that could not be completed.
 pub const FAILURE: u8 = 255;
@@ -89,9 +89,10 @@ impl Ending {
 mod tests {
     use std::time::Duration;
 
+    use glomer_engine::internal::engine::problem::ProblemKind;
+    use glomer_engine::internal::engine::wire::LineError;
+
     use super::*;
-    use crate::engine::problem::ProblemKind;
-    use crate::engine::wire::LineError;
 
     #[test]
     fn every_problem_and_verdict_has_its_exit_code() {

@@ -1,14 +1,14 @@
 //! What a check found in a run. The [judge](crate::judge) decides what it means for the verdict.
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::Op;
+use glomer_checkers_core::verdict::{Reason, Validity};
+use glomer_engine::internal::drivers::run::Unsettled;
+use glomer_engine::internal::engine::epilogue::Late;
+use glomer_engine::internal::engine::problem::Problem;
 use serde::{Deserialize, Serialize};
 
 use crate::checks::{FailedCheck, Symptom};
-use crate::drivers::run::Unsettled;
-use crate::edn::Edn;
-use crate::engine::epilogue::Late;
-use crate::engine::problem::Problem;
-use crate::history::Op;
-use crate::verdict::{Reason, Validity};
 
 /// Something that is wrong in a run, or that the run fails to show. [`reason`](Finding::reason) puts it into words.
 #[derive(Clone, Debug)]

@@ -6,12 +6,13 @@ pub mod finding;
 pub mod rules;
 mod search;
 
+use glomer_checkers_core::verdict::Validity;
+
 use self::ending::Ending;
 use self::finding::Kind;
 use self::rules::{ErrorRule, Role, Rules};
 pub use self::search::{Shortfall, Tally, judge_challenge};
 use crate::checks::answers::{Answers, Lack, Missing, Probes};
-use crate::verdict::Validity;
 
 /// Without probes, a replay of up to this many operations counts as a smallest run. A schedule that a person
 /// copied or wrote does not say that it is one.

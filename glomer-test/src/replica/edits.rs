@@ -3,15 +3,15 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use glomer_engine::faults::schedule::Schedule;
+use glomer_engine::workloads::{Notation, NotedOp};
 use serde::de::DeserializeOwned;
 
 use super::Rng;
 use super::node::{ReplicaEdit, ReplicaRead, ReplicaSave};
 use super::replicas::read_edit;
-use crate::faults::schedule::Schedule;
 use crate::internal::REPLICA_WORKLOAD;
 use crate::prelude::*;
-use crate::workloads::{Notation, NotedOp};
 
 /// The share of the operations that save and load a replica.
 const SAVES: f64 = 0.1;

@@ -6,6 +6,13 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+use glomer_engine::faults::{Fault, LyingDisk, Wipe};
+use glomer_engine::internal::AnyWorkload;
+use glomer_engine::internal::drivers::Run;
+use glomer_engine::internal::drivers::run::Unsettled;
+use glomer_engine::internal::engine::problem::ProblemKind;
+use glomer_engine::workloads::Workload;
+use glomer_runtime::internal::ProgramExt;
 use glomer_runtime::sim::{Program, Turn};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -14,13 +21,8 @@ use super::edits::{Draw, Edits};
 use super::failure::Kind;
 use super::replicas::Replicas;
 use super::{Replica, ReplicaNode, Rng};
-use crate::drivers::run::Unsettled;
-use crate::engine::problem::ProblemKind;
-use crate::faults::{Fault, LyingDisk, Wipe};
-use crate::internal::{AnyWorkload, ProgramExt};
 use crate::test::Programs;
-use crate::workloads::Workload;
-use crate::{Run, Test, Tests};
+use crate::{Test, Tests};
 
 impl Test {
     /// Creates a test in which clients edit [replicated data](crate::replica), on 3 nodes for 10 s. Start it

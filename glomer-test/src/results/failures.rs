@@ -3,8 +3,8 @@
 use std::cmp::Reverse;
 use std::fmt;
 
-use crate::edn::Edn;
-use crate::history::{History, OpType};
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::{History, OpType};
 
 /// Maximum number of groups.
 const MOST_KINDS: usize = 50;
@@ -138,8 +138,9 @@ fn code(error: &Edn) -> Edn {
 
 #[cfg(test)]
 mod tests {
+    use glomer_checkers_core::history::{Op, Process};
+
     use super::*;
-    use crate::history::{Op, Process};
 
     fn failed(f: &str, kind: OpType, error: &str) -> Op {
         Op {

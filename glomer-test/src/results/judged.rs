@@ -2,20 +2,21 @@
 
 use std::time::Duration;
 
+use glomer_checkers_core::verdict::Validity;
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::engine::CALM_LATENCY;
+
 use super::remarks::Remarks;
 use crate::case::millis;
 use crate::checks;
 use crate::checks::answers::{Answers, Missing, Probes};
 use crate::checks::expectations::Expectations;
 use crate::checks::verdicts::Verdicts;
-use crate::drivers::run::Run;
-use crate::engine::CALM_LATENCY;
 use crate::explanation::Explanation;
-use crate::faults::plan::Plan;
 use crate::judge::finding::{Finding, Kind};
 use crate::judge::rules::{ErrorRule, Rules};
 use crate::judge::{Inconclusive, Judgement, judge};
-use crate::verdict::Validity;
 
 /// A judgement, with the input of the judge.
 #[derive(Clone, Debug)]

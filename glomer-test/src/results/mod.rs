@@ -5,6 +5,14 @@ pub(crate) mod judged;
 pub mod remarks;
 pub mod tested;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::{History, OpType};
+use glomer_checkers_core::internal::VerdictExt;
+use glomer_checkers_core::verdict::{Validity, Verdict};
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::internal::drivers::run::{Run, Timing};
+use glomer_engine::internal::engine::journal::{Counts, Journal};
+use glomer_engine::internal::version::{self, Versioned};
 use hdrhistogram::Histogram;
 
 use self::failures::Failures;
@@ -12,17 +20,9 @@ use self::judged::Judged;
 use self::remarks::Remarks;
 pub use crate::checks::expectations::Expectations;
 use crate::checks::verdicts::{Verdicts, WARNINGS, WHY, check_history, with_verdict};
-use crate::drivers::run::{Run, Timing};
-use crate::edn::Edn;
-use crate::engine::journal::{Counts, Journal};
 use crate::explanation::Explanation;
-use crate::faults::plan::Plan;
-use crate::history::{History, OpType};
-use crate::internal::VerdictExt;
 pub use crate::judge::ending::{Ending, FAILURE};
 use crate::judge::rules::Rules;
-use crate::verdict::{Validity, Verdict};
-use glomer_engine::internal::version::{self, Versioned};
 
 /// Name of the file with the results as JSON.
 pub const FILE: &str = "results.json";

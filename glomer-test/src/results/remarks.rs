@@ -1,13 +1,14 @@
 //! The facts about a run that its record lacks, and that no check can find.
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::verdict::{Validity, Verdict};
+
 use super::Results;
 use crate::checks::FailedCheck;
 use crate::checks::verdicts::WARNINGS;
-use crate::edn::Edn;
 use crate::explanation::Explanation;
 use crate::judge::finding::Finding;
 use crate::search::what_if::SavingChange;
-use crate::verdict::{Validity, Verdict};
 
 /// Figures of the original run that do not follow from its files. Logs may lack errors of nodes.
 const MEASURED: [&str; 4] = ["net", "lateness", "clock", "node-errors"];

@@ -3,22 +3,23 @@
 use std::fmt;
 use std::panic::AssertUnwindSafe;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::internal::counted;
+use glomer_checkers_core::verdict::{Reason, Validity};
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::internal::drivers::node_records::NodeRecords;
+use glomer_engine::internal::drivers::run::{Run, Timing};
+use glomer_engine::internal::engine::problem::{Problem, ProblemKind};
+
 use super::judged::Judged;
 use super::remarks::Remarks;
 use super::{Ending, Expectations, Results};
 use crate::case::Case;
 use crate::checks::answers::{Lack, Missing};
 use crate::checks::verdicts::Verdicts;
-use crate::drivers::node_records::NodeRecords;
-use crate::drivers::run::{Run, Timing};
-use crate::edn::Edn;
-use crate::engine::problem::{Problem, ProblemKind};
 use crate::explanation::incident::without_backtraces;
-use crate::faults::plan::Plan;
-use crate::internal::counted;
 use crate::judge::finding::{Finding, Identity, Kind};
 use crate::judge::rules::{ErrorRule, Rules};
-use crate::verdict::{Reason, Validity};
 
 /// Width of the results in an explanation.
 pub(crate) const WIDTH: usize = 100;

@@ -1,14 +1,13 @@
 //! Caches the result of shrinking for the next runs of a test, since a failing test usually runs
 //! many times before it passes.
 
-use std::fs;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::PathBuf;
-use std::process;
+use std::{fs, process};
 
+use glomer_engine::faults::schedule::Schedule;
 use serde::{Deserialize, Serialize};
 
-use crate::faults::schedule::Schedule;
 use crate::judge::finding::Identity;
 
 /// The file with the smallest run of a test, and the failure that the run must have.

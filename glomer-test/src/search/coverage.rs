@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::drivers::run::Run;
-use crate::internal::counted;
+use glomer_checkers_core::internal::counted;
+use glomer_engine::internal::drivers::run::Run;
 
 /// The cases of a search.
 #[derive(Clone, Debug, Default)]

@@ -4,12 +4,11 @@ use std::fmt::Display;
 use std::fs;
 use std::path::Path;
 
+use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::engine::journal::{Journal, NetEvent};
+use glomer_engine::internal::engine::problem::Problem;
+use glomer_engine::internal::text::excerpt;
 use glomer_runtime::driver::NodeName;
-
-use crate::drivers::run::Run;
-use crate::engine::journal::{Journal, NetEvent};
-use crate::engine::problem::Problem;
-use crate::internal::text::excerpt;
 
 /// The usual reasons why a seed does not repeat its run, and the way out.
 pub const CAUSES: &str = "look for random numbers of the system (`thread_rng`, `rand::rng`, \

@@ -14,17 +14,18 @@ pub mod what_if;
 use std::io;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::internal::engine::problem::Problem;
 use glomer_runtime::internal::find_first_on;
 
-pub use self::nodes::{Nodes, Purpose};
 use self::open_runs::OpenRuns;
 use self::shrink::Smallest;
 use self::shrink::replays::Replays;
 use self::summary::Summary;
 use crate::case::Case;
-use crate::engine::problem::Problem;
-use crate::faults::plan::Plan;
 use crate::results::tested::Tested;
+
+pub use self::nodes::{Nodes, Purpose};
 
 /// The threads on which a search runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

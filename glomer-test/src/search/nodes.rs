@@ -3,9 +3,10 @@
 use std::io;
 use std::path::PathBuf;
 
+use glomer_engine::faults::plan::Plan;
+
 use super::shrink::Limits;
 use crate::case::Case;
-use crate::faults::plan::Plan;
 use crate::results::tested::Tested;
 
 /// The purpose of a run. Runs on different threads may take place at the same time.

@@ -4,18 +4,19 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Write};
 
+use glomer_checkers_core::internal::{counted, listed, without_numbers};
+use glomer_checkers_core::verdict::Validity;
+use glomer_engine::faults::Faults;
+use glomer_engine::internal::engine::Hits;
+use glomer_engine::internal::engine::impact::{Awaited, FaultUse};
+
 use super::coverage::Coverage;
-use crate::engine::Hits;
-use crate::engine::impact::{Awaited, FaultUse};
 use crate::explanation::incident::without_backtraces;
-use crate::faults::Faults;
-use crate::internal::{counted, listed, without_numbers};
 use crate::judge::ending::Ending;
 use crate::judge::finding::{Identity, Kind};
 use crate::judge::rules::{ErrorRule, Role};
 use crate::judge::{Inconclusive, Shortfall, Tally};
 use crate::results::tested::Tested;
-use crate::verdict::Validity;
 
 /// A search warns if at least one of this many runs showed nothing.
 const MANY_INCONCLUSIVE: u64 = 5;

@@ -2,15 +2,17 @@
 
 use std::cmp::Reverse;
 
-use crate::drivers::run::Run;
+use glomer_checkers_core::history::OpType;
+use glomer_checkers_core::internal::{ReasonExt, Subject};
+use glomer_checkers_core::verdict::Reason;
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::faults::{ChangedFate, MessageChange};
+use glomer_engine::internal::drivers::run::Run;
+use glomer_runtime::internal::quoted;
+
 use crate::explanation::Explanation;
 use crate::explanation::traffic::{Message, Traffic};
-use crate::faults::plan::Plan;
-use crate::faults::{ChangedFate, MessageChange};
-use crate::history::OpType;
-use crate::internal::{ReasonExt, Subject, quoted};
 use crate::results::tested::Tested;
-use crate::verdict::Reason;
 
 /// Maximum number of messages whose other fate is tried.
 const MOST_TRIED: usize = 50;

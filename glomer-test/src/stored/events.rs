@@ -14,6 +14,9 @@ use std::sync::Arc;
 use flate2::Compression;
 use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
+use glomer_checkers_core::edn::Edn;
+use glomer_engine::internal::engine::journal::{EventKind, Journal, NetEvent, TimerEvent};
+use glomer_engine::internal::period::{Change, FaultPeriod};
 use glomer_engine::internal::version;
 use glomer_runtime::driver::NodeName;
 use glomer_runtime::sim::{Crash, Dropped};
@@ -23,9 +26,6 @@ use serde_json::value::RawValue;
 use super::folder;
 use super::journal_loader::JournalLoader;
 use super::node_output::NodeOutput;
-use crate::edn::Edn;
-use crate::engine::journal::{EventKind, Journal, NetEvent, TimerEvent};
-use crate::internal::period::{Change, FaultPeriod};
 
 /// Name of the file.
 pub const FILE: &str = "events.jsonl.gz";

@@ -9,9 +9,8 @@ use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::sync::Arc;
 
+use glomer_engine::internal::engine::journal::{EventKind, NetEvent, StoredEvents};
 use glomer_runtime::sim::Dropped;
-
-use crate::engine::journal::{EventKind, NetEvent, StoredEvents};
 
 /// Number of events between two places from which a reader can start.
 const STRIDE: usize = 4_096;

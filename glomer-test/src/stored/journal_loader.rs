@@ -3,9 +3,10 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use glomer_engine::faults::plan::JournalLimits;
+use glomer_engine::internal::engine::journal::{Journal, NetEvent};
+
 use super::journal_file::JournalFile;
-use crate::engine::journal::{Journal, NetEvent};
-use crate::faults::plan::JournalLimits;
 
 /// Size of the events that go to the file at once, in bytes.
 const BATCH: usize = 4 << 20;

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::time::Duration;
 use std::{fs, io};
 
-use crate::drivers::node_records::NodeRecords;
+use glomer_engine::internal::drivers::node_records::NodeRecords;
 
 /// Extension of a log.
 pub const LOG: &str = "log";

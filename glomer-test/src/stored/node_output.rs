@@ -7,10 +7,10 @@ use std::fs;
 use std::io::{self, Write};
 use std::path::Path;
 
+use glomer_engine::internal::drivers::states;
 use glomer_runtime::driver::NodeName;
 
 use super::folder;
-use crate::drivers::states;
 use crate::stored::logs::{LOG, TIMES};
 
 /// Maximum size of a log that becomes events, in bytes. A larger log stays in its file alone.

@@ -1,12 +1,12 @@
 //! What the judge needs to know of a stored run, apart from its history and its messages.
 
+use glomer_engine::internal::drivers::node_errors::Cause;
+use glomer_engine::internal::drivers::run::{Incident, Run, Unsettled};
+use glomer_engine::internal::drivers::unhandled::ErrorEvent;
+use glomer_engine::internal::engine::epilogue::Epilogue;
 use serde::{Deserialize, Serialize};
 
 use crate::checks::FailedCheck;
-use crate::drivers::node_errors::Cause;
-use crate::drivers::run::{Incident, Run, Unsettled};
-use crate::drivers::unhandled::ErrorEvent;
-use crate::engine::epilogue::Epilogue;
 use crate::judge::rules::Rules;
 use crate::results::tested::Tested;
 

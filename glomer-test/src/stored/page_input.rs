@@ -3,15 +3,15 @@
 use std::io;
 use std::path::Path;
 
+use glomer_checkers_core::history::History;
+use glomer_engine::internal::AnyWorkload;
+use glomer_engine::internal::drivers::node_errors::NodeErrors;
+use glomer_engine::internal::drivers::run::{Incident, Run, Timing};
+use glomer_engine::internal::engine::journal::Journal;
 use glomer_runtime::driver::NodeName;
 
 use super::folder::NODE_LOGS;
-use crate::drivers::node_errors::NodeErrors;
-use crate::drivers::run::{Incident, Run, Timing};
-use crate::engine::journal::Journal;
 use crate::explanation::incident;
-use crate::history::History;
-use crate::internal::AnyWorkload;
 use crate::results::tested::Tested;
 use crate::results::{Ending, Results};
 use crate::stored::logs::LOG;

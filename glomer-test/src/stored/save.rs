@@ -4,14 +4,15 @@ use std::fs;
 use std::io::{self, Write};
 use std::path::Path;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::{History, Op};
+use glomer_engine::faults::schedule::Schedule;
+use glomer_engine::internal::ScheduleExt;
+
 use super::events;
 use super::folder::{self, NODE_LOGS, SCHEDULE};
 use super::page_input::{PageWriter, ReportInput};
 use super::summary::RunSummary;
-use crate::edn::Edn;
-use crate::faults::schedule::Schedule;
-use crate::history::{History, Op};
-use crate::internal::ScheduleExt;
 use crate::results::{self, Ending};
 
 /// The files with the whole history of a run.

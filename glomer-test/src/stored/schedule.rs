@@ -3,9 +3,10 @@
 use std::io;
 use std::path::Path;
 
+use glomer_engine::faults::schedule::Schedule;
+use glomer_engine::internal::open_schedule;
+
 use super::folder::{SCHEDULE, SMALLEST};
-use crate::faults::schedule::Schedule;
-use crate::internal::open_schedule;
 
 /// The content of a `schedule.json`. Programs may name all fields of [`Schedule`], so it gets no new one.
 #[derive(Debug)]

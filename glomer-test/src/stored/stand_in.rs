@@ -3,13 +3,12 @@
 use std::collections::BTreeSet;
 use std::sync::{Mutex, PoisonError};
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::typed::TypedHistory;
+use glomer_checkers_core::verdict::Verdict;
+use glomer_engine::internal::AnyWorkload;
+use glomer_engine::workloads::{Client, Notation, NotedOp, NotedOutput, OpContext, Workload};
 use glomer_runtime::Error;
-
-use crate::edn::Edn;
-use crate::history::typed::TypedHistory;
-use crate::internal::AnyWorkload;
-use crate::verdict::Verdict;
-use crate::workloads::{Client, Notation, NotedOp, NotedOutput, OpContext, Workload};
 
 /// Returns a workload with this name that has no operations, and this verdict on every history.
 pub fn workload(name: &str, verdict: Verdict) -> AnyWorkload {

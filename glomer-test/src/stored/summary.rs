@@ -4,21 +4,22 @@
 use std::io;
 use std::path::Path;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::History;
+use glomer_checkers_core::internal::{ReasonExt, Subject};
+use glomer_checkers_core::verdict::Validity;
+use glomer_engine::internal::Workloads;
+use glomer_engine::internal::engine::impact::Impact;
+use glomer_engine::internal::engine::journal::MissingReply;
 use glomer_engine::internal::version::{self, Versioned};
 use serde::{Deserialize, Serialize};
 
 use super::folder;
 use crate::case::Case;
-use crate::edn::Edn;
-use crate::engine::impact::Impact;
-use crate::engine::journal::MissingReply;
-use crate::history::History;
-use crate::internal::{ReasonExt, Subject, Workloads};
 use crate::judge::finding::Identity;
 use crate::results::tested::Tested;
 use crate::results::{self, Results};
 use crate::stored::observations::Observations;
-use crate::verdict::Validity;
 
 /// Options that a list shows elsewhere, or that do not affect the run.
 const SHOWN_ELSEWHERE: [&str; 5] = ["workload", "program", "nodes", "clock", "nemesis"];

@@ -8,17 +8,17 @@ use std::io;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::internal::counted;
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::faults::schedule::{NamedEffect, PlannedFault, Schedule};
+use glomer_engine::faults::{ChangedFate, Fault, Kill, MessageChange};
+use glomer_engine::internal::engine::journal::EventKind;
 use glomer_runtime::sim::Latency;
 
 use super::nodes::{InProcess, cores};
 use super::{Test, Tested, Tests};
 use crate::case::{Case, Concurrency, DeliveryOrder, LatencyDist, numbered_nodes};
-use crate::edn::Edn;
-use crate::engine::journal::EventKind;
-use crate::faults::plan::Plan;
-use crate::faults::schedule::{NamedEffect, PlannedFault, Schedule};
-use crate::faults::{ChangedFate, Fault, Kill, MessageChange};
-use crate::internal::counted;
 use crate::judge::rules::Role;
 use crate::search::summary::Summary;
 use crate::search::{Observer, Search, Step, Threads};

@@ -15,18 +15,18 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use glomer_checkers_core::checker::{Availability, ConsistencyModel};
+use glomer_engine::faults::schedule::Schedule;
+use glomer_engine::faults::{Faults, LinkKind};
+use glomer_engine::internal::AnyWorkload;
+use glomer_engine::workloads::{Topology, Workload};
 use glomer_runtime::sim::{Delivery, Invariant, Latency, Turn};
 
 use crate::case::{Case, ClockKind, Concurrency, DeliveryOrder, LatencyDist, numbered_nodes};
-use crate::checker::{Availability, ConsistencyModel};
-use crate::faults::schedule::Schedule;
-use crate::faults::{Faults, LinkKind};
-use crate::internal::AnyWorkload;
 use crate::judge::rules::{ErrorRule, Role, Rules};
 use crate::results::tested::Tested;
 use crate::search::shrink::USUAL_LIMIT;
 use crate::stored::schedule::StoredSchedule;
-use crate::workloads::{Topology, Workload};
 
 pub(crate) use nodes::Programs;
 pub use results::Tests;

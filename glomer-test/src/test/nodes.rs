@@ -6,6 +6,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use std::{env, io, thread};
 
+use glomer_engine::faults::MessageChange;
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::internal::ScheduleExt;
+use glomer_engine::internal::drivers::node_records::NodeRecords;
+use glomer_engine::internal::drivers::{Run, in_process};
 use glomer_runtime::internal::{StateBudget, state_budget};
 use glomer_runtime::sim::{Program, catch_failure};
 
@@ -13,12 +18,7 @@ use super::place::place_of_test;
 use super::{NewInvariant, Test, Tested};
 use crate::case::Case;
 use crate::checks::FailedCheck;
-use crate::drivers::node_records::NodeRecords;
-use crate::drivers::{Run, in_process};
 use crate::environment;
-use crate::faults::MessageChange;
-use crate::faults::plan::Plan;
-use crate::internal::ScheduleExt;
 use crate::search::difference::{self, CAUSES};
 use crate::search::shrink::{Limits, TURNS_IN_PROCESS};
 use crate::search::{Nodes, Purpose};

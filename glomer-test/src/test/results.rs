@@ -5,6 +5,8 @@ use std::fmt::{self, Write};
 use std::panic::{self, Location};
 use std::thread;
 
+use glomer_checkers_core::internal::without_numbers;
+use glomer_checkers_core::verdict::Validity;
 use glomer_runtime::internal::warn;
 use glomer_runtime::sim::command_for;
 
@@ -13,14 +15,12 @@ use super::stored_run;
 use crate::explanation::diagram::Diagram;
 use crate::explanation::incident::without_backtraces;
 use crate::explanation::wrap::rows;
-use crate::internal::without_numbers;
 use crate::judge::Shortfall;
 use crate::judge::finding::Kind;
 use crate::judge::rules::ErrorRule;
 use crate::results::tested::{Tested, WIDTH};
 use crate::search::shrink::{Shrunk, Smallest};
 use crate::search::summary::Summary;
-use crate::verdict::Validity;
 
 /// Maximum number of lines with the figures of a checker that gives no reason.
 const FIGURE_LINES: usize = 12;

@@ -3,17 +3,16 @@
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex};
 
+use glomer_engine::faults::MessageChange;
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::faults::schedule::Schedule;
 use glomer_runtime::Init;
-use glomer_runtime::internal::{chosen_seed, state_budget};
+use glomer_runtime::internal::{ProgramExt, chosen_seed, state_budget};
 use glomer_runtime::sim::Program;
 
 use super::nodes::{InProcess, NewPrograms, cores};
 use super::{Test, Tests};
 use crate::case::{Case, DeliveryOrder, Style, millis, numbered_nodes};
-use crate::faults::MessageChange;
-use crate::faults::plan::Plan;
-use crate::faults::schedule::Schedule;
-use crate::internal::ProgramExt;
 use crate::judge::rules::Role;
 use crate::search::summary::Summary;
 use crate::search::{Search, Step, Threads};

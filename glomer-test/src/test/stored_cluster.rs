@@ -1,29 +1,28 @@
 //! Stores the run of a [`Cluster`](glomer_runtime::sim::Cluster) whose test fails.
 
 use std::collections::HashMap;
-use std::io;
 use std::path::Path;
 use std::sync::Arc;
-use std::thread;
 use std::time::Duration;
+use std::{io, thread};
 
+use glomer_checkers_core::checker::Availability;
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::{History, Op, OpType, Process};
+use glomer_checkers_core::verdict::{Reason, Validity, Verdict};
+use glomer_engine::internal::drivers::node_records::NodeRecords;
+use glomer_engine::internal::drivers::run::{Incident, Run};
+use glomer_engine::internal::engine::journal::{EventKind, Journal, TimerEvent};
+use glomer_engine::internal::engine::problem::{Problem, ProblemKind};
+use glomer_engine::internal::period::{Change, Condition, FaultPeriod};
 use glomer_runtime::internal::{FailedCluster, FailureReport, OutageKind};
 use glomer_runtime::sim::{EntryKind, Fate, Operation, command_for};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
 use super::stored_run;
-use crate::checker::Availability;
 use crate::checks::verdicts::{WARNINGS, WHY, with_verdict};
-use crate::drivers::node_records::NodeRecords;
-use crate::drivers::run::{Incident, Run};
-use crate::edn::Edn;
-use crate::engine::journal::{EventKind, Journal, TimerEvent};
-use crate::engine::problem::{Problem, ProblemKind};
-use crate::explanation::Explanation;
-use crate::explanation::incident;
-use crate::history::{History, Op, OpType, Process};
-use crate::internal::period::{Change, Condition, FaultPeriod};
+use crate::explanation::{Explanation, incident};
 use crate::results::Results;
 use crate::stored::folder::NODE_LOGS;
 use crate::stored::logs::write_records;
@@ -31,7 +30,6 @@ use crate::stored::observations::Observations;
 use crate::stored::page_input::ReportInput;
 use crate::stored::summary::RunSummary;
 use crate::stored::{save, stand_in};
-use crate::verdict::{Reason, Validity, Verdict};
 
 inventory::submit! { FailureReport(|failed| Some(stored_run::store(|dir| write(dir, failed)))) }
 

@@ -7,7 +7,14 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
+use glomer_engine::faults::Faults;
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::internal::AnyWorkload;
+use glomer_engine::internal::drivers::run::{Run, Timing};
+use glomer_engine::internal::engine::problem::Problem;
+use glomer_engine::workloads::{Broadcast, Echo, Setting};
 use glomer_runtime::sim::Latency;
+use glomer_test::internal::results::{Ending, Expectations, check_run};
 use jiff::Zoned;
 use nix::sys::resource::{UsageWho, getrusage};
 use nix::sys::time::TimeValLike;
@@ -16,14 +23,7 @@ use crate::command::options::program::ProgramOptions;
 use crate::drivers::process::Launch;
 use crate::drivers::processes;
 use crate::drivers::progress::Progress;
-use crate::drivers::run::{Run, Timing};
-use crate::engine::problem::Problem;
-use crate::faults::Faults;
-use crate::faults::plan::Plan;
-use crate::internal::AnyWorkload;
-use crate::outcome::results::{Ending, Expectations, check_run};
 use crate::report::store::RunDir;
-use crate::workloads::{Broadcast, Echo, Setting};
 
 /// The options of `glomer bench`.
 #[derive(Clone, Debug, clap::Args)]
@@ -138,7 +138,7 @@ impl Load {
     fn plan(&self, time_limit: Duration) -> Plan {
         let mut plan = Plan::of(self.workload.clone(), self.nodes);
         plan.setting.latency = self.latency;
-        plan.setting.asks = crate::workloads::Asks::Nothing;
+        plan.setting.asks = glomer_engine::workloads::Asks::Nothing;
         Plan {
             seed: 1,
             interval: Some(Duration::from_secs_f64(1.0 / self.rate)),

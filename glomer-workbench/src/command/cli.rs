@@ -1,22 +1,19 @@
 //! The `glomer` command: its subcommands and their options.
 
-use std::env;
-use std::io;
 use std::process::ExitCode;
+use std::{env, io};
 
 use clap::error::{ContextKind, ErrorKind};
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use clap_complete::Shell;
+use glomer_engine::internal::{AnyWorkload, Workloads};
+use glomer_engine::workloads::Workload;
+use glomer_test::internal::results::FAILURE;
 
-use crate::command;
-use crate::command::options::program;
-use crate::command::options::with_names;
+use crate::command::options::{program, with_names};
 use crate::command::terminal::layout::print_error;
-use crate::command::usage;
+use crate::command::{self, usage};
 use crate::drivers::terminal::print_all;
-use crate::internal::{AnyWorkload, Workloads};
-use crate::outcome::results::FAILURE;
-use crate::workloads::Workload;
 
 /// Run and check nodes that speak Maelstrom's protocol, in any language.
 #[derive(Debug, Parser)]

@@ -6,18 +6,20 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
+use glomer_engine::internal::Workloads;
+use glomer_test::internal::explanation::diagram::Diagram;
+use glomer_test::internal::results::Ending;
+use glomer_test::internal::results::tested::Tested;
+use glomer_test::internal::search::summary::Summary;
+use glomer_test::internal::stored::folder::{self, SMALLEST};
+
 use crate::command::stored::page::PageOf;
 use crate::command::stored::{self, StoredRun, has_related, is_run};
 use crate::command::terminal::brief::{Paint, brief};
 use crate::command::terminal::layout::{self, print, print_error};
 use crate::command::terminal::shell::{shell_command, this_program};
 use crate::drivers::terminal;
-use crate::internal::Workloads;
-use crate::outcome::explanation::diagram::Diagram;
-use crate::outcome::results::Ending;
-use crate::outcome::results::tested::Tested;
-use crate::outcome::search::summary::Summary;
-use crate::report::store::{self, RunDir, SMALLEST};
+use crate::report::store::RunDir;
 
 /// Folder of today's page, in that of the run.
 pub(super) const EXPLAINED: &str = "explained";
@@ -115,7 +117,7 @@ fn read(
     workload: Option<&str>,
     workloads: &Workloads,
 ) -> io::Result<(StoredRun, Option<PathBuf>)> {
-    if !fs::metadata(dir).map_err(store::named(dir))?.is_dir() {
+    if !fs::metadata(dir).map_err(folder::named(dir))?.is_dir() {
         let file = dir.display();
         let advice = match dir.parent().filter(|parent| is_run(parent)) {
             Some(run) if run != Path::new("") => {
@@ -184,7 +186,7 @@ impl Pages<'_> {
         let new = new.tempdir_in(self.dir)?;
         let run = self.write(new.path(), Path::new(".."))?;
         let explained = RunDir::within(self.dir.join(EXPLAINED))?;
-        fs::rename(new.path(), explained.path()).map_err(store::named(explained.path()))?;
+        fs::rename(new.path(), explained.path()).map_err(folder::named(explained.path()))?;
         Ok((run, explained.path().join("index.html")))
     }
 

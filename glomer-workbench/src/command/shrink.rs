@@ -5,29 +5,28 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
 
+use glomer_checkers_core::verdict::Validity;
+use glomer_engine::faults::schedule::Schedule;
+use glomer_engine::internal::Workloads;
+use glomer_test::internal::case::{Case, ClockKind};
+use glomer_test::internal::judge::finding::Finding;
+use glomer_test::internal::results::Ending;
+use glomer_test::internal::results::tested::Tested;
+use glomer_test::internal::search::shrink::parts;
+use glomer_test::internal::search::shrink::replays::Replays;
+use glomer_test::internal::search::{Nodes, Purpose};
+use glomer_test::internal::stored::folder::{self, SCHEDULE, SMALLEST};
+use glomer_test::internal::stored::summary::RunSummary;
+
 use crate::command::options::program::{self, ProgramOptions};
 use crate::command::options::{Output, SHRINK_LIMIT};
-use crate::command::stored;
-use crate::command::stored::consent;
 use crate::command::stored::scratch::Scratch;
-use crate::command::stored::settings;
+use crate::command::stored::{self, consent, settings};
 use crate::command::terminal::layout::print;
 use crate::command::test::job::{Job, Logs};
 use crate::command::test::{fit, signals};
 use crate::drivers::NodeKind;
 use crate::drivers::process::Launch;
-use crate::faults::schedule::Schedule;
-use crate::internal::Workloads;
-use crate::outcome::case::{Case, ClockKind};
-use crate::outcome::judge::finding::Finding;
-use crate::outcome::results::Ending;
-use crate::outcome::results::tested::Tested;
-use crate::outcome::search::shrink::parts;
-use crate::outcome::search::shrink::replays::Replays;
-use crate::outcome::search::{Nodes, Purpose};
-use crate::report::store::{self, SCHEDULE, SMALLEST};
-use crate::report::summary::RunSummary;
-use crate::verdict::Validity;
 
 const OTHER_PROGRAM: &str = "To name the program of the nodes, add --bin, --package or --example.";
 
@@ -51,7 +50,7 @@ pub struct Args {
     pub yes: bool,
 
     /// Limit of the search, in seconds. It works like --shrink-limit of `glomer test`
-    #[arg(long, value_name = "SECONDS", default_value_t = SHRINK_LIMIT, value_parser = crate::command::options::positive::<u64>)]
+    #[arg(long, value_name = "SECONDS", default_value_t = SHRINK_LIMIT, value_parser = glomer_test::internal::case::forms::positive::<u64>)]
     pub limit: u64,
 
     /// Do not show progress
@@ -66,7 +65,7 @@ pub struct Args {
 /// If the schedule is missing or does not fail in virtual time, or the results cannot be written.
 pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     let dir = &without_links(&args.dir);
-    store::require_finished(dir)?;
+    folder::require_finished(dir)?;
     let summary = RunSummary::read(dir);
     if stored::is_run(dir) && summary.case.is_none() && !dir.join(SCHEDULE).exists() {
         return Err(io::Error::other(format!(
@@ -84,7 +83,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         )));
     }
     if !summary.has_workload(&schedule.workload, workloads) {
-        if schedule.workload == crate::internal::REPLICA_WORKLOAD {
+        if schedule.workload == glomer_test::internal::REPLICA_WORKLOAD {
             return Err(io::Error::other(format!(
                 "only a test can run replicas. To repeat and shrink this run, begin the test with \
                  `Test::replicas().schedule_file({:?})`",
@@ -259,7 +258,7 @@ fn set_aside(dir: &Path) -> io::Result<PathBuf> {
     let free: PathBuf = names
         .find(|it| it.symlink_metadata().is_err())
         .expect("a name is free");
-    std::fs::rename(dir.join(SMALLEST), &free).map_err(store::named(&free))?;
+    std::fs::rename(dir.join(SMALLEST), &free).map_err(folder::named(&free))?;
     Ok(free)
 }
 
@@ -268,7 +267,7 @@ fn check_faults(dir: &Path, schedule: &Schedule) -> io::Result<()> {
     let faults = schedule.faults.iter().filter(|it| it.is_fault());
     match faults
         .map(|it| &it.fault)
-        .find(|name| crate::internal::replayed(name).is_err())
+        .find(|name| glomer_engine::internal::replayed(name).is_err())
     {
         None => Ok(()),
         Some(name) => Err(io::Error::other(format!(

@@ -3,10 +3,10 @@
 use std::env;
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
+use glomer_engine::internal::Workloads;
 
 use crate::command::challenge;
 use crate::command::terminal::shell::{shell_command, this_program};
-use crate::internal::Workloads;
 
 /// Returns what to type instead of an argument that is wrong with every command.
 pub(super) fn wrong_option(arg: &str) -> Option<String> {

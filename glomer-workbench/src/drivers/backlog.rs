@@ -1,7 +1,7 @@
 //! The limit on the bytes that wait at the pipes of all nodes: unread input, and unfinished lines.
 
-use crate::engine::limits::{PER_NODE, memory_limit};
-use crate::engine::problem::ProblemKind;
+use glomer_engine::internal::engine::limits::{PER_NODE, memory_limit};
+use glomer_engine::internal::engine::problem::ProblemKind;
 
 /// Returns the problem if the backlog of a node has grown to `own` bytes, and those of `all` exceed the limit.
 pub(super) fn check(

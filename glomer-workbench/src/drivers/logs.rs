@@ -5,19 +5,19 @@ use std::io::{self, BufReader};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use glomer_engine::internal::drivers::node_errors::NodeErrors;
+use glomer_engine::internal::drivers::run::{Run, Timing};
 use glomer_engine::internal::drivers::unhandled::UnhandledErrors;
+use glomer_engine::internal::engine::problem::Problem;
 use glomer_runtime::driver::NodeName;
 use glomer_test::internal::stored::folder::named;
 use glomer_test::internal::stored::logs::times_text;
-pub use glomer_test::internal::stored::logs::{LOG, TIMES, write_records};
 use nix::sys::signal::Signal;
 
 use super::log_file::LogFile;
-use super::node_errors::NodeErrors;
 use super::process::NodeProcess;
-use super::run::{Run, Timing};
 use super::stderr::{FOLLOWED, last_lines, take_lines};
-use crate::engine::problem::Problem;
+pub use glomer_test::internal::stored::logs::{LOG, TIMES, write_records};
 
 /// Number of lines of standard error that an explanation shows.
 pub(super) const STDERR_LINES: usize = 20;

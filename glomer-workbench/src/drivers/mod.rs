@@ -18,5 +18,4 @@ pub mod stderr;
 pub mod terminal;
 pub mod virtual_processes;
 
-pub use glomer_engine::internal::drivers::*;
 pub use nodes::{NodeKind, RemoteNodes, fits, node_names};

@@ -1,18 +1,17 @@
 //! The kinds of nodes that a command can run, and whether they fit a plan.
 
-use std::fmt;
-use std::io;
 use std::sync::atomic::AtomicBool;
+use std::{fmt, io};
 
+use glomer_engine::faults::Needs;
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::internal::ScheduleStrikes;
+use glomer_engine::internal::drivers::run::Run;
 use glomer_runtime::driver::NodeName;
+use glomer_test::internal::case::Case;
 
 use super::process::Launch;
 use super::progress::Progress;
-use super::run::Run;
-use crate::faults::Needs;
-use crate::faults::plan::Plan;
-use crate::internal::ScheduleStrikes;
-use crate::outcome::case::Case;
 
 /// Nodes in real time that another crate runs.
 pub trait RemoteNodes: Sync {

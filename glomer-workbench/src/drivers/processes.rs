@@ -7,25 +7,23 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use glomer_engine::faults::Needs;
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::internal::drivers::run::{Run, Timing};
+use glomer_engine::internal::engine::problem::{NonReply, Problem, ProblemKind};
+use glomer_engine::internal::engine::{Action, Engine, Warn, wire};
 use hdrhistogram::Histogram;
 use mio::{Events, Poll, Token};
 use nix::sys::signal::Signal;
 
 use super::alarm::Alarm;
-use super::backlog;
 use super::disks::Disks;
 use super::logs::{NodeLogs, WATCH_INTERVAL};
-use super::node_names;
 use super::open_files::{OpenFiles, PER_NODE};
 use super::process::{self, Launch, NodeProcess, ReadState, describe};
 use super::progress::Progress;
-use super::run::{Run, Timing};
 use super::spool::Spool;
-use crate::engine::problem::{NonReply, Problem, ProblemKind};
-use crate::engine::wire;
-use crate::engine::{Action, Engine, Warn};
-use crate::faults::Needs;
-use crate::faults::plan::Plan;
+use super::{backlog, node_names};
 
 /// Maximum number of bytes that wait for a node that does not read.
 const UNREAD_LIMIT: usize = 64 << 20;

@@ -4,10 +4,10 @@ use std::borrow::Cow;
 use std::fmt;
 use std::time::{Duration, Instant};
 
+use glomer_engine::internal::engine::{Engine, Status};
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 
 use super::terminal::print_error;
-use crate::engine::{Engine, Status};
 
 /// The progress line on standard error, if that is a terminal.
 pub struct Progress {

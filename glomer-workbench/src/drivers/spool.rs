@@ -4,13 +4,12 @@ use std::fs::File;
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 
+use glomer_engine::faults::plan::{JournalLimits, Plan};
+use glomer_engine::internal::engine::Engine;
+use glomer_engine::internal::engine::limits::memory_limit;
+use glomer_engine::internal::engine::problem::Problem;
 use glomer_test::internal::stored::journal_file::JournalFile;
 pub use glomer_test::internal::stored::save::HISTORIES as FILES;
-
-use crate::engine::Engine;
-use crate::engine::limits::memory_limit;
-use crate::engine::problem::Problem;
-use crate::faults::plan::{JournalLimits, Plan};
 
 /// Size of the messages that go to their file at once.
 const BATCH: usize = 4 << 20;

@@ -4,9 +4,10 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use glomer_checkers_core::history::Process;
+use glomer_engine::internal::engine::journal::Journal;
+
 use super::operations::Pair;
-use crate::engine::journal::Journal;
-use crate::history::Process;
 
 /// The name of the client of each process.
 pub(super) struct ClientNames(HashMap<Process, Arc<str>>);

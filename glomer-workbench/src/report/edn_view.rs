@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::Process;
 use maud::{Markup, html};
 
 use super::clients::ClientNames;
 use super::text::{count, duration, printable, shorten};
-use crate::edn::Edn;
-use crate::history::Process;
 
 /// Maximum length of a value that fits in a line.
 const LINE: usize = 124;

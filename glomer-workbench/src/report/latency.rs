@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use glomer_engine::internal::period::FaultPeriod;
 use maud::{Markup, html};
 
 use super::operations::{Ended, Pair, functions, quantile};
 use super::plot::{Frame, Scale, line, line_symbol, points, seconds};
-use crate::internal::period::FaultPeriod;
 
 const QUANTILES: [(f64, &str); 2] = [(0.5, "median"), (0.99, "p99")];
 /// Number of consecutive operations that a point of a quantile's line summarizes. It is larger if

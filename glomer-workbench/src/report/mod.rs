@@ -21,10 +21,11 @@ mod why;
 use std::io;
 use std::path::Path;
 
-pub(crate) use glomer_test::internal::stored::page_input::FailedTurn;
+use glomer_test::internal::stored::folder;
 use glomer_test::internal::stored::page_input::PageWriter;
+
 pub use glomer_test::internal::stored::page_input::ReportInput;
-pub(crate) use glomer_test::internal::stored::{events, node_output, save, stand_in, summary};
+use glomer_test::internal::stored::save;
 
 pub(crate) use self::text::address;
 
@@ -67,9 +68,9 @@ pub fn write_within(most_messages: u64, dir: &Path, run: &ReportInput<'_>) -> io
     let reasons = run.results.why.reasons();
     let write_part = |name: &str, part: &str| {
         if !messages.exists() {
-            store::make_dir(&messages)?;
+            folder::make_dir(&messages)?;
         }
-        store::write(&messages.join(name), part)
+        folder::write(&messages.join(name), part)
     };
     let diagram = lamport::diagram(
         run.journal,
@@ -83,8 +84,8 @@ pub fn write_within(most_messages: u64, dir: &Path, run: &ReportInput<'_>) -> io
     run.journal.readable()?;
     let latency = latency::svg(&operations[..cut], faults, until);
     let rate = rate::svg(&operations[..cut], faults, until);
-    store::write(&dir.join("latency.svg"), &latency)?;
-    store::write(&dir.join("rate.svg"), &rate)?;
+    folder::write(&dir.join("latency.svg"), &latency)?;
+    folder::write(&dir.join("rate.svg"), &rate)?;
     let opening = playback::Opening::of(run, &diagram);
     let clients = clients::ClientNames::of(&operations, run.journal);
     let scene = playback::scene(dir, run, &operations, &clients, faults, &diagram, &opening)?;
@@ -101,7 +102,7 @@ pub fn write_within(most_messages: u64, dir: &Path, run: &ReportInput<'_>) -> io
         logs: &page::tails(dir, &run.logs()?)?,
         files: &save::files_in(dir),
     };
-    store::write(&dir.join("index.html"), &screen::html(run, &shown))
+    folder::write(&dir.join("index.html"), &screen::html(run, &shown))
 }
 
 /// Links the page in `dir` and the page of the smallest run that fails in the same way, in `smallest`
@@ -128,7 +129,7 @@ pub fn link_smallest(dir: &Path, size: &str) -> io::Result<()> {
 pub(crate) fn add_link(dir: &Path, link: &str) -> io::Result<()> {
     const MAIN: &str = "<main>";
     let page = dir.join("index.html");
-    let Some(html) = store::read(dir, "index.html")? else {
+    let Some(html) = folder::read(dir, "index.html")? else {
         return Ok(());
     };
     // Remove the link of an earlier run.
@@ -139,5 +140,5 @@ pub(crate) fn add_link(dir: &Path, link: &str) -> io::Result<()> {
         Some(old) => old.split_once("</p>").map_or(old, |(_, rest)| rest),
         None => rest,
     };
-    store::write(&page, &format!("{head}{MAIN}{link}{rest}"))
+    folder::write(&page, &format!("{head}{MAIN}{link}{rest}"))
 }

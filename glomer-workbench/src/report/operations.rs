@@ -1,7 +1,7 @@
 //! Operations of clients: each invocation with its completion.
 
-use crate::edn::Edn;
-use crate::history::{History, Op, OpType};
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::{History, Op, OpType};
 
 /// The outcome of an operation. Plots and lists use this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -5,19 +5,20 @@ use std::io::{self, Read, Seek, SeekFrom};
 use std::iter;
 use std::path::Path;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::{Op, Process};
+use glomer_checkers_core::internal::set_full;
+use glomer_checkers_core::verdict::Reason;
+use glomer_engine::internal::period::FaultPeriod;
+use glomer_test::internal::stored::page_input::ReportInput;
 use maud::{Markup, PreEscaped, html};
 
 use super::clients::ClientNames;
+use super::edn_view;
 use super::lamport::{self, Diagram};
 use super::operations::{Ended, Pair, functions, quantile};
 use super::playback::Opening;
 use super::text::{address, count, duration, excerpt, moment, printable};
-use super::{ReportInput, edn_view};
-use crate::edn::Edn;
-use crate::history::{Op, Process};
-use crate::internal::period::FaultPeriod;
-use crate::internal::set_full;
-use crate::verdict::Reason;
 
 /// An option with a longer value gets a line of its own.
 const NARROW: usize = 24;

@@ -3,11 +3,11 @@
 
 use std::fmt::Write;
 
+use glomer_engine::internal::period::FaultPeriod;
 use maud::{Markup, PreEscaped, html};
 
 use super::operations::Ended;
 use super::text::printable;
-use crate::internal::period::FaultPeriod;
 
 const STYLE: &str = include_str!("plot.css");
 

@@ -1,10 +1,10 @@
 //! `rate.svg`: the number of operations per second with each outcome, over time.
 
+use glomer_engine::internal::period::FaultPeriod;
 use maud::html;
 
 use super::operations::{Ended, Pair, functions};
 use super::plot::{Frame, Scale, line, line_symbol, seconds, trim};
-use crate::internal::period::FaultPeriod;
 
 /// Possible windows of a rate in seconds. The plot uses the first one that divides the time axis
 /// into at most [`WINDOWS`] parts.

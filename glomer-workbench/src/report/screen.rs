@@ -1,11 +1,12 @@
 //! `index.html`: one screen with the time line, the explanation, a main pane with tabs, and the details of
 //! the selected moment.
 
+use glomer_test::internal::judge::ending::Reader;
+use glomer_test::internal::stored::page_input::ReportInput;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 
 use super::page::{self, PageParts};
-use super::{ReportInput, STYLE, lamport, playback, why};
-use crate::outcome::judge::ending::Reader;
+use super::{STYLE, lamport, playback, why};
 
 /// The scripts of this page alone. The last one needs all others.
 pub(super) const SCRIPT: &str = include_str!("page.js");

@@ -5,7 +5,9 @@ use std::io::{self, BufWriter, ErrorKind};
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 
-pub(crate) use glomer_test::internal::stored::folder::*;
+use glomer_test::internal::stored::folder::{
+    NODE_LOGS, SCHEDULE, make_dir, make_empty_dir, named, read, write, write_with,
+};
 use jiff::{ToSpan, Zoned};
 
 /// Time format for the names of directories, as in Jepsen.

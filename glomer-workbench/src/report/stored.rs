@@ -6,12 +6,13 @@ use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
+use glomer_engine::internal::engine::journal::{EventKind, NetEvent};
 use glomer_runtime::sim::Dropped;
+use glomer_test::internal::stored::folder;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
-use super::{lamport, store};
-use crate::engine::journal::{EventKind, NetEvent};
+use super::lamport;
 
 /// The start of the messages on a page.
 #[derive(Deserialize)]
@@ -127,7 +128,7 @@ pub(crate) fn events(dir: &Path) -> io::Result<StoredEvents> {
 
 /// Reads a file that the run in `dir` must have.
 pub(crate) fn read(dir: &Path, name: &str) -> io::Result<String> {
-    store::read(dir, name)?.ok_or_else(|| store::missing(dir, name))
+    folder::read(dir, name)?.ok_or_else(|| folder::missing(dir, name))
 }
 
 /// Reads a file beside the page: `part(NUMBER,[…],VERSION)`.

@@ -2,21 +2,21 @@
 
 use std::collections::BTreeMap;
 
+use glomer_checkers_core::checker::Validity;
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::internal::{ReasonExt, Subject, counted};
+use glomer_checkers_core::verdict::Reason;
+use glomer_engine::faults::MessageChange;
+use glomer_engine::internal::AnyWorkload;
+use glomer_engine::internal::drivers::node_errors::Cause;
+use glomer_test::internal::stored::page_input::ReportInput;
 use maud::{Markup, html};
 
-use super::ReportInput;
 use super::clients::ClientNames;
-use super::edn_view;
-use super::lamport;
 use super::operations::Ended;
 use super::page::PageParts;
 use super::text::{count, printable};
-use crate::checker::Validity;
-use crate::drivers::node_errors::Cause;
-use crate::edn::Edn;
-use crate::faults::MessageChange;
-use crate::internal::{AnyWorkload, ReasonExt, Subject, counted};
-use crate::verdict::Reason;
+use super::{edn_view, lamport};
 
 /// Maximum number of parts of the results that are shown as not valid.
 const MAX_DOUBTS: usize = 5;

@@ -1,9 +1,10 @@
 //! Reads lists of arguments: `["cart"]` for a get, `["cart", 1]` for a put, `["cart", 1, 2]` for a cas.
 
+use glomer_checkers_core::edn::Edn;
+
 use super::mapping::Mapping;
 use super::names::Field;
 use super::words::{is_delete, is_increment, is_reader, needs_argument};
-use crate::edn::Edn;
 use crate::history::entry::{KEY, Op};
 use crate::history::order::Whole;
 

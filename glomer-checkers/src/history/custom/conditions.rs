@@ -1,5 +1,8 @@
 //! Reads the conditions of writes: the value or the version that a write expects.
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::HistoryError;
+use glomer_checkers_core::internal::Excerpt;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::doubt::{Doubt, Effect, Reading};
@@ -8,12 +11,9 @@ use super::names::{Field, among, plain, words};
 use super::survey::Column;
 use super::values::written;
 use super::words::{is_blank, is_delete, is_reader, is_write, text};
-use crate::edn::Edn;
-use crate::history::HistoryError;
 use crate::history::entry::{EXPECTED_VERSION, Op, OpType, RETURNED_VERSION};
 use crate::history::order::Whole;
 use crate::history::origins::{Origins, Place};
-use crate::internal::Excerpt;
 
 const FIELDS: [Field; 3] = [Field::Expected, Field::New, Field::Version];
 

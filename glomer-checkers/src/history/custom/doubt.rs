@@ -5,13 +5,13 @@
 
 use std::fmt;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::verdict::Validity;
 use rustc_hash::FxHashMap;
 
 use super::names::Named;
 use super::words::Meaning;
-use crate::edn::Edn;
 use crate::history::origins::Place;
-use crate::verdict::Validity;
 
 /// The number of guesses that a message names.
 const SHOWN: usize = 20;

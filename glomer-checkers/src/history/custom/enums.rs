@@ -6,12 +6,12 @@
 //! | `"out": {"GetOk": 2}` | `out` is `GetOk`, `out.value` is 2 |
 //! | `"event": {"Start": {"Put": 3}}` | `event` is `Start`, `event.Start` is `Put`, `event.value` is 3 |
 
+use glomer_checkers_core::edn::Edn;
 use rustc_hash::FxHashMap;
 
 use super::names::{Field, Named, among, plain};
 use super::survey::{Column, Survey};
 use super::words::is_known;
-use crate::edn::Edn;
 
 /// The key of the variant if the entries themselves are enums.
 const VARIANT: &str = "variant";

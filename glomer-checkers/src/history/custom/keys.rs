@@ -1,18 +1,18 @@
 //! Makes sure that reads and writes of one object have the same key.
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::HistoryError;
+use glomer_checkers_core::internal::Excerpt;
+use glomer_checkers_core::internal::objects::integer;
 use rustc_hash::FxHashMap;
 
 use super::doubt::{Doubt, Effect, Reading};
 use super::mapping::Mapping;
 use super::names::Field;
 use super::words::{is_reader, is_write};
-use crate::edn::Edn;
-use crate::history::HistoryError;
 use crate::history::entry::{KEY, Op};
 use crate::history::order::Whole;
 use crate::history::origins::Origins;
-use crate::internal::Excerpt;
-use crate::internal::objects::integer;
 
 /// Returns whether a function has a role, such as reading.
 type Role = fn(&str) -> bool;

@@ -5,14 +5,15 @@
 
 use std::collections::BTreeSet;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::HistoryError;
+
 use super::advice::advice;
 use super::doubt::option;
 use super::names::{Field, Named, among, plain, unit_in, unit_name};
 use super::survey::{Column, Survey};
 use super::times::{TimeRange, any_unit, date_unit, duration_with_unit};
 use super::words::{self, is_known, some_of};
-use crate::edn::Edn;
-use crate::history::HistoryError;
 
 /// The form of a log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -19,16 +19,17 @@ mod unread;
 mod values;
 mod words;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::HistoryError;
+
 use self::enums::Enums;
 use self::mapping::Mapping;
 use self::names::Field;
 use self::operations::Operations;
-use super::HistoryError;
 use super::collect::Collected;
 use super::entry::{Op, OpType, Process};
 use super::origins::Place;
 use super::source::Source;
-use crate::edn::Edn;
 
 pub(super) use self::doubt::overturned;
 pub(super) use self::names::Named;

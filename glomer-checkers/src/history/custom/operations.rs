@@ -2,6 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::HistoryError;
+use glomer_checkers_core::internal::Excerpt;
 use rustc_hash::FxHashMap;
 
 use super::advice::advice;
@@ -16,8 +19,6 @@ use super::times::{duration_with_unit, is_never};
 use super::unread::{Unread, unread_caveat};
 use super::values::{find_nil, increments, require_values, settle_pairs};
 use super::words::{FAULT, is_known, is_write, some_of, text};
-use crate::edn::Edn;
-use crate::history::HistoryError;
 use crate::history::clock::{Time, time_text};
 use crate::history::collect::Collected;
 use crate::history::entry::{
@@ -26,7 +27,6 @@ use crate::history::entry::{
 use crate::history::order::{CLIENT, Whole, in_order, lack_of_order};
 use crate::history::origins::{Origins, Place};
 use crate::history::pairing::{ordered_by_time, paired, sort_by_time};
-use crate::internal::Excerpt;
 
 /// What the reader understood of a log.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

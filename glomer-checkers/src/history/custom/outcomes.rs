@@ -1,5 +1,8 @@
 //! Decides the outcome of each operation from the words of its entry, and from its function.
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::HistoryError;
+use glomer_checkers_core::internal::Excerpt;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::conditions::is_conditional;
@@ -8,14 +11,11 @@ use super::mapping::{Dropped, Mapping};
 use super::names::{Field, plain};
 use super::survey::Column;
 use super::words::{self, Meaning, is_blank, is_delete, is_reader, text};
-use crate::edn::Edn;
-use crate::history::HistoryError;
 use crate::history::entry::{
     EXPECTED_VERSION, HAD_NO_VALUE, HAD_VALUE, LITERAL, Op, OpType, REFUSED,
 };
 use crate::history::origins::{Origins, Place};
 use crate::history::pairing::repeats_request;
-use crate::internal::Excerpt;
 
 /// The number of words that the mapping shows for each outcome.
 const SHOWN: usize = 4;

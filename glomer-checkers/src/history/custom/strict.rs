@@ -2,14 +2,15 @@
 
 pub(super) mod functions;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::HistoryError;
+use glomer_checkers_core::internal::Excerpt;
 use rustc_hash::FxHashMap;
 
 use self::functions::{FUNCTIONS, Kind};
 use super::names::among;
 use super::operations::Log;
 use super::times::{TimeRange, any_unit};
-use crate::edn::Edn;
-use crate::history::HistoryError;
 use crate::history::clock::{Time, time_text};
 use crate::history::collect::Collected;
 use crate::history::entry::{
@@ -17,7 +18,6 @@ use crate::history::entry::{
 };
 use crate::history::order::{Whole, in_order, lack_of_order};
 use crate::history::origins::{Origins, Place};
-use crate::internal::Excerpt;
 
 const KEYS: &str = "process f key value expected result outcome start end final?";
 

@@ -1,17 +1,17 @@
 //! Surveys a whole log: which keys its entries have, and which kinds of values.
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::HistoryError;
+use glomer_checkers_core::internal::Excerpt;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::advice::FORM;
 use super::names::among;
 use super::times::TimeRange;
 use super::words::{some_of, text, usual_meaning};
-use crate::edn::Edn;
-use crate::history::HistoryError;
 use crate::history::entry::is_transaction;
 use crate::history::origins::Place;
 use crate::history::source::Source;
-use crate::internal::Excerpt;
 
 /// The maximum depth of a key in nested maps.
 const DEPTH: usize = 5;

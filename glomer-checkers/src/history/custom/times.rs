@@ -1,6 +1,7 @@
 //! Finds the unit of the times of a log, and the values that mean "never ended".
 
-use crate::edn::Edn;
+use glomer_checkers_core::edn::Edn;
+
 use crate::history::clock::{SECOND, Time};
 
 /// The seconds since 1970 that count as a date: 2001 to 2096.

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use glomer_checkers_core::edn::Edn;
 use rustc_hash::FxHashMap;
 
 use super::conditions::is_conditional;
@@ -15,7 +16,6 @@ use super::words::{
     Meaning, http_meaning, is_blank, is_increment, is_reader, is_write, some_of, text,
     usual_meaning,
 };
-use crate::edn::Edn;
 use crate::history::entry::{Op, OpType};
 use crate::history::order::Whole;
 use crate::history::origins::Origins;

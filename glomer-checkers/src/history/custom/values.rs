@@ -1,5 +1,8 @@
 //! Makes sure that the values of a log were found, and finds its word for no value.
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::HistoryError;
+use glomer_checkers_core::internal::Excerpt;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::doubt::{Doubt, Effect, Reading};
@@ -10,12 +13,9 @@ use super::words::{
     Meaning, is_blank, is_increment, is_phrase, is_reader, is_write, needs_argument, text,
     usual_meaning,
 };
-use crate::edn::Edn;
-use crate::history::HistoryError;
 use crate::history::entry::{KEY, Op, OpType, is_transaction};
 use crate::history::order::Whole;
 use crate::history::origins::Origins;
-use crate::internal::Excerpt;
 
 /// Returns the ends of the reads that succeeded.
 pub(super) fn reads(operations: &[Whole]) -> impl Iterator<Item = &Op> {

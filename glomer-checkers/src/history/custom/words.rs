@@ -2,8 +2,9 @@
 
 use std::borrow::Cow;
 
+use glomer_checkers_core::edn::Edn;
+
 use super::names::{Named, among, plain};
-use crate::edn::Edn;
 
 /// What a word says about the outcome of an operation. Of several words in an entry, the greatest
 /// counts.

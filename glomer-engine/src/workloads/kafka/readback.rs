@@ -1,10 +1,11 @@
 //! Follows which messages and committed offsets each thread has seen since the final phase began.
 
+use glomer_checkers_core::history::typed::{Operation, Outcome};
+
 use super::{
     KEYS_AT_ONCE, Offsets, Op, Output, assign, key_of, merge, name, poll, polled_offsets,
     sent_offset,
 };
-use crate::history::typed::{Operation, Outcome};
 use crate::workloads::{Readback, Setting, Stage, Unseen};
 
 pub(super) struct LogReads {

@@ -2,13 +2,13 @@
 
 use std::cell::OnceCell;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::typed::{Operation, Outcome};
 use glomer_checkers_core::internal::counter::possible_sums;
 use glomer_checkers_core::internal::objects::AddOrRead;
 use rustc_hash::FxHashMap;
 
 use super::{Readback, Stage, Unseen};
-use crate::edn::Edn;
-use crate::history::typed::{Operation, Outcome};
 
 #[derive(Default)]
 pub(crate) struct CounterReads {

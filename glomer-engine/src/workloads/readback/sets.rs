@@ -1,11 +1,11 @@
 //! Follows which elements of a set the last read of each thread lacks.
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::typed::{Operation, Outcome};
 use glomer_checkers_core::internal::Excerpt;
 use rustc_hash::FxHashMap;
 
 use super::{Readback, Stage, Unseen};
-use crate::edn::Edn;
-use crate::history::typed::{Operation, Outcome};
 
 pub(crate) struct SetReads<Op> {
     read: Op,

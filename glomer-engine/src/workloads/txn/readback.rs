@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use glomer_checkers_core::checker::ConsistencyModel;
+use glomer_checkers_core::history::typed::Operation;
 use glomer_checkers_core::internal::objects::Txn;
 
 use super::{FromMicroOp, MicroOp, number};
-use crate::checker::ConsistencyModel;
-use crate::history::typed::Operation;
 use crate::workloads::{Readback, Setting, Stage, Unseen};
 
 pub(super) struct TxnReads {

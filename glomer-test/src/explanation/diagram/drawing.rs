@@ -3,17 +3,17 @@
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::fmt::Write;
 
+use glomer_checkers_core::internal::{ReasonExt, Subject};
+use glomer_checkers_core::verdict::Reason;
+use glomer_engine::internal::engine::journal::EventKind;
+use glomer_engine::internal::period::{Change, FaultPeriod};
 use glomer_runtime::driver::is_client;
 use glomer_runtime::internal::{Lanes, Mark, timed_out_request};
 
 use super::{Diagram, seconds, selection, words};
-use crate::engine::journal::EventKind;
 use crate::explanation::incident::first_error;
 use crate::explanation::traffic::{End, Message, SOON};
 use crate::explanation::wrap::{columns, wrap};
-use crate::internal::period::{Change, FaultPeriod};
-use crate::internal::{ReasonExt, Subject};
-use crate::verdict::Reason;
 
 /// Maximum number of characters of a body, unless the whole run is shown.
 const BODY: usize = 110;

@@ -10,15 +10,16 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
+use glomer_checkers_core::history::{Op, OpType};
+use glomer_checkers_core::internal::counted;
+use glomer_checkers_core::verdict::Reason;
+use glomer_engine::internal::engine::journal::{NetEvent, involves_client};
+use glomer_engine::internal::period::FaultPeriod;
+
 use self::selection::Selection;
 use super::traffic::Traffic;
 use super::{MOST_EVENTS, is_small, seconds};
-use crate::engine::journal::{NetEvent, involves_client};
-use crate::history::{Op, OpType};
-use crate::internal::counted;
-use crate::internal::period::FaultPeriod;
 use crate::results::tested::Tested;
-use crate::verdict::Reason;
 
 /// Maximum number of faults, unless the whole run is shown.
 const MOST_FAULTS: usize = 8;

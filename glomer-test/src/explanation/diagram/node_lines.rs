@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeSet, HashMap};
 
+use glomer_engine::internal::engine::journal::{CrashEvent, EventKind};
 use glomer_runtime::sim::CrashCause;
 
 use super::drawing::{FAILURE, Row, What};
 use super::{Diagram, MOST_FAULTS};
-use crate::engine::journal::{CrashEvent, EventKind};
 use crate::explanation::crashes;
 
 const LOG: char = '»';

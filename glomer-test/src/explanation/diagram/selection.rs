@@ -7,9 +7,10 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeSet, HashMap, HashSet};
 
+use glomer_checkers_core::verdict::Reason;
+
 use super::{Diagram, words};
 use crate::explanation::traffic::{Message, Traffic};
-use crate::verdict::Reason;
 
 /// Maximum number of messages that faults struck, and that the chains between the subjects have.
 const MOST_LINKS: usize = 30;

@@ -2,13 +2,13 @@
 
 use std::borrow::Cow;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::internal::listed;
+use glomer_engine::internal::engine::readable;
+use glomer_engine::internal::period::{Change, FaultPeriod};
 use glomer_runtime::sim::Dropped;
 
-use crate::edn::Edn;
-use crate::engine::readable;
 use crate::explanation::traffic::{Message, Traffic};
-use crate::internal::listed;
-use crate::internal::period::{Change, FaultPeriod};
 
 /// The fields that only connect a reply with its request.
 const IDS: [&str; 2] = ["msg_id", "in_reply_to"];

@@ -19,21 +19,20 @@ pub mod replays;
 mod stretch;
 mod suspects;
 
-use std::fmt;
-use std::mem;
 use std::ops::Range;
 use std::sync::{Mutex, MutexGuard, PoisonError};
-use std::thread;
 use std::time::{Duration, Instant};
+use std::{fmt, mem, thread};
 
+use glomer_checkers_core::internal::counted;
+use glomer_engine::faults::schedule::Schedule;
+use glomer_engine::internal::{AnyWorkload, ScheduleExt};
 use glomer_runtime::Rng;
 
 use self::frequency::Frequency;
 use self::race::Race;
 use self::stretch::{draw_stretch, without_stretch};
 use self::suspects::{Cut, Suspects};
-use crate::faults::schedule::Schedule;
-use crate::internal::{AnyWorkload, ScheduleExt, counted};
 use crate::results::tested::Tested;
 
 /// Number of turns that processes take within the default limit.
@@ -520,12 +519,13 @@ fn locked<T>(race: &Mutex<Race<T>>) -> MutexGuard<'_, Race<T>> {
 mod tests {
     use std::collections::BTreeSet;
 
+    use glomer_checkers_core::edn::Edn;
+    use glomer_engine::faults::schedule::{NamedEffect, Planned, PlannedFault};
+    use glomer_engine::internal::ScheduleExt;
+    use glomer_engine::workloads::{Broadcast, Notation, NotedOp};
+
     use super::*;
-    use crate::edn::Edn;
-    use crate::faults::schedule::{NamedEffect, Planned, PlannedFault};
-    use crate::internal::ScheduleExt;
     use crate::prelude::*;
-    use crate::workloads::{Broadcast, Notation, NotedOp};
 
     fn second(number: u64) -> Duration {
         Duration::from_secs(number)
@@ -839,7 +839,7 @@ mod tests {
                 outcome: fails.then_some(()),
             }
         };
-        let workload = AnyWorkload::new(crate::workloads::LinKv::default());
+        let workload = AnyWorkload::new(glomer_engine::workloads::LinKv::default());
         let limits = Limits {
             threads: 1,
             ..LIMITS

@@ -1,6 +1,6 @@
 //! Parallel runs whose result is that of one run after the other.
 
-use crate::faults::schedule::Schedule;
+use glomer_engine::faults::schedule::Schedule;
 
 /// Parallel runs, and the first of them that fails.
 pub(super) struct Race<T> {

@@ -5,18 +5,19 @@ use std::io;
 use std::sync::{Arc, OnceLock};
 use std::time::Instant;
 
+use glomer_engine::faults::schedule::Schedule;
+use glomer_engine::internal::ScheduleExt;
+use glomer_engine::internal::drivers::run::CrashedCheck;
+use glomer_engine::workloads::Asks;
+
 use super::suspects::Suspects;
 use super::{Limits, NotShrunk, Shrunk, Smallest, Tried, frequency, shrink};
-use crate::drivers::run::CrashedCheck;
-use crate::faults::schedule::Schedule;
-use crate::internal::ScheduleExt;
 use crate::judge::finding::Finding;
 use crate::results::Ending;
 use crate::results::tested::Tested;
 use crate::search::cache::SearchCache;
 use crate::search::what_if::{self, SavingChange, silences_operations};
 use crate::search::{Nodes, Purpose};
-use crate::workloads::Asks;
 
 /// The search for a saving message gets one of this many parts of the limits.
 const PARTS: u32 = 10;

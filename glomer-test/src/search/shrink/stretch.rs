@@ -3,10 +3,9 @@
 use std::ops::Range;
 use std::time::Duration;
 
+use glomer_engine::faults::schedule::Schedule;
+use glomer_engine::internal::{AnyWorkload, ScheduleExt};
 use glomer_runtime::Rng;
-
-use crate::faults::schedule::Schedule;
-use crate::internal::{AnyWorkload, ScheduleExt};
 
 /// Draws a stretch of a run of this length, in whole milliseconds.
 ///

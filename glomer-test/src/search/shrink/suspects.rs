@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use glomer_checkers_core::verdict::Reason;
+use glomer_engine::faults::schedule::{Planned, Schedule};
+use glomer_engine::internal::{AnyWorkload, ScheduleExt};
+
 use super::REMAINING_TIME;
-use crate::faults::schedule::{Planned, Schedule};
-use crate::internal::{AnyWorkload, ScheduleExt};
 use crate::results::tested::Tested;
-use crate::verdict::Reason;
 
 /// What the first reason of a run says about its schedule.
 #[derive(Debug, Default)]

@@ -6,20 +6,29 @@ mod seeds;
 mod table;
 
 use std::collections::BTreeMap;
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
+use std::{fs, io};
 
 use clap::builder::PossibleValuesParser;
+use glomer_engine::internal::Workloads;
+use glomer_test::internal::case::forms::positive;
+use glomer_test::internal::case::{Case, ClockKind, NodeProgram, option};
+use glomer_test::internal::explanation::incident::without_backtraces;
+use glomer_test::internal::judge::judge_challenge;
+use glomer_test::internal::judge::rules::{ErrorRule, Rules};
+use glomer_test::internal::results::Ending;
+use glomer_test::internal::results::tested::Tested;
+use glomer_test::internal::search::summary::Summary;
+use glomer_test::internal::search::{Observer, Step};
 use serde::{Deserialize, Serialize};
 
 use self::table::{CHALLENGES, Challenge};
+use crate::command::options::Output;
 use crate::command::options::program::{self, ProgramOptions};
-use crate::command::options::{Output, positive};
 use crate::command::terminal::layout::{fitted, print};
 use crate::command::terminal::shell::{shell_command, this_program};
 use crate::command::test::job::{Job, Logs};
@@ -27,18 +36,8 @@ use crate::command::test::output::warn_of_unrepeatable;
 use crate::command::test::saving::Saver;
 use crate::command::test::seeds::any_seed;
 use crate::command::test::{fit, signals};
-use crate::drivers::NodeKind;
 use crate::drivers::process::Launch;
-use crate::drivers::terminal;
-use crate::internal::Workloads;
-use crate::outcome::case::{Case, ClockKind, NodeProgram, option};
-use crate::outcome::explanation::incident::without_backtraces;
-use crate::outcome::judge::judge_challenge;
-use crate::outcome::judge::rules::{ErrorRule, Rules};
-use crate::outcome::results::Ending;
-use crate::outcome::results::tested::Tested;
-use crate::outcome::search::summary::Summary;
-use crate::outcome::search::{Observer, Step};
+use crate::drivers::{NodeKind, terminal};
 
 /// The options of `glomer challenge`.
 #[derive(Clone, Debug, clap::Args)]
@@ -136,7 +135,7 @@ impl CompletedChallenges {
 
     fn write(&self, store: &Path) -> io::Result<()> {
         let text = serde_json::to_string_pretty(self).map_err(io::Error::other)?;
-        crate::report::store::write(&store.join(CompletedChallenges::FILE), &text)
+        glomer_test::internal::stored::folder::write(&store.join(CompletedChallenges::FILE), &text)
     }
 }
 

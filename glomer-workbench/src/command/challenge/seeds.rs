@@ -4,10 +4,10 @@
 
 use std::time::Duration;
 
-use crate::engine::Engine;
-use crate::faults::Effect;
-use crate::faults::plan::Plan;
-use crate::internal::separates;
+use glomer_engine::faults::Effect;
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::internal::engine::Engine;
+use glomer_engine::internal::separates;
 
 /// Minimum duration of the last partition, so that clients change something on both sides.
 const SHORTEST: Duration = Duration::from_secs(2);

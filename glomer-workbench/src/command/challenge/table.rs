@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use crate::checker::{Availability, ConsistencyModel};
-use crate::faults::Partition;
-use crate::internal::set_full;
-use crate::outcome::case::{Case, Concurrency};
-use crate::outcome::results::tested::Tested;
+use glomer_checkers_core::checker::{Availability, ConsistencyModel};
+use glomer_checkers_core::internal::set_full;
+use glomer_engine::faults::Partition;
+use glomer_test::internal::case::{Case, Concurrency};
+use glomer_test::internal::results::tested::Tested;
 
 /// A challenge.
 pub(super) struct Challenge {

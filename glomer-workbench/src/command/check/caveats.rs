@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::edn::Edn;
-use crate::history::{History, OpType};
-use crate::verdict::{Reason, Validity, Verdict};
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::{History, OpType};
+use glomer_checkers_core::verdict::{Reason, Validity, Verdict};
 
 /// Returns the verdict on the counts of somebody's own log. Unlike a workload, such a log does not
 /// promise that each function succeeds: its only `cas` may rightly fail.

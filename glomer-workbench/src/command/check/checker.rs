@@ -3,18 +3,20 @@
 use std::io;
 use std::path::Path;
 
+use glomer_checkers::history::{Reader, Recording};
+use glomer_checkers_core::checker::Availability;
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::{History, Op};
+use glomer_checkers_core::internal::objects::requiring_reads;
+use glomer_checkers_core::objects::{Expected, Object};
+use glomer_checkers_core::verdict::Validity;
+use glomer_engine::internal::{AnyWorkload, Workloads};
+use glomer_engine::workloads::{LinKv, Setting, Workload};
+use glomer_test::internal::checks::verdicts::{Verdicts, check_history, with_verdict};
+use glomer_test::internal::explanation::Explanation;
+
 use super::caveats::stats_of_log;
 use super::page::explanation;
-use crate::checker::Availability;
-use crate::edn::Edn;
-use crate::history::{History, Op, Reader, Recording};
-use crate::internal::objects::requiring_reads;
-use crate::internal::{AnyWorkload, Workloads};
-use crate::objects::{Expected, Object};
-use crate::outcome::checks::verdicts::{Verdicts, check_history, with_verdict};
-use crate::outcome::explanation::Explanation;
-use crate::verdict::Validity;
-use crate::workloads::{LinKv, Setting, Workload};
 
 /// The user's requirements for a history.
 #[derive(Clone, Default)]
@@ -173,7 +175,11 @@ impl<'a> Checker<'a> {
             ..
         } = &self.requirements;
         if history.client_ops().next().is_none() {
-            return with_verdict(crate::internal::objects::nothing(), history, None);
+            return with_verdict(
+                glomer_checkers_core::internal::objects::nothing(),
+                history,
+                None,
+            );
         }
         let of_object =
             |object: Object| with_verdict(object.check(history, expected), history, *availability);

@@ -11,7 +11,18 @@ use std::io::{self, IsTerminal};
 use std::path::Path;
 use std::process::ExitCode;
 
-use glomer_checkers::input::history_in;
+use glomer_checkers::history::Recording;
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::History;
+use glomer_checkers_core::input::history_in;
+use glomer_checkers_core::internal::VerdictExt;
+use glomer_checkers_core::objects::{self, Object};
+use glomer_engine::internal::Workloads;
+use glomer_engine::workloads::{LinKv, Workload};
+use glomer_test::internal::checks::verdicts::Verdicts;
+use glomer_test::internal::explanation::Explanation;
+use glomer_test::internal::results::Ending;
+use glomer_test::internal::stored::summary::RunSummary;
 
 use self::checker::{Checker, Requirements};
 use self::page::Page;
@@ -19,15 +30,6 @@ use crate::command::stored::settings::{self, CheckOptions};
 use crate::command::terminal::brief::Paint;
 use crate::command::terminal::layout::{print, print_error};
 use crate::drivers::terminal;
-use crate::edn::Edn;
-use crate::history::{History, Recording};
-use crate::internal::{VerdictExt, Workloads};
-use crate::objects::{self, Object};
-use crate::outcome::checks::verdicts::Verdicts;
-use crate::outcome::explanation::Explanation;
-use crate::outcome::results::Ending;
-use crate::report::summary::RunSummary;
-use crate::workloads::{LinKv, Workload};
 
 pub use self::options::Args;
 pub(super) use self::options::with_names;

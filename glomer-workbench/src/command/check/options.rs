@@ -5,16 +5,16 @@ use std::path::{Path, PathBuf};
 
 use clap::builder::{PossibleValue, PossibleValuesParser};
 use clap::parser::ValueSource;
+use glomer_checkers::history::Reader;
+use glomer_checkers_core::checker::{Availability, Bank, ConsistencyModel};
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::objects::{Expected, Object};
+use glomer_engine::internal::Workloads;
+use glomer_engine::workloads::{LinKv, Workload};
+use glomer_test::internal::results::Ending;
 
-use crate::checker::{Availability, Bank, ConsistencyModel};
 use crate::command::stored::settings::CheckOptions;
 use crate::command::terminal::layout::print_error;
-use crate::edn::Edn;
-use crate::history::Reader;
-use crate::internal::Workloads;
-use crate::objects::{Expected, Object};
-use crate::outcome::results::Ending;
-use crate::workloads::{LinKv, Workload};
 
 /// The options of `glomer check`. Options with the same names in `glomer test` have the same
 /// meaning.

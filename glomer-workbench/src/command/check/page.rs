@@ -4,22 +4,23 @@ use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
+use glomer_checkers::history::Recording;
+use glomer_checkers_core::internal::{VerdictExt, capital};
+use glomer_checkers_core::objects::Object;
+use glomer_checkers_core::verdict::{Reason, Verdict};
+use glomer_engine::faults::Faults;
+use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::engine::journal::Journal;
+use glomer_engine::workloads::Setting;
+use glomer_test::internal::checks::verdicts::Verdicts;
+use glomer_test::internal::explanation::Explanation;
+use glomer_test::internal::results::Results;
+use glomer_test::internal::results::tested::Tested;
+use glomer_test::internal::stored::page_input::ReportInput;
+use glomer_test::internal::stored::summary::RunSummary;
+use glomer_test::internal::stored::{folder, save, stand_in};
+
 use crate::command::stored::upgrade;
-use crate::drivers::run::Run;
-use crate::engine::journal::Journal;
-use crate::faults::Faults;
-use crate::history::Recording;
-use crate::internal::{VerdictExt, capital};
-use crate::objects::Object;
-use crate::outcome::checks::verdicts::Verdicts;
-use crate::outcome::explanation::Explanation;
-use crate::outcome::results::Results;
-use crate::outcome::results::tested::Tested;
-use crate::report::store;
-use crate::report::summary::RunSummary;
-use crate::report::{ReportInput, save, stand_in};
-use crate::verdict::{Reason, Verdict};
-use crate::workloads::Setting;
 
 /// The option in `run.json` that names the checked file. Only reports of `glomer check` have it.
 const CHECKED: &str = "checked file";
@@ -37,7 +38,7 @@ pub(super) fn is_report(dir: &Path) -> bool {
 pub(super) fn require_free(dir: &Path) -> io::Result<()> {
     let is_empty = match fs::read_dir(dir) {
         Err(error) if error.kind() == ErrorKind::NotFound => true,
-        files => files.map_err(store::named(dir))?.next().is_none(),
+        files => files.map_err(folder::named(dir))?.next().is_none(),
     };
     if is_empty || is_report(dir) {
         Ok(())
@@ -81,7 +82,7 @@ impl Page<'_> {
         upgrade::add_causes(&mut run, &Faults::none(), &Setting::new(1));
         let workload = Object::named(self.workload).map_or(self.workload, |it| it.name());
 
-        store::make_dir(dir)?;
+        folder::make_dir(dir)?;
         let summary = RunSummary {
             options,
             ..RunSummary::of_results(workload, &[], &run.history, &results)
@@ -108,7 +109,7 @@ pub(super) fn write_run(into: &Path, dir: &Path, tested: &Tested) -> io::Result<
             &tested.results,
         )
     };
-    store::make_dir(into)?;
+    folder::make_dir(into)?;
     save::run(
         into,
         &ReportInput::of(tested, &summary.options, ""),

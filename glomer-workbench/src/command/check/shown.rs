@@ -1,6 +1,6 @@
 //! Shortens results to what a person reads.
 
-use crate::edn::Edn;
+use glomer_checkers_core::edn::Edn;
 
 /// The maximum number of items in a list of cases.
 const CASES: usize = 8;

@@ -4,24 +4,24 @@ use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::History;
+use glomer_checkers_core::verdict::{Validity, Verdict};
+use glomer_engine::internal::Workloads;
+use glomer_test::internal::case::Case;
+use glomer_test::internal::checks::verdicts::Verdicts;
+use glomer_test::internal::judge::ending::{Ending, Reader};
+use glomer_test::internal::judge::finding::Finding;
+use glomer_test::internal::results::tested::Tested;
+use glomer_test::internal::search::summary::Summary;
+use glomer_test::internal::stored::folder;
+use glomer_test::internal::stored::save::HISTORIES;
+
 use super::{Args, page, shown};
-use crate::command::stored;
-use crate::command::stored::settings;
+use crate::command::stored::{self, settings};
 use crate::command::terminal::brief::Paint;
 use crate::command::terminal::layout::{print, print_error};
 use crate::drivers::terminal;
-use crate::edn::Edn;
-use crate::history::History;
-use crate::internal::Workloads;
-use crate::outcome::case::Case;
-use crate::outcome::checks::verdicts::Verdicts;
-use crate::outcome::judge::ending::{Ending, Reader};
-use crate::outcome::judge::finding::Finding;
-use crate::outcome::results::tested::Tested;
-use crate::outcome::search::summary::Summary;
-use crate::report::save::HISTORIES;
-use crate::report::store;
-use crate::verdict::{Validity, Verdict};
 
 /// Returns the run and its folder, unless the user asks for another check of its history.
 ///
@@ -32,7 +32,7 @@ pub(super) fn run_of(args: &Args, workloads: &Workloads) -> io::Result<Option<(P
     let Some(dir) = folders.into_iter().find(|dir| stored::is_run(dir)) else {
         return Ok(None);
     };
-    store::require_finished(&dir)?;
+    folder::require_finished(&dir)?;
     if !stored::is_scheduled(&dir) {
         return Ok(None);
     }
@@ -121,7 +121,7 @@ pub(super) fn lacks_final_phase(file: &Path, history: &History) -> io::Result<bo
     let Some(dir) = file.parent().filter(|_| is_history) else {
         return Ok(false);
     };
-    store::require_finished(dir)?;
+    folder::require_finished(dir)?;
     if stored::is_scheduled(dir) {
         stored::history::confirm(dir, file, history)
     } else {

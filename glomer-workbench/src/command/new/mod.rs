@@ -2,16 +2,16 @@
 
 mod source;
 
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
 use std::process::{ExitCode, Stdio};
+use std::{fs, io};
+
+use glomer_test::internal::is_installed;
+use glomer_test::internal::stored::folder;
 
 use self::source::Source;
 use crate::command::options::program::{cargo, no_cargo};
 use crate::drivers::terminal::{print, print_error};
-use crate::internal::is_installed;
-use crate::report::store;
 
 /// The options of `glomer new`.
 #[derive(Clone, Debug, clap::Args)]
@@ -185,7 +185,7 @@ pub fn run(args: &Args) -> io::Result<ExitCode> {
             root.display()
         )),
     }
-    store::write(&manifest, &text)?;
+    folder::write(&manifest, &text)?;
     if args.skeleton {
         write(folder, node.path, &node.unsolved())?
     } else {
@@ -259,7 +259,7 @@ fn write(folder: &Path, path: &str, text: &str) -> io::Result<()> {
     if let Some(parent) = path.parent() {
         fs::create_dir_all(parent)?;
     }
-    store::write(&path, text)
+    folder::write(&path, text)
 }
 
 /// Returns Cargo's manifest with the dependencies of the node.

@@ -4,19 +4,19 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::ArgAction;
-use glomer_checkers::input::read_within;
+use glomer_checkers_core::checker::{Availability, ConsistencyModel};
+use glomer_checkers_core::input::read_within;
+use glomer_engine::faults::{self, Faults, LinkKind, MessageChange};
+use glomer_engine::internal::limits::{MOST_FILE_BYTES, MOST_NODES};
+use glomer_engine::workloads::Topology;
 use glomer_runtime::driver::{NodeName, NodeNameError};
-
-use super::program::ProgramOptions;
-use crate::checker::{Availability, ConsistencyModel};
-use crate::faults::{self, Faults, LinkKind, MessageChange};
-use crate::internal::limits::{MOST_FILE_BYTES, MOST_NODES};
-use crate::outcome::case::forms::{self, positive};
-use crate::outcome::case::{
+use glomer_test::internal::case::forms::{self, positive};
+use glomer_test::internal::case::{
     Case, ClockKind, Concurrency, DeliveryOrder, LatencyDist, NemesisTargets, NemesisTiming,
     duration,
 };
-use crate::workloads::Topology;
+
+use super::program::ProgramOptions;
 
 /// The workload unless the user or a schedule names one, as under Maelstrom.
 pub(in crate::command) const DEFAULT_WORKLOAD: &str = "lin-kv";

@@ -2,9 +2,9 @@
 
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, Command, FromArgMatches, Id};
+use glomer_test::internal::case::{Style, option};
 
 use super::{CaseOptions, Selection};
-use crate::outcome::case::{Style, option};
 
 /// The options that the user gave.
 #[derive(Clone, Debug)]
@@ -62,14 +62,14 @@ fn words(all: &ArgMatches, id: &str) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
+    use glomer_engine::faults::plan::Plan;
+    use glomer_engine::internal::AnyWorkload;
+    use glomer_engine::workloads::TxnListAppend;
+    use glomer_test::internal::case::Case;
     use serde_json::to_value;
 
     use super::*;
     use crate::command::options::TestOptions;
-    use crate::faults::plan::Plan;
-    use crate::internal::AnyWorkload;
-    use crate::outcome::case::Case;
-    use crate::workloads::TxnListAppend;
 
     fn parse(line: &str) -> Given {
         let command = TestOptions::augment_args(Command::new("test"));

@@ -8,15 +8,15 @@ use std::path::PathBuf;
 
 use clap::builder::{PossibleValue, PossibleValuesParser};
 use clap::{Args, Command};
+use glomer_engine::internal::Workloads;
+use glomer_engine::internal::limits::MOST_JOBS;
+use glomer_test::internal::case::forms::positive_up_to;
+use glomer_test::internal::results::Ending;
 
 pub use self::case::CaseOptions;
 pub(super) use self::case::DEFAULT_WORKLOAD;
 pub use self::given::Given;
-use crate::internal::Workloads;
-use crate::internal::limits::MOST_JOBS;
-pub(super) use crate::outcome::case::forms::positive;
-use crate::outcome::case::forms::positive_up_to;
-use crate::outcome::results::Ending;
+pub(super) use glomer_test::internal::case::forms::positive;
 
 /// Default limit of shrinking, in seconds.
 pub(super) const SHRINK_LIMIT: u64 = 30;

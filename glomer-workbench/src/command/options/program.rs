@@ -6,10 +6,10 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use glomer_test::internal::case::NodeProgram;
 use serde::Deserialize;
 
 use crate::drivers::terminal::print_error;
-use crate::outcome::case::NodeProgram;
 
 /// Makes Cargo show the progress of a build, although `--quiet` hides everything else.
 const SHOW_PROGRESS: [&str; 4] = [

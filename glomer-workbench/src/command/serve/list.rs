@@ -1,22 +1,20 @@
 //! The list of the runs in a store.
 
 use std::collections::{BTreeSet, HashMap};
-use std::fs;
-use std::io;
-use std::iter;
 use std::path::Path;
 use std::time::SystemTime;
+use std::{fs, io, iter};
 
+use glomer_checkers_core::internal::{counted, without_numbers};
+use glomer_test::internal::stored::folder::SMALLEST;
+use glomer_test::internal::stored::summary::RunSummary;
 use jiff::Zoned;
 use maud::{Markup, html};
 
 use super::responses::document;
-use crate::command::stored::has_related;
-use crate::command::stored::{self, live};
+use crate::command::stored::{self, has_related, live};
 use crate::command::terminal::shell::shell_command;
-use crate::internal::{counted, without_numbers};
-use crate::report::store::{NAME, SMALLEST, has_name_of_link, is_copy};
-use crate::report::summary::RunSummary;
+use crate::report::store::{NAME, has_name_of_link, is_copy};
 use crate::report::{address, compare};
 
 /// Maximum number of runs on a page.

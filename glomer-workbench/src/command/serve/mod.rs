@@ -10,12 +10,13 @@ mod rerun;
 mod responses;
 
 use std::fs::File;
-use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::thread;
+use std::{io, thread};
 
+use glomer_engine::internal::Workloads;
+use glomer_test::internal::stored::summary::RunSummary;
 use maud::html;
 use percent_encoding::percent_decode_str;
 use tiny_http::{Method, Request, Response, ResponseBox, Server};
@@ -27,10 +28,8 @@ use self::responses::{failed, html_page, redirect, refused};
 use crate::command::explain::EXPLAINED;
 use crate::command::stored::{self, live};
 use crate::drivers::terminal::print;
-use crate::internal::Workloads;
 use crate::report::address;
 use crate::report::compare::{self, ComparedRun};
-use crate::report::summary::RunSummary;
 
 /// Number of requests that the server answers at the same time.
 const THREADS: usize = 32;

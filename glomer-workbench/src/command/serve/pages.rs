@@ -2,19 +2,19 @@
 
 use std::collections::{HashMap, VecDeque};
 use std::ffi::OsString;
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::SystemTime;
+use std::{fs, io};
 
+use glomer_engine::internal::Workloads;
+use glomer_test::internal::stored::folder;
+use glomer_test::internal::stored::summary::RunSummary;
 use tempfile::TempDir;
 
 use crate::command::stored::page::PageOf;
 use crate::command::stored::page_cache;
-use crate::internal::Workloads;
-use crate::report::summary::RunSummary;
-use crate::report::{compare, store};
+use crate::report::compare;
 
 /// Size of the files in memory, in bytes, above which the oldest page is dropped.
 const MOST_BYTES: usize = 512 << 20;
@@ -103,14 +103,14 @@ impl<'a> Pages<'a> {
 
     /// Returns a file from `cached`, the folder with a copy of the page of the run in `dir`.
     fn cached(&self, dir: &Path, cached: &Path, file: &str) -> io::Result<Vec<u8>> {
-        let content = store::read(cached, file)?.ok_or(io::ErrorKind::NotFound)?;
+        let content = folder::read(cached, file)?.ok_or(io::ErrorKind::NotFound)?;
         if file != "index.html" {
             return Ok(content.into_bytes());
         }
         // Related runs may be newer than the copy.
         let folder = TempDir::with_prefix("glomer-")?;
         let page = folder.path().join(file);
-        store::write(&page, &content)?;
+        folder::write(&page, &content)?;
         let changes = RunSummary::read(dir).case.unwrap_or_default().what_if;
         self.page_of(dir, &folder).link_related(&changes)?;
         fs::read(page)

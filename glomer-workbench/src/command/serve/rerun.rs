@@ -4,24 +4,23 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
+use glomer_engine::faults::MessageChange;
+use glomer_engine::internal::Workloads;
+use glomer_test::internal::case::Case;
+use glomer_test::internal::search::summary::Summary;
+use glomer_test::internal::stored::folder::SCHEDULE;
 use maud::html;
 use tiny_http::Request;
 
 use super::responses::document;
 use crate::command::options::Output;
 use crate::command::options::program::ProgramOptions;
-use crate::command::stored::consent;
-use crate::command::stored::settings;
+use crate::command::stored::{consent, settings};
 use crate::command::test::fit;
 use crate::command::test::job::Job;
 use crate::command::test::saving::Saver;
 use crate::drivers::NodeKind;
 use crate::drivers::process::Launch;
-use crate::faults::MessageChange;
-use crate::internal::Workloads;
-use crate::outcome::case::Case;
-use crate::outcome::search::summary::Summary;
-use crate::report::store::SCHEDULE;
 
 /// Maximum length of a form in bytes.
 const LONGEST: u64 = 64 << 10;

@@ -9,13 +9,14 @@ use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::path::{self, Path};
 use std::time::{Duration, SystemTime};
 
+use glomer_test::internal::case::Case;
+use glomer_test::internal::stored::folder::SCHEDULE;
+use glomer_test::internal::stored::summary::RunSummary;
 use jiff::Zoned;
 
 use super::home;
 use crate::command::terminal::shell::shell_command;
-use crate::outcome::case::Case;
-use crate::report::store::{NAME, SCHEDULE};
-use crate::report::summary::RunSummary;
+use crate::report::store::NAME;
 
 /// Maximum time between the choice of a folder's name and the creation of the folder. The clock of
 /// files may also be a little behind.

@@ -4,19 +4,20 @@ use std::fs::File;
 use std::io::{self, BufReader};
 use std::path::{Path, PathBuf};
 
-use glomer_checkers::input::history_in;
+use glomer_checkers::history::read_lines;
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::{History, OpType};
+use glomer_checkers_core::input::history_in;
+use glomer_checkers_core::verdict::{Validity, Verdict};
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::engine;
+use glomer_test::internal::results;
+use glomer_test::internal::stored::folder;
+use glomer_test::internal::stored::save::{HISTORIES, JEPSEN_LOG, PROBES};
+use glomer_test::internal::stored::summary::RunSummary;
 
 use super::upgrade;
-use crate::drivers::run::Run;
-use crate::edn::Edn;
-use crate::engine;
-use crate::faults::plan::Plan;
-use crate::history::{History, OpType, read_lines};
-use crate::outcome::results;
-use crate::report::save::{HISTORIES, JEPSEN_LOG, PROBES};
-use crate::report::store;
-use crate::report::summary::RunSummary;
-use crate::verdict::{Validity, Verdict};
 
 /// Reads the history in `dir`, which must have the size that the other files state. With the `plan` of the run,
 /// may cut off long values, and then also returns the verdict of the workload on the whole ones.
@@ -28,13 +29,13 @@ pub(super) fn read(
 ) -> io::Result<(History, Option<Verdict>)> {
     let is_own = |file: &PathBuf| file.parent() == Some(dir) && !file.ends_with(JEPSEN_LOG);
     let file = history_in(dir).ok().filter(is_own);
-    let file = file.ok_or_else(|| store::missing(dir, HISTORIES[0]))?;
-    store::has_file(dir, file.file_name().unwrap_or_default())?;
+    let file = file.ok_or_else(|| folder::missing(dir, HISTORIES[0]))?;
+    folder::has_file(dir, file.file_name().unwrap_or_default())?;
     let (history, verdict) = match plan {
         // Readers of histories take an empty file for a mistake.
         _ if summary.entries == Some(0) => (History::default(), None),
         Some(plan) if file.ends_with(HISTORIES[0]) => {
-            let (history, verdict) = checked(&file, plan).map_err(store::named(&file))?;
+            let (history, verdict) = checked(&file, plan).map_err(folder::named(&file))?;
             (history, Some(verdict))
         }
         _ => (History::open(&file)?, None),
@@ -61,8 +62,8 @@ pub(super) fn add_probes(dir: &Path, entries: usize, run: &mut Run) -> io::Resul
     if entries == 0 {
         return Ok(());
     }
-    if !store::has_file(dir, PROBES[0])? {
-        return Err(store::missing(dir, PROBES[0]));
+    if !folder::has_file(dir, PROBES[0])? {
+        return Err(folder::missing(dir, PROBES[0]));
     }
     let file = dir.join(PROBES[0]);
     let mut history = History::open(&file)?;
@@ -71,7 +72,7 @@ pub(super) fn add_probes(dir: &Path, entries: usize, run: &mut Run) -> io::Resul
             "the file is cut or changed: it has {} entries, but the run had {entries}",
             history.0.len()
         );
-        return Err(store::named(&file)(io::Error::other(text)));
+        return Err(folder::named(&file)(io::Error::other(text)));
     }
     for (op, index) in history.0.iter_mut().zip(run.history.0.len()..) {
         op.index = index;
@@ -87,7 +88,7 @@ pub(super) fn add_probes(dir: &Path, entries: usize, run: &mut Run) -> io::Resul
 /// If the history is cut, or another file is damaged. The error names the file.
 pub(in crate::command) fn confirm(dir: &Path, file: &Path, history: &History) -> io::Result<bool> {
     let summary = RunSummary::open(dir)?.unwrap_or_default();
-    let recorded = if store::has_file(dir, results::FILE)? {
+    let recorded = if folder::has_file(dir, results::FILE)? {
         super::results::read(dir)?
     } else {
         Edn::Nil

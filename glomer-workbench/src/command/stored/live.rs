@@ -1,28 +1,27 @@
 //! The data for the page of a run in real time, while the run goes on. `glomer serve` asks for it by a
 //! file in the directory of the run.
 
-use std::fs;
-use std::io;
 use std::path::Path;
-use std::process;
 use std::thread::{self, JoinHandle};
+use std::{fs, io, process};
 
+use glomer_checkers_core::history::History;
+use glomer_checkers_core::verdict::Validity;
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::engine::Engine;
+use glomer_engine::internal::engine::journal::Journal;
+use glomer_test::internal::case::Case;
+use glomer_test::internal::results::Ending;
+use glomer_test::internal::results::tested::Tested;
+use glomer_test::internal::stored::page_input::ReportInput;
+use glomer_test::internal::stored::summary::RunSummary;
+use glomer_test::internal::stored::{folder, save};
 use nix::sys::signal::kill;
 use nix::unistd::Pid;
 
 use crate::drivers::progress::RunFollower;
-use crate::drivers::run::Run;
-use crate::engine::Engine;
-use crate::engine::journal::Journal;
-use crate::faults::plan::Plan;
-use crate::history::History;
-use crate::outcome::case::Case;
-use crate::outcome::results::Ending;
-use crate::outcome::results::tested::Tested;
-use crate::report::store::{self, RunDir};
-use crate::report::summary::RunSummary;
-use crate::report::{ReportInput, save};
-use crate::verdict::Validity;
+use crate::report::store::RunDir;
 
 /// Name of the file that asks for the page.
 const WATCHED: &str = "watched";
@@ -55,7 +54,7 @@ impl Drop for Writer {
 /// # Errors
 /// If a file cannot be written.
 pub(in crate::command) fn begin(case: &Case, dir: &Path) -> io::Result<RunFollower> {
-    store::write(&dir.join(RUNNING), &process::id().to_string())?;
+    folder::write(&dir.join(RUNNING), &process::id().to_string())?;
     let (case, dir) = (case.clone(), dir.to_owned());
     let mut writer = Writer::default();
     Ok(Box::new(move |engine: &Engine| {
@@ -98,7 +97,7 @@ pub(in crate::command) fn end(dir: &Path) -> io::Result<()> {
 
 /// Returns whether a process performs the run in `dir`.
 pub(in crate::command) fn is_running(dir: &Path) -> bool {
-    let process = store::read(dir, RUNNING).ok().flatten();
+    let process = folder::read(dir, RUNNING).ok().flatten();
     let process = process.and_then(|process| process.parse().ok());
     process.is_some_and(|process| process > 0 && kill(Pid::from_raw(process), None).is_ok())
 }
@@ -108,7 +107,7 @@ pub(in crate::command) fn is_running(dir: &Path) -> bool {
 /// # Errors
 /// If the file that asks for it cannot be written.
 pub(in crate::command) fn watch(dir: &Path) -> io::Result<bool> {
-    store::write(&dir.join(WATCHED), "")?;
+    folder::write(&dir.join(WATCHED), "")?;
     Ok(dir.join(LIVE).exists())
 }
 
@@ -135,7 +134,7 @@ fn write(plan: Plan, case: Case, dir: &Path, history: History, journal: Journal)
     };
     // A reader never sees a part of the data.
     let next = RunDir::within(dir.join(NEXT))?;
-    save::data(next.path(), &dir.join(store::NODE_LOGS), &input, &summary)?;
+    save::data(next.path(), &dir.join(folder::NODE_LOGS), &input, &summary)?;
     let live = dir.join(LIVE);
     if live.exists() {
         fs::remove_dir_all(&live)?;

@@ -6,23 +6,24 @@ use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
-use super::settings;
-use super::{history, logs, results, upgrade};
+use glomer_checkers_core::edn::Edn;
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::faults::schedule::Schedule;
+use glomer_engine::internal::Workloads;
+use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::engine::problem::Problem;
+use glomer_test::internal::case::{Case, Style, numbered_nodes};
+use glomer_test::internal::results::remarks::Remarks;
+use glomer_test::internal::results::tested::Tested;
+use glomer_test::internal::search::what_if::SavingChange;
+use glomer_test::internal::stored::folder::{self, SCHEDULE};
+use glomer_test::internal::stored::page_input::ReportInput;
+use glomer_test::internal::stored::stand_in;
+use glomer_test::internal::stored::summary::RunSummary;
+
+use super::{history, logs, results, settings, upgrade};
 use crate::command::terminal::shell::shell_command;
 use crate::command::test::saving::command;
-use crate::drivers::run::Run;
-use crate::edn::Edn;
-use crate::engine::problem::Problem;
-use crate::faults::plan::Plan;
-use crate::faults::schedule::Schedule;
-use crate::internal::Workloads;
-use crate::outcome::case::{Case, Style, numbered_nodes};
-use crate::outcome::results::remarks::Remarks;
-use crate::outcome::results::tested::Tested;
-use crate::outcome::search::what_if::SavingChange;
-use crate::report::store::{self, SCHEDULE};
-use crate::report::summary::RunSummary;
-use crate::report::{ReportInput, stand_in};
 
 /// A stored run, and what its page says of its options.
 pub(in crate::command) struct StoredRun {
@@ -75,7 +76,7 @@ pub(in crate::command) fn load(
     workloads: &Workloads,
     logs: Option<&Path>,
 ) -> io::Result<StoredRun> {
-    logs.map(store::make_dir).transpose()?;
+    logs.map(folder::make_dir).transpose()?;
     let given = &Case::default();
     load_folder(
         Folder {
@@ -186,7 +187,7 @@ impl Folder<'_> {
         case.rules = seen.rules;
         let (failed_checks, notes) = seen.of_test.unwrap_or_default();
         let mut warnings: Vec<String> = results::warnings(&recorded);
-        if is_scheduled && !is_known && name != crate::internal::REPLICA_WORKLOAD {
+        if is_scheduled && !is_known && name != glomer_test::internal::REPLICA_WORKLOAD {
             warnings.push(format!(
                 "This command lacks the workload {name} of this run, so it shows the stored results. To check \
                  the run again, use `cargo glomer explain` in the crate of the workload."
@@ -276,12 +277,12 @@ fn plan_of_schedule(
     // A test may have faults that the command lacks. The journal has them, too.
     known
         .faults
-        .retain(|it| crate::internal::replayed(&it.fault).is_ok());
+        .retain(|it| glomer_engine::internal::replayed(&it.fault).is_ok());
     case.schedule = Some(Arc::new(known));
     let plan = case
         .plan(&workload, schedule.seed)
         .map_err(io::Error::other);
-    Ok((case, plan.map_err(store::named(&dir.join(SCHEDULE)))?))
+    Ok((case, plan.map_err(folder::named(&dir.join(SCHEDULE)))?))
 }
 
 /// Returns the case and the plan for the check of a history without a schedule.

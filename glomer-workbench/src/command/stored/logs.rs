@@ -4,11 +4,10 @@ use std::io;
 use std::os::unix::fs::symlink;
 use std::path::Path;
 
+use glomer_engine::internal::drivers::node_errors::NodeErrors;
 use glomer_runtime::driver::NodeName;
-
-use crate::drivers::logs::LOG;
-use crate::drivers::node_errors::NodeErrors;
-use crate::report::store::{self, NODE_LOGS};
+use glomer_test::internal::stored::folder::{self, NODE_LOGS};
+use glomer_test::internal::stored::logs::LOG;
 
 /// Links the logs that are not events, such as large ones, into `logs`. Returns the errors in all logs.
 pub(super) fn link(dir: &Path, logs: Option<&Path>, nodes: &[String]) -> io::Result<NodeErrors> {
@@ -18,7 +17,7 @@ pub(super) fn link(dir: &Path, logs: Option<&Path>, nodes: &[String]) -> io::Res
         let written = logs.map(|logs| node.file(logs, LOG));
         if let Some(log) = written.as_ref().filter(|log| log.exists()) {
             errors.read(node.as_str(), log)?;
-        } else if store::has_file(dir, &name)? {
+        } else if folder::has_file(dir, &name)? {
             let stored = dir.join(name).canonicalize()?;
             errors.read(node.as_str(), &stored)?;
             written.map(|log| symlink(stored, log)).transpose()?;

@@ -15,20 +15,21 @@ pub mod upgrade;
 
 use std::path::Path;
 
+use glomer_test::internal::stored::folder::{self, SCHEDULE};
+use glomer_test::internal::stored::summary::RunSummary;
+
 pub(super) use self::load::{StoredRun, load, recheck};
-use crate::report::store::{self, SCHEDULE};
-use crate::report::summary::RunSummary;
 
 /// Returns whether `dir` has the files of a run, also of one of Maelstrom or of a damaged one.
 pub(super) fn is_run(dir: &Path) -> bool {
     let files = [
         RunSummary::FILE,
         SCHEDULE,
-        crate::outcome::results::FILE,
+        glomer_test::internal::results::FILE,
         "history.edn",
         "history.jsonl",
     ];
-    files.iter().any(|file| dir.join(file).is_file()) || store::is_unfinished(dir)
+    files.iter().any(|file| dir.join(file).is_file()) || folder::is_unfinished(dir)
 }
 
 /// Returns whether `glomer test` or a `Test` stored the run in `dir`.
@@ -42,5 +43,5 @@ pub(super) fn has_related(dir: &Path, name: &str) -> bool {
     let files = [RunSummary::FILE, "history.edn"].map(|file| Path::new(name).join(file));
     files
         .iter()
-        .any(|file| store::has_file(dir, file).unwrap_or(false))
+        .any(|file| folder::has_file(dir, file).unwrap_or(false))
 }

@@ -5,16 +5,16 @@ use std::io;
 use std::os::unix::fs::symlink;
 use std::path::Path;
 
+use glomer_engine::faults::MessageChange;
+use glomer_engine::internal::Workloads;
+use glomer_test::internal::stored::folder::{NODE_LOGS, SMALLEST};
+use glomer_test::internal::stored::save;
+use glomer_test::internal::stored::summary::RunSummary;
 use maud::html;
 
-use super::settings;
-use super::{StoredRun, has_related, is_run, load};
-use crate::faults::MessageChange;
-use crate::internal::Workloads;
+use super::{StoredRun, has_related, is_run, load, settings};
 use crate::report::compare::{self, ORIGINAL};
-use crate::report::store::{NODE_LOGS, SMALLEST};
-use crate::report::summary::RunSummary;
-use crate::report::{self, save};
+use crate::report::{self};
 
 /// The folder of a stored run, and the one for its page.
 #[derive(Clone, Copy)]

@@ -3,19 +3,18 @@
 //! The server never sends the page in the folder of a run, and needs seconds to build that of a large
 //! run. So the command that stores such a run also puts its page into a folder of the user.
 
-use std::env;
 use std::fs::{self, DirBuilder};
 use std::hash::{DefaultHasher, Hash, Hasher};
-use std::io;
 use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::path::{Path, PathBuf};
+use std::{env, io};
 
+use glomer_test::internal::stored::folder::NODE_LOGS;
+use glomer_test::internal::stored::summary::RunSummary;
+use glomer_test::internal::stored::{events, save};
 use tempfile::TempDir;
 
 use super::home;
-use crate::report::store::NODE_LOGS;
-use crate::report::summary::RunSummary;
-use crate::report::{events, save};
 
 /// Minimum size of the data of a run whose page is kept, in bytes.
 const LARGE: u64 = 2 << 20;

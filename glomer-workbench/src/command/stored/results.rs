@@ -4,21 +4,20 @@ use std::io;
 use std::path::Path;
 use std::time::Duration;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::internal::ReasonExt;
+use glomer_checkers_core::verdict::{Reason, Validity, Verdict};
+use glomer_engine::internal::drivers::run::Timing;
+use glomer_test::internal::checks::verdicts::{WARNINGS, WHY};
+use glomer_test::internal::results;
+use glomer_test::internal::stored::folder;
+use glomer_test::internal::stored::summary::{RunSummary, parse_file};
 use hdrhistogram::Histogram;
-
-use crate::drivers::run::Timing;
-use crate::edn::Edn;
-use crate::internal::ReasonExt;
-use crate::outcome::checks::verdicts::{WARNINGS, WHY};
-use crate::outcome::results;
-use crate::report::store;
-use crate::report::summary::{RunSummary, parse_file};
-use crate::verdict::{Reason, Validity, Verdict};
 
 pub(super) fn read(dir: &Path) -> io::Result<Edn> {
     let parse = |text: &str| results::validity(text).and_then(|_| Edn::from_json(text));
     let results = parse_file(dir, results::FILE, parse)?;
-    results.ok_or_else(|| store::missing(dir, results::FILE))
+    results.ok_or_else(|| folder::missing(dir, results::FILE))
 }
 
 pub(super) fn warnings(recorded: &Edn) -> Vec<String> {

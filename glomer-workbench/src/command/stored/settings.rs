@@ -7,14 +7,14 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::path::Path;
 
-use crate::checker::{Availability, ConsistencyModel};
-use crate::faults::schedule::Schedule;
-use crate::internal::stored::schedule::StoredSchedule;
-use crate::internal::{AnyWorkload, ScheduleExt, Workloads};
-use crate::outcome::case::{Case, options_in};
-use crate::report::save::JEPSEN_LOG;
-use crate::report::store::{self, SCHEDULE};
-use crate::report::summary::RunSummary;
+use glomer_checkers_core::checker::{Availability, ConsistencyModel};
+use glomer_engine::faults::schedule::Schedule;
+use glomer_engine::internal::{AnyWorkload, ScheduleExt, Workloads};
+use glomer_test::internal::case::{Case, options_in};
+use glomer_test::internal::stored::folder::{self, SCHEDULE};
+use glomer_test::internal::stored::save::JEPSEN_LOG;
+use glomer_test::internal::stored::schedule::StoredSchedule;
+use glomer_test::internal::stored::summary::RunSummary;
 
 /// Number of bytes at the start of Maelstrom's log in which its command line is.
 const LOG_START: u64 = 64 << 10;
@@ -24,11 +24,11 @@ const LOG_START: u64 = 64 << 10;
 /// # Errors
 /// If it is missing or damaged, or the run is half-written. The error names the file.
 pub(crate) fn schedule(dir: &Path) -> io::Result<StoredSchedule> {
-    store::require_finished(dir)?;
-    if store::has_file(dir, SCHEDULE)? {
+    folder::require_finished(dir)?;
+    if folder::has_file(dir, SCHEDULE)? {
         StoredSchedule::open(&dir.join(SCHEDULE))
     } else {
-        Err(store::missing(dir, SCHEDULE))
+        Err(folder::missing(dir, SCHEDULE))
     }
 }
 
@@ -58,7 +58,7 @@ pub(crate) fn of_run(
 }
 
 fn in_file(dir: &Path, file: &str, error: impl Display) -> io::Error {
-    store::named(&dir.join(file))(io::Error::other(error.to_string()))
+    folder::named(&dir.join(file))(io::Error::other(error.to_string()))
 }
 
 /// The options of a run that decide how its history is checked.
@@ -86,7 +86,7 @@ impl CheckOptions {
                 availability: case.availability,
             });
         }
-        let (file, words) = if store::has_file(dir, SCHEDULE)? {
+        let (file, words) = if folder::has_file(dir, SCHEDULE)? {
             (SCHEDULE, schedule(dir)?.schedule.arguments)
         } else {
             (JEPSEN_LOG, maelstrom_command(dir)?)
@@ -125,7 +125,7 @@ impl CheckOptions {
 
 /// Returns the words of the command line in the log of Maelstrom. Without a log, there are none.
 fn maelstrom_command(dir: &Path) -> io::Result<Vec<String>> {
-    if !store::has_file(dir, JEPSEN_LOG)? {
+    if !folder::has_file(dir, JEPSEN_LOG)? {
         return Ok(Vec::new());
     }
     let mut start = Vec::new();

@@ -5,12 +5,11 @@ use std::fmt::Write;
 use std::io::{self, IsTerminal};
 
 use clap::builder::styling::{AnsiColor, Style};
-
-use crate::history::OpType;
-use crate::internal::set_full;
-use crate::outcome::judge::ending::{Ending, Reader};
-use crate::outcome::results::tested::Tested;
-use crate::outcome::search::summary::Summary;
+use glomer_checkers_core::history::OpType;
+use glomer_checkers_core::internal::set_full;
+use glomer_test::internal::judge::ending::{Ending, Reader};
+use glomer_test::internal::results::tested::Tested;
+use glomer_test::internal::search::summary::Summary;
 
 /// Styles for text on standard output. Without a terminal, or if the user turned colors off, the
 /// text stays plain.

@@ -4,11 +4,11 @@ use std::fmt::Display;
 use std::io;
 use std::os::fd::AsFd;
 
+use glomer_test::internal::explanation::wrap::{self, wrap};
 use terminal_size::{Width, terminal_size_of};
 
 use super::shell::{shell_command, this_program};
 use crate::drivers::terminal;
-use crate::outcome::explanation::wrap::{self, wrap};
 
 /// Width of diagrams in files and pipes.
 const WIDTH: usize = 100;

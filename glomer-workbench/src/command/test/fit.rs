@@ -3,13 +3,14 @@
 use std::io;
 use std::path::Path;
 
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::faults::schedule::Schedule;
+use glomer_engine::faults::{LinkKind, Needs};
+use glomer_engine::internal::AnyWorkload;
+use glomer_engine::internal::limits::MOST_CLIENTS;
+use glomer_test::internal::case::{Case, Concurrency};
+
 use crate::drivers;
-use crate::faults::plan::Plan;
-use crate::faults::schedule::Schedule;
-use crate::faults::{LinkKind, Needs};
-use crate::internal::AnyWorkload;
-use crate::internal::limits::MOST_CLIENTS;
-use crate::outcome::case::{Case, Concurrency};
 
 /// Bytes that a value takes in the two files of a history.
 const VALUE_BYTES: f64 = 14.0;

@@ -6,18 +6,19 @@ use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex};
 
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::internal::{AnyWorkload, Workloads};
+use glomer_test::internal::case::Case;
+use glomer_test::internal::results::tested::Tested;
+use glomer_test::internal::search::summary::Summary;
+use glomer_test::internal::search::{Search, Threads, locked};
+use glomer_test::internal::stored::folder::NODE_LOGS;
+
 use crate::command::options::Output;
 use crate::command::stored::scratch::Scratch;
 use crate::drivers::NodeKind;
 use crate::drivers::progress::Progress;
 use crate::drivers::virtual_processes::DetectedClock;
-use crate::faults::plan::Plan;
-use crate::internal::{AnyWorkload, Workloads};
-use crate::outcome::case::Case;
-use crate::outcome::results::tested::Tested;
-use crate::outcome::search::summary::Summary;
-use crate::outcome::search::{Search, Threads, locked};
-use crate::report::store::NODE_LOGS;
 
 /// The nodes of a command, with their case and their files.
 pub(crate) struct Job<'a> {

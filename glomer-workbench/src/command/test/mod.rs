@@ -15,21 +15,21 @@ use std::io;
 use std::process::ExitCode;
 use std::sync::Arc;
 
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::internal::{AnyWorkload, ScheduleExt, Workloads};
+use glomer_test::internal::case::{Case, Style};
+use glomer_test::internal::judge::rules::Role;
+use glomer_test::internal::stored::folder;
+use glomer_test::internal::stored::schedule::StoredSchedule;
+
 use self::job::{Job, Logs};
 use self::seeds::Seeds;
-use crate::command::options::program;
-use crate::command::options::{DEFAULT_WORKLOAD, Ignored, TestOptions};
+use crate::command::options::{DEFAULT_WORKLOAD, Ignored, TestOptions, program};
 use crate::command::terminal::layout::print_error;
 use crate::command::terminal::shell::shell_command;
 use crate::command::usage;
 use crate::drivers::process::{Launch, cores};
 use crate::drivers::{NodeKind, RemoteNodes};
-use crate::faults::plan::Plan;
-use crate::internal::stored::schedule::StoredSchedule;
-use crate::internal::{AnyWorkload, ScheduleExt, Workloads};
-use crate::outcome::case::{Case, Style};
-use crate::outcome::judge::rules::Role;
-use crate::report::store;
 
 const EXAMPLE: &str = "Example: glomer test -w broadcast --bin path/to/node";
 
@@ -113,7 +113,7 @@ fn prepare(options: &TestOptions, workloads: &Workloads) -> io::Result<(AnyWorkl
     let file = typed.schedule.as_deref();
     let stored: Option<StoredSchedule> = file.map(StoredSchedule::open).transpose()?;
     let in_file = |error: String| match file {
-        Some(file) => store::named(file)(io::Error::other(error)),
+        Some(file) => folder::named(file)(io::Error::other(error)),
         None => io::Error::other(error),
     };
     let name = typed

@@ -3,14 +3,15 @@
 use std::io;
 use std::time::Duration;
 
+use glomer_checkers_core::verdict::Validity;
+use glomer_test::internal::case::{Case, ClockKind};
+use glomer_test::internal::results::tested::Tested;
+use glomer_test::internal::search::Nodes;
+
 use super::job::Job;
 use crate::command::stored::scratch::Scratch;
 use crate::command::terminal::layout::fitted;
 use crate::drivers::NodeKind;
-use crate::outcome::case::{Case, ClockKind};
-use crate::outcome::results::tested::Tested;
-use crate::outcome::search::Nodes;
-use crate::verdict::Validity;
 
 impl Job<'_> {
     /// Returns whether the user named no workload, and most functions of the default one never succeeded.

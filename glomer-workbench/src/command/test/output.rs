@@ -2,17 +2,18 @@
 
 use std::io;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_engine::internal::drivers::run::Timing;
+use glomer_test::internal::results::Ending;
+use glomer_test::internal::results::failures::Failures;
+use glomer_test::internal::results::tested::Tested;
+use glomer_test::internal::search::summary::Summary;
+
 use crate::command::options::Output;
 use crate::command::terminal::brief::{Paint, brief};
 use crate::command::terminal::layout::{fitted, print};
 use crate::drivers::progress::Progress;
-use crate::drivers::run::Timing;
 use crate::drivers::terminal;
-use crate::edn::Edn;
-use crate::outcome::results::Ending;
-use crate::outcome::results::failures::Failures;
-use crate::outcome::results::tested::Tested;
-use crate::outcome::search::summary::Summary;
 
 /// Prints the verdict of a run in a line, because storing and shrinking it take time and may fail.
 pub(super) fn announce(tested: &Tested, progress: &Progress) {

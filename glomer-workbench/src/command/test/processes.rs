@@ -6,23 +6,24 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 use std::{fs, io};
 
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::faults::schedule::Schedule;
+use glomer_engine::internal::drivers::run::Run;
+use glomer_test::internal::case::Case;
+use glomer_test::internal::results::Ending;
+use glomer_test::internal::results::tested::Tested;
+use glomer_test::internal::search::difference::{self, CAUSES};
+use glomer_test::internal::search::shrink::{Limits, TURNS};
+use glomer_test::internal::search::{Nodes, Purpose, locked};
+
 use super::job::{Job, Logs};
 use crate::command::stored::live;
 use crate::command::terminal::layout::fitted;
 use crate::drivers::disks::Disks;
 use crate::drivers::process::{cores, stay_on_one_core};
 use crate::drivers::progress::Progress;
-use crate::drivers::run::Run;
 use crate::drivers::virtual_processes::{self, RunControl, StateUse};
 use crate::drivers::{NodeKind, node_names, processes};
-use crate::faults::plan::Plan;
-use crate::faults::schedule::Schedule;
-use crate::outcome::case::Case;
-use crate::outcome::results::Ending;
-use crate::outcome::results::tested::Tested;
-use crate::outcome::search::difference::{self, CAUSES};
-use crate::outcome::search::shrink::{Limits, TURNS};
-use crate::outcome::search::{Nodes, Purpose, locked};
 
 impl Nodes for Job<'_> {
     fn run(&self, case: Case, plan: Plan, purpose: Purpose) -> io::Result<Tested> {

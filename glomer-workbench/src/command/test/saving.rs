@@ -3,7 +3,18 @@
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use glomer_engine::internal::ScheduleExt;
+use glomer_engine::internal::drivers::states;
 use glomer_runtime::driver::NodeName;
+use glomer_test::internal::case::{Case, option};
+use glomer_test::internal::results::tested::Tested;
+use glomer_test::internal::search::shrink::{Shrunk, Smallest};
+use glomer_test::internal::search::{Nodes, Observer, Step, locked};
+use glomer_test::internal::stored::folder::{self, NODE_LOGS, SCHEDULE, SMALLEST};
+use glomer_test::internal::stored::logs::{LOG, TIMES};
+use glomer_test::internal::stored::page_input::ReportInput;
+use glomer_test::internal::stored::save;
+use glomer_test::internal::stored::summary::RunSummary;
 use jiff::Zoned;
 
 use super::job::{Job, Logs};
@@ -11,20 +22,12 @@ use super::output::{announce, print_verdict};
 use super::processes::remove;
 use crate::command::explain;
 use crate::command::options::SHRINK_LIMIT;
-use crate::command::stored::consent;
-use crate::command::stored::page_cache;
+use crate::command::stored::{consent, page_cache};
 use crate::command::terminal::shell::{shell_command, this_program};
 use crate::drivers::disks::Disks;
-use crate::drivers::logs::{LOG, TIMES};
-use crate::drivers::{NodeKind, node_names, spool, states};
-use crate::internal::ScheduleExt;
-use crate::outcome::case::{Case, option};
-use crate::outcome::results::tested::Tested;
-use crate::outcome::search::shrink::{Shrunk, Smallest};
-use crate::outcome::search::{Nodes, Observer, Step, locked};
-use crate::report::store::{self, NODE_LOGS, RunDir, SCHEDULE, SMALLEST};
-use crate::report::summary::RunSummary;
-use crate::report::{self, ReportInput, compare, save};
+use crate::drivers::{NodeKind, node_names, spool};
+use crate::report::store::RunDir;
+use crate::report::{self, compare};
 
 /// Stores the runs of a search, and remembers the last one.
 pub(crate) struct Saver<'a> {
@@ -93,7 +96,7 @@ impl Job<'_> {
             consent::remember(&self.case);
         }
         let dir = RunDir::create(&self.output.store, self.workload.name(), &Zoned::now())?;
-        store::mark_unfinished(dir.path())?;
+        folder::mark_unfinished(dir.path())?;
         if let Some(schedule) = self
             .case
             .schedule

@@ -3,6 +3,13 @@
 use std::io;
 use std::time::Instant;
 
+use glomer_test::internal::judge::Shortfall;
+use glomer_test::internal::results::Ending;
+use glomer_test::internal::results::failures::Failures;
+use glomer_test::internal::results::tested::Tested;
+use glomer_test::internal::search::summary::{Repeated, Summary, by_frequency};
+use glomer_test::internal::search::{Nodes, Observer, Purpose, Search, Step};
+
 use super::job::Job;
 use super::saving::Saver;
 use super::seeds::Seeds;
@@ -11,12 +18,6 @@ use crate::command::terminal::brief::Paint;
 use crate::command::terminal::layout::{fitted, print};
 use crate::drivers::progress::Progress;
 use crate::drivers::terminal;
-use crate::outcome::judge::Shortfall;
-use crate::outcome::results::Ending;
-use crate::outcome::results::failures::Failures;
-use crate::outcome::results::tested::Tested;
-use crate::outcome::search::summary::{Repeated, Summary, by_frequency};
-use crate::outcome::search::{Nodes, Observer, Purpose, Search, Step};
 
 /// Maximum number of runs in the store for each kind of failure. The others can be repeated from
 /// their seeds.

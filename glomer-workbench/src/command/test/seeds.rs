@@ -5,10 +5,10 @@ use std::io;
 use std::ops::Range;
 use std::path::Path;
 
-use glomer_checkers::input::read_within;
+use glomer_checkers_core::input::read_within;
+use glomer_engine::internal::limits::MOST_FILE_BYTES;
 
 use crate::command::options::Selection;
-use crate::internal::limits::MOST_FILE_BYTES;
 
 /// The seeds of a command: first those of a file, then consecutive ones.
 pub(super) struct Seeds {

@@ -2,6 +2,10 @@
 
 use std::io;
 
+use glomer_test::internal::results::Ending;
+use glomer_test::internal::search::summary::Summary;
+use glomer_test::internal::search::{Observer, Step};
+
 use super::job::Job;
 use super::output::{explain, show};
 use super::saving::Saver;
@@ -10,9 +14,6 @@ use crate::command::options::Selection;
 use crate::command::terminal::brief::Paint;
 use crate::command::terminal::layout::{fitted, print, print_error};
 use crate::drivers::NodeKind;
-use crate::outcome::results::Ending;
-use crate::outcome::search::summary::Summary;
-use crate::outcome::search::{Observer, Step};
 
 pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Result<Ending> {
     let search = job.search(

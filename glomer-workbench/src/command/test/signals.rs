@@ -4,10 +4,9 @@ use std::io;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
+use glomer_test::internal::results::FAILURE;
 use signal_hook::consts::{SIGHUP, SIGINT, SIGQUIT, SIGTERM};
 use signal_hook::flag;
-
-use crate::outcome::results::FAILURE;
 
 /// Returns a flag that signals set when they ask the command to end.
 pub(in crate::command) fn interrupt() -> io::Result<Arc<AtomicBool>> {

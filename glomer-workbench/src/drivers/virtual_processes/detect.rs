@@ -1,14 +1,18 @@
 //! Finds out whether the programs of a command speak the clock protocol.
 
-use std::fs;
-use std::io;
 use std::path::Path;
 use std::process::ExitStatus;
 use std::sync::OnceLock;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
+use std::{fs, io};
 
 use glomer_clock::Error;
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::engine::problem::{FirstTurnFailure, Problem, ProblemKind};
+use glomer_engine::internal::engine::wire;
+use glomer_engine::workloads::Asks;
 use serde_json::Value;
 
 use super::node::CLOCK;
@@ -16,12 +20,7 @@ use super::trial::{Response, Trial};
 use super::{RunControl, StateUse, run_as};
 use crate::drivers::logs::STDERR_LINES;
 use crate::drivers::process::{Launch, describe, empty_directory};
-use crate::drivers::run::Run;
 use crate::drivers::stderr::last_lines;
-use crate::engine::problem::{FirstTurnFailure, Problem, ProblemKind};
-use crate::engine::wire;
-use crate::faults::plan::Plan;
-use crate::workloads::Asks;
 
 /// How the programs of a command get their time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -5,11 +5,12 @@ use std::path::Path;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
+use glomer_engine::internal::drivers::run::{Run, Unsettled};
+use glomer_engine::internal::drivers::states::json_length;
+use glomer_engine::internal::engine::limits::memory_limit;
+use glomer_engine::internal::engine::problem::ProblemKind;
+
 use super::state_checks::{StateChecker, start_of};
-use crate::drivers::run::{Run, Unsettled};
-use crate::drivers::states::json_length;
-use crate::engine::limits::memory_limit;
-use crate::engine::problem::ProblemKind;
 
 /// Maximum number of nodes whose states a failure keeps, as in a `Test`.
 const KEPT_STATES: usize = 5;

@@ -15,13 +15,18 @@ mod traced;
 mod trial;
 
 use std::collections::BTreeSet;
-use std::fmt;
-use std::io;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
+use std::{fmt, io};
 
+use glomer_engine::faults::Needs;
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::internal::drivers::run::{Incident, Run, Timing};
+use glomer_engine::internal::drivers::states::StateRecorder;
 use glomer_engine::internal::drivers::timers::Timers;
+use glomer_engine::internal::drivers::virtual_time::{VirtualNodes, drive};
+use glomer_engine::internal::engine::{Engine, Warn};
 use memchr::memmem::Finder;
 
 use self::detect::ClockSupport;
@@ -37,13 +42,7 @@ use super::node_names;
 use super::open_files::{OpenFiles, PER_NODE, PER_TRACED_NODE};
 use super::process::{Launch, OneCore, empty_directory};
 use super::progress::Progress;
-use super::run::{Incident, Run, Timing};
 use super::spool::Spool;
-use super::states::StateRecorder;
-use super::virtual_time::{VirtualNodes, drive};
-use crate::engine::{Engine, Warn};
-use crate::faults::Needs;
-use crate::faults::plan::Plan;
 
 pub use self::detect::{DetectedClock, run_any, run_traced};
 pub use self::state_checks::StateUse;
@@ -77,7 +76,7 @@ impl fmt::Debug for RunControl<'_> {
 ///
 /// # Errors
 /// If the plan does not [fit](super::fits) processes in virtual time, or a log cannot be written or
-/// read. A failure of a node is a [`Problem`](crate::engine::problem::Problem) of the run instead.
+/// read. A failure of a node is a [`Problem`](glomer_engine::internal::engine::problem::Problem) of the run instead.
 pub fn run(
     plan: Plan,
     turn_latency: Duration,

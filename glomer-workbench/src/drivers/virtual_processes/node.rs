@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use glomer_engine::internal::engine::wire;
 use glomer_runtime::sim::{Chooser, Clock};
 use memchr::memmem::Finder;
 use serde::Deserialize;
@@ -10,7 +11,6 @@ use serde_json::value::RawValue;
 use super::search_notes::{NOTES_LIMIT, SearchNotes};
 use super::traced::Traced;
 use crate::drivers::process::NodeProcess;
-use crate::engine::wire;
 
 /// Sender of turns.
 pub(super) const CLOCK: &str = "clock";

@@ -7,7 +7,13 @@ use std::path::Path;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
+use glomer_engine::internal::drivers::run::Incident;
+use glomer_engine::internal::drivers::states::StateRecorder;
 use glomer_engine::internal::drivers::timers::Timers;
+use glomer_engine::internal::drivers::virtual_time::VirtualNodes;
+use glomer_engine::internal::engine::problem::{FirstTurnFailure, NonReply, Problem, ProblemKind};
+use glomer_engine::internal::engine::{Engine, wire};
+use glomer_engine::internal::text::excerpt;
 use glomer_runtime::sim::{Chooser, Health, Latency, node_seed};
 use memchr::memmem::Finder;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
@@ -26,14 +32,7 @@ use crate::drivers::disks::Disks;
 use crate::drivers::logs::NodeLogs;
 use crate::drivers::process::{self, Launch, NodeProcess, ReadState, describe};
 use crate::drivers::progress::Progress;
-use crate::drivers::run::Incident;
 use crate::drivers::spool::Spool;
-use crate::drivers::states::StateRecorder;
-use crate::drivers::virtual_time::VirtualNodes;
-use crate::engine::Engine;
-use crate::engine::problem::{FirstTurnFailure, NonReply, Problem, ProblemKind};
-use crate::engine::wire;
-use crate::internal::text::excerpt;
 
 /// Timeout of a turn, in real time.
 const TURN_LIMIT: Duration = Duration::from_secs(10);

@@ -2,11 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::engine::problem::ProblemKind;
 use glomer_runtime::sim::{Chooser, Chosen};
 use serde::Deserialize;
-
-use crate::drivers::run::Run;
-use crate::engine::problem::ProblemKind;
 
 /// Maximum size of the notes of a run, and of a `clock_ok` without its state, in bytes.
 pub(super) const NOTES_LIMIT: usize = 4 << 20;

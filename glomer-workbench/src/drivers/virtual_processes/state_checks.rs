@@ -8,12 +8,12 @@ use std::process::{Child, ChildStdin, ChildStdout, Command, ExitStatus, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use glomer_engine::internal::drivers::run::CrashedCheck;
 use nix::poll::{PollFd, PollFlags, poll};
 use serde::Serialize;
 use serde_json::value::RawValue;
 
 use crate::drivers::process::{describe, start};
-use crate::drivers::run::CrashedCheck;
 
 /// Timeout for the reply to a state, in real time.
 const REPLY_LIMIT: Duration = Duration::from_secs(10);

@@ -3,10 +3,10 @@
 use std::collections::HashMap;
 use std::io;
 
+use glomer_engine::internal::text::excerpt;
 use serde_json::value::RawValue;
 
 use crate::drivers::log_file::{LogFile, PIECE};
-use crate::internal::text::excerpt;
 
 /// Keys of messages. Nodes often log these, and a message may have a field `state`.
 const MESSAGE_KEYS: [&str; 3] = ["body", "msg_id", "in_reply_to"];

@@ -8,12 +8,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use glomer_clock::{Error, Program, Turn};
+use glomer_engine::internal::engine::problem::{Problem, ProblemKind};
 use memchr::memrchr;
 
 use crate::drivers::logs::{NodeLogs, WATCH_INTERVAL};
 use crate::drivers::open_files;
 use crate::drivers::process::{LINE_LIMIT, Launch, describe, explained};
-use crate::engine::problem::{Problem, ProblemKind};
 
 /// Minimum length of the path of a disk, in bytes.
 const PATH_LENGTH: usize = 256;

@@ -2,11 +2,11 @@
 
 use std::io;
 
+use glomer_engine::internal::engine::journal::{EventKind, NetEvent};
 use glomer_runtime::sim::Dropped;
+use glomer_test::internal::explanation::journal_body::JournalBody;
 
 use super::ComparedRun;
-use crate::engine::journal::{EventKind, NetEvent};
-use crate::outcome::explanation::journal_body::JournalBody;
 use crate::report::{stored, text};
 
 /// The first event in which two runs differ.

@@ -4,17 +4,17 @@
 
 mod difference;
 
-use std::fs;
-use std::io;
 use std::path::Path;
+use std::{fs, io};
 
+use glomer_checkers_core::internal::listed;
+use glomer_engine::faults::MessageChange;
+use glomer_test::internal::stored::folder;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use serde::Deserialize;
 
 use super::stored::data;
-use super::{STYLE, lamport, playback, store};
-use crate::faults::MessageChange;
-use crate::internal::listed;
+use super::{STYLE, lamport, playback};
 
 /// Name of the page, beside the run with changed messages.
 pub(crate) const FILE: &str = "compare.html";
@@ -87,7 +87,7 @@ pub(crate) fn write(
     ];
     let question = question(changes);
     let (page, difference) = page_of(&question, &runs, warning)?;
-    store::write(&dir.join(FILE), &page)?;
+    folder::write(&dir.join(FILE), &page)?;
     for (dir, address) in [(dir, FILE), (&original, "../compare.html")] {
         let link = html! { p { (question) " " a href=(address) { "Compare both runs" } } };
         super::add_link(dir, &link.into_string())?;

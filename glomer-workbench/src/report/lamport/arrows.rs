@@ -6,13 +6,13 @@ use std::io;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use glomer_engine::internal::engine::journal::{EventKind, Journal, NetEvent, involves_client};
 use glomer_runtime::sim::Dropped;
 use serde::Serialize;
 
 use super::bodies::{Bodies, Resembling};
 use super::survey::Survey;
 use super::{Step, steps};
-use crate::engine::journal::{EventKind, Journal, NetEvent, involves_client};
 
 /// Kind of a message that had not ended when the journal did.
 const IN_FLIGHT: &str = "in flight";

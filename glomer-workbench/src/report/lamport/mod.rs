@@ -16,21 +16,22 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, HashMap};
 use std::{io, iter};
 
+use glomer_checkers_core::internal::{ReasonExt, Subject};
+use glomer_checkers_core::verdict::Reason;
+use glomer_engine::internal::engine::journal::{Journal, NetEvent};
+use glomer_engine::internal::period::FaultPeriod;
 use glomer_runtime::driver::{is_client, is_service};
+use glomer_test::internal::explanation::journal_body::JournalBody;
+use glomer_test::internal::stored::page_input::FailedTurn;
 use maud::{Markup, PreEscaped, html};
 use serde::Serialize;
 
-pub(super) use self::bodies::BETWEEN;
 use self::node_events::NodeEvent;
 use self::survey::Survey;
-use super::FailedTurn;
 use super::legend::{self, Swatch};
 use super::text::{count, moment};
-use crate::engine::journal::{Journal, NetEvent};
-use crate::internal::period::FaultPeriod;
-use crate::internal::{ReasonExt, Subject};
-use crate::outcome::explanation::journal_body::JournalBody;
-use crate::verdict::Reason;
+
+pub(super) use self::bodies::BETWEEN;
 
 /// The script that the page runs for the diagram.
 pub(super) const SCRIPT: &str = include_str!("view.js");

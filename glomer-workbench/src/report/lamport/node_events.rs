@@ -2,8 +2,8 @@
 
 use std::collections::HashSet;
 
-use crate::drivers::run::Incident;
-use crate::engine::journal::{CrashEvent, EventKind, Journal, TimerEvent};
+use glomer_engine::internal::drivers::run::Incident;
+use glomer_engine::internal::engine::journal::{CrashEvent, EventKind, Journal, TimerEvent};
 
 /// The start of the description of a timer that `#[every]` runs.
 const PERIODIC: &str = "the periodic function ";

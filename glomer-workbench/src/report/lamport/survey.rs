@@ -4,11 +4,12 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
+use glomer_engine::internal::engine::journal::{EventKind, Journal};
+use glomer_engine::internal::period::FaultPeriod;
+
 use super::bodies::Bodies;
 use super::node_events::NodeEvent;
 use super::{Kind, Step, is_cut, steps};
-use crate::engine::journal::{EventKind, Journal};
-use crate::internal::period::FaultPeriod;
 
 /// Maximum number of steps in a part, and size of its bodies after which a part ends.
 const MOST_STEPS: usize = 2_000;

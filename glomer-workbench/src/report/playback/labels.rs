@@ -1,6 +1,7 @@
 //! The texts in the bars of operations.
 
-use crate::edn::Edn;
+use glomer_checkers_core::edn::Edn;
+
 use crate::report::operations::Pair;
 use crate::report::text::excerpt;
 

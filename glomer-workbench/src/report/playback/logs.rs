@@ -1,13 +1,12 @@
 //! The standard error of nodes, with the times of its lines.
 
-use std::fs;
-use std::io;
 use std::path::Path;
+use std::{fs, io};
 
+use glomer_test::internal::stored::logs::TIMES;
 use serde::Serialize;
 
 use super::super::text::{printable, shorten};
-use crate::drivers::logs::TIMES;
 
 /// Maximum size of a log whose lines are in the page, in bytes.
 const MOST_BYTES: u64 = 1 << 20;

@@ -1,7 +1,8 @@
 //! Finds the moment that decided a run, and the time around it. The page opens there.
 
-use crate::internal::{ReasonExt, Subject};
-use crate::report::ReportInput;
+use glomer_checkers_core::internal::{ReasonExt, Subject};
+use glomer_test::internal::stored::page_input::ReportInput;
+
 use crate::report::lamport::Diagram;
 use crate::report::operations::Pair;
 

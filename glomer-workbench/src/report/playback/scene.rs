@@ -4,6 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::Path;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::internal::ReasonExt;
+use glomer_checkers_core::verdict::Reason;
+use glomer_engine::internal::period::{Change, FaultPeriod};
+use glomer_test::internal::explanation::fields::ValueFields;
+use glomer_test::internal::stored::page_input::ReportInput;
 use maud::{Markup, PreEscaped, html};
 use serde::Serialize;
 
@@ -11,16 +17,11 @@ use super::labels::label;
 use super::logs::{self, TimedLog};
 use super::opening::Opening;
 use super::states;
-use crate::edn::Edn;
-use crate::internal::ReasonExt;
-use crate::internal::period::{Change, FaultPeriod};
-use crate::outcome::explanation::fields::ValueFields;
 use crate::report::clients::ClientNames;
 use crate::report::lamport::{Diagram, json};
 use crate::report::operations::Pair;
 use crate::report::text::excerpt;
-use crate::report::{ReportInput, edn_view, page};
-use crate::verdict::Reason;
+use crate::report::{edn_view, page};
 
 /// Maximum number of operations in the page, without those that the verdict refers to.
 const MOST_OPERATIONS: usize = 10_000;

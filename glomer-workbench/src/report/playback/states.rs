@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use crate::drivers::states::FILE;
+use glomer_engine::internal::drivers::states::FILE;
 
 /// Returns the paths of these files within `dir`, by the names of the nodes. The files are beside
 /// the logs.

@@ -1,9 +1,9 @@
 //! Reads the periods of faults from the operations of the nemesis in a history.
 
-use crate::edn::Edn;
-use crate::faults::{Fault, Faults, Loss};
-use crate::history::{Op, Process};
-use crate::internal::period::{Change, Condition, FaultPeriod, stop_active};
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::{Op, Process};
+use glomer_engine::faults::{Fault, Faults, Loss};
+use glomer_engine::internal::period::{Change, Condition, FaultPeriod, stop_active};
 
 enum Boundary<'a> {
     Begin(&'a str),

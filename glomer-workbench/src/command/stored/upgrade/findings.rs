@@ -3,14 +3,15 @@
 use std::io;
 use std::path::Path;
 
+use glomer_checkers_core::verdict::Validity;
+use glomer_test::internal::checks::FailedCheck;
+use glomer_test::internal::judge::finding::Kind;
+use glomer_test::internal::results::tested::Tested;
+use glomer_test::internal::stored::folder;
+use glomer_test::internal::stored::summary::RunSummary;
+
 use crate::command::stored::load::Record;
 use crate::command::stored::results;
-use crate::outcome::checks::FailedCheck;
-use crate::outcome::judge::finding::Kind;
-use crate::outcome::results::tested::Tested;
-use crate::report::store;
-use crate::report::summary::RunSummary;
-use crate::verdict::Validity;
 
 /// Parts of the warnings with which versions without probes doubted a valid run.
 const FORMER_DOUBTS: [&str; 7] = [
@@ -38,8 +39,8 @@ pub(in crate::command::stored) fn findings(dir: &Path, mut record: Record) -> io
     let trial = Tested::of(record.case.clone(), record.plan.clone(), record.run);
     let (then, today) = (Validity::of(&remarks.results), trial.validity());
     // Only the first versions had no such file. It has the objections of a test.
-    if then > Some(today) && !store::has_file(dir, RunSummary::FILE)? {
-        return Err(store::missing(dir, RunSummary::FILE));
+    if then > Some(today) && !folder::has_file(dir, RunSummary::FILE)? {
+        return Err(folder::missing(dir, RunSummary::FILE));
     }
     if seen.is_none_or(|it| it.of_test.is_none()) {
         // One list had the failed checks and the notes, and repeated the problem and the errors of nodes.

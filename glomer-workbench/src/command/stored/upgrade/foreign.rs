@@ -3,8 +3,18 @@
 use std::path::Path;
 use std::{fs, io};
 
-use glomer_checkers::input::history_in;
+use glomer_checkers_core::history::History;
+use glomer_checkers_core::input::history_in;
+use glomer_checkers_core::objects::{self, Expected, Object};
+use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::engine::journal::Journal;
 use glomer_runtime::driver::NodeName;
+use glomer_test::internal::results::remarks::Remarks;
+use glomer_test::internal::results::tested::Tested;
+use glomer_test::internal::stored::folder::{self, NODE_LOGS, SCHEDULE};
+use glomer_test::internal::stored::logs::LOG;
+use glomer_test::internal::stored::stand_in;
+use glomer_test::internal::stored::summary::RunSummary;
 
 use super::messages::{self, RecordedMessages};
 use super::page;
@@ -12,16 +22,6 @@ use crate::command::check::checker::confirm_log;
 use crate::command::stored::load::{Folder, Record, plan_of_history};
 use crate::command::stored::settings::CheckOptions;
 use crate::command::stored::{is_run, logs};
-use crate::drivers::logs::LOG;
-use crate::drivers::run::Run;
-use crate::engine::journal::Journal;
-use crate::history::History;
-use crate::objects::{self, Expected, Object};
-use crate::outcome::results::remarks::Remarks;
-use crate::outcome::results::tested::Tested;
-use crate::report::stand_in;
-use crate::report::store::{self, NODE_LOGS, SCHEDULE};
-use crate::report::summary::RunSummary;
 
 pub(super) fn record(folder: Folder<'_>, workload: Option<&str>) -> io::Result<Record> {
     let dir = folder.dir;
@@ -41,14 +41,14 @@ pub(super) fn record(folder: Folder<'_>, workload: Option<&str>) -> io::Result<R
             dir.display()
         ))
     })?;
-    store::has_file(dir, file.file_name().unwrap_or_default())?;
+    folder::has_file(dir, file.file_name().unwrap_or_default())?;
     let history = History::open(&file)?;
     if history.0.is_empty() {
         let text = "the history has no entries, so the run cannot be checked";
-        return Err(store::named(&file)(io::Error::other(text)));
+        return Err(folder::named(&file)(io::Error::other(text)));
     }
     let stored = CheckOptions::of_folder(dir)?;
-    let has_messages = store::has_file(dir, messages::FILE)?;
+    let has_messages = folder::has_file(dir, messages::FILE)?;
     let parent = dir.canonicalize()?;
     let parent = parent.parent().and_then(|it| it.file_name()?.to_str());
     let guessed = objects::guess(&history).map(str::to_owned);

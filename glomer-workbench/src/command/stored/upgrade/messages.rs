@@ -12,14 +12,13 @@ use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
-use glomer_checkers::input;
+use glomer_checkers_core::input;
+use glomer_engine::internal::engine::journal::{EventKind, Journal};
 use glomer_runtime::driver::{is_client, is_service};
 use glomer_runtime::sim::Dropped;
+use glomer_test::internal::stored::folder;
 use serde::Deserialize;
 use serde_json::value::RawValue;
-
-use crate::engine::journal::{EventKind, Journal};
-use crate::report::store;
 
 /// Name of the file, beside the history.
 pub(super) const FILE: &str = "messages.jsonl";
@@ -55,7 +54,7 @@ pub(super) struct RecordedMessages {
 /// If the file is missing, or a line is wrong. The error names the line.
 pub(super) fn read(dir: &Path) -> io::Result<RecordedMessages> {
     let file = dir.join(FILE);
-    let text = input::read(&file).map_err(store::named(&file))?;
+    let text = input::read(&file).map_err(folder::named(&file))?;
     let wrong = |number: usize, why: &dyn std::fmt::Display| {
         io::Error::other(format!("{}: line {}: {why}", file.display(), number + 1))
     };

@@ -11,22 +11,24 @@ mod requests;
 
 use std::io;
 
-pub(super) use self::findings::findings;
+use glomer_checkers_core::edn::Edn;
+use glomer_engine::faults::Faults;
+use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::engine::journal::Journal;
+use glomer_engine::workloads::Setting;
+use glomer_test::internal::stored::events::{self, Events};
+use glomer_test::internal::stored::folder::{self, SCHEDULE};
+use glomer_test::internal::stored::summary::RunSummary;
+
 use super::load::{Folder, Record};
-use crate::drivers::run::Run;
-use crate::edn::Edn;
-use crate::engine::journal::Journal;
-use crate::faults::Faults;
-use crate::report::events::{self, Events};
-use crate::report::store::{self, SCHEDULE};
-use crate::report::summary::RunSummary;
-use crate::workloads::Setting;
+
+pub(super) use self::findings::findings;
 
 /// Reads a folder without a `run.json`: one of the first versions, or of another tool. `workload` is for a run
 /// that does not name its own.
 pub(super) fn without_summary(folder: Folder<'_>, workload: Option<&str>) -> io::Result<Record> {
     if folder.dir.join(events::FILE).exists() {
-        return Err(store::missing(folder.dir, RunSummary::FILE));
+        return Err(folder::missing(folder.dir, RunSummary::FILE));
     }
     if folder.dir.join(SCHEDULE).exists() {
         folder.record(RunSummary::default())

@@ -3,12 +3,12 @@
 use std::io;
 use std::path::Path;
 
+use glomer_engine::internal::engine::journal::Journal;
+use glomer_test::internal::stored::folder::NODE_LOGS;
+use glomer_test::internal::stored::node_output::NodeOutput;
 use serde::Deserialize;
 
 use crate::command::stored::logs::node_names;
-use crate::engine::journal::Journal;
-use crate::report::node_output::NodeOutput;
-use crate::report::store::NODE_LOGS;
 use crate::report::stored::{data, events, read};
 
 /// Returns whether `dir` has a page of Glomer with messages.

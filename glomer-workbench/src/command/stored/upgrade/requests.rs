@@ -4,14 +4,13 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use glomer_checkers_core::history::Process;
+use glomer_engine::internal::SettingExt;
+use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::engine::journal::EventKind;
+use glomer_engine::workloads::Setting;
 use glomer_runtime::driver::is_client;
-
-use crate::drivers::run::Run;
-use crate::engine::journal::EventKind;
-use crate::history::Process;
-use crate::internal::SettingExt;
-use crate::outcome::explanation::journal_body::JournalBody;
-use crate::workloads::Setting;
+use glomer_test::internal::explanation::journal_body::JournalBody;
 
 struct Request {
     id: u64,
