@@ -17,7 +17,7 @@ const BASE: &str = "base";
 const MACHINE: &str = "machine";
 
 /// The limit of applied entries that a leader keeps for a follower that is catching up.
-const MOST_KEPT: u64 = 100_000;
+const MAX_KEPT: u64 = 100_000;
 
 /// The maximum number of entries per message.
 const BATCH: usize = 500;
@@ -211,7 +211,7 @@ impl Log {
         needed: u64,
     ) {
         let base = needed
-            .max(applied.saturating_sub(MOST_KEPT))
+            .max(applied.saturating_sub(MAX_KEPT))
             .min(applied.saturating_sub(M::SNAPSHOT_INTERVAL));
         if base.saturating_sub(self.base.index.max(self.refused)) <= M::SNAPSHOT_INTERVAL {
             return;

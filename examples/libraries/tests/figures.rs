@@ -7,7 +7,7 @@ use glomer_test::verdict::Validity;
 use glomer_test::{Test, Tests};
 use libraries::{on_omnipaxos, on_raft};
 
-use crate::findings::{Finding, MOST_RUNS};
+use crate::findings::{Finding, MAX_RUNS};
 use crate::{openraft, searches};
 
 /// Number of searches for each finding. No two of them share a seed.
@@ -67,14 +67,14 @@ mod runs_until {
 }
 
 fn print_row(name: &str, first_seed: impl Fn(Range<u64>) -> Option<u64>) {
-    let runs_from = |start| match first_seed(start..start + MOST_RUNS) {
+    let runs_from = |start| match first_seed(start..start + MAX_RUNS) {
         Some(seed) => seed - start + 1,
         None => u64::MAX,
     };
-    let mut runs: Vec<u64> = (0..SEARCHES).map(|it| runs_from(it * MOST_RUNS)).collect();
+    let mut runs: Vec<u64> = (0..SEARCHES).map(|it| runs_from(it * MAX_RUNS)).collect();
     runs.sort_unstable();
     let [median, fewest, most] = [runs.len() / 2, 0, runs.len() - 1].map(|at| match runs[at] {
-        u64::MAX => format!("over {MOST_RUNS}"),
+        u64::MAX => format!("over {MAX_RUNS}"),
         count => count.to_string(),
     });
     println!("{name:<24} median {median}, fewest {fewest}, most {most}");

@@ -11,7 +11,7 @@ use libraries::{on_chitchat, on_omnipaxos, on_raft};
 use crate::searches;
 
 /// Maximum number of runs of a search.
-pub(crate) const MOST_RUNS: u64 = 1_000;
+pub(crate) const MAX_RUNS: u64 = 1_000;
 
 /// Minimum number of runs of a control.
 pub(crate) const CONTROL_RUNS: u64 = 20;
@@ -118,14 +118,14 @@ impl Finding {
 
     /// Checks that the search finds the failure, and that the control passes with the same seeds.
     fn confirm(self) {
-        let seed = self.first_seed(0..MOST_RUNS).expect("no run failed");
+        let seed = self.first_seed(0..MAX_RUNS).expect("no run failed");
         println!("seed {seed} fails");
         (self.control)(self.search.seeds(0..CONTROL_RUNS.max(seed + 1))).assert_valid();
     }
 
     /// Fails as the test of a user would, with the smallest run.
     fn fail(self) {
-        let search: Test = self.search.seeds(0..MOST_RUNS).shrink(secs(6));
+        let search: Test = self.search.seeds(0..MAX_RUNS).shrink(secs(6));
         (self.run)(search).assert_valid();
     }
 }

@@ -5,7 +5,7 @@ use std::process::{Command, Output};
 
 use serde_json::Value;
 
-use crate::findings::{CONTROL_RUNS, MOST_RUNS};
+use crate::findings::{CONTROL_RUNS, MAX_RUNS};
 
 const SEARCH: &str = "test -w lin-kv --node-count 3 --clock virtual --latency-dist exponential \
     --until-failure --no-shrink --json";
@@ -64,7 +64,7 @@ pub(crate) fn assert_valid(seeds: Range<u64>, options: &str) -> usize {
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "`glomer-clock` needs Linux")]
 fn stale_read_after_restart() {
-    let seed = first_seed(0..MOST_RUNS).expect("no run failed");
+    let seed = first_seed(0..MAX_RUNS).expect("no run failed");
     println!("seed {seed} fails");
     assert_valid(0..CONTROL_RUNS.max(seed + 1), QUICK_RESTARTS);
 }

@@ -27,7 +27,7 @@ const MARK: &str = "glomer error: ";
 /// Start of a warning of a Glomer node, and the words of a warning about a function that never runs.
 const UNUSED: [&str; 2] = ["glomer warn: ", " never runs, because "];
 /// Maximum number of causes of a node. Further ones are counted together.
-const MOST_CAUSES: usize = 20;
+const MAX_CAUSES: usize = 20;
 /// Maximum number of bytes that are read of a line.
 const LINE_BYTES: usize = 1_024;
 /// Maximum length and number of the other lines that are kept.
@@ -131,7 +131,7 @@ impl NodeErrors {
     #[doc(hidden)]
     pub fn add_caught(&mut self, node: &str, panic: &CaughtPanic) {
         let known = &mut self.caught_panics;
-        if known.len() < MOST_CAUSES && known.iter().all(|(_, it)| it.place != panic.place) {
+        if known.len() < MAX_CAUSES && known.iter().all(|(_, it)| it.place != panic.place) {
             known.push((node.to_owned(), panic.clone()));
         }
     }
@@ -141,7 +141,7 @@ impl NodeErrors {
     pub fn note(&mut self, node: &str, line: &str) {
         let [mark, words] = UNUSED;
         if let Some(warning) = line.strip_prefix(mark).filter(|it| it.contains(words))
-            && self.unused_functions.len() < MOST_CAUSES
+            && self.unused_functions.len() < MAX_CAUSES
             && !self.unused_functions.iter().any(|known| known == warning)
         {
             self.unused_functions.push(warning.to_owned());
@@ -176,9 +176,9 @@ impl NodeErrors {
     fn count(&mut self, first: usize, node: &str, error: &str) {
         let cause = cause(error);
         let known = &mut self.causes[first..];
-        let room = known.len() < MOST_CAUSES;
+        let room = known.len() < MAX_CAUSES;
         let same = known.iter().position(|known| known.cause == cause);
-        match same.or((!room).then_some(MOST_CAUSES)) {
+        match same.or((!room).then_some(MAX_CAUSES)) {
             Some(index) if index < known.len() => known[index].count += 1,
             _ => self.causes.push(Cause {
                 node: node.to_owned(),
@@ -416,8 +416,8 @@ mod tests {
             .collect();
         let errors = read(&many);
         assert_eq!(errors.total(), 1_000);
-        assert_eq!(errors.causes.len(), MOST_CAUSES + 1);
-        assert_eq!(errors.causes[MOST_CAUSES].cause, "other causes");
+        assert_eq!(errors.causes.len(), MAX_CAUSES + 1);
+        assert_eq!(errors.causes[MAX_CAUSES].cause, "other causes");
         assert!(errors.causes.iter().all(|c| c.sample.len() <= LINE_BYTES));
     }
 }

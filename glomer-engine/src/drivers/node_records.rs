@@ -9,7 +9,7 @@ use glomer_runtime::log::Record;
 use super::states::StateRecorder;
 
 /// Size of a node's log in bytes, after which its records are left out.
-const MOST_BYTES: usize = 512 << 10;
+const MAX_BYTES: usize = 512 << 10;
 /// The last line of such a log.
 const FULL: &str = "glomer: later records are left out";
 
@@ -43,14 +43,14 @@ impl NodeRecords {
     /// Adds a record to the log of a node.
     pub fn log(&mut self, node: usize, now: Duration, record: &Record) {
         let TimedLog { text, marks } = &mut self.logs[node];
-        if text.len() >= MOST_BYTES {
+        if text.len() >= MAX_BYTES {
             return;
         }
         let _ = writeln!(text, "{record}");
         if record.is_from_handler {
             self.lines.push((now, node, record.text.clone()));
         }
-        if text.len() >= MOST_BYTES {
+        if text.len() >= MAX_BYTES {
             let _ = writeln!(text, "{FULL}");
             self.lines.push((now, node, FULL.to_owned()));
         }

@@ -15,7 +15,7 @@ pub const FILE: &str = "states.js";
 const VERSION: u32 = 1;
 
 /// Maximum size of the states of all nodes together in bytes, and minimum for one node.
-const MOST_BYTES: usize = 32 << 20;
+const MAX_BYTES: usize = 32 << 20;
 const LEAST_BYTES: usize = 64 << 10;
 /// Approximate size of a change in bytes, without its text.
 const OVERHEAD: usize = 32;
@@ -54,7 +54,7 @@ impl StateRecorder {
     pub fn new(names: Vec<NodeName>) -> StateRecorder {
         StateRecorder {
             nodes: names.iter().map(|_| NodeStates::default()).collect(),
-            most: (MOST_BYTES / names.len().max(1)).max(LEAST_BYTES),
+            most: (MAX_BYTES / names.len().max(1)).max(LEAST_BYTES),
             names,
         }
     }
@@ -187,7 +187,7 @@ mod tests {
 
     #[test]
     fn states_are_left_out_from_the_first_that_exceeds_the_maximum_size() {
-        let large = "x".repeat(MOST_BYTES / 2);
+        let large = "x".repeat(MAX_BYTES / 2);
         let kept = kept(&["a", &large, "b"]);
         assert_eq!(kept, r#"states("n0",[[-1000000,0,0,"a"]],0,1)"#);
     }

@@ -6,7 +6,7 @@ use super::run::Run;
 use crate::engine::journal::{Journal, TimerEvent};
 
 /// Maximum length of the description of a timer, in characters.
-const MOST_CHARS: usize = 300;
+const MAX_CHARS: usize = 300;
 
 /// The timers of a run that has not ended, with times since its start.
 #[derive(Debug, Default)]
@@ -17,7 +17,7 @@ impl Timers {
     pub fn add(&mut self, now: Duration, node: &str, timers: Vec<String>) {
         let room = Journal::MOST_TIMERS - self.0.len();
         let timers = timers.into_iter().take(room);
-        let short = timers.map(|what| what.chars().take(MOST_CHARS).collect());
+        let short = timers.map(|what| what.chars().take(MAX_CHARS).collect());
         self.0
             .extend(short.map(|what| (now, node.to_owned(), what)));
     }

@@ -12,11 +12,11 @@ use super::run::Run;
 use crate::engine::journal::NetEvent;
 
 /// Maximum number of errors of a node with the same function and code.
-const MOST_ALIKE: usize = 50;
+const MAX_ALIKE: usize = 50;
 /// Maximum number of errors of a node.
-const MOST_OF_NODE: usize = 1_000;
+const MAX_PER_NODE: usize = 1_000;
 /// Maximum length of the text of an error, in characters.
-const MOST_CHARS: usize = 300;
+const MAX_CHARS: usize = 300;
 /// Maximum number of bytes that are read of a log at once.
 const LINE_BYTES: u64 = 4_096;
 
@@ -52,10 +52,10 @@ impl UnhandledErrors {
         let known = self.0.entry(node.to_owned()).or_default();
         let alike =
             (known.iter()).filter(|(_, it)| it.code == error.code && it.function == error.function);
-        if known.len() == MOST_OF_NODE || alike.count() == MOST_ALIKE {
+        if known.len() == MAX_PER_NODE || alike.count() == MAX_ALIKE {
             return;
         }
-        if let Some((end, _)) = error.text.char_indices().nth(MOST_CHARS) {
+        if let Some((end, _)) = error.text.char_indices().nth(MAX_CHARS) {
             error.text = format!("{}…", &error.text[..end]);
         }
         known.push((now, error));

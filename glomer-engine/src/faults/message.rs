@@ -7,7 +7,7 @@ use glomer_runtime::sim::MessageChange;
 use super::schedule::{MESSAGE, Meaning, NodeIndices, PlannedFault, Schedule};
 
 /// Maximum number of nodes that an error lists.
-const MOST_LISTED: usize = 20;
+const MAX_LISTED: usize = 20;
 
 fn planned(change: &MessageChange) -> PlannedFault {
     PlannedFault {
@@ -66,12 +66,12 @@ impl PlannedFault {
         if let Some(unknown) = names.iter().find(|name| !nodes.contains_key(name.as_str())) {
             let mut known: Vec<&str> = nodes.keys().copied().collect();
             known.sort_by_key(|name| nodes[name]);
-            let more = if known.len() > MOST_LISTED {
+            let more = if known.len() > MAX_LISTED {
                 ", …"
             } else {
                 ""
             };
-            known.truncate(MOST_LISTED);
+            known.truncate(MAX_LISTED);
             return Err(format!(
                 "{text}: unknown node {unknown}. The nodes are {}{more}",
                 known.join(", ")

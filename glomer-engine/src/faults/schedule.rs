@@ -61,7 +61,7 @@ use serde::{Deserialize, Serialize};
 use super::OneMessage;
 use super::effect::Effect;
 use super::grudge::Grudge;
-use super::limits::{self, MOST_SLOW};
+use super::limits::{self, MAX_SLOW};
 use crate::faults::schedule::edits::ScheduleExt;
 use crate::version;
 use crate::workloads::{AnyWorkload, Notation};
@@ -295,12 +295,10 @@ impl NamedEffect {
             NamedEffect::Loss(p) => Effect::Loss(probability(*p)?),
             NamedEffect::Duplicate(p) => Effect::Duplicate(probability(*p)?),
             NamedEffect::Latency(mean) => Effect::Latency(latency(mean)?),
-            NamedEffect::Slow(factor) if (0.0..=MOST_SLOW).contains(factor) => {
-                Effect::Slow(*factor)
-            }
+            NamedEffect::Slow(factor) if (0.0..=MAX_SLOW).contains(factor) => Effect::Slow(*factor),
             NamedEffect::Slow(factor) => {
                 return Err(format!(
-                    "{factor:?} is not a factor for latencies; use a number from 0 to {MOST_SLOW}"
+                    "{factor:?} is not a factor for latencies; use a number from 0 to {MAX_SLOW}"
                 ));
             }
             NamedEffect::Rate(node, rate) if (0.001..=1_000.0).contains(rate) => {

@@ -12,7 +12,7 @@ use serde::de::Error as _;
 use serde_json::value::RawValue;
 
 use super::effect::Effect;
-use super::limits::{self, MOST_CLIENTS, MOST_FILE_BYTES, MOST_NODES};
+use super::limits::{self, MAX_CLIENTS, MAX_FILE_BYTES, MAX_NODES};
 use super::schedule::{Schedule, ScheduleFile, VERSION};
 use crate::version;
 
@@ -85,7 +85,7 @@ impl std::error::Error for ScheduleError {}
 /// As [`Schedule::open`].
 pub fn open_schedule(file: &Path) -> io::Result<(Schedule, Option<bool>)> {
     let named = |error: &dyn Display| io::Error::other(format!("{}: {error}", file.display()));
-    let text = read_within(MOST_FILE_BYTES, file).map_err(|error| named(&error))?;
+    let text = read_within(MAX_FILE_BYTES, file).map_err(|error| named(&error))?;
     read(&text).map_err(|error| named(&error))
 }
 
@@ -159,15 +159,15 @@ impl Schedule {
                 "the schedule has no nodes; name at least one, such as n0",
             ));
         }
-        if nodes > MOST_NODES {
+        if nodes > MAX_NODES {
             return Err(ScheduleError::new(
                 "nodes",
-                format!("the schedule has {nodes} nodes; the maximum is {MOST_NODES}"),
+                format!("the schedule has {nodes} nodes; the maximum is {MAX_NODES}"),
             ));
         }
-        if !(1..=MOST_CLIENTS).contains(&self.concurrency) {
+        if !(1..=MAX_CLIENTS).contains(&self.concurrency) {
             let problem = format!(
-                "{} is not a number of clients; use a number from 1 to {MOST_CLIENTS}",
+                "{} is not a number of clients; use a number from 1 to {MAX_CLIENTS}",
                 self.concurrency
             );
             return Err(ScheduleError::new("concurrency", problem));

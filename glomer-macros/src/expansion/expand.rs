@@ -15,7 +15,7 @@ use super::model::{Body, Callee, Every, Field, Handler, Message, Parameter, Repl
 use super::{generic, parameters, types};
 
 /// The maximum number of fields that the runtime reads and writes without serde's derives.
-const MOST_FIELDS: usize = 12;
+const MAX_FIELDS: usize = 12;
 
 /// The generated code of a message.
 pub(crate) struct MessageItems {
@@ -487,7 +487,7 @@ fn local(used: bool, name: &str) -> TokenStream {
 }
 
 fn uses_derives(fields: &[Field]) -> bool {
-    fields.len() > MOST_FIELDS || fields.iter().any(|field| !field.serde.is_empty())
+    fields.len() > MAX_FIELDS || fields.iter().any(|field| !field.serde.is_empty())
 }
 
 /// Returns the types of fields that may lack a trait that a message derives.

@@ -10,7 +10,7 @@ use super::message::Envelope;
 use crate::subject::SERVICES;
 
 /// Maximum number of open requests. A service drops requests long before that.
-const MOST: usize = 100_000;
+const MAX_CALLS: usize = 100_000;
 
 /// The time of each request without a reply, by its service and its `msg_id`.
 #[derive(Default)]
@@ -25,7 +25,7 @@ struct Ids {
 impl ServiceCalls {
     pub(super) fn sent(&mut self, now: Duration, message: &Envelope<'_>) {
         if let Some(key) = key(&message.dest, message, |it| it.msg_id)
-            && self.0.len() < MOST
+            && self.0.len() < MAX_CALLS
         {
             self.0.insert(key, now);
         }

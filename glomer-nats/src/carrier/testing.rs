@@ -22,7 +22,7 @@ const WARNING: &str = "glomer warn: ";
 
 /// Maximum number of different errors, of different warnings, and of dropped lines. With the following
 /// length, all fit into one message.
-const MOST_LINES: usize = 40;
+const MAX_LINES: usize = 40;
 const LONGEST: usize = 1_024;
 
 /// A request of a test. Each one reserves the node, and fails if another test has reserved it.
@@ -103,7 +103,7 @@ impl SharedRemarks {
         };
         let (logged, mut line) = (&mut self.lock().logged, shortened(line));
         let others = logged.iter().filter(|(it, _)| it.starts_with(mark));
-        if others.clone().count() >= MOST_LINES && others.clone().all(|(it, _)| *it != line) {
+        if others.clone().count() >= MAX_LINES && others.clone().all(|(it, _)| *it != line) {
             line = format!("{mark}further ones, which only the log of the carrier has");
         }
         match logged.iter_mut().find(|(known, _)| *known == line) {
@@ -114,7 +114,7 @@ impl SharedRemarks {
 
     pub(super) fn add_dropped(&self, line: &[u8]) {
         let dropped = &mut self.lock().dropped;
-        if dropped.len() < MOST_LINES {
+        if dropped.len() < MAX_LINES {
             dropped.push(shortened(line));
         }
     }

@@ -16,10 +16,10 @@ const NATS_CLIENT: &str = "c:";
 const CLOCK: &str = "clock";
 
 /// Maximum length of a name in bytes. A file name has at most 255 bytes, and needs an ending.
-const MOST_BYTES: usize = 240;
+const MAX_BYTES: usize = 240;
 
 /// Maximum number of characters of an invalid name in an error.
-const MOST_SHOWN: usize = 60;
+const MAX_SHOWN: usize = 60;
 
 /// The checked name of a node. Whatever makes a path from the name of a node uses
 /// [`file`](NodeName::file), so the path stays in its folder.
@@ -104,7 +104,7 @@ impl FromStr for NodeName {
             |c: &char| c.is_control() || c.is_whitespace() || matches!(c, '/' | '\\' | '"' | ',');
         let problem = if text.is_empty() {
             NameProblem::Empty
-        } else if text.len() > MOST_BYTES {
+        } else if text.len() > MAX_BYTES {
             NameProblem::Long
         } else if let Some(found) = text.chars().find(forbidden) {
             NameProblem::Contains(found)
@@ -129,7 +129,7 @@ impl fmt::Display for NodeName {
 
 impl NodeNameError {
     fn new(text: &str, problem: NameProblem) -> NodeNameError {
-        let mut shown: String = text.chars().take(MOST_SHOWN).collect();
+        let mut shown: String = text.chars().take(MAX_SHOWN).collect();
         if shown.len() < text.len() {
             shown.push('…');
         }
@@ -147,7 +147,7 @@ impl fmt::Display for NodeNameError {
             NameProblem::Empty => f.write_str("the name of a node cannot be empty")?,
             NameProblem::Long => write!(
                 f,
-                "the name {text:?} is too long: a name has at most {MOST_BYTES} bytes"
+                "the name {text:?} is too long: a name has at most {MAX_BYTES} bytes"
             )?,
             NameProblem::Contains(c) => write!(
                 f,

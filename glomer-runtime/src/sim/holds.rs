@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::passage::Address;
 
 /// Maximum number of late copies. Later messages get none.
-const MOST_COPIES: usize = 10_000;
+const MAX_COPIES: usize = 10_000;
 
 /// Waiting messages, each with its latency in nanoseconds.
 pub(super) type Waiting<M> = Vec<(u64, M)>;
@@ -52,7 +52,7 @@ impl<M> Holds<M> {
     }
 
     pub(super) fn add_copy(&mut self, latency: u64, copy: M) {
-        if self.copies.len() < MOST_COPIES {
+        if self.copies.len() < MAX_COPIES {
             self.copies.push((latency, copy));
         }
     }

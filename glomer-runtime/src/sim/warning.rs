@@ -6,7 +6,7 @@ use std::sync::{Mutex, PoisonError};
 use std::thread;
 
 /// The maximum number of warnings of a process.
-const MOST: usize = 1_000;
+const MAX_WARNINGS: usize = 1_000;
 
 /// Prints a warning with the name of the current test, once in this process.
 ///
@@ -19,7 +19,7 @@ pub fn warn(text: &str) {
         None => format!("glomer warning: {text}\n"),
     };
     let mut printed = PRINTED.lock().unwrap_or_else(PoisonError::into_inner);
-    if printed.len() < MOST && printed.insert(line.clone()) {
+    if printed.len() < MAX_WARNINGS && printed.insert(line.clone()) {
         // A test must not fail because nobody reads its warnings.
         let _ = io::stderr().write_all(line.as_bytes());
     }

@@ -13,7 +13,7 @@ use std::time::Duration;
 use clap::ValueEnum;
 use glomer_checkers_core::checker::ConsistencyModel;
 use glomer_engine::faults::{self, Faults};
-use glomer_engine::internal::limits::{LONGEST, MOST_KEYS, MOST_NODES, MOST_TXN_LENGTH};
+use glomer_engine::internal::limits::{LONGEST, MAX_KEYS, MAX_NODES, MAX_TXN_LENGTH};
 use glomer_engine::workloads::Topology;
 use glomer_runtime::sim::Latency;
 
@@ -30,9 +30,9 @@ pub struct Form<T> {
     pub(super) code: fn(&T, &Case) -> Option<String>,
 }
 
-pub const NODE_COUNT: Form<usize> = literal(|text| positive_up_to(text, MOST_NODES));
-pub const KEY_COUNT: Form<usize> = literal(|text| positive_up_to(text, MOST_KEYS));
-pub const TXN_LENGTH: Form<usize> = literal(|text| positive_up_to(text, MOST_TXN_LENGTH));
+pub const NODE_COUNT: Form<usize> = literal(|text| positive_up_to(text, MAX_NODES));
+pub const KEY_COUNT: Form<usize> = literal(|text| positive_up_to(text, MAX_KEYS));
+pub const TXN_LENGTH: Form<usize> = literal(|text| positive_up_to(text, MAX_TXN_LENGTH));
 pub const POSITIVE: Form<u64> = literal(positive);
 pub const RATE: Form<f64> = literal(not_negative);
 pub const PROBABILITY: Form<f64> = literal(|text| up_to(text, 1.0));

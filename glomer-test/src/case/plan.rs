@@ -12,7 +12,7 @@ use super::{Case, Concurrency, numbered_nodes};
 use crate::judge::rules::Role;
 
 /// Maximum number of clients for each node, if the user does not give a number.
-const MOST_PER_NODE: usize = 10;
+const MAX_PER_NODE: usize = 10;
 
 impl Case {
     /// Returns the complete case of a seed, and its plan.
@@ -98,7 +98,7 @@ impl Concurrency {
     /// Returns the fewest clients with which the workload of a plan can run, at least `least` for each node.
     pub fn fewest(plan: &Plan, least: usize) -> Option<Concurrency> {
         let mut setting = plan.setting.clone();
-        (least..=MOST_PER_NODE)
+        (least..=MAX_PER_NODE)
             .map(Concurrency::PerNode)
             .find(|clients| {
                 setting.concurrency = clients.of(setting.nodes.len());

@@ -20,7 +20,7 @@ use super::seconds;
 
 /// Maximum number of messages that are marked for a value. If there are more, the marked ones are
 /// those that first brought the value to a node, and those to the node that lacks it.
-const MOST_MARKED: usize = 1_000;
+const MAX_MARKED: usize = 1_000;
 
 /// The messages of a run.
 pub(super) struct Messages<'a> {
@@ -662,14 +662,14 @@ fn marked(node: &str, requests: &[&ValueMessage<'_>], carrying: &[&ValueMessage<
     let mut ids: Vec<u64> = requests.iter().map(|message| message.sent.id).collect();
     for message in carrying {
         let dest = &*message.sent.dest;
-        let matters = carrying.len() <= MOST_MARKED
+        let matters = carrying.len() <= MAX_MARKED
             || dest == node
             || !message.received.is_empty() && informed.insert(dest);
         if matters {
             ids.push(message.sent.id);
         }
     }
-    ids.truncate(2 * MOST_MARKED);
+    ids.truncate(2 * MAX_MARKED);
     ids
 }
 

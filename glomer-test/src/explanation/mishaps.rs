@@ -10,13 +10,13 @@ use glomer_engine::internal::drivers::run::Run;
 use glomer_runtime::driver::is_service;
 
 use super::traffic::{Message, Traffic};
-use super::{Explanation, MOST_EVENTS, cited_times, is_small, seconds};
+use super::{Explanation, MAX_EVENTS, cited_times, is_small, seconds};
 
 impl Explanation {
     /// Adds at most one mishap of each kind to the decisive reason.
     pub(crate) fn name_mishaps(&mut self, run: &Run, plan: &Plan) {
         let is_wanted: bool =
-            is_small(run) && run.journal.count() <= MOST_EVENTS && !run.explains_itself();
+            is_small(run) && run.journal.count() <= MAX_EVENTS && !run.explains_itself();
         let Some(reason) = self.reasons.get(self.decisive).filter(|_| is_wanted) else {
             return;
         };

@@ -50,11 +50,11 @@ const LINES: usize = 8;
 /// Maximum number of reasons that have only their headline in a terminal, and of its characters.
 const HEADLINES: (usize, usize) = (3, 200);
 /// Maximum number of reasons.
-const MOST: usize = 50;
+const MAX_REASONS: usize = 50;
 /// In a run with at most this many operations, as after shrinking, each of them may cause the failure.
 const FEW_OPERATIONS: usize = 10;
 /// Of a journal with more events, only the subjects are read.
-const MOST_EVENTS: usize = 50_000;
+const MAX_EVENTS: usize = 50_000;
 
 /// The reasons why a run or a history is not valid, the most important first.
 ///
@@ -89,7 +89,7 @@ impl Explanation {
         let wrong = verdicts.filter(|verdict| verdict.validity() != Validity::True);
         let mut reasons = wrong.flat_map(|verdict| verdict.reasons());
         Explanation {
-            reasons: reasons.by_ref().take(MOST).cloned().collect(),
+            reasons: reasons.by_ref().take(MAX_REASONS).cloned().collect(),
             left_out: reasons.count(),
             ..Explanation::default()
         }
@@ -121,10 +121,13 @@ impl Explanation {
 
     /// Explains the findings of the checkers in a run, and adds what happened to messages.
     pub(super) fn of_findings(findings: &[&Finding], run: &Run, plan: &Plan) -> Explanation {
-        let reasons = findings.iter().take(MOST).map(|it| it.reason(run, plan));
+        let reasons = findings
+            .iter()
+            .take(MAX_REASONS)
+            .map(|it| it.reason(run, plan));
         let why = Explanation {
             reasons: reasons.collect(),
-            left_out: findings.len().saturating_sub(MOST),
+            left_out: findings.len().saturating_sub(MAX_REASONS),
             ..Explanation::default()
         };
         let is_unavailable = findings.iter().any(|it| it.kind() == Kind::TooFewSucceeded);

@@ -12,7 +12,7 @@ use glomer_engine::internal::engine::journal::{EventKind, NetEvent};
 use super::{Explanation, LINES};
 
 /// Maximum number of errors that a reason quotes.
-const MOST: usize = 2;
+const MAX_SHOWN: usize = 2;
 
 impl Explanation {
     /// Adds the errors that are nearest to the first reason.
@@ -64,7 +64,7 @@ fn nearest<'a>(run: &'a Run, reason: &Reason) -> Vec<(&'a ErrorEvent, Option<Sub
     });
     let mut kinds = BTreeSet::new();
     errors.retain(|(event, _)| kinds.insert((&event.error.function, event.error.code)));
-    let errors = errors.into_iter().take(MOST);
+    let errors = errors.into_iter().take(MAX_SHOWN);
     errors
         .map(|(event, delivery)| (event, delivery.map(|it| Subject::Ended(it.id, it.time))))
         .collect()

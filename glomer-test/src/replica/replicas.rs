@@ -21,7 +21,7 @@ use super::{Applied, Replica};
 const IDLE_ROUNDS: usize = 10;
 
 /// Maximum number of combinations of [`Answers`] for one value of a run.
-const MOST_ANSWERS: usize = 32;
+const MAX_ANSWERS: usize = 32;
 
 /// The replicas of all nodes of a run or of a list.
 pub(super) struct Replicas<R: Replica<E>, E> {
@@ -63,7 +63,7 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
             saved: BTreeMap::new(),
             first: BTreeMap::new(),
             edits: Vec::new(),
-            most_answers: MOST_ANSWERS,
+            most_answers: MAX_ANSWERS,
             unsure_checks: 0,
             is_late: false,
             offers: BTreeMap::new(),

@@ -5,7 +5,7 @@ use super::calls::{Call, Method};
 use super::ledger::Ledger;
 
 /// Maximum number of calls in all attempts to shorten a list. A limit of time would differ between machines.
-const MOST_CALLS: usize = 100_000;
+const MAX_CALLS: usize = 100_000;
 
 /// Removes calls for as long as the rest fails. `failing` tries a list, and returns the calls that it made up
 /// to the same failure. It skips a call that needs a removed one.
@@ -13,7 +13,7 @@ pub(super) fn shortest(
     mut calls: Vec<Call>,
     failing: &dyn Fn(&[Call]) -> Option<Vec<Call>>,
 ) -> Vec<Call> {
-    let mut budget: usize = MOST_CALLS;
+    let mut budget: usize = MAX_CALLS;
     let mut without = |calls: &[Call], is_removed: &dyn Fn(usize) -> bool| {
         budget = budget.checked_sub(calls.len())?;
         let kept = (0..calls.len()).filter(|place| !is_removed(*place));

@@ -7,7 +7,7 @@ use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{History, OpType};
 
 /// Maximum number of groups.
-const MOST_KINDS: usize = 50;
+const MAX_KINDS: usize = 50;
 /// Maximum number of groups that the terminal shows.
 const KINDS_SHOWN: usize = 5;
 
@@ -59,7 +59,7 @@ impl Failures {
                 .find(|kind| kind.f == op.f && kind.outcome == op.kind && kind.error == error);
             if let Some(kind) = same {
                 kind.count += 1;
-            } else if kinds.len() < MOST_KINDS {
+            } else if kinds.len() < MAX_KINDS {
                 kinds.push(FailureGroup {
                     f: op.f.clone(),
                     outcome: op.kind,
@@ -201,8 +201,8 @@ mod tests {
     fn many_kinds_are_counted_together() {
         let ops = (0..60).map(|n| failed("read", OpType::Fail, &format!("[:e{n} nil]")));
         let failures = Failures::of(&History(ops.collect()));
-        assert_eq!((failures.kinds.len(), failures.others), (MOST_KINDS, 10));
+        assert_eq!((failures.kinds.len(), failures.others), (MAX_KINDS, 10));
         let shown = failures.to_edn().unwrap();
-        assert_eq!(shown.as_seq().unwrap().len(), MOST_KINDS + 1);
+        assert_eq!(shown.as_seq().unwrap().len(), MAX_KINDS + 1);
     }
 }

@@ -25,7 +25,7 @@ const MANY_INCONCLUSIVE: u64 = 5;
 const OTHER_SEEDS: usize = 5;
 
 /// Maximum number of kinds of warnings.
-const MOST_WARNINGS: usize = 1_000;
+const MAX_WARNINGS: usize = 1_000;
 
 /// The judgements of all runs of a search.
 #[derive(Clone, Debug, Default)]
@@ -484,7 +484,7 @@ fn count<K: Ord>(
         kinds.entry(kind).or_insert(text);
     }
     for (kind, text) in kinds {
-        if all.len() < MOST_WARNINGS || all.contains_key(&kind) {
+        if all.len() < MAX_WARNINGS || all.contains_key(&kind) {
             all.entry(kind).or_default().add(seed, text);
         }
     }

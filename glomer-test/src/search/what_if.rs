@@ -15,7 +15,7 @@ use crate::explanation::traffic::{Message, Traffic};
 use crate::results::tested::Tested;
 
 /// Maximum number of messages whose other fate is tried.
-const MOST_TRIED: usize = 50;
+const MAX_TRIED: usize = 50;
 
 /// A change to a message after which a run is valid, and the sentence that says so.
 #[derive(Debug)]
@@ -81,8 +81,8 @@ pub(crate) fn candidates(tested: &Tested) -> Vec<SavingChange> {
         tested.reasons().nth(tested.results.why.decisive),
     );
     // Each message takes about 1 kB here.
-    const MOST_EVENTS: usize = 200_000;
-    if run.journal.count() > MOST_EVENTS {
+    const MAX_EVENTS: usize = 200_000;
+    if run.journal.count() > MAX_EVENTS {
         return Vec::new();
     }
     let traffic = Traffic::of(run, &tested.plan, |_| true);
@@ -133,7 +133,7 @@ pub(crate) fn candidates(tested: &Tested) -> Vec<SavingChange> {
     let mut ranked: Vec<_> = ranked.collect();
     ranked.sort_unstable();
     let mut changes = changes(run, &traffic, ranked.into_iter().map(|(.., place)| place.0));
-    changes.truncate(MOST_TRIED);
+    changes.truncate(MAX_TRIED);
     changes
 }
 

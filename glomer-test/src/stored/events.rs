@@ -33,7 +33,7 @@ pub const FILE: &str = "events.jsonl.gz";
 const VERSION: u64 = 2;
 
 /// Maximum size of a line, and of all lines that a reader holds in memory, in bytes.
-const MOST_BYTES: usize = 512 << 20;
+const MAX_BYTES: usize = 512 << 20;
 
 /// The cause of a loss on a broken connection.
 const CONNECTION: &str = "connection";
@@ -260,7 +260,7 @@ impl Reader<'_> {
         for number in 1_u64.. {
             text.clear();
             // gzip notices a file that is cut off.
-            let read = input.by_ref().take(MOST_BYTES as u64).read_line(&mut text);
+            let read = input.by_ref().take(MAX_BYTES as u64).read_line(&mut text);
             let damaged = |error| io::Error::other(format!("the file is cut or damaged: {error}"));
             let in_line = |it: io::Error| io::Error::new(it.kind(), format!("line {number}: {it}"));
             match (number, read.map_err(damaged)?) {
@@ -317,7 +317,7 @@ impl Reader<'_> {
             "log" | "state" | "states-end" => self.add_to_node(line)?,
             _ => self.add_to_journal(&line)?,
         }
-        if self.held > MOST_BYTES {
+        if self.held > MAX_BYTES {
             Err(io::Error::other("more data than a run can store"))
         } else {
             Ok(())

@@ -14,9 +14,9 @@ use super::folder;
 use crate::stored::logs::{LOG, TIMES};
 
 /// Maximum size of a log that becomes events, in bytes. A larger log stays in its file alone.
-const MOST_LOG_BYTES: u64 = 4 << 20;
+const MAX_LOG_BYTES: u64 = 4 << 20;
 /// The same in lines, each of which takes far more memory than its line break.
-const MOST_LOG_LINES: usize = 500_000;
+const MAX_LOG_LINES: usize = 500_000;
 
 /// Version of the files with states.
 const STATES_VERSION: u64 = 1;
@@ -43,11 +43,11 @@ impl NodeOutput {
     pub fn read(dir: &Path, folder: &Path, node: &NodeName) -> io::Result<NodeOutput> {
         let mut output = NodeOutput::default();
         let log = node.file(folder, LOG);
-        if folder::has_file(dir, &log)? && dir.join(&log).metadata()?.len() <= MOST_LOG_BYTES {
+        if folder::has_file(dir, &log)? && dir.join(&log).metadata()?.len() <= MAX_LOG_BYTES {
             let log = dir.join(log);
             let text = fs::read(&log).map_err(folder::named(&log))?;
             let times = folder::read(dir, node.file(folder, TIMES))?;
-            if memchr::memchr_iter(b'\n', &text).count() <= MOST_LOG_LINES {
+            if memchr::memchr_iter(b'\n', &text).count() <= MAX_LOG_LINES {
                 output.lines = timed_lines(&text, &times.unwrap_or_default());
             }
         }

@@ -25,7 +25,7 @@ pub(super) const STDERR_LINES: usize = 20;
 /// Maximum size of all logs together, and the bounds for the share of one log, in bytes.
 const ALL_BYTES: u64 = 128 << 20;
 const LEAST_BYTES: u64 = 64 << 10;
-const MOST_BYTES: u64 = 32 << 20;
+const MAX_BYTES: u64 = 32 << 20;
 
 /// Interval at which drivers look at the logs of running nodes. A node can write some MB in each ms.
 pub(super) const WATCH_INTERVAL: Duration = Duration::from_millis(20);
@@ -33,7 +33,7 @@ pub(super) const WATCH_INTERVAL: Duration = Duration::from_millis(20);
 const NODES_PER_INTERVAL: usize = 100;
 
 /// Maximum number of times that are kept for a log.
-const MOST_MARKS: usize = 100_000;
+const MAX_MARKS: usize = 100_000;
 
 /// The logs of all nodes.
 pub(super) struct NodeLogs {
@@ -81,7 +81,7 @@ impl NodeLogs {
         });
         Ok(NodeLogs {
             logs: logs.collect(),
-            limit: (ALL_BYTES / nodes.len().max(1) as u64).clamp(LEAST_BYTES, MOST_BYTES),
+            limit: (ALL_BYTES / nodes.len().max(1) as u64).clamp(LEAST_BYTES, MAX_BYTES),
             watched: Instant::now(),
         })
     }
@@ -96,7 +96,7 @@ impl NodeLogs {
         let NodeLog { file, marks, .. } = &mut self.logs[node];
         let length: u64 = file.as_ref()?.written().ok()?;
         let before = marks.last().map_or(0, |(_, length)| *length);
-        if length > before && marks.len() < MOST_MARKS {
+        if length > before && marks.len() < MAX_MARKS {
             marks.push((now, length));
         }
         (length > before).then_some(length)

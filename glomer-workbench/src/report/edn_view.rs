@@ -12,7 +12,7 @@ use super::text::{count, duration, printable, shorten};
 /// Maximum length of a value that fits in a line.
 const LINE: usize = 124;
 /// Maximum number of elements on the page. The file has the others.
-const MOST: usize = 400;
+const MAX_ITEMS: usize = 400;
 /// Maximum number of pieces of evidence on the page.
 const SAMPLES: usize = 2;
 /// A collection with more elements than this starts folded.
@@ -34,7 +34,7 @@ struct View<'a> {
 /// Returns the view of a value.
 pub(super) fn view(value: &Edn, clients: &ClientNames) -> Markup {
     let whole = View {
-        most: MOST,
+        most: MAX_ITEMS,
         folded: FOLDED,
         clients,
     };
@@ -61,15 +61,18 @@ fn block(value: &Edn, view: View<'_>) -> Markup {
         _ => return inline(value, view),
     };
     let flowing = elements.iter().all(is_inline);
-    let most = if flowing { MOST } else { view.most };
-    let left = entries.len().saturating_sub(MOST) + elements.len().saturating_sub(most);
-    let part = View { most: MOST, ..view };
+    let most = if flowing { MAX_ITEMS } else { view.most };
+    let left = entries.len().saturating_sub(MAX_ITEMS) + elements.len().saturating_sub(most);
+    let part = View {
+        most: MAX_ITEMS,
+        ..view
+    };
     html! {
         ul {
-            @for (key, value) in entries.iter().take(MOST) { (entry(key, value, view)) }
+            @for (key, value) in entries.iter().take(MAX_ITEMS) { (entry(key, value, view)) }
             @if flowing {
                 @if !elements.is_empty() {
-                    li { @for element in elements.iter().take(MOST) { (inline(element, view)) " " } }
+                    li { @for element in elements.iter().take(MAX_ITEMS) { (inline(element, view)) " " } }
                 }
             } @else {
                 @for element in elements.iter().take(most) {

@@ -12,7 +12,7 @@ const QUANTILES: [(f64, &str); 2] = [(0.5, "median"), (0.99, "p99")];
 /// Number of consecutive operations that a point of a quantile's line summarizes. It is larger if
 /// there would be too many points.
 const PER_POINT: usize = 15;
-const MOST_POINTS: usize = 60;
+const MAX_POINTS: usize = 60;
 /// A pause longer than this share of the time axis interrupts the line.
 const PAUSE: f64 = 0.06;
 /// Grid on which points are merged. A plot of a million operations therefore stays small and still
@@ -80,7 +80,7 @@ fn summed<'a>(
 ) -> Vec<Vec<(f64, Vec<i64>)>> {
     let completed = operations.filter_map(|o| Some((seconds(o.invocation.time), o.latency()?)));
     let completed: Vec<(f64, i64)> = completed.collect();
-    let per_point = PER_POINT.max(completed.len() / MOST_POINTS);
+    let per_point = PER_POINT.max(completed.len() / MAX_POINTS);
     let pauses = |a: &(f64, i64), b: &(f64, i64)| b.0 - a.0 > PAUSE * until;
     let busy = completed.chunk_by(|a, b| !pauses(a, b));
     // A burst between two pauses, such as the final reads, is not a line.

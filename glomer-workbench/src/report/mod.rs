@@ -48,7 +48,7 @@ pub type Input<'a> = ReportInput<'a>;
 /// # Errors
 /// If a file cannot be written, or an existing log cannot be read.
 pub fn write(dir: &Path, run: &ReportInput<'_>) -> io::Result<()> {
-    write_within(lamport::MOST_BYTES, dir, run)
+    write_within(lamport::MAX_BYTES, dir, run)
 }
 
 /// Writes the report like [`write`]. The files with messages have at most this size in bytes,

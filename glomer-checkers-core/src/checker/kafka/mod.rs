@@ -67,7 +67,7 @@ pub(crate) use transaction::{LogFunction, LogOp};
 /// The maximum number of errors of a type in results, for types that can have many.
 const GAPS_SHOWN: usize = 8;
 const CYCLES_SHOWN: usize = 8;
-const MOST_SHOWN: usize = 32;
+const MAX_SHOWN: usize = 32;
 
 /// The errors that result from Kafka's design.
 const ALLOWED: [&str; 1] = ["int-send-skip"];
@@ -228,7 +228,7 @@ impl Errors {
     /// Adds the first errors of a type.
     fn first(&mut self, kind: &'static str, found: &[Edn]) {
         if !found.is_empty() {
-            let shown = found.iter().take(MOST_SHOWN).cloned().collect();
+            let shown = found.iter().take(MAX_SHOWN).cloned().collect();
             self.by_type.insert(kind, counted(found.len(), shown));
         }
     }
@@ -238,7 +238,7 @@ impl Errors {
         if !found.is_empty() {
             let count = found.len();
             found.sort_by_key(|(size, _)| *size);
-            let shown = found.into_iter().take(MOST_SHOWN).map(|(_, found)| found);
+            let shown = found.into_iter().take(MAX_SHOWN).map(|(_, found)| found);
             self.by_type.insert(kind, counted(count, shown.collect()));
         }
     }

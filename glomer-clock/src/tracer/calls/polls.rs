@@ -16,7 +16,7 @@ use crate::tracer::wakes::{WaitEnd, poll_now};
 use crate::tracer::{Tracer, memory};
 
 /// The largest number of files in a call that the tracer handles.
-const MOST: u64 = 1 << 16;
+const MAX_DESCRIPTORS: u64 = 1 << 16;
 /// The largest number of events that `epoll_wait` returns at once.
 const EVENTS: u64 = 1 << 10;
 
@@ -81,7 +81,7 @@ impl Tracer {
         blocked: Option<u64>,
     ) -> io::Result<Answer> {
         let [at, count, ..] = call.arguments;
-        if count > MOST {
+        if count > MAX_DESCRIPTORS {
             return Ok(Answer::Call);
         }
         if until.is_some_and(|until| until <= self.now) {
@@ -299,10 +299,10 @@ fn sets(arguments: [u64; 6]) -> impl Iterator<Item = (u64, PollFlags, PollFlags)
 
 /// Returns the number of bytes of a set, which consists of words.
 fn size_of_set(count: u64) -> u64 {
-    8 * count.min(MOST).div_ceil(64)
+    8 * count.min(MAX_DESCRIPTORS).div_ceil(64)
 }
 
 fn numbers(bits: &[u8], count: u64) -> impl Iterator<Item = u64> {
-    let count = count.min(MOST);
+    let count = count.min(MAX_DESCRIPTORS);
     (0..count).filter(|number| bits[*number as usize / 8] >> (number % 8) & 1 == 1)
 }

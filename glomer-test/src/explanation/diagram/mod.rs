@@ -18,13 +18,13 @@ use glomer_engine::internal::period::FaultPeriod;
 
 use self::selection::Selection;
 use super::traffic::Traffic;
-use super::{MOST_EVENTS, is_small, seconds};
+use super::{MAX_EVENTS, is_small, seconds};
 use crate::results::tested::Tested;
 
 /// Maximum number of faults, unless the whole run is shown.
-const MOST_FAULTS: usize = 8;
+const MAX_FAULTS: usize = 8;
 /// Maximum number of types by which the messages that are left out are counted.
-const MOST_TYPES: usize = 4;
+const MAX_TYPES: usize = 4;
 /// Number of lines by which the chains between the subjects may exceed the room of a diagram.
 const OVERFLOW: usize = 20;
 
@@ -70,7 +70,7 @@ impl<'a> Diagram<'a> {
             .map(|(begun, ended)| begun.time..=ended.map_or(i64::MAX, |it| it.time))
             .collect();
         let named = why.map(Reason::named_messages).unwrap_or_default();
-        let keeps_all = is_whole || run.journal.count() <= MOST_EVENTS;
+        let keeps_all = is_whole || run.journal.count() <= MAX_EVENTS;
         let keep = |event: &NetEvent| {
             keeps_all
                 || named.contains(&event.id)
@@ -137,7 +137,7 @@ impl<'a> Diagram<'a> {
     /// Counts the messages that are not shown, apart from those that set up nodes.
     fn left_out(&self, shown: &BTreeSet<usize>) -> Option<String> {
         let journal = &self.tested.run.journal;
-        if journal.count() > MOST_EVENTS {
+        if journal.count() > MAX_EVENTS {
             let all = (journal.clients().sent + journal.servers().sent) as usize;
             let count = counted(all.saturating_sub(shown.len()), "message");
             return Some(format!("Left out: {count}."));
@@ -154,8 +154,8 @@ impl<'a> Diagram<'a> {
         let mut types: Vec<(&str, usize)> = types.into_iter().collect();
         types.sort_by_key(|(_, count)| Reverse(*count));
         let counts = types.iter().map(|(kind, count)| format!("{count} {kind}"));
-        let mut counts: Vec<String> = counts.take(MOST_TYPES).collect();
-        counts.extend((types.len() > MOST_TYPES).then(|| "…".to_owned()));
+        let mut counts: Vec<String> = counts.take(MAX_TYPES).collect();
+        counts.extend((types.len() > MAX_TYPES).then(|| "…".to_owned()));
         let struck = match struck {
             0 => String::new(),
             _ => format!(", {struck} of them dropped, copied or late"),
@@ -177,7 +177,7 @@ impl<'a> Diagram<'a> {
                     .map(|time| time.abs_diff(time.clamp(fault.start, stop)))
                     .min()
             });
-            faults.truncate(MOST_FAULTS);
+            faults.truncate(MAX_FAULTS);
             faults.sort_by_key(|fault| fault.start);
         }
         faults

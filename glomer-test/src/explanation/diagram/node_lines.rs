@@ -6,7 +6,7 @@ use glomer_engine::internal::engine::journal::{CrashEvent, EventKind};
 use glomer_runtime::sim::CrashCause;
 
 use super::drawing::{FAILURE, Row, What};
-use super::{Diagram, MOST_FAULTS};
+use super::{Diagram, MAX_FAULTS};
 use crate::explanation::crashes;
 
 const LOG: char = '»';
@@ -61,7 +61,7 @@ impl Diagram<'_> {
         let run = &self.tested.run;
         let most: usize = match (self.is_whole, self.is_small()) {
             (true, _) => usize::MAX,
-            (false, true) => MOST_FAULTS,
+            (false, true) => MAX_FAULTS,
             (false, false) => 0,
         };
         // The probes may repeat the error after a restart that the diagram leaves out.

@@ -13,9 +13,9 @@ use super::{Diagram, words};
 use crate::explanation::traffic::{Message, Traffic};
 
 /// Maximum number of messages that faults struck, and that the chains between the subjects have.
-const MOST_LINKS: usize = 30;
+const MAX_LINKS: usize = 30;
 /// Maximum number of messages that faults struck, and that belong to no chain.
-const MOST_STRUCK: usize = 2;
+const MAX_AFFECTED: usize = 2;
 /// Number of further messages that a small run always shows. Timers send them, so no chain leads to them.
 const LEAST_OTHERS: usize = 8;
 /// Number of different last messages to each node whose state the reason shows.
@@ -70,11 +70,11 @@ impl Selection {
         let end = cited.iter().map(|it| messages[*it].last_time()).max();
         let recovery = recovery(diagram, &subjects, end);
         // The recovery says more about a named loss than other losses do.
-        let most_stray = MOST_STRUCK.saturating_sub(recovery.len());
+        let most_stray = MAX_AFFECTED.saturating_sub(recovery.len());
         let with_effects = traffic.with_consequences(&[&subjects[..], &struck].concat());
         let first = |places: Vec<usize>| places.into_iter().filter(|it| news.is_first[*it]);
         let links = (traffic.causes(&subjects).into_iter())
-            .chain(struck.iter().copied().take(MOST_LINKS / 3))
+            .chain(struck.iter().copied().take(MAX_LINKS / 3))
             .chain(
                 stray
                     .into_iter()
@@ -87,7 +87,7 @@ impl Selection {
         let mut spare: Vec<usize> = add(
             &mut shown,
             links,
-            if is_small { MOST_LINKS } else { MOST_LINKS / 3 },
+            if is_small { MAX_LINKS } else { MAX_LINKS / 3 },
         );
 
         let mut further = traffic.select(|it| !sets_up(it));

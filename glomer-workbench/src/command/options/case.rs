@@ -7,7 +7,7 @@ use clap::ArgAction;
 use glomer_checkers_core::checker::{Availability, ConsistencyModel};
 use glomer_checkers_core::input::read_within;
 use glomer_engine::faults::{self, Faults, LinkKind, MessageChange};
-use glomer_engine::internal::limits::{MOST_FILE_BYTES, MOST_NODES};
+use glomer_engine::internal::limits::{MAX_FILE_BYTES, MAX_NODES};
 use glomer_engine::workloads::Topology;
 use glomer_runtime::driver::{NodeName, NodeNameError};
 use glomer_test::internal::case::forms::{self, positive};
@@ -348,7 +348,7 @@ impl CaseOptions {
 
 /// Reads names of nodes, one per line.
 fn names_in(file: &Path) -> Result<Vec<String>, String> {
-    let text = read_within(MOST_FILE_BYTES, file).map_err(|error| error.to_string())?;
+    let text = read_within(MAX_FILE_BYTES, file).map_err(|error| error.to_string())?;
     let lines = text.lines().map(str::trim).enumerate();
     let names = lines.filter(|(_, name)| !name.is_empty());
     let names: Vec<String> = names
@@ -357,9 +357,9 @@ fn names_in(file: &Path) -> Result<Vec<String>, String> {
             Err(error) => Err(format!("line {}: {error}", index + 1)),
         })
         .collect::<Result<_, String>>()?;
-    if names.len() > MOST_NODES {
+    if names.len() > MAX_NODES {
         return Err(format!(
-            "{} names; the maximum is {MOST_NODES} nodes",
+            "{} names; the maximum is {MAX_NODES} nodes",
             names.len()
         ));
     }

@@ -9,7 +9,7 @@ use std::path::PathBuf;
 use clap::builder::{PossibleValue, PossibleValuesParser};
 use clap::{Args, Command};
 use glomer_engine::internal::Workloads;
-use glomer_engine::internal::limits::MOST_JOBS;
+use glomer_engine::internal::limits::MAX_JOBS;
 use glomer_test::internal::case::forms::positive_up_to;
 use glomer_test::internal::results::Ending;
 
@@ -117,7 +117,7 @@ pub struct Selection {
     /// Number of parallel runs in virtual time
     ///
     /// Default: one for each core.
-    #[arg(long, value_name = "NUM", value_parser = |text: &str| positive_up_to(text, MOST_JOBS))]
+    #[arg(long, value_name = "NUM", value_parser = |text: &str| positive_up_to(text, MAX_JOBS))]
     #[arg(help_heading = "Seeds and searches", hide_short_help = true)]
     pub jobs: Option<usize>,
 

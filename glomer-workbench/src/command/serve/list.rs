@@ -18,7 +18,7 @@ use crate::report::store::{NAME, has_name_of_link, is_copy};
 use crate::report::{address, compare};
 
 /// Maximum number of runs on a page.
-const MOST: usize = 500;
+const MAX_RUNS: usize = 500;
 /// Maximum number of links to similar runs.
 const OTHERS: usize = 10;
 /// Maximum number of warnings of a run.
@@ -226,9 +226,9 @@ fn list(runs: &[ListedRun], choice: &Choice) -> String {
                 span.note { "Select them below." }
             }
         }
-        ol.runs { @for runs in chosen.iter().take(MOST) { (card(runs)) } }
-        @if chosen.len() > MOST {
-            p.note { "The latest " (MOST) " of " (chosen.len()) " entries." }
+        ol.runs { @for runs in chosen.iter().take(MAX_RUNS) { (card(runs)) } }
+        @if chosen.len() > MAX_RUNS {
+            p.note { "The latest " (MAX_RUNS) " of " (chosen.len()) " entries." }
         }
     };
     document("Runs", &main)

@@ -17,7 +17,7 @@ use crate::command::stored::page_cache;
 use crate::report::compare;
 
 /// Size of the files in memory, in bytes, above which the oldest page is dropped.
-const MOST_BYTES: usize = 512 << 20;
+const MAX_BYTES: usize = 512 << 20;
 
 /// The pages of runs.
 pub(super) struct Pages<'a> {
@@ -95,7 +95,7 @@ impl<'a> Pages<'a> {
             let files = pages.iter().flat_map(|page| page.files.values());
             files.map(|content| content.len()).sum()
         };
-        while built.len() > 1 && bytes(&built) > MOST_BYTES {
+        while built.len() > 1 && bytes(&built) > MAX_BYTES {
             built.pop_front();
         }
         found

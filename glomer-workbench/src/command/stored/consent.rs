@@ -25,7 +25,7 @@ const CREATION: Duration = Duration::from_millis(250);
 /// Name of the list, and the number of its entries. Those that the user has not named for the longest time
 /// are dropped.
 const LIST: &str = "programs";
-const MOST_ENTRIES: usize = 1_000;
+const MAX_ENTRIES: usize = 1_000;
 
 /// Returns the options that say what a run starts, as a shell takes them.
 pub(crate) fn programs(case: &Case) -> String {
@@ -107,7 +107,7 @@ fn move_to_end(folder: &Path, entry: &str) -> io::Result<()> {
     }
     let others = text.lines().filter(|line| *line != entry);
     let lines: Vec<&str> = others.chain([entry]).collect();
-    let text = lines[lines.len().saturating_sub(MOST_ENTRIES)..].join("\n") + "\n";
+    let text = lines[lines.len().saturating_sub(MAX_ENTRIES)..].join("\n") + "\n";
     list.rewind()?;
     list.write_all(text.as_bytes())?;
     list.set_len(text.len() as u64)

@@ -34,7 +34,7 @@ const NEXT: &str = "live.next";
 
 /// Number of network events after which the page is no longer written anew, since that would take
 /// too long.
-const MOST_EVENTS: usize = 20_000;
+const MAX_EVENTS: usize = 20_000;
 
 /// The thread that writes a page.
 #[derive(Default)]
@@ -66,7 +66,7 @@ pub(in crate::command) fn begin(case: &Case, dir: &Path) -> io::Result<RunFollow
             return;
         }
         let (history, journal) = engine.snapshot();
-        if journal.count() > MOST_EVENTS {
+        if journal.count() > MAX_EVENTS {
             return;
         }
         let (case, plan, dir) = (case.clone(), engine.plan().clone(), dir.clone());

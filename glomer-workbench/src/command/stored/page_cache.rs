@@ -19,7 +19,7 @@ use super::home;
 /// Minimum size of the data of a run whose page is kept, in bytes.
 const LARGE: u64 = 2 << 20;
 /// Maximum size of all pages in bytes. The oldest are deleted.
-const MOST_BYTES: u64 = 512 << 20;
+const MAX_BYTES: u64 = 512 << 20;
 
 /// Copies the page that this process has just written to `dir`, if the run is large. Without the copy,
 /// the server builds the page, so errors do not matter.
@@ -37,7 +37,7 @@ pub(in crate::command) fn keep(dir: &Path) {
             fs::copy(dir.join(file), to)?;
         }
         fs::rename(new.path(), &place)?;
-        delete_oldest(pages, MOST_BYTES)
+        delete_oldest(pages, MAX_BYTES)
     };
     let _ = copy();
 }

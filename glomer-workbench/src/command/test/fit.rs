@@ -7,7 +7,7 @@ use glomer_engine::faults::plan::Plan;
 use glomer_engine::faults::schedule::Schedule;
 use glomer_engine::faults::{LinkKind, Needs};
 use glomer_engine::internal::AnyWorkload;
-use glomer_engine::internal::limits::MOST_CLIENTS;
+use glomer_engine::internal::limits::MAX_CLIENTS;
 use glomer_test::internal::case::{Case, Concurrency};
 
 use crate::drivers;
@@ -29,9 +29,9 @@ pub(in crate::command) fn checked_plan(
 ) -> io::Result<Plan> {
     let asked: Plan = case.unchecked_plan(workload, 0);
     let clients: usize = asked.setting.concurrency;
-    if let Some(given) = case.concurrency.filter(|_| clients > MOST_CLIENTS) {
+    if let Some(given) = case.concurrency.filter(|_| clients > MAX_CLIENTS) {
         return Err(io::Error::other(format!(
-            "--concurrency {given} makes {clients} clients; the maximum is {MOST_CLIENTS}"
+            "--concurrency {given} makes {clients} clients; the maximum is {MAX_CLIENTS}"
         )));
     }
     let plan =

@@ -21,7 +21,7 @@ use crate::drivers::terminal;
 
 /// Maximum number of runs in the store for each kind of failure. The others can be repeated from
 /// their seeds.
-const MOST_OF_A_KIND: u64 = 10;
+const MAX_PER_KIND: u64 = 10;
 
 /// A search until the first failure ends after this many runs if a function has succeeded in none.
 const RUNS_WITHOUT_SUCCESS: u64 = 30;
@@ -85,7 +85,7 @@ struct Printer<'a> {
 }
 
 fn is_stored(step: &Step) -> bool {
-    (1..=MOST_OF_A_KIND).contains(&step.of_its_kind)
+    (1..=MAX_PER_KIND).contains(&step.of_its_kind)
 }
 
 impl Observer for Printer<'_> {

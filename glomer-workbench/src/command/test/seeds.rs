@@ -6,7 +6,7 @@ use std::ops::Range;
 use std::path::Path;
 
 use glomer_checkers_core::input::read_within;
-use glomer_engine::internal::limits::MOST_FILE_BYTES;
+use glomer_engine::internal::limits::MAX_FILE_BYTES;
 
 use crate::command::options::Selection;
 
@@ -74,7 +74,7 @@ fn read(file: &Path) -> io::Result<Vec<u64>> {
     let named = |error: &dyn std::fmt::Display| {
         io::Error::other(format!("--seeds {}: {error}", file.display()))
     };
-    let text = read_within(MOST_FILE_BYTES, file).map_err(|error| named(&error))?;
+    let text = read_within(MAX_FILE_BYTES, file).map_err(|error| named(&error))?;
     let lines = text
         .lines()
         .map(|line| line.split('#').next().unwrap_or_default().trim());

@@ -43,7 +43,7 @@ const STYLE: &str = include_str!("picture.css");
 pub(super) const VERSION: u64 = 3;
 
 /// Maximum size of the files beside the page together, about, in bytes.
-pub(super) const MOST_BYTES: u64 = 256 << 20;
+pub(super) const MAX_BYTES: u64 = 256 << 20;
 
 /// The messages of a run.
 pub(super) struct Diagram {

@@ -12,7 +12,7 @@ use super::node_events::NodeEvent;
 use super::{Kind, Step, is_cut, steps};
 
 /// Maximum number of steps in a part, and size of its bodies after which a part ends.
-const MOST_STEPS: usize = 2_000;
+const MAX_STEPS: usize = 2_000;
 const ENOUGH_BYTES: usize = 512 << 10;
 /// Approximate size of an arrow without its body.
 const ARROW_BYTES: usize = 70;
@@ -96,7 +96,7 @@ impl<'a> Survey<'a> {
             let is_next = survey
                 .parts
                 .last()
-                .is_none_or(|part| step - part.first == MOST_STEPS || bodies.bytes >= ENOUGH_BYTES);
+                .is_none_or(|part| step - part.first == MAX_STEPS || bodies.bytes >= ENOUGH_BYTES);
             if is_next {
                 bodies = Bodies::default();
                 survey.parts.push(PartSteps {

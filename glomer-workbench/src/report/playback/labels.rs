@@ -10,7 +10,7 @@ const LONGEST: usize = 60;
 /// Number of elements at the end of a list that a transaction shows.
 const ELEMENTS: usize = 4;
 /// Maximum number of micro-operations.
-const MOST_STEPS: usize = 20;
+const MAX_STEPS: usize = 20;
 
 /// Returns the function, the argument and the result of an operation, without its key. `conflict` has the
 /// operations that contradict one another.
@@ -66,7 +66,7 @@ fn transaction(steps: &[&[Edn]], others: &[&[Edn]]) -> String {
     });
     let mut texts: Vec<String> = texts.collect();
     texts.dedup_by(|one, other| one == other && one == "…");
-    texts.truncate(MOST_STEPS);
+    texts.truncate(MAX_STEPS);
     texts.join(", ")
 }
 

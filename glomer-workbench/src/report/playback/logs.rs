@@ -9,9 +9,9 @@ use serde::Serialize;
 use super::super::text::{printable, shorten};
 
 /// Maximum size of a log whose lines are in the page, in bytes.
-const MOST_BYTES: u64 = 1 << 20;
+const MAX_BYTES: u64 = 1 << 20;
 /// Number of lines from the end of a log, and on each side of the decisive moment.
-const MOST_LINES: usize = 500;
+const MAX_LINES: usize = 500;
 const AROUND: usize = 50;
 /// Maximum length of a line.
 const LONGEST: usize = 200;
@@ -40,7 +40,7 @@ pub(super) fn timed<'a>(
         if !times.exists() {
             continue;
         }
-        let is_large = fs::metadata(&path)?.len() > MOST_BYTES;
+        let is_large = fs::metadata(&path)?.len() > MAX_BYTES;
         let mut lines = if is_large {
             Vec::new()
         } else {
@@ -49,7 +49,7 @@ pub(super) fn timed<'a>(
         let count = lines.len();
         let middle = decisive.map(|time| lines.partition_point(|(at, _)| *at <= time));
         let mut kept = (0..count).map(|place| {
-            place + MOST_LINES >= count || middle.is_some_and(|it| it.abs_diff(place) <= AROUND)
+            place + MAX_LINES >= count || middle.is_some_and(|it| it.abs_diff(place) <= AROUND)
         });
         lines.retain(|_| kept.next() == Some(true));
         lines.shrink_to_fit();

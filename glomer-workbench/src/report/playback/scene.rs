@@ -24,16 +24,16 @@ use crate::report::text::excerpt;
 use crate::report::{edn_view, page};
 
 /// Maximum number of operations in the page, without those that the verdict refers to.
-const MOST_OPERATIONS: usize = 10_000;
+const MAX_OPERATIONS: usize = 10_000;
 /// Number of operations before and after each operation of the conflict that the page has, too, and the
 /// maximum number of such places.
 const AROUND: usize = 200;
-const MOST_CONFLICTING: usize = 20;
+const MAX_CONFLICTING: usize = 20;
 /// Maximum length of a value on the page, and of one in an operation that the explanation cites.
 const LONGEST_VALUE: usize = 60;
 const LONGEST_CITED: usize = 1_000;
 /// With more operations, the time line has columns with their numbers instead of bars.
-const MOST_BARS: usize = 1_000;
+const MAX_BARS: usize = 1_000;
 const COLUMNS: usize = 300;
 
 /// The data that the scripts need besides the messages. Times are in ns.
@@ -123,7 +123,7 @@ pub(in crate::report) fn scene(
         faults: faults.iter().map(fault).collect(),
         operations: chosen(run, operations, clients, opening.conflict),
         activity: activity(operations, end),
-        whole_until: (operations.get(MOST_OPERATIONS)).map_or(end, |it| it.invocation.time),
+        whole_until: (operations.get(MAX_OPERATIONS)).map_or(end, |it| it.invocation.time),
         marks: &diagram.marks,
         reason: first.map(Reason::headline),
         opening: opening.event.map(|(step, _)| step),
@@ -142,7 +142,7 @@ pub(in crate::report) fn scene(
 /// Returns the numbers of operations by outcome in equal parts of the time up to `end`. Returns nothing if
 /// the time line has room for a bar for each operation.
 fn activity(operations: &[Pair<'_>], end: i64) -> Vec<[usize; 3]> {
-    if operations.len() <= MOST_BARS {
+    if operations.len() <= MAX_BARS {
         return Vec::new();
     }
     let mut columns = vec![[0; 3]; COLUMNS];
@@ -203,7 +203,7 @@ fn chosen<'a>(
     let place_of = |index: &usize| operations.partition_point(|it| it.invocation.index < *index);
     let conflict: Vec<usize> = conflict
         .iter()
-        .take(MOST_CONFLICTING)
+        .take(MAX_CONFLICTING)
         .map(place_of)
         .collect();
     let conflicting: Vec<&Pair<'_>> = conflict
@@ -211,7 +211,7 @@ fn chosen<'a>(
         .filter_map(|it| operations.get(*it))
         .collect();
     let shown = operations.iter().enumerate().filter(|(place, pair)| {
-        *place < MOST_OPERATIONS
+        *place < MAX_OPERATIONS
             || is_among(&cited, pair)
             || is_among(&in_results, pair)
             || conflict.iter().any(|it| it.abs_diff(*place) <= AROUND)

@@ -12,7 +12,7 @@ class Timeline {
   // The shortest part of the run, in ns.
   static SHORTEST = 1e4;
   // With more operations, columns show their numbers. scene.rs has the same limit.
-  static MOST_BARS = 1000;
+  static MAX_BARS = 1000;
   #root;
   #buttons;
   #run;
@@ -149,7 +149,7 @@ class Timeline {
     const name = (text, y, kind = "") => svg("text", { class: `row ${kind}`, x: LEFT - 8, y }, svg("title", {}, text), shorten(text, 13));
     const timeOf = (step) => times[this.#run.starts.indexOf(step)] ?? this.#end;
     const shown = this.#operations.all.filter(({ start, end }) => this.#shows(start, end ?? Infinity));
-    const hasBars = !scene.activity?.length || (shown.length <= Timeline.MOST_BARS && this.#to <= scene.whole_until);
+    const hasBars = !scene.activity?.length || (shown.length <= Timeline.MAX_BARS && this.#to <= scene.whole_until);
     const isWhole = this.#span === this.#end;
     const picture = this.#root.querySelector("svg");
     resize(picture, this.#root.clientWidth, height + (isWhole ? 0 : STRIP));
