@@ -387,7 +387,7 @@ impl Verdict {
     pub fn unknown(error: impl Into<String>) -> Verdict {
         let error: String = error.into();
         // Checkers that are older than `inconclusive` say it with these words.
-        let shows_nothing: bool = error.trim_end_matches('.').ends_with("shows nothing");
+        let shows_nothing = error.trim_end_matches('.').ends_with("shows nothing");
         Verdict {
             lack: shows_nothing.then_some(Lack::Results),
             ..Verdict::new(Validity::Unknown).figure(ERROR, error)

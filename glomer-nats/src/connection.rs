@@ -118,7 +118,7 @@ impl Connection {
                 None
             }
             ConnectionEvent::Control(message) => {
-                let connects: u64 = self.nats.connects();
+                let connects = self.nats.connects();
                 if std::mem::replace(&mut self.connects, connects) != connects {
                     carrier.note_lost_connection();
                 }
@@ -232,7 +232,7 @@ impl Connection {
     pub(crate) async fn close(mut self, carrier: &mut Carrier) {
         let (now, connects) = (self.now(), self.nats.connects());
         let count = self.published_since_stop + carrier.unsent_count();
-        let nats: Nats = self.nats.clone();
+        let nats = self.nats.clone();
         let last = async {
             while self.nats.client.connection_state() == State::Connected
                 && let Some(message) = carrier.next_unsent()

@@ -68,7 +68,7 @@ impl Metrics {
         thread::spawn(move || {
             for request in server.incoming_requests() {
                 // The client may have closed the connection.
-                let _: io::Result<()> = request.respond(page(&registry));
+                let _ = request.respond(page(&registry));
             }
         });
         Ok(())

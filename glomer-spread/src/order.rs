@@ -151,7 +151,7 @@ mod tests {
     fn hubs_feed_hubs_in_a_large_one() {
         let orders = orders(1000);
         let children: Vec<_> = orders.iter().map(|it| it.children(|_| false)).collect();
-        let mut fed: Vec<u32> = children.concat();
+        let mut fed = children.concat();
         fed.sort_unstable();
         assert_eq!(fed, (1..1000).collect::<Vec<_>>(), "each has one parent");
         assert!(children.iter().all(|it| it.len() < 2 * 32 + 2));

@@ -69,7 +69,7 @@ fn first_token(text: &str) -> Option<&str> {
 
 /// Returns whether a type is a list of the standard library. To serde, lists and sets are both sequences.
 fn is_list(name: &str) -> bool {
-    let name: &str = name.trim_start_matches('&');
+    let name = name.trim_start_matches('&');
     let lists = [
         type_name::<[()]>(),
         type_name::<Box<[()]>>(),

@@ -351,7 +351,7 @@ fn why<Op, Output>(
         .iter()
         .flat_map(|(lower, upper)| [*lower, *upper]);
     let nearest = ends.min_by_key(|end| (end - read).abs())?;
-    let by: i128 = (nearest - read).abs();
+    let by = (nearest - read).abs();
     let (way, kind) = if read < nearest {
         ("low", "the sum of n# is # too low")
     } else {

@@ -115,8 +115,8 @@ where
     let mut elements: FxHashMap<E, Element> = FxHashMap::default();
     // The number of elements that indeterminate operations may have dequeued.
     let (mut taken, mut unknown_drain) = (0, false);
-    let mut emptied: Option<Moment> = None;
-    let mut last_in: Option<Moment> = None;
+    let mut emptied = None;
+    let mut last_in = None;
     let of =
         |elements: &mut FxHashMap<E, Element>, element: E, see: &mut dyn FnMut(&mut Element)| {
             let value = element.clone();

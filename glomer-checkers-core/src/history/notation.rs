@@ -8,7 +8,6 @@ use std::cell::Cell;
 use std::io::Cursor;
 
 use serde::Serialize;
-use serde::de::value::StrDeserializer;
 use serde::de::{
     self, DeserializeOwned, DeserializeSeed, Deserializer, EnumAccess, IntoDeserializer,
     VariantAccess, Visitor,
@@ -382,7 +381,7 @@ impl<'de> EnumAccess<'de> for Variant<'_> {
     type Variant = Self;
 
     fn variant_seed<V: DeserializeSeed<'de>>(self, seed: V) -> Result<(V::Value, Self), Error> {
-        let name: StrDeserializer<'_, Error> = self.variant.into_deserializer();
+        let name = self.variant.into_deserializer();
         Ok((seed.deserialize(name)?, self))
     }
 }

@@ -95,7 +95,7 @@ impl ReasonExt for Reason {
     }
 
     fn conclude(mut self, sentence: &str) -> Reason {
-        let is_accepted: bool = std::mem::take(&mut self.is_accepted_by_maelstrom);
+        let is_accepted = std::mem::take(&mut self.is_accepted_by_maelstrom);
         let lines = self.lines_with_subjects().into_iter();
         let lines = lines.map(|(text, subjects)| Line::Said(text, subjects.to_vec()));
         self.lines = lines.collect();

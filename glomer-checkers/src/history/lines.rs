@@ -15,7 +15,7 @@ use super::origins::Place;
 pub fn read_lines(input: impl BufRead, mut each: impl FnMut(&mut Op)) -> io::Result<History> {
     let mut entries = Collector::new();
     for (line, number) in input.lines().zip(1..) {
-        let line: String = line?;
+        let line = line?;
         if line.trim().is_empty() {
             continue;
         }

@@ -89,7 +89,7 @@ pub fn run_with(
     };
     let mut run = Run::of(engine, node_errors, timing);
     for (now, node, crash) in nodes.crashes {
-        let name: String = nodes.host.names()[node].clone();
+        let name = nodes.host.names()[node].clone();
         run.journal.add_crash(run.time_of(now), name, crash);
     }
     nodes.timers.finish(&mut run);

@@ -68,7 +68,7 @@ pub struct Cause {
 impl Cause {
     /// Returns the handler and its location, if the errors name a place in the source.
     pub fn place(&self) -> Option<&str> {
-        let last: &str = self.cause.rsplit(' ').next()?;
+        let last = self.cause.rsplit(' ').next()?;
         is_place(last).then_some(&self.cause)
     }
 }
@@ -293,12 +293,12 @@ fn is_place(word: &str) -> bool {
 /// skipped lines and of their bytes. A log may have 30 million lines, which take seconds one by one.
 pub(super) fn skip_plain_lines(log: &mut dyn BufRead, kept: usize) -> (u64, u64) {
     // The next read reports an error.
-    let bytes: &[u8] = log.fill_buf().unwrap_or_default();
+    let bytes = log.fill_buf().unwrap_or_default();
     let plain: &[u8] = &bytes[..memmem::find(bytes, b"glomer ").unwrap_or(bytes.len())];
-    let length: usize = memrchr_iter(b'\n', plain)
+    let length = memrchr_iter(b'\n', plain)
         .nth(kept)
         .map_or(0, |end| end + 1);
-    let lines: usize = memchr_iter(b'\n', &plain[..length]).count();
+    let lines = memchr_iter(b'\n', &plain[..length]).count();
     log.consume(length);
     (lines as u64, length as u64)
 }
@@ -394,7 +394,7 @@ mod tests {
 
     #[test]
     fn plain_lines_are_skipped_at_once_and_still_counted() {
-        let log: String = "\n".repeat(1_000) + "a\nb\nc\nglomer error: broken\n";
+        let log = "\n".repeat(1_000) + "a\nb\nc\nglomer error: broken\n";
         assert_eq!(skip_plain_lines(&mut log.as_bytes(), 1), (1_002, 1_004));
         for capacity in [1, 7, 1_009, 8_192] {
             let mut errors = NodeErrors::default();

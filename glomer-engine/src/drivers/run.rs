@@ -192,11 +192,11 @@ impl Run {
             let Some(given) = chooser.refused(name, chosen) else {
                 return true;
             };
-            let headline: String = format!(
+            let headline = format!(
                 "the option `{name}` has no value {given}; set one that `choose` offers, such as {}",
                 chosen.value
             );
-            let name: String = "unknown-value".to_owned();
+            let name = "unknown-value".to_owned();
             self.problem.get_or_insert(Problem::without_node(ProblemKind::Stored { name, headline }));
             false
         });

@@ -107,9 +107,9 @@ impl Engine {
                 .filter_map(|(node, it)| it.change_of(node)),
         );
         let noted = conditions.map(|(node, it)| (node.into(), Edn::kw(it.name())));
-        let value: Edn = done.unwrap_or_else(|| Edn::Map(noted.collect()));
+        let value = done.unwrap_or_else(|| Edn::Map(noted.collect()));
 
-        let time: i64 = nanos(now.saturating_sub(self.origin.unwrap_or_default()));
+        let time = nanos(now.saturating_sub(self.origin.unwrap_or_default()));
         let periods = self.journal.faults_mut();
         // A second beginning replaces the active period.
         let ended = stop_active(periods, &name, time).filter(|_| !begins);
@@ -134,7 +134,7 @@ impl Engine {
             return false;
         };
         if let Some(place) = ended {
-            let time: i64 = nanos(now.saturating_sub(self.origin.unwrap_or_default()));
+            let time = nanos(now.saturating_sub(self.origin.unwrap_or_default()));
             self.journal.faults_mut()[place].stop = Some(time);
         }
         self.push(now, op);

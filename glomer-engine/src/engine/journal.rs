@@ -393,9 +393,9 @@ impl Journal {
     /// Leaves the events after this time out of the numbers of messages.
     #[doc(hidden)]
     pub fn cut_at(&mut self, time: i64) {
-        let mut figures: Figures = self.figures;
+        let mut figures = self.figures;
         for event in self.since(time.saturating_add(1)) {
-            let count: &mut u64 = figures.of(event.kind, &event.src, &event.dest);
+            let count = figures.of(event.kind, &event.src, &event.dest);
             *count = count.saturating_sub(1);
         }
         (self.figures, self.cut) = (figures, Some(time));

@@ -59,7 +59,7 @@ impl Allowance {
 
     /// Returns the problem if services that store so many bytes have no room for a request.
     pub(super) fn check_services(&self, node: &str, stored: usize, body: &str) -> Option<Problem> {
-        let limit: usize = SERVICES + SERVICES_PER_REQUEST * self.requests;
+        let limit = SERVICES + SERVICES_PER_REQUEST * self.requests;
         // A service keeps two texts of each value.
         (stored + body.len() + parsed_size(body) > limit).then(|| {
             let headline = format!(
@@ -75,9 +75,9 @@ impl Allowance {
 
 /// Estimates the memory that JSON takes after parsing, in bytes.
 pub fn parsed_size(json: &str) -> usize {
-    let bytes: &[u8] = json.as_bytes();
-    let members: usize = memchr::memchr_iter(b',', bytes).count();
+    let bytes = json.as_bytes();
+    let members = memchr::memchr_iter(b',', bytes).count();
     // A list or a map begins with room for four members.
-    let collections: usize = memchr::memchr2_iter(b'[', b'{', bytes).count();
+    let collections = memchr::memchr2_iter(b'[', b'{', bytes).count();
     bytes.len() + size_of::<Edn>() * (members + 4 * collections)
 }

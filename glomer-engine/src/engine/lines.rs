@@ -11,7 +11,7 @@ impl Engine {
     /// Handles a line that a node wrote, without its line break.
     pub fn line(&mut self, now: Duration, node: usize, line: &[u8]) {
         // In virtual time, nodes still have their turns in the moment at which a run ends as planned.
-        let is_last_turn: bool = self.message_count.is_some() && self.problem.is_none();
+        let is_last_turn = self.message_count.is_some() && self.problem.is_none();
         if self.is_over() && !is_last_turn {
             return;
         }
@@ -61,8 +61,8 @@ impl Engine {
 
     /// Returns whether the network has room for a message that a node causes. If not, ends the run.
     pub(super) fn admits(&mut self, node: usize, body: &str) -> bool {
-        let bytes: usize = memory_limit(self.nodes.len());
-        let has_room: bool = self.in_flight + body.len() <= bytes;
+        let bytes = memory_limit(self.nodes.len());
+        let has_room = self.in_flight + body.len() <= bytes;
         if !has_room {
             self.failed(node, ProblemKind::Flood { bytes });
         }

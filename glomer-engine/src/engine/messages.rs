@@ -122,7 +122,7 @@ impl Engine {
         };
         self.clients
             .request(client, number, node, &mut body, deadline);
-        let body: String = body.to_string();
+        let body = body.to_string();
         self.allowance.add_request(&body);
         self.send(now, client, self.address(node), body.into());
     }

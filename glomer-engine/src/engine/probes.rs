@@ -95,7 +95,7 @@ impl Engine {
             self.actions.push(super::Action::Warn(warning));
         }
         self.network.drop_unused_changes();
-        let time: i64 = nanos(now - self.origin.unwrap_or_default());
+        let time = nanos(now - self.origin.unwrap_or_default());
         self.epilogue.cut = Some(time);
         self.clients.is_after_cut = true;
         self.journal.cut_at(time);
@@ -134,7 +134,7 @@ impl Engine {
             && self.network.role(dest) == Role::Client
             && self.clients.shortens_backlog(dest, body)
         {
-            let deadline: Duration = now + self.patience();
+            let deadline = now + self.patience();
             if let Phase::Probing(probing) = &mut self.phase {
                 probing.deadline = probing.deadline.max(deadline);
             }
@@ -174,8 +174,8 @@ impl Engine {
         let Phase::Probing(probing) = &mut self.phase else {
             return false;
         };
-        let step: Step = probing.step;
-        let is_idle: bool = probing.next_due().is_none() && self.threads.all_free();
+        let step = probing.step;
+        let is_idle = probing.next_due().is_none() && self.threads.all_free();
         let mut threads = probing.threads.iter_mut().enumerate();
         let next = threads.find(|(thread, prober)| match prober.due {
             Some(due) => due <= now,
@@ -187,7 +187,7 @@ impl Engine {
         });
         let Some((thread, prober)) = next else {
             if is_idle {
-                let has_advanced: bool = probing.has_advanced;
+                let has_advanced = probing.has_advanced;
                 self.phase = self.end_step(now, step, has_advanced);
                 if self.is_refuted() {
                     // The checker's reason says what these nodes lack.
@@ -227,7 +227,7 @@ impl Engine {
         index: usize,
         answer: Answer,
     ) {
-        let patience: Duration = self.patience();
+        let patience = self.patience();
         let Phase::Probing(probing) = &mut self.phase else {
             return;
         };
@@ -236,11 +236,11 @@ impl Engine {
             return;
         }
         let node: &String = &self.plan.setting.nodes[thread % self.nodes.len()];
-        let before: Option<Unseen> = prober.unseen.take();
-        let unseen: Option<Unseen> = before.as_ref().and_then(|_| self.workload.unseen(thread));
-        let has_advanced: bool = match &before {
+        let before = prober.unseen.take();
+        let unseen = before.as_ref().and_then(|_| self.workload.unseen(thread));
+        let has_advanced = match &before {
             Some(before) => {
-                let least: u64 = before.count.min(prober.least.unwrap_or(u64::MAX));
+                let least = before.count.min(prober.least.unwrap_or(u64::MAX));
                 prober.least = unseen.as_ref().map(|_| least);
                 unseen.as_ref().is_none_or(|it| it.count < least)
             }
@@ -258,12 +258,12 @@ impl Engine {
             }
         } else if answer != Answer::NotAsked {
             prober.tries.push(index);
-            let pause: Duration = PAUSE.0 * 2_u32.saturating_pow(prober.tries.len() as u32 - 1);
+            let pause = PAUSE.0 * 2_u32.saturating_pow(prober.tries.len() as u32 - 1);
             // With equal pauses, transactions of two nodes could conflict each time.
             prober.due = Some(now + pause.min(PAUSE.1).mul_f64(0.5 + probing.rng.unit()));
             if prober.is_last_try && now >= probing.deadline {
                 // One try of the next probe shows whether the node is stuck on other functions, too.
-                let tries_next: bool = probing.step == Step::Probe && !self.plan.workload.is_own();
+                let tries_next = probing.step == Step::Probe && !self.plan.workload.is_own();
                 (prober.due, prober.has_given_up) = (tries_next.then_some(now + TICK), true);
                 prober.passed += 1;
                 match unseen.filter(|_| answer.is_result()) {
@@ -291,13 +291,13 @@ impl Engine {
         if step == Step::Reread {
             self.check_repeated_reads(has_advanced);
         }
-        let is_stuck: bool = !self.epilogue.stuck.is_empty();
+        let is_stuck = !self.epilogue.stuck.is_empty();
         match step {
             Step::Reread if is_stuck || !self.needs_probes() => Phase::Over,
             Step::Reread => self.begin_step(now, Step::Probe),
             Step::Probe if !is_stuck => self.begin_step(now, Step::ReadBack),
             Step::Probe | Step::ReadBack => {
-                let can_check: bool = if self.workload.has_final_phase() {
+                let can_check = if self.workload.has_final_phase() {
                     // Such a checker expects reads of everything after the last write.
                     step == Step::ReadBack && (has_advanced || is_stuck)
                 } else {
@@ -309,7 +309,7 @@ impl Engine {
                 {
                     let verdict = self.workload.check(Vec::new());
                     // A probe's write that never shows is a lack of progress. The loss of an older one is more.
-                    let counts: bool = !is_stuck
+                    let counts = !is_stuck
                         || !self.workload.has_final_phase()
                         || self.has_lost_old_write(&verdict);
                     self.epilogue.refuted =
@@ -332,8 +332,8 @@ impl Engine {
 
     /// Checks the history again, if the repeated reads may change its verdict.
     fn check_repeated_reads(&mut self, has_advanced: bool) {
-        let at_cut: Option<Validity> = self.validity_at_cut();
-        let still_lacks: bool = self.epilogue.stuck.iter().any(|it| it.lacks.is_some());
+        let at_cut = self.validity_at_cut();
+        let still_lacks = self.epilogue.stuck.iter().any(|it| it.lacks.is_some());
         if has_advanced && at_cut != Some(Validity::True)
             || still_lacks && at_cut != Some(Validity::False)
         {

@@ -89,7 +89,7 @@ impl MessageCount {
         let for_requests = PER_REQUEST_AND_PAIR * self.nodes * self.nodes * self.requests;
         let limit = PER_NODE * self.nodes.max(FEWEST_NODES) + for_requests + self.backlog;
         self.bytes += body.len() as u64;
-        let most_bytes: u64 = BYTES_PER_MESSAGE * limit + self.backlog_bytes;
+        let most_bytes = BYTES_PER_MESSAGE * limit + self.backlog_bytes;
         if self.bytes > most_bytes {
             let headline = format!(
                 "large messages flood the network: nodes sent more than the limit of {} MB within a \

@@ -48,7 +48,7 @@ impl Answer {
             return Answer::Timeout;
         };
         // An operation with a result or an error has asked a node, whatever its name.
-        let is_crash: bool =
+        let is_crash =
             invoked.f == CRASH && completed.kind == OpType::Info && completed.error.is_none();
         if is_crash || completed.beside(WITHOUT_REQUEST).is_some() {
             return Answer::NotAsked;
@@ -59,7 +59,7 @@ impl Answer {
         ) {
             return Answer::Unexamined(code);
         }
-        let error: Option<&Edn> = completed.beside(ERROR_NAME).or(completed.error.as_ref());
+        let error = completed.beside(ERROR_NAME).or(completed.error.as_ref());
         match (completed.kind, error.and_then(error_name)) {
             (OpType::Ok, _) => Answer::Success,
             (OpType::Fail, Some("txn-conflict")) => Answer::Conflict,
@@ -96,7 +96,7 @@ fn error_name(error: &Edn) -> Option<&str> {
 
 /// Reads the name of an error from a stored history that has no [`ERROR_NAME`].
 fn name_in_earlier_versions(text: &str) -> Option<&str> {
-    let reason: &str = text.strip_prefix("indeterminate: ")?.split(": ").next()?;
+    let reason = text.strip_prefix("indeterminate: ")?.split(": ").next()?;
     match reason {
         "Client read timeout" => Some(TIMEOUT),
         "Malformed RPC response" => Some(MALFORMED_REPLY),

@@ -26,7 +26,7 @@ pub(super) struct Checking<W: Workload> {
 
 impl<W: Workload> Checking<W> {
     pub(super) fn new(workload: &W, setting: &Setting) -> Checking<W> {
-        let mut checker: W = workload.clone();
+        let mut checker = workload.clone();
         checker.begin(setting);
         let mut onlookers: Vec<_> = workload.onlooker().into_iter().collect();
         if setting.requires_progress && !checker.has_final_phase() {
@@ -77,11 +77,11 @@ impl<W: Workload> Checking<W> {
 
     /// Returns the verdict on all operations so far.
     pub(super) fn verdict(&mut self, unfinished: Vec<Ended<W>>) -> Verdict {
-        let mut operations: Vec<Ended<W>> = std::mem::take(&mut self.ended);
+        let mut operations = std::mem::take(&mut self.ended);
         operations.extend(unfinished);
         operations.sort_by_key(|operation| operation.invoked);
         self.cut.get_or_insert(operations.len());
-        let main: usize = *self.main.get_or_insert(operations.len());
+        let main = *self.main.get_or_insert(operations.len());
         let history = TypedHistory::of(operations).with_cast(self.cast.clone());
         let copy = self.onlookers.last().and_then(|it| it.boxed_copy());
         let verdict = match copy.or_else(|| self.onlookers.pop()) {

@@ -477,7 +477,7 @@ impl FinalPolls {
             reader.by_key = true;
             reader.deadline = cx.elapsed + patience;
         }
-        let has_work: bool = reader
+        let has_work = reader
             .assigned
             .iter()
             .any(|key| reader.missing.contains_key(key));
@@ -488,7 +488,7 @@ impl FinalPolls {
             _ if reader.has_more_keys && !has_work => reader.assign(KEYS_AT_ONCE),
             _ if cx.elapsed < reader.next_poll => FinalStep::Wait(reader.next_poll),
             _ => {
-                let pause: Duration = if reader.has_more_keys {
+                let pause = if reader.has_more_keys {
                     BATCH_INTERVAL
                 } else {
                     stagger(FINAL_POLL_INTERVAL, cx.rng)

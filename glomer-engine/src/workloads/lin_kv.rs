@@ -163,8 +163,8 @@ impl Workload for LinKv {
         let Operation {
             op, process, error, ..
         } = operation;
-        let code: Option<u32> = error.as_ref().and_then(lacking_data);
-        let has_result: bool =
+        let code = error.as_ref().and_then(lacking_data);
+        let has_result =
             operation.output().is_some() || code.is_some_and(|it| Self::examines_error(op, it));
         let access = match op.f {
             Function::Write(_) => Access::Write,

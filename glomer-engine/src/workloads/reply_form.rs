@@ -120,7 +120,7 @@ mod tests {
     use serde_json::{Value, json};
 
     fn check(shape: Shape, value: Value) -> Result<(), String> {
-        let fields: &'static [(&str, Shape)] = Box::leak(Box::new([("value", shape)]));
+        let fields = Box::leak(Box::new([("value", shape)]));
         let reply = ReplyForm {
             kind: "read_ok",
             fields,

@@ -204,7 +204,7 @@ impl<W: Workload> TypedRun<W> {
 
     /// Stores the next operation of a thread.
     fn choose(&mut self, thread: usize, op: W::Op, stage: Stage) -> Result<Invocation, String> {
-        let is_final: bool = match stage {
+        let is_final = match stage {
             Stage::Main => false,
             Stage::Final => W::MARKS_FINAL,
             // The checker of a final phase takes a final operation for a read.
@@ -442,7 +442,7 @@ impl<W: Workload> WorkloadRun for TypedRun<W> {
         let Some(operation) = self.threads[thread].operation.take() else {
             return;
         };
-        let stage: Stage = operation.stage;
+        let stage = operation.stage;
         let operation = operation.ended(process, invoked, Some(completed));
         self.workload.completed(&operation);
         if let Some(readback) = &mut self.readback {
@@ -450,7 +450,7 @@ impl<W: Workload> WorkloadRun for TypedRun<W> {
         }
         if operation.output().is_some() && self.workload.has_final_phase() {
             // A write outdates all final reads, and a read those of its thread.
-            let count: u64 = self.threads.len() as u64;
+            let count = self.threads.len() as u64;
             self.checking
                 .supersede(|other| stage == Stage::Probe || other % count == process % count);
         }

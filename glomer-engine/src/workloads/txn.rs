@@ -184,10 +184,10 @@ impl Transactions {
     }
 
     fn completed<Mop: FromMicroOp>(&mut self, operation: &Operation<Txn<Mop>, Txn<Mop>>) {
-        let has_result: bool = operation.output().is_some();
+        let has_result = operation.output().is_some();
         for mop in &operation.op.0 {
             if let Some(key) = number(mop.key()) {
-                let value: Option<&Edn> = mop.written();
+                let value = mop.written();
                 self.probes
                     .note(operation.process, (key, value.is_some()), value, has_result);
             }

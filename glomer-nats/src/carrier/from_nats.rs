@@ -147,7 +147,7 @@ impl Carrier {
     /// Passes a message to the node.
     pub(super) fn deliver(&mut self, now: Duration, line: &[u8], sent: Option<u64>) {
         // A run loses no message only because one node starts later than another. The message waits behind `init`.
-        let accepts: bool = match (self.life, &self.run) {
+        let accepts = match (self.life, &self.run) {
             (Life::Ready, _) | (Life::Starting, Some(_)) => true,
             (Life::Down, Some(run)) => !run.has_started && sent.is_some(),
             (_, None) => false,

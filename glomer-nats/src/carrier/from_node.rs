@@ -41,7 +41,7 @@ impl Carrier {
             let request = self.pending.take(&reply);
             let body = line.slice_ref(envelope.body.get().as_bytes());
             if body.len() > self.max_payload {
-                let text: String = self.too_long("the reply", body.len(), 0);
+                let text = self.too_long("the reply", body.len(), 0);
                 self.drop_long_line(now, &line, &text);
                 let error = Error::crash(text);
                 let msg_id = request
@@ -64,7 +64,7 @@ impl Carrier {
             }
         };
         if line.len() + HEADER > self.max_payload {
-            let text: String = self.too_long("a line", line.len(), HEADER);
+            let text = self.too_long("a line", line.len(), HEADER);
             return self.drop_long_line(now, &line, &text);
         }
         if let Some(run) = &mut self.run

@@ -22,7 +22,7 @@ const TYPE: usize = 100;
 
 /// Returns a message for the journal. If no page could carry the message, its body has only the type and the length.
 pub(crate) fn fitted(message: &RawValue, max_payload: usize) -> Box<RawValue> {
-    let line: &[u8] = message.get().as_bytes();
+    let line = message.get().as_bytes();
     if line.len() + PAGE > max_payload
         && let Ok(whole) = Envelope::read(line)
     {

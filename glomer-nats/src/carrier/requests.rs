@@ -16,7 +16,7 @@ impl Carrier {
     pub(crate) fn handle_control(&mut self, now: Duration, message: Message) -> Option<Order> {
         let reply = message.reply?;
         if let Ok(request) = serde_json::from_slice::<TestRequest>(&message.payload) {
-            let step: Step = request.step;
+            let step = request.step;
             let result = match self.serve_test(now, request) {
                 Ok(_) if step == Step::Watch => {
                     self.watch(reply);

@@ -50,6 +50,6 @@ fn key(
     message: &Envelope<'_>,
     id: fn(Ids) -> Option<u64>,
 ) -> Option<(&'static str, u64)> {
-    let service: &str = SERVICES.into_iter().find(|it| *it == name)?;
+    let service = SERVICES.into_iter().find(|it| *it == name)?;
     Some((service, id(serde_json::from_str(message.body.get()).ok()?)?))
 }

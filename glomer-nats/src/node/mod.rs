@@ -122,7 +122,7 @@ enum LoopEvent {
 impl Node {
     async fn run(&mut self, stop: impl Future<Output = Result<()>>) -> Result<()> {
         let mut stop = std::pin::pin!(stop);
-        let mut ends: Option<Instant> = None;
+        let mut ends = None;
         loop {
             if self.carrier.is_settled() && self.process.is_none() && self.failures == 0 {
                 self.next_start.get_or_insert_with(Instant::now);

@@ -294,7 +294,7 @@ impl Services {
             }
         }
         // Only replies are worth the wait for a new connection.
-        let is_flushed: bool = (remaining > 0 || self.nats.is_connected())
+        let is_flushed = (remaining > 0 || self.nats.is_connected())
             && matches!(
                 timeout(CLOSE_TIMEOUT, self.nats.round_trip()).await,
                 Ok(Ok(()))

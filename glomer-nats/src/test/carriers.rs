@@ -113,7 +113,7 @@ impl Carriers {
     }
 
     async fn step(&self, node: &Name, step: Step, for_ms: u64) -> Result<NodeRecord> {
-        let test: String = self.test.clone();
+        let test = self.test.clone();
         let answer = self.send(node, &TestRequest { test, for_ms, step }).await?;
         match serde_json::from_slice(&answer.payload) {
             Ok(TestReply::Reserved(record)) => Ok(record),
@@ -285,7 +285,7 @@ pub(super) async fn execute(
     reports: mpsc::UnboundedSender<Report>,
 ) {
     while let Some(order) = orders.recv().await {
-        let is_start: bool = matches!(order, Order::Start { .. });
+        let is_start = matches!(order, Order::Start { .. });
         let done = match order {
             Order::Watch(reply) => carriers.watch(&node, reply).await.map(|()| None),
             Order::Ask(request) => carriers.ask(&node, &request).await.map(|_| None),

@@ -142,8 +142,8 @@ impl LiveCluster {
     ) -> Result<(Run, Option<Outage>)> {
         let carriers: &Carriers = &self.carriers;
         let connects = self.nats.connects();
-        let kills: bool = plan.faults.named(Kill.name()).is_some();
-        let is_first: bool = !self.has_begun.swap(true, Ordering::Relaxed);
+        let kills = plan.faults.named(Kill.name()).is_some();
+        let is_first = !self.has_begun.swap(true, Ordering::Relaxed);
         let before = try_join_all(names.iter().map(|name| carriers.begin(name, is_first))).await?;
         for stream in services::streams_with_data(&self.nats, &self.cluster).await {
             stream.purge().await?;
@@ -183,7 +183,7 @@ impl LiveCluster {
         }
         driver.watch();
         driver.engine.start(Duration::ZERO);
-        let mut stall: Option<Outage> = None;
+        let mut stall = None;
         let watch_server = async {
             stall = Some(Outage::of_stall(&self.nats).await);
             pending().await
@@ -219,7 +219,7 @@ impl LiveCluster {
                 driver.engine.warn(text);
             }
         }
-        let mut outage: Option<Outage> =
+        let mut outage =
             (self.nats.connects() != connects).then(|| Outage::of_connection("the test"));
         let known = KnownNames::of(names, &journals);
         let (mut errors, mut doubts, mut violation) = (NodeErrors::default(), Vec::new(), None);
@@ -238,7 +238,7 @@ impl LiveCluster {
                 }
             };
             if let ends @ 1.. = restarts.saturating_sub(before[node].restarts) {
-                let ends: String = counted(ends as usize, "time");
+                let ends = counted(ends as usize, "time");
                 doubts.push(format!(
                     "{name} ended by itself {ends}; see the log of its carrier"
                 ));

@@ -12,7 +12,7 @@ pub(super) fn check(
 ) -> Result<()> {
     // Until a node has a client or starts with old data, all data comes from the start of the nodes, and is harmless.
     // After that, the data of every node counts, because nodes pass values on to each other.
-    let is_used: bool = records.iter().any(|it| !it.is_new);
+    let is_used = records.iter().any(|it| !it.is_new);
     let with_data = |is_temporary: bool| -> Vec<String> {
         let nodes = names.iter().zip(records);
         let nodes =

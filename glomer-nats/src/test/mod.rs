@@ -49,7 +49,7 @@ use std::process::ExitCode;
 use futures_util::future::join_all;
 use glomer_engine::internal::Workloads;
 use glomer_runtime::driver::NodeName;
-use glomer_test::internal::case::{Case, ClockKind, numbered_nodes};
+use glomer_test::internal::case::{ClockKind, numbered_nodes};
 use glomer_test::internal::results::FAILURE;
 use glomer_test::internal::stored::schedule::StoredSchedule;
 use glomer_workbench::internal::command::options::TestOptions;
@@ -121,7 +121,7 @@ async fn tested(args: Args, workloads: Workloads) -> Result<ExitCode> {
         fresh,
         place,
     } = args;
-    let case: Case = options.given.case.to_case()?;
+    let case = options.given.case.to_case()?;
     let here = [
         ("--clock virtual", case.is_virtual()),
         ("--jobs", options.selection.jobs.is_some()),

@@ -56,7 +56,7 @@ impl Outage {
     pub(super) async fn of_services(carriers: &Carriers, node: &Name) -> Option<Outage> {
         let began = Instant::now();
         loop {
-            let waited: Duration = began.elapsed();
+            let waited = began.elapsed();
             // The run has its own doubt about a carrier that does not reply.
             let (service, age) = carriers.reserve(node).await.ok()?.open_call?;
             if age >= OVERDUE {
@@ -75,7 +75,7 @@ impl Outage {
     /// have caused its failure.
     pub(super) fn add_to(self, run: Run, case: &Case, plan: Plan) -> Run {
         let undisturbed = Tested::of(case.clone(), plan, run);
-        let has_coped: bool = undisturbed.validity() == Validity::True;
+        let has_coped = undisturbed.validity() == Validity::True;
         let (mut run, Outage { what, remedy }) = (undisturbed.run, self);
         run.lacks_final_phase |= !has_coped;
         match run.problem {

@@ -22,7 +22,7 @@ pub(super) async fn watch(
     for name in SERVICES {
         messages.push(nats.client.subscribe(cluster.node(name)?).await?);
     }
-    let is_empty: bool = services::streams_with_data(nats, cluster).await.is_empty();
+    let is_empty = services::streams_with_data(nats, cluster).await.is_empty();
     let is_new = Arc::new(AtomicBool::new(is_empty));
     let shared = is_new.clone();
     tokio::spawn(async move {

@@ -21,8 +21,8 @@ impl Chooser {
     /// Returns the given value of an option, if the nodes did not take it.
     #[doc(hidden)]
     pub fn refused(&self, name: &str, chosen: &Chosen) -> Option<&str> {
-        let given: &str = self.values.get(name)?;
-        let taken: Option<usize> = position(std::slice::from_ref(&chosen.value), given);
+        let given = self.values.get(name)?;
+        let taken = position(std::slice::from_ref(&chosen.value), given);
         taken.is_none().then_some(given)
     }
 }

@@ -162,7 +162,7 @@ impl Error {
 
     /// Joins the texts of an error and its sources. An `Error` among them gives the code. Default: `crash`.
     pub(crate) fn of_chain(error: &(dyn std::error::Error + 'static)) -> Self {
-        let mut coded: Self = Self::crash("");
+        let mut coded = Self::crash("");
         let mut texts: Vec<String> = Vec::new();
         for link in std::iter::successors(Some(error), |link| link.source()) {
             match link.downcast_ref::<Self>() {

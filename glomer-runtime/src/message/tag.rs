@@ -17,7 +17,7 @@ pub(crate) fn check<M: Message + Serialize>(message: &M, kind: &str) -> serde_js
     let Ok(mut body @ Value::Object(_)) = serde_json::to_value(message) else {
         return Ok(());
     };
-    let own: Value = std::mem::replace(&mut body["type"], kind.into());
+    let own = std::mem::replace(&mut body["type"], kind.into());
     if reads(&body) {
         return Ok(());
     }

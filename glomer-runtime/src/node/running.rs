@@ -14,8 +14,8 @@ thread_local! {
 impl<S: 'static> Node<S> {
     /// Runs `code`, and meanwhile receives the lines of [`log_to_running_node`].
     pub(crate) fn receiving_log<R>(&mut self, code: impl FnOnce(&mut Self) -> R) -> R {
-        let outer: Weak<Core> = RUNNING.replace(Rc::downgrade(&self.core));
-        let result: R = code(self);
+        let outer = RUNNING.replace(Rc::downgrade(&self.core));
+        let result = code(self);
         RUNNING.set(outer);
         result
     }

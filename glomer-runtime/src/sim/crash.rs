@@ -92,7 +92,7 @@ impl fmt::Display for Crash {
             } else {
                 "writes"
             };
-            let names: String = first_of(self.lost.iter().map(|name| format!("`{name}`")));
+            let names = first_of(self.lost.iter().map(|name| format!("`{name}`")));
             write!(f, ", and lost its {writes} of {names}")?;
         }
         if self.disk_lied {
@@ -110,7 +110,7 @@ impl fmt::Display for Crash {
 }
 
 fn first_of(mut items: impl Iterator<Item = String>) -> String {
-    let named: String = Vec::from_iter(items.by_ref().take(NAMED)).join(", ");
+    let named = Vec::from_iter(items.by_ref().take(NAMED)).join(", ");
     match items.count() {
         0 => named,
         others => format!("{named} and {others} more"),

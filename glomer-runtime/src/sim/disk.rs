@@ -184,11 +184,11 @@ impl SimulatedDisk {
     /// first ones.
     pub(super) fn crash(&mut self, cause: CrashCause) -> Crash {
         let mut crash = Crash::new(cause);
-        let refused: Output = std::mem::take(&mut self.refused);
+        let refused = std::mem::take(&mut self.refused);
         for step in self.held.iter().chain([&refused]) {
             crash.lose_messages(step);
         }
-        let reported: usize = self.cached.len();
+        let reported = self.cached.len();
         self.sync = None;
         self.used.crashes_after_lies += u64::from(!self.cached.is_empty());
         let mut written = std::mem::take(&mut self.cached);

@@ -276,7 +276,7 @@ impl Host {
         let member = &mut self.members[node];
         member.paused = false;
         member.inbox.clear();
-        let mut crash: Crash = member.disk.crash(cause);
+        let mut crash = member.disk.crash(cause);
         if let Some(mut ended) = member.node.take() {
             let mut waiting = Output::default();
             ended.swap_output(&mut waiting);
@@ -471,7 +471,7 @@ impl Host {
     pub fn wipe(&mut self, node: usize) {
         self.kill(node);
         let member = &mut self.members[node];
-        let erased: Contents = member.disk.wipe();
+        let erased = member.disk.wipe();
         let crash = member.crash.get_or_insert(Crash::new(CrashCause::Wipe));
         crash.cause = CrashCause::Wipe;
         crash

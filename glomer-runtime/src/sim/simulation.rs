@@ -569,7 +569,7 @@ impl Simulation {
         } = violation;
         let step = step.map(|step| format!("\n{node} had just handled {step}"));
         let seen = self.crashes.iter().rfind(|(.., crash)| crash.was_seen);
-        let undone: String = seen.map_or(String::new(), |(at, index, crash)| {
+        let undone = seen.map_or(String::new(), |(at, index, crash)| {
             format!(
                 "\nAt {at:?}, {} {crash}.\n{}",
                 self.host.names()[*index],

@@ -19,7 +19,7 @@ use super::{
 impl Case {
     /// Completes the case: the seed draws each setting that the user did not give.
     pub(super) fn draw(&self, workload: &AnyWorkload, seed: u64) -> Case {
-        let mut plan: Plan = self.unchecked_plan(workload, seed);
+        let mut plan = self.unchecked_plan(workload, seed);
         let settings = SearchSettings::of(seed, plan.time_limit);
         let mut drawn: Case = if self.swarm {
             self.draw_below_limits(&mut plan)
@@ -65,9 +65,9 @@ impl Case {
     }
 
     fn draw_faults(&self, mut plan: Plan, settings: &SearchSettings) -> Case {
-        let has_set: bool = plan.faults.iter().any(|it| it.is_of_set());
+        let has_set = plan.faults.iter().any(|it| it.is_of_set());
         // A user who lists the faults and sets their interval has planned them.
-        let is_planned: bool = self.nemesis_interval.is_some() && !has_set;
+        let is_planned = self.nemesis_interval.is_some() && !has_set;
         if !is_planned || self.swarm {
             plan.faults = settings.faults(&plan.faults);
         }
@@ -94,7 +94,7 @@ impl Case {
     fn draw_below_limits(&self, plan: &mut Plan) -> Case {
         let rng = |name: &str| Rng::named(plan.seed, &["swarm", name]);
         let mut setting = plan.setting.clone();
-        let most: usize = setting.nodes.len();
+        let most = setting.nodes.len();
         let count: usize = 1 + rng("nodes").below(most as u64) as usize;
         setting.nodes.truncate(count);
         setting.concurrency = (setting.concurrency * count).div_ceil(most);
@@ -103,7 +103,7 @@ impl Case {
             plan.setting = setting;
         }
         let latency = self.latency.map(|limit| {
-            let rng: Rng = rng("latency");
+            let rng = rng("latency");
             let mean = Duration::from_millis(rng.below(limit.as_millis() as u64 + 1));
             let all = [
                 LatencyDist::Constant,

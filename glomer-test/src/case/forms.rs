@@ -70,7 +70,7 @@ pub const MILLIS: Form<Duration> = Form {
 pub const LATENCY: Form<Duration> = Form {
     read: |text| Ok(duration(up_to(text, u32::MAX.into())? / 1e3)),
     code: |mean, case| {
-        let dist: LatencyDist = case.latency_dist.unwrap_or(LatencyDist::Constant);
+        let dist = case.latency_dist.unwrap_or(LatencyDist::Constant);
         Some(latency_code(dist.around(*mean)))
     },
     ..MILLIS
@@ -184,7 +184,7 @@ fn not_negative(text: &str) -> Result<f64, String> {
 }
 
 fn up_to(text: &str, most: f64) -> Result<f64, String> {
-    let expected: String = format!("a number from 0 to {most}");
+    let expected = format!("a number from 0 to {most}");
     number(text, |it| (0.0..=most).contains(&it), &expected)
 }
 

@@ -35,13 +35,13 @@ impl Case {
     /// Returns a warning for each setting that the run of this plan ignores.
     pub fn ignored(&self, plan: &Plan, style: Style) -> Vec<String> {
         let (workload, is_replay) = (plan.workload.name(), plan.schedule.is_some());
-        let has_faults: bool = self.faults().next().is_some();
+        let has_faults = self.faults().next().is_some();
         let without = |field: &str| format!("without {}", style.name(field));
         let on_workload = || format!("on the workload {workload}");
         // A workload of another crate may read any setting.
         let is_other_than = |users: &[&str]| !plan.workload.is_own() && !users.contains(&workload);
         let [lists, registers] = [TxnListAppend::NAME, TxnRwRegister::NAME];
-        let has_latency: bool = self.latency.is_some()
+        let has_latency = self.latency.is_some()
             || !plan.latency.mean().is_zero()
             || self.rules.role == Role::Search;
         let rules: [Rule; 7] = [
@@ -77,13 +77,13 @@ impl Case {
             ),
             (given!(self: latency_dist), !has_latency, without("latency")),
         ];
-        let mut all: Vec<String> = warnings(rules, style);
+        let mut all = warnings(rules, style);
         let left_out = self
             .faults()
             .filter(|it| plan.faults.named(it.name()).is_none());
         let left_out: Vec<&str> = left_out.map(|it| it.name()).collect();
         if !left_out.is_empty() && !is_replay {
-            let names: String = left_out.join(" and ");
+            let names = left_out.join(" and ");
             all.push(format!(
                 "In real time, the set of faults lacks {names}, which need virtual time."
             ));
@@ -106,8 +106,8 @@ impl Case {
         let had = |fault: &str| {
             recorded.has_fault(fault) || schedule.faults.iter().any(|it| it.fault == fault)
         };
-        let adds_a_fault: bool = self.faults().any(|fault| {
-            let confines: bool = fault.name() == Loss.name() && self.p_loss.is_some()
+        let adds_a_fault = self.faults().any(|fault| {
+            let confines = fault.name() == Loss.name() && self.p_loss.is_some()
                 || fault.name() == Duplicate.name() && self.p_duplicate.is_some();
             !had(fault.name()) && !confines
         });
@@ -162,7 +162,7 @@ impl Case {
                 faults(),
             ),
         ];
-        let mut all: Vec<String> = warnings(rules, style);
+        let mut all = warnings(rules, style);
         all.extend(past_the_time_limit(schedule));
         let reversed = schedule
             .faults
@@ -196,7 +196,7 @@ impl Case {
         ];
         let warning = |(field, value, has_it): (&str, Option<String>, bool)| {
             let (option, name) = (Style::Options.name(field), style.name(field));
-            let value: String = value.filter(|_| !has_it)?;
+            let value = value.filter(|_| !has_it)?;
             Some(format!(
                 "the schedule was recorded with {option} {value}; without {name}, the replay may pass although \
                  its failure is not fixed"

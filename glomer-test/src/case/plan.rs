@@ -20,14 +20,13 @@ impl Case {
     /// # Errors
     /// As [`plan`](Case::plan).
     pub fn of_seed(&self, workload: &AnyWorkload, seed: u64) -> Result<(Case, Plan), String> {
-        let draws: bool =
-            self.schedule.is_none() && (self.rules.role == Role::Search || self.swarm);
+        let draws = self.schedule.is_none() && (self.rules.role == Role::Search || self.swarm);
         let case: Case = if draws {
             self.draw(workload, seed)
         } else {
             self.clone()
         };
-        let plan: Plan = case.plan(workload, seed)?;
+        let plan = case.plan(workload, seed)?;
         Ok((case, plan))
     }
 
@@ -36,7 +35,7 @@ impl Case {
     /// # Errors
     /// If the workload cannot run with these settings, or with the schedule.
     pub fn plan(&self, workload: &AnyWorkload, seed: u64) -> Result<Plan, String> {
-        let plan: Plan = self.unchecked_plan(workload, seed);
+        let plan = self.unchecked_plan(workload, seed);
         match &self.schedule {
             Some(schedule) if schedule.seed == seed => schedule.plan(&plan),
             Some(schedule) => Arc::new(Schedule {

@@ -43,7 +43,7 @@ impl Case {
     /// # Errors
     /// If a value is wrong.
     pub fn recorded_in(schedule: &Schedule) -> Result<Case, String> {
-        let words: &[String] = schedule.command();
+        let words = schedule.command();
         let mut case = Case {
             args: words
                 .iter()
@@ -124,11 +124,11 @@ pub fn options_in(words: &[String]) -> Vec<(&str, String)> {
     let is_value = |word: &&String| !word.starts_with('-') || word.parse::<f64>().is_ok();
     let mut options: Vec<(&str, String)> = Vec::new();
     while let Some(word) = words.find(|word| !is_value(word)) {
-        let word: &str = word.trim_start_matches('-');
+        let word = word.trim_start_matches('-');
         let (name, value) = word
             .split_once('=')
             .unwrap_or_else(|| (word, words.next_if(is_value).map_or("true", |it| it)));
-        let adds_up: bool = matches!(name, "nemesis" | "consistency-models");
+        let adds_up = matches!(name, "nemesis" | "consistency-models");
         match adds_up
             .then(|| options.iter_mut().find(|it| it.0 == name))
             .flatten()
@@ -230,7 +230,7 @@ mod tests {
             "recovery-time": "0", "require-progress": "true", "topology": "tree3", "traced": "true",
             "turn-latency": "7.5", "probes": "false", "init-timeout": "12", "disk-latency": "uniform:0.5",
         });
-        let case: Case = read(&stored).unwrap();
+        let case = read(&stored).unwrap();
         assert_eq!(case.latency, Some(Duration::from_micros(300)));
         assert_eq!(case.latency_dist, Some(LatencyDist::Uniform));
         assert_eq!(case.nemesis_interval, Some(Duration::from_millis(1_140)));

@@ -84,7 +84,7 @@ impl Answers {
                 || run.impact.faults.iter().any(|it| it.disturbs()),
             ..Answers::default()
         };
-        let is_own: bool = plan.workload.is_own();
+        let is_own = plan.workload.is_own();
         let mut failed: Vec<(&Op, Answer)> = Vec::new();
         let mut first_success: i64 = i64::MAX;
         let later = run
@@ -95,7 +95,7 @@ impl Answers {
         let later: BTreeSet<&str> = later.map(|op| &*op.f).collect();
         let (mut succeeded, mut in_the_end) = (BTreeSet::<&str>::new(), later.clone());
         for (invoked, completed) in run.history.pairs() {
-            let answer: Answer = plan.workload.answer(invoked, completed);
+            let answer = plan.workload.answer(invoked, completed);
             answers.operations += u64::from(completed.is_some());
             answers.results += u64::from(answer.is_result() || answer == Answer::NotAsked);
             let answer: Answer = match answer {
@@ -115,7 +115,7 @@ impl Answers {
             }
         }
         for (op, answer) in failed {
-            let lacks_final: bool = op.is_final && !in_the_end.contains(&*op.f);
+            let lacks_final = op.is_final && !in_the_end.contains(&*op.f);
             if !succeeded.contains(&*op.f) {
                 answers.failed.insert(op.f.clone());
             } else if !lacks_final {
@@ -159,10 +159,9 @@ impl Probes {
         let epilogue = &run.epilogue;
         let is_stuck_on = |op: &Op| epilogue.stuck.iter().any(|it| it.tries.contains(&op.index));
         // The probes of a node end with the first that misses its deadline.
-        let are_all_stuck: bool = epilogue.stuck.len() >= plan.setting.nodes.len();
+        let are_all_stuck = epilogue.stuck.len() >= plan.setting.nodes.len();
         let mut tries = epilogue.history.client_ops().filter(|op| is_stuck_on(op));
-        let has_failed: bool =
-            !answers.failed.is_empty() && answers.missing > Some(Missing::NoData);
+        let has_failed = !answers.failed.is_empty() && answers.missing > Some(Missing::NoData);
         match unserved {
             [] if are_all_stuck && has_failed => Probes::Failed,
             [] if epilogue.has_probed => Probes::Passed,

@@ -29,10 +29,10 @@ pub(super) fn findings(
     if checked.validity() == Validity::True {
         return Vec::new();
     }
-    let repeated: Option<Verdict> = after_repeated_reads(run, plan, &checked.workload);
+    let repeated = after_repeated_reads(run, plan, &checked.workload);
     let workload: &Verdict = repeated.as_ref().unwrap_or(&checked.workload);
     // A checker may not be able to read a history only because it lacks results.
-    let is_unreadable: bool = workload.error().is_some()
+    let is_unreadable = workload.error().is_some()
         && !workload.is_inconclusive()
         && checked.stats.validity() == Validity::True;
     let of_workload = match workload.validity() {
@@ -65,7 +65,7 @@ pub(super) fn findings(
             }),
             reasons => findings.extend(reasons.iter().map(|reason| {
                 // The headlines of Glomer's own checkers differ only in numbers.
-                let is_own: bool = kind == of_workload && expected.workload.is_own();
+                let is_own = kind == of_workload && expected.workload.is_own();
                 Finding::Rejected {
                     kind,
                     name: name(&reason.kind()),
@@ -92,10 +92,10 @@ fn after_repeated_reads(run: &Run, plan: &Plan, at_cut: &Verdict) -> Option<Verd
         ));
     };
     let (node, time, limit) = (&late.node, late.time as f64 / 1e9, limit.as_secs_f64());
-    let text: String = format!(
+    let text = format!(
         "Nothing is lost: {node} caught up at {time:.3} s, after the recovery time of {limit} s."
     );
-    let reason: Reason = at_cut.reasons().first()?.clone().of_late_value();
+    let reason = at_cut.reasons().first()?.clone().of_late_value();
     Some(Verdict::new(false).because(reason.because(text, [])))
 }
 
@@ -135,7 +135,7 @@ fn span(run: &Run, reason: &Reason) -> (i64, i64) {
     cited.fold(
         (i64::MAX, i64::MIN),
         |(from, until), (invoked, completed)| {
-            let end: i64 = completed.map_or(i64::MAX, |op| op.time);
+            let end = completed.map_or(i64::MAX, |op| op.time);
             (from.min(invoked.time), until.max(end))
         },
     )

@@ -36,7 +36,7 @@ pub(super) fn findings(
     checked: &Verdicts,
     answers: &Answers,
 ) -> Vec<Finding> {
-    let mut findings: Vec<Finding> = nodes::findings(run, plan);
+    let mut findings = nodes::findings(run, plan);
     findings.extend(checkers::findings(run, plan, expected, checked));
     // An early end leaves operations without a result, and skips the last checks.
     if run.problem.is_none() {

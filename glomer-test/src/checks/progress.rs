@@ -40,7 +40,7 @@ fn requests<'a>(run: &'a Run, plan: &Plan, node: &str) -> Vec<Request<'a>> {
         |op: &Op| matches!(op.process, Process::Client(it) if cast.node(it) == Some(node));
     let pairs = run.pairs().into_iter().filter(|(op, _)| is_of_node(op));
     let requests = pairs.filter_map(|(invoked, completed)| {
-        let answer: Answer = plan.workload.answer(invoked, completed);
+        let answer = plan.workload.answer(invoked, completed);
         (answer != Answer::NotAsked).then_some(Request {
             invoked,
             completed,
@@ -87,11 +87,11 @@ impl Symptom {
 
     fn of(stuck: &Stuck, run: &Run, plan: &Plan) -> Option<Symptom> {
         let (node, tries) = (&stuck.node, &stuck.tries);
-        let requests: Vec<Request<'_>> = requests(run, plan, node);
+        let requests = requests(run, plan, node);
         let find = |index: &usize| requests.iter().find(|it| it.invoked.index == *index);
         let (begun, end) = (find(tries.first()?)?.invoked, find(tries.last()?)?);
         let (last, f) = (end.invoked, &end.invoked.f);
-        let keys: Vec<Edn> = plan.workload.keys_of(last);
+        let keys = plan.workload.keys_of(last);
         let has_key = |op: &Op| {
             op.f == *f
                 && keys

@@ -16,12 +16,12 @@ const LATENCIES: u32 = 20;
 pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding> {
     let cast = plan.setting.cast();
     let (calm_until, is_own) = (first_fault(run), plan.workload.is_own());
-    let explained: Duration = plan.latency.mean().saturating_mul(LATENCIES);
+    let explained = plan.latency.mean().saturating_mul(LATENCIES);
     // The reason of a stuck node, or of a run without any answer, says more.
-    let doubts_timeouts: bool =
+    let doubts_timeouts =
         run.epilogue.stuck.is_empty() && run.epilogue.former_doubts.is_none() && answers.has_answer;
     // A panic has a finding of its own. A fault excuses no crash, because many runs begin with a fault.
-    let doubts_crashes: bool = run.epilogue.former_doubts.is_none() && run.node_errors.total() == 0;
+    let doubts_crashes = run.epilogue.former_doubts.is_none() && run.node_errors.total() == 0;
     let [mut timeouts, mut crashes, mut rejections]: [Option<Requests>; 3] = Default::default();
     for (invoked, completed) in run.history.pairs() {
         if let (Process::Client(process), Some(end)) = (invoked.process, completed)
@@ -40,7 +40,7 @@ pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding
                 }
                 _ => continue,
             };
-            let requests: &mut Requests = alike.get_or_insert_with(|| Requests {
+            let requests = alike.get_or_insert_with(|| Requests {
                 count: 0,
                 first: Box::new(invoked.clone()),
                 node: node.to_owned(),

@@ -43,8 +43,8 @@ impl Subscriber for ToNode {
     }
 
     fn event(&self, event: &Event<'_>) {
-        let metadata: &Metadata<'_> = event.metadata();
-        let mut line: String = format!("{} {}:", metadata.level(), metadata.target());
+        let metadata = event.metadata();
+        let mut line = format!("{} {}:", metadata.level(), metadata.target());
         event.record(&mut |field: &Field, value: &dyn Debug| {
             let _ = match field.name() {
                 "message" => write!(line, " {value:?}"),

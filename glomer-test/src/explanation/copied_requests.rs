@@ -25,16 +25,16 @@ impl CopiedRequest {
     /// Returns the last such request that first arrived while its node handled one of these operations.
     /// A copy that arrived after all of them does not count.
     pub(super) fn find(journal: &Journal, operations: &[Handling<'_>]) -> Option<Self> {
-        let until: i64 = operations.iter().map(|(_, time)| *time.end()).max()?;
-        let copied: HashSet<u64> = delivered_twice(journal, until);
+        let until = operations.iter().map(|(_, time)| *time.end()).max()?;
+        let copied = delivered_twice(journal, until);
         if copied.is_empty() {
             return None;
         }
         let mut originals: HashMap<u64, StoreCall> = HashMap::new();
         let mut values: HashMap<(Arc<str>, Edn), Edn> = HashMap::new();
-        let mut found: Option<Self> = None;
+        let mut found = None;
         for call in store_calls(journal, SERVICES, until) {
-            let has_changed: bool = match (call.request.field("key"), stored(&call)) {
+            let has_changed = match (call.request.field("key"), stored(&call)) {
                 (Some(key), Some(value)) => {
                     let place = (call.replied.src.clone(), key.clone());
                     values.insert(place, value.clone()).as_ref() != Some(value)
@@ -42,7 +42,7 @@ impl CopiedRequest {
                 _ => false,
             };
             if let Some(first) = originals.remove(&call.request_id) {
-                let is_suspect: bool = operations.iter().any(|(node, time)| {
+                let is_suspect = operations.iter().any(|(node, time)| {
                     **node == *first.replied.dest && time.contains(&first.replied.time)
                 });
                 let copy = CopiedRequest {
@@ -79,8 +79,8 @@ impl CopiedRequest {
     /// Describes both deliveries. The node may cope with copies, so the text names no certain cause.
     pub(super) fn describe(&self) -> String {
         let (node, service) = (&self.first.replied.dest, &self.first.replied.src);
-        let key: Edn = self.first.request.field("key").cloned().unwrap_or_default();
-        let effect: String = match (stored(&self.first), stored(&self.second)) {
+        let key = self.first.request.field("key").cloned().unwrap_or_default();
+        let effect = match (stored(&self.first), stored(&self.second)) {
             (_, None) => {
                 format!("applied the first, but {node} first got the error for the second")
             }

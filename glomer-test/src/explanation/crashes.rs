@@ -16,7 +16,7 @@ pub(super) fn with_crash(reason: Reason, run: &Run) -> Reason {
     else {
         return with_restart(reason, run);
     };
-    let mut reason: Reason = reason.conclude(&format!("At {}, {node} {crash}.", seconds(*time)));
+    let mut reason = reason.conclude(&format!("At {}, {node} {crash}.", seconds(*time)));
     reason.name_nodes([node.as_str()]);
     if run.violation.is_some() && crash.was_seen {
         reason.conclude(Crash::ADVICE)

@@ -19,7 +19,7 @@ const NAMED: usize = 5;
 impl Finding {
     /// Returns the sentences, and their subjects.
     pub fn reason(&self, run: &Run, plan: &Plan) -> Reason {
-        let nodes: usize = plan.setting.nodes.len();
+        let nodes = plan.setting.nodes.len();
         match self {
             Finding::EarlyEnd { problem, .. } => incident::of_problem(run, problem),
             Finding::NodeErrors { .. } => incident::of_errors(run),
@@ -54,7 +54,7 @@ impl Finding {
             }
             Finding::Late(value) => late(value),
             Finding::TimedOut(requests) => {
-                let reason: Reason = failed(requests, "timed out without a fault");
+                let reason = failed(requests, "timed out without a fault");
                 match plan.latency.mean().as_millis() {
                     0 => reason,
                     mean => reason.because(
@@ -74,7 +74,7 @@ impl Finding {
             }
             Finding::RefusedMessage(index) => {
                 let (node, error) = (&run.unhandled[*index].node, &run.unhandled[*index].error);
-                let sender: &str = error.sender.as_deref().unwrap_or_default();
+                let sender = error.sender.as_deref().unwrap_or_default();
                 let how: &str = match error.code {
                     Error::NOT_SUPPORTED => "not supported",
                     _ => "malformed",
@@ -110,8 +110,8 @@ impl Finding {
 
     /// Returns the finding as a warning, in one line.
     pub(crate) fn warning(&self, run: &Run, plan: &Plan) -> String {
-        let reason: Reason = self.reason(run, plan);
-        let mut warning: String = reason.headline().to_owned();
+        let reason = self.reason(run, plan);
+        let mut warning = reason.headline().to_owned();
         for line in reason.lines() {
             let mut letters = line.trim_end_matches('.').chars();
             warning.push_str("; ");
@@ -124,7 +124,7 @@ impl Finding {
 
 fn failed_check(check: &FailedCheck) -> Reason {
     let mut lines = check.text.lines().filter(|line| !line.is_empty());
-    let first: &str = lines.next().unwrap_or_default().trim_end_matches('.');
+    let first = lines.next().unwrap_or_default().trim_end_matches('.');
     let reason = Reason::new(match &check.place {
         Some(place) => format!("{first} (a check of the test at {place})"),
         None => first.to_owned(),
@@ -133,11 +133,11 @@ fn failed_check(check: &FailedCheck) -> Reason {
 }
 
 fn late(late: &Late) -> Reason {
-    let text: String = format!(
+    let text = format!(
         "The final read lacked it, which Maelstrom may reject, and a read on a calm network had it at {:.3} s.",
         late.time as f64 / 1e9
     );
-    let remedy: &str =
+    let remedy =
         "To fail such a run and see the cause, set --recovery-time or `Test::recovery_time`.";
     Reason::new(format!("{} was late at {}", late.lacked, late.node))
         .because(text, [])
@@ -149,7 +149,7 @@ fn failed(requests: &Requests, how: &str) -> Reason {
         count, first, node, ..
     } = requests;
     let (f, time) = (&first.f, first.time as f64 / 1e9);
-    let text: String = format!("The first was the `{f}` of {time:.3} s at {node}.");
+    let text = format!("The first was the `{f}` of {time:.3} s at {node}.");
     Reason::new(format!("{} {how}", counted(*count, "operation"))).because(text, [first.index])
 }
 
@@ -169,7 +169,7 @@ fn stuck(symptoms: &[Symptom]) -> Reason {
         tries,
         ..
     } = earliest;
-    let who: String = match names.len() {
+    let who = match names.len() {
         1 => format!("{node} is"),
         ..=NAMED => format!("{} are", listed(&names)),
         count => format!("{count} nodes are"),
@@ -182,19 +182,19 @@ fn stuck(symptoms: &[Symptom]) -> Reason {
             op.index
         )
     };
-    let start: String = match &earliest.lacks {
+    let start = match &earliest.lacks {
         Some(lacks) => format!("The {} at {node} lacks {lacks}.", cited(first)),
         None => format!(
             "The first request that {node} did not serve was the {}.",
             cited(first)
         ),
     };
-    let end: String = match (&earliest.lacks, &earliest.error) {
+    let end = match (&earliest.lacks, &earliest.error) {
         (Some(_), _) => "still lacks it".to_owned(),
         (None, Some(error)) => format!("ended with {}", Excerpt(error)),
         (None, None) => "got no reply in time".to_owned(),
     };
-    let seconds: f64 = (last.time - earliest.first_try) as f64 / 1e9;
+    let seconds = (last.time - earliest.first_try) as f64 / 1e9;
     let tried = format!(
         "On a calm network, its client tried {tries} times in {seconds:.0} s. The {} {end}.",
         cited(last)

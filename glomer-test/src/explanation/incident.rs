@@ -43,7 +43,7 @@ pub(crate) fn of_problem(run: &Run, problem: &Problem) -> Reason {
         Some(step) => format!("At {time}, {node} had just handled {step}."),
         None => format!("That turn of {node} was at {time}."),
     };
-    let mut reason: Reason = reason.because(when, []).about([Subject::FailedTurn]);
+    let mut reason = reason.because(when, []).about([Subject::FailedTurn]);
     // A handler that fails halfway, such as that of `init`, leaves a state that invariants do not expect.
     let of_turn = run
         .journal
@@ -53,7 +53,7 @@ pub(crate) fn of_problem(run: &Run, problem: &Problem) -> Reason {
         .map(|it| (it.id, JournalBody::parse(&it.body)))
         .find(|(_, body)| body.kind == "error")
     {
-        let text: String = shortened(
+        let text = shortened(
             &body.field("text").unwrap_or(&Edn::Nil).to_string(),
             2 * BODY,
         );

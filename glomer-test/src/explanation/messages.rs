@@ -475,9 +475,9 @@ impl<'a> Messages<'a> {
         let Some(missed) = missed else {
             return (text, arrived.unwrap_or(&carrying[0]).arrival());
         };
-        let mut in_vain: Vec<&ValueMessage<'_>> = carrying.clone();
+        let mut in_vain = carrying.clone();
         in_vain.retain(|it| it.sent.dest == missed.sent.dest);
-        let attempts: String = self.attempts(&missed.sent.dest, until, &in_vain, named);
+        let attempts = self.attempts(&missed.sent.dest, until, &in_vain, named);
         (format!("{attempts} {text}"), missed.sending())
     }
 
@@ -749,7 +749,7 @@ mod tests {
         let spread = r#"{"type":"spread","values":[7]}"#;
         net.message(20, TO_N1, spread, (30, EventKind::Drop(Dropped::Loss)));
         net.0.add_disconnected(net.1);
-        let text: String = net.explained(&[]).unwrap();
+        let text = net.explained(&[]).unwrap();
         assert!(text.contains("a broken connection lost"), "{text}");
     }
 

@@ -15,13 +15,13 @@ use super::{Explanation, MAX_EVENTS, cited_times, is_small, seconds};
 impl Explanation {
     /// Adds at most one mishap of each kind to the decisive reason.
     pub(crate) fn name_mishaps(&mut self, run: &Run, plan: &Plan) {
-        let is_wanted: bool =
+        let is_wanted =
             is_small(run) && run.journal.count() <= MAX_EVENTS && !run.explains_itself();
         let Some(reason) = self.reasons.get(self.decisive).filter(|_| is_wanted) else {
             return;
         };
         let suspects = Suspects::of(reason, run, plan);
-        let race: Option<Sentence> = suspects
+        let race = suspects
             .lost_update()
             .or_else(|| suspects.overtaken())
             .or_else(|| suspects.outdated_answer(reason));
@@ -31,7 +31,7 @@ impl Explanation {
             .flatten()
         {
             self.amend(|reason| {
-                let mut reason: Reason = reason.conclude(&text).about(subjects.clone());
+                let mut reason = reason.conclude(&text).about(subjects.clone());
                 reason.mark(subjects.iter().filter_map(|it| it.message()));
                 reason
             });
@@ -56,7 +56,7 @@ struct Suspects<'a> {
 impl<'a> Suspects<'a> {
     fn of(reason: &Reason, run: &'a Run, plan: &Plan) -> Suspects<'a> {
         let traffic = Traffic::of(run, plan, |_| true);
-        let end: i64 = *cited_times(reason, run).end();
+        let end = *cited_times(reason, run).end();
         let scheduled = run.pairs().into_iter().take(run.schedule.operations.len());
         let mut operations: Vec<usize> = scheduled.map(|(begun, _)| begun.index).collect();
         operations.extend(reason.operations());
@@ -73,7 +73,7 @@ impl<'a> Suspects<'a> {
         // If a value never reached its node, the order of other messages between nodes does not matter.
         if let Some((missing, _)) = reason.missing() {
             let is_marked = |it: &Message<'_>| reason.messages().contains(&it.sent.id);
-            let has_got_it: bool = traffic.messages.iter().any(|it| {
+            let has_got_it = traffic.messages.iter().any(|it| {
                 is_marked(it)
                     && !it.involves_client()
                     && *it.sent.dest == missing.node
@@ -120,12 +120,12 @@ impl<'a> Suspects<'a> {
             .all()
             .filter(|(_, it)| it.timeout.is_some_and(|time| time <= self.end));
         let (place, request) = timed_out.min_by_key(|(place, it)| {
-            let is_harmless: bool =
+            let is_harmless =
                 it.kind == "read" || self.reply(*place).is_none_or(|reply| reply.kind == "error");
             (is_harmless, !self.cited.contains(place))
         })?;
         let (dest, reply) = (&request.sent.dest, self.reply(place));
-        let fate: String = match (request.arrivals().next().map(seconds), reply) {
+        let fate = match (request.arrivals().next().map(seconds), reply) {
             (None, _) => "It never arrived".to_owned(),
             (Some(time), None) => format!("{dest} got it at {time}, and sent no reply"),
             (Some(time), Some(reply)) => {
@@ -133,7 +133,7 @@ impl<'a> Suspects<'a> {
                     .arrivals()
                     .next()
                     .map(|it| format!("arrived only at {}", seconds(it)));
-                let fate: &str = late.as_deref().unwrap_or("never arrived");
+                let fate = late.as_deref().unwrap_or("never arrived");
                 format!(
                     "But {dest} handled it at {time}, and its {} #{} {fate}",
                     reply.kind, reply.sent.id
@@ -179,7 +179,7 @@ impl<'a> Suspects<'a> {
         writes.find_map(|(place, write)| {
             let has_key = |it: &Message<'_>| it.sent.dest == write.sent.dest && key(it) == key(write);
             let mut causes = self.traffic.causes(&[place]).into_iter();
-            let read: usize = causes.find(|it| has_key(&messages[*it])).filter(|it| messages[*it].kind == "read")?;
+            let read = causes.find(|it| has_key(&messages[*it])).filter(|it| messages[*it].kind == "read")?;
             let (answered, applied) = (self.reply(read)?, self.reply(place)?);
             let between = messages.get(self.replies[&read]..self.replies[&place])?;
             let changes = between.iter().filter(|it| matches!(&*it.kind, "write_ok" | "cas_ok"));
@@ -196,7 +196,7 @@ impl<'a> Suspects<'a> {
     /// Describes an answer to an older message, which reached a node after a value that the node never passed on.
     fn outdated_answer(&self, reason: &Reason) -> Option<Sentence> {
         let (traffic, messages) = (&self.traffic, &self.traffic.messages);
-        let carriers: Vec<usize> = traffic.places(reason.messages());
+        let carriers = traffic.places(reason.messages());
         if reason.missing().is_none() || !carriers.iter().all(|it| messages[*it].involves_client())
         {
             return None;
@@ -206,7 +206,7 @@ impl<'a> Suspects<'a> {
         let to_node = traffic.select(|it| it.sent.dest == *node && !it.involves_client());
         to_node.into_iter().find_map(|place| {
             let (answer, older) = (&messages[place], &messages[*traffic.causes(&[place]).first()?]);
-            let arrived: i64 = answer.arrivals().find(|time| (added..self.finale).contains(time))?;
+            let arrived = answer.arrivals().find(|time| (added..self.finale).contains(time))?;
             let text = format!(
                 "The {} arrived at {}, after the value. It answers #{}, which {node} had sent before it got the value.",
                 name(answer), seconds(arrived), older.sent.id
@@ -224,7 +224,7 @@ impl<'a> Suspects<'a> {
                 && (it.kind == "write" || !is_service(&it.sent.dest))
         });
         updates.find_map(|(place, old)| {
-            let arrived: i64 = old.arrivals().next().filter(|time| *time <= self.end)?;
+            let arrived = old.arrivals().next().filter(|time| *time <= self.end)?;
             let later = self.traffic.messages[place + 1..].iter();
             let new = later.take_while(|it| it.sent.time <= arrived).find(|new| {
                 (&new.sent.src, &new.sent.dest, &new.kind, key(new))

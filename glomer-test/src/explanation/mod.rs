@@ -242,7 +242,7 @@ impl Explanation {
     fn add_copied_request(&mut self, run: &Run, cast: &Cast) -> Option<()> {
         let first = self.reasons.first_mut()?;
         let pairs = run.history.pairs();
-        let is_small: bool = pairs.len() <= FEW_OPERATIONS;
+        let is_small = pairs.len() <= FEW_OPERATIONS;
         let suspects: Vec<Handling<'_>> = (pairs.into_iter())
             .filter(|(op, _)| is_small || first.operations().contains(&op.index))
             .filter_map(|(begun, ended)| {
@@ -270,9 +270,9 @@ impl Explanation {
         let Some(reason) = self.reasons.get_mut(self.decisive) else {
             return;
         };
-        let before: usize = reason.lines().len();
+        let before = reason.lines().len();
         *reason = add(reason.clone());
-        let after: usize = reason.lines().len();
+        let after = reason.lines().len();
         if after > before && after + 1 >= LINES {
             self.leading = self.leading.max(self.decisive + 1);
         }
@@ -440,7 +440,7 @@ mod tests {
         let mut why = Explanation::default();
         why.lead(Reason::new("a sum is wrong").accepted_by_maelstrom());
         why.explain("A read was stale.", None);
-        let text: &str = "Why: a sum is wrong.\n  A read was stale.";
+        let text = "Why: a sum is wrong.\n  A read was stale.";
         assert_eq!(
             why.brief(),
             format!("{text}\n  Maelstrom would accept this.")

@@ -170,7 +170,7 @@ impl<'a> Traffic<'a> {
                     turn.1.push(place);
                 }
             } else if keep(&event) {
-                let place: usize = traffic.messages.len();
+                let place = traffic.messages.len();
                 let body = JournalBody::parse_within(&event.body, &mut room);
                 let turn = turns.get(&event.src).filter(|turn| time - turn.0 <= SOON);
                 let mut causes = turn.map(|turn| turn.1.clone()).unwrap_or_default();
@@ -225,8 +225,8 @@ impl<'a> Traffic<'a> {
             message.is_late = !message.is_dropped() && flight(message) > Some(most.max(LATE.1));
         }
         for place in 0..self.messages.len() {
-            let request: usize = self.messages[place].request.unwrap_or(place);
-            let timeout: Option<i64> = self.messages[request].timeout;
+            let request = self.messages[place].request.unwrap_or(place);
+            let timeout = self.messages[request].timeout;
             let message = &mut self.messages[place];
             message.is_late |= timeout.is_some() && message.arrivals().next() >= timeout;
         }

@@ -44,7 +44,7 @@ impl Explanation {
 /// Returns errors with different functions or codes: first those at the delivery of a message that the reason
 /// cites, each with that delivery, and then those of its nodes.
 fn nearest<'a>(run: &'a Run, reason: &Reason) -> Vec<(&'a ErrorEvent, Option<Subject>)> {
-    let named: Vec<u64> = reason.named_messages();
+    let named = reason.named_messages();
     let cited: BTreeSet<&u64> = reason.messages().iter().chain(&named).collect();
     let deliveries: Vec<NetEvent> = (run.journal.all())
         .filter(|it| it.kind == EventKind::Recv && cited.contains(&it.id))
@@ -59,7 +59,7 @@ fn nearest<'a>(run: &'a Run, reason: &Reason) -> Vec<(&'a ErrorEvent, Option<Sub
         })
         .collect();
     errors.sort_by_key(|(event, delivery)| {
-        let is_named: Option<bool> = delivery.map(|it| named.contains(&it.id));
+        let is_named = delivery.map(|it| named.contains(&it.id));
         Reverse((is_named, reason.nodes().contains(&event.node)))
     });
     let mut kinds = BTreeSet::new();

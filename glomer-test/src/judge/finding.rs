@@ -197,7 +197,7 @@ impl Finding {
 
     /// Returns the identity. With a place, no words count.
     pub fn identity(&self) -> Identity {
-        let what: String = self.place().unwrap_or(self.name()).to_owned();
+        let what = self.place().unwrap_or(self.name()).to_owned();
         Identity {
             kind: self.kind(),
             what,

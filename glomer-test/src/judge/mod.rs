@@ -68,8 +68,8 @@ enum Weight {
 /// Decides the verdict of a run from the kinds of its findings.
 pub fn judge(findings: &[Kind], answers: &Answers, rules: Rules) -> Judgement {
     let has = |kinds: fn(Kind) -> bool| findings.iter().any(|it| kinds(*it));
-    let ended_early: bool = has(Kind::ends_the_run);
-    let is_stuck: bool = has(|kind| kind == Kind::Stuck);
+    let ended_early = has(Kind::ends_the_run);
+    let is_stuck = has(|kind| kind == Kind::Stuck);
     let kind = |index: usize| findings[index];
     let weight = |index: usize| {
         if ended_early && may_follow_from_early_end(kind(index), answers) {
@@ -85,15 +85,15 @@ pub fn judge(findings: &[Kind], answers: &Answers, rules: Rules) -> Judgement {
     };
 
     let worst = ranked.iter().map(|index| weight(*index)).max();
-    let worst: Weight = worst.unwrap_or(Weight::Nothing);
+    let worst = worst.unwrap_or(Weight::Nothing);
     let validity = match worst {
         Weight::Nothing | Weight::Caveat => Validity::True,
         Weight::Inconclusive | Weight::Unknown => Validity::Unknown,
         Weight::Invalid => Validity::False,
     };
-    let is_cut_short: bool = has(|kind| matches!(kind, Kind::CutShort | Kind::RefusedStart));
+    let is_cut_short = has(|kind| matches!(kind, Kind::CutShort | Kind::RefusedStart));
     let is_wrong = |index: usize| weight(index) == Weight::Invalid && kind(index) <= Kind::Stuck;
-    let shows_a_mistake: bool = ranked.iter().any(|index| is_wrong(*index));
+    let shows_a_mistake = ranked.iter().any(|index| is_wrong(*index));
     let is_reason = |index: usize| match kind(index) {
         Kind::NodeError => weight(index) > Weight::Nothing,
         // A run with a mistake does show something. Shrinking removes operations on purpose.
@@ -113,7 +113,7 @@ pub fn judge(findings: &[Kind], answers: &Answers, rules: Rules) -> Judgement {
     failures.extend(select(&|index| {
         weight(index) == worst && reasons.contains(&index) && !kind(index).ends_the_run()
     }));
-    let is_tolerated: bool = rules.tolerates_unknown
+    let is_tolerated = rules.tolerates_unknown
         && worst == Weight::Unknown
         && reasons
             .iter()
@@ -142,7 +142,7 @@ fn may_follow_from_early_end(kind: Kind, answers: &Answers) -> bool {
 }
 
 fn weigh(kind: Kind, answers: &Answers, rules: Rules, is_stuck: bool) -> Weight {
-    let is_alone: bool = rules.role == Role::Alone;
+    let is_alone = rules.role == Role::Alone;
     let shows_nothing: Weight = match rules.role {
         Role::Replay if passes_as_replay(answers, rules, is_stuck) => Weight::Caveat,
         _ => Weight::Inconclusive,
@@ -188,8 +188,8 @@ fn is_hopeless(answers: &Answers, rules: Rules) -> bool {
 
 /// Returns whether a replay that shows nothing passes, as a smallest run must once its failure is gone.
 fn passes_as_replay(answers: &Answers, rules: Rules, is_stuck: bool) -> bool {
-    let is_small: bool = rules.is_shrunk || answers.operations <= SMALL;
-    let is_mute: bool = !answers.has_answer
+    let is_small = rules.is_shrunk || answers.operations <= SMALL;
+    let is_mute = !answers.has_answer
         && (is_stuck || !answers.has_faults && answers.missing > Some(Missing::Refused));
     match answers.probes {
         _ if answers.lacks_final => false,

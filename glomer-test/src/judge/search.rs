@@ -89,7 +89,7 @@ impl Tally {
     /// Decides the verdict of the search. `unreached` has the cases that it had to reach, and did not.
     pub(crate) fn judge(&self, unreached: Vec<String>) -> (Ending, Option<Shortfall>) {
         let has = |ending: Ending| self.endings[ending as usize] > 0;
-        let worst: Ending = self.worst.unwrap_or(Ending::Valid);
+        let worst = self.worst.unwrap_or(Ending::Valid);
         let shortfall: Shortfall = match self.shows_too_little() {
             // Further runs could not have undone a broken promise.
             _ if self.is_interrupted && has(Ending::Invalid) => return (Ending::Invalid, None),
@@ -141,7 +141,7 @@ impl Tally {
 
     /// Returns a shortfall that the rules accept, so that it only gets a warning.
     pub(crate) fn tolerated(&self) -> Option<Shortfall> {
-        let is_accepted: bool =
+        let is_accepted =
             self.rules.tolerates_unknown || self.is_independent() && self.empty_baseline.is_none();
         self.shows_too_little().filter(|_| is_accepted)
     }

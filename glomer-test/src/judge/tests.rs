@@ -21,7 +21,7 @@ fn some(operations: u64, missing: impl Into<Option<Missing>>) -> Answers {
 
 /// Returns the answers of such a run in which nothing succeeded.
 fn none(operations: u64, missing: impl Into<Option<Missing>>) -> Answers {
-    let answers: Answers = some(operations, missing);
+    let answers = some(operations, missing);
     Answers {
         has_answer: answers.missing == Some(NoData),
         succeeded: [].into(),
@@ -68,7 +68,7 @@ fn judged(kinds: &[Kind], answers: &Answers, rules: Rules) -> Judgement {
 
 fn verdict(kinds: &[Kind], answers: &Answers, rules: Rules) -> &'static str {
     let judgement = judged(kinds, answers, rules);
-    let is_valid: bool = judgement.validity == Validity::True;
+    let is_valid = judgement.validity == Validity::True;
     assert_eq!(judgement.reasons.is_empty(), is_valid, "{kinds:?}");
     assert_eq!(judgement.failures.is_empty(), is_valid, "{kinds:?}");
     match judgement.ending {

@@ -22,7 +22,7 @@ impl<E> Applied<'_, E> {
     /// is wrong only if no answers explain it. So ask only about edits that conflict.
     pub fn saw(&self, other: &Self) -> bool {
         let (had, other) = (&self.update.after, other.update);
-        let is_possible: bool = had.known.has(other.index);
+        let is_possible = had.known.has(other.index);
         if is_possible && !(had.applied.has(other.index) && had.applied.has_all(&other.after.known))
         {
             return self

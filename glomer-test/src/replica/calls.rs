@@ -32,7 +32,7 @@ pub(super) enum Method {
 pub(super) fn lines(calls: &[Call]) -> Vec<String> {
     let mut numbers: BTreeMap<Variable, usize> = BTreeMap::new();
     let mut number = |variable: &Variable| {
-        let next: usize = numbers.len() + 1;
+        let next = numbers.len() + 1;
         *numbers.entry(*variable).or_insert(next)
     };
     let line = |call: &Call| {

@@ -138,8 +138,7 @@ impl Ledger {
                     .get(update)
                     .ok_or("no earlier call returns this update")?;
                 let applied: &Bits = &self.nodes[node].applied;
-                let takes_copy: bool =
-                    !update.is_edit() || order == Order::Any && update.node != *node;
+                let takes_copy = !update.is_edit() || order == Order::Any && update.node != *node;
                 if applied.has(update.index) && !takes_copy {
                     Err("the replica has this update, and gets no copy with its `ORDER`")
                 } else if update
@@ -157,7 +156,7 @@ impl Ledger {
 
     pub(super) fn note(&mut self, call: &Call) {
         let Call::At(node, method) = call else {
-            let known: Bits = self.known();
+            let known = self.known();
             return self
                 .nodes
                 .values_mut()
@@ -166,7 +165,7 @@ impl Ledger {
         if let Method::New { id } | Method::Load { id, .. } = method {
             self.ids.insert(*id, *node);
         }
-        let holdings: &mut Holdings = self.nodes.entry(*node).or_default();
+        let holdings = self.nodes.entry(*node).or_default();
         match *method {
             Method::New { .. } => *holdings = Holdings::default(),
             Method::Load { saved, .. } => holdings.clone_from(&self.bytes[&saved]),

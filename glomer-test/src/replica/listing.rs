@@ -32,14 +32,14 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
         }
         let failing = |calls: &[Call]| {
             let replicas = Self::after(calls);
-            let again: Failure = replicas.failure.clone()?;
+            let again = replicas.failure.clone()?;
             (again.kind == failure.kind).then_some((replicas, again))
         };
         let shorten =
             |(all, _): (Self, _)| failing(&shortest(all.calls, &|it| Some(failing(it)?.0.calls)));
         match failing(&self.calls).and_then(shorten) {
             Some((few, of_few)) => {
-                let mut advice: Vec<String> = few.advice(&of_few);
+                let mut advice = few.advice(&of_few);
                 // The page shows the run, in which another replica may have failed first.
                 if of_few.headline != failure.headline {
                     advice.push(format!("With all calls of the run, {}.", failure.headline));
@@ -52,7 +52,7 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
 
     /// Returns the lines of the calls, with the value after each edit and each read.
     fn commented(&self) -> Vec<String> {
-        let mut lines: Vec<String> = calls::lines(&self.calls);
+        let mut lines = calls::lines(&self.calls);
         for (place, call) in self.calls.iter().enumerate().take(COMMENTED) {
             // Reading may change a replica, so each value comes from replicas of its own.
             let (node, end) = match *call {
@@ -66,7 +66,7 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
                     .chain([&Call::At(node, Method::Value)]),
             );
             if let Some(value) = read.values.get(&node) {
-                let value: String = format!("{value:?}").replace(char::is_control, " ");
+                let value = format!("{value:?}").replace(char::is_control, " ");
                 lines[place] += &format!("  // {}", shortened(&value, VALUE));
             }
         }
@@ -94,7 +94,7 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
 
     /// Names the causes that would not be bugs of the library.
     fn advice(&self, failure: &Failure) -> Vec<String> {
-        let mut advice: Vec<String> = self.try_stricter_orders();
+        let mut advice = self.try_stricter_orders();
         if failure.kind == Kind::Apart {
             advice.push(
                 "Does `apply` ignore edits that it has, and `sync_reply` omit none?".to_owned(),
@@ -103,7 +103,7 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
             && failure.kind == Kind::Differs
             && update.contains("null")
         {
-            let update: String = shortened(update, VALUE);
+            let update = shortened(update, VALUE);
             advice.push(format!("The update travelled as the JSON {update}, which has null for NaN and for Some(None)."));
         }
         advice
@@ -121,7 +121,7 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
             ),
             (Order::Causal, "In causal order", Order::Causal),
         ] {
-            let calls: Vec<Call> = once_in_order(&self.calls, order);
+            let calls = once_in_order(&self.calls, order);
             if calls == last {
                 continue;
             }
@@ -149,7 +149,7 @@ pub(super) fn message(
     code: Vec<String>,
     advice: impl IntoIterator<Item = String>,
 ) -> String {
-    let mut lines: Vec<String> = compared("Value", &failure.values);
+    let mut lines = compared("Value", &failure.values);
     lines.extend(advice);
     let place: usize = if code.len() <= SCREEN { 0 } else { lines.len() };
     lines.splice(place..place, code);

@@ -214,7 +214,7 @@ pub fn replay<R: Replica<E>, E: DeserializeOwned>(calls: &str) {
     let mut replicas = Replicas::<R, E>::new();
     // A list has few values, so each can take longer than in a run.
     replicas.most_answers = 1 << 14;
-    let mut ends_with_check: bool = false;
+    let mut ends_with_check = false;
     let lines = calls.lines().map(str::trim);
     for (number, line) in (1..).zip(lines.filter(|it| !it.is_empty() && !it.starts_with("//"))) {
         let call =

@@ -110,7 +110,7 @@ impl<R: Replica<E>, E: DeserializeOwned + 'static> ReplicaNode<R, E> {
     pub(super) fn replica_edit(&mut self, cx: &Context, seed: u32, edit: String) -> bool {
         let (json, update) = (edit.into(), self.new_variable());
         self.call(Method::Edit { json, update });
-        let has_changed: bool = self.read_value();
+        let has_changed = self.read_value();
         // These calls fail if a method works only once the replica has data.
         if !self.offers.0 {
             self.save();
@@ -154,7 +154,7 @@ impl<R: Replica<E>, E: DeserializeOwned + 'static> ReplicaNode<R, E> {
     fn replica_updates(&mut self, cx: &Context, edits: Foreign<Vec<Edit>>) {
         for edit in edits.value {
             if R::ORDER == Order::Any || !self.applied.contains(&edit.name) {
-                let place: u64 = self.draw(&edit, cx.node_id()).next_u64();
+                let place = self.draw(&edit, cx.node_id()).next_u64();
                 self.held.insert((place, edit.name), edit);
             }
         }
@@ -169,7 +169,7 @@ impl<R: Replica<E>, E: DeserializeOwned + 'static> ReplicaNode<R, E> {
         self.apply_held(cx);
         for peer in cx.peers() {
             if !self.syncs {
-                let node: usize = number_of(cx.node_ids(), peer);
+                let node = number_of(cx.node_ids(), peer);
                 let count = (1..)
                     .take_while(|it| self.applied.contains(&(node, *it)))
                     .count();
@@ -190,7 +190,7 @@ impl<R: Replica<E>, E: DeserializeOwned + 'static> ReplicaNode<R, E> {
 
     #[handler("replica_sync", from = nodes)]
     fn replica_sync(&mut self, cx: &Context, request: Variable) {
-        let update: Variable = self.new_variable();
+        let update = self.new_variable();
         self.call(Method::SyncReply { request, update });
         cx.send(cx.sender(), ReplicaSynced { update });
     }
@@ -250,7 +250,7 @@ impl<R: Replica<E>, E: DeserializeOwned> ReplicaNode<R, E> {
 
     /// Calls an optional method, and returns the variable if it has bytes.
     fn bytes(&self, method: fn(Variable) -> Method) -> Option<Variable> {
-        let variable: Variable = self.new_variable();
+        let variable = self.new_variable();
         self.call(method(variable));
         self.replicas
             .borrow()
@@ -323,7 +323,7 @@ impl<R: Replica<E>, E: DeserializeOwned> ReplicaNode<R, E> {
                 Step::Synced(update) => updates.push(update),
             }
         }
-        let id: u64 = self.next_id();
+        let id = self.next_id();
         self.call(saved.map_or(Method::New { id }, |saved| Method::Load { id, saved }));
         for update in updates {
             self.call(Method::Apply { update });

@@ -112,8 +112,8 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
                 self.replace(node, R::load(id, saved));
             }
             Method::Edit { ref json, update } => {
-                let edit: E = read_edit(json).map_err(|it| Failure::new(Kind::Adapter, it))?;
-                let made: String = encode(&self.changed(node).edit(&edit))?;
+                let edit = read_edit(json).map_err(|it| Failure::new(Kind::Adapter, it))?;
+                let made = encode(&self.changed(node).edit(&edit))?;
                 self.updates.insert(update, made);
                 self.edits.push((
                     edit,
@@ -210,7 +210,7 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
 
     /// Fails if the adapter rejects a value, whatever its edits may have seen.
     fn check_value(&mut self, node: usize, value: &R::Value) -> Result<(), Failure> {
-        let known: Bits = self.ledger.nodes[&node].known.clone();
+        let known = self.ledger.nodes[&node].known.clone();
         if self.ask_adapter(&known, value, &RefCell::default()).is_ok() {
             return Ok(());
         }
@@ -260,8 +260,8 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
         if self.failure.is_some() {
             return;
         }
-        let apart: Option<Failure> = self.compare().err();
-        let can_sync: bool = self.ledger.updates.values().any(|it| !it.is_edit())
+        let apart = self.compare().err();
+        let can_sync = self.ledger.updates.values().any(|it| !it.is_edit())
             && self.ledger.allows(&Call::Converge, R::ORDER).is_ok();
         let is_rejected = |value: &Rc<R::Value>| {
             self.ask_adapter(&self.ledger.known(), value, &RefCell::default())
@@ -288,7 +288,7 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
                     let request = self.of_node[node]
                         .sync_request()
                         .ok_or_else(|| lacks("sync_request"))?;
-                    let reply: String = encode(&self.of_node[peer].sync_reply(&request))?;
+                    let reply = encode(&self.of_node[peer].sync_reply(&request))?;
                     self.changed(*node).apply(decode(&reply)?);
                     (request, reply).hash(&mut round);
                 }
@@ -335,7 +335,7 @@ fn lacks(method: &str) -> Failure {
 
 pub(super) fn read_edit<E: DeserializeOwned>(json: &str) -> Result<E, String> {
     serde_json::from_str(json).map_err(|error| {
-        let name: &str = std::any::type_name::<E>();
+        let name = std::any::type_name::<E>();
         format!("the edit {json} is not a `{name}`: {error}; let that type read this JSON")
     })
 }

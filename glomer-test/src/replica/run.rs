@@ -29,7 +29,7 @@ impl Test {
     /// with [`run_replicas_with`](Test::run_replicas_with).
     pub fn replicas() -> Test {
         let new = || Test::new(Edits::default());
-        let mut test: Test = new();
+        let mut test = new();
         test.defaults = new().nodes(3).time_limit(Duration::from_secs(10)).case;
         test
     }
@@ -91,10 +91,10 @@ impl Test {
         // The user's invariants come last, so that they never see a replica that has panicked.
         let of_user = std::mem::take(&mut self.invariants);
         // A schedule may bring the recovery time. `run_each` reports an invalid schedule.
-        let is_deadline: bool = self
+        let is_deadline = self
             .whole_case()
             .is_ok_and(|(case, _)| case.recovery_time.is_some());
-        let mut test: Test = self
+        let mut test = self
             .always(no_failure::<R, E>)
             .eventually(move |nodes| all_agree::<R, E>(nodes, is_deadline));
         test.invariants.extend(of_user);
@@ -109,7 +109,7 @@ fn to_json<E: PartialEq + Serialize + DeserializeOwned>(edit: &E) -> String {
             panic!("an edit cannot be written as JSON: {error}; change its type")
         })
     };
-    let json: String = write(edit);
+    let json = write(edit);
     assert!(
         serde_json::from_str(&json).is_ok_and(|read: E| read == *edit || write(&read) != json),
         "the edit {json} does not survive JSON, which loses NaN, infinity, `Some(None)` and skipped fields; change its type"
@@ -154,13 +154,13 @@ impl<R: Replica<E>, E: DeserializeOwned + 'static> Programs for Nodes<R, E> {
             }
             return;
         };
-        let message: String = replicas.explain(failure, shrinks);
+        let message = replicas.explain(failure, shrinks);
         if let (Some(problem), Some(turn), false) = (
             &mut run.problem,
             &mut run.violation,
             failure.kind == Kind::Apart,
         ) {
-            let place: String = failure.kind.place().to_owned();
+            let place = failure.kind.place().to_owned();
             problem.kind = ProblemKind::Invariant { message, place };
             (turn.explains_itself, turn.states) = (true, Vec::new());
             run.unsettled = None;

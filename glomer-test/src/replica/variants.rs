@@ -13,14 +13,14 @@ pub(super) fn shortest(
     mut calls: Vec<Call>,
     failing: &dyn Fn(&[Call]) -> Option<Vec<Call>>,
 ) -> Vec<Call> {
-    let mut budget: usize = MAX_CALLS;
+    let mut budget = MAX_CALLS;
     let mut without = |calls: &[Call], is_removed: &dyn Fn(usize) -> bool| {
         budget = budget.checked_sub(calls.len())?;
         let kept = (0..calls.len()).filter(|place| !is_removed(*place));
         failing(&Vec::from_iter(kept.map(|place| calls[place].clone())))
     };
     loop {
-        let before: usize = calls.len();
+        let before = calls.len();
         for size in (0..=before.ilog2()).rev().map(|power| 1 << power) {
             let mut start: usize = 0;
             while start < calls.len() {

@@ -39,7 +39,7 @@ impl Judged {
     ) -> Judged {
         let answers = Answers::of(run, plan, &checked.workload);
         let findings = checks::findings(run, plan, expected, checked, &answers);
-        let findings: Vec<Finding> = remarks.findings(findings);
+        let findings = remarks.findings(findings);
         let kinds: Vec<Kind> = findings.iter().map(Finding::kind).collect();
         Judged {
             judgement: judge(&kinds, &answers, rules),
@@ -80,7 +80,7 @@ impl Judged {
         } else {
             ""
         };
-        let cause: String = match latency.unwrap_or_default() + faults {
+        let cause = match latency.unwrap_or_default() + faults {
             cause if cause.is_empty() => " before the time limit".to_owned(),
             cause => cause,
         };
@@ -146,7 +146,7 @@ impl Judged {
             Kind::NodeError | Kind::UnusedOption => None,
             Kind::Stuck | Kind::Doubt | Kind::NoOperation => Some(finding.warning(run, plan)),
             _ => (self.judgement.validity == Validity::True).then(|| {
-                let what: String = finding.reason(run, plan).headline().to_owned();
+                let what = finding.reason(run, plan).headline().to_owned();
                 format!("{what}; in a replay, that can happen to correct nodes")
             }),
         });

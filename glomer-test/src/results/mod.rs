@@ -185,8 +185,8 @@ impl Results {
             None => checked.warnings().map(str::to_owned).collect(),
         };
         let warnings = of_run.chain(of_checkers).chain(judged.warnings(run, plan));
-        let validity: Validity = judged.judgement.validity;
-        let hides: bool = expected.stale_reads_may_hide && validity == Validity::True;
+        let validity = judged.judgement.validity;
+        let hides = expected.stale_reads_may_hide && validity == Validity::True;
         Results {
             warnings: warnings.collect(),
             checked,

@@ -49,7 +49,7 @@ impl Remarks {
 
     /// Returns today's results with the stored words and figures. The verdict stays.
     pub(crate) fn results(&self, mut results: Results, is_of_command: bool) -> Results {
-        let mut new: Vec<String> = std::mem::replace(&mut results.warnings, self.warnings.clone());
+        let mut new = std::mem::replace(&mut results.warnings, self.warnings.clone());
         if let Some(verdict) = &self.verdict {
             results.why = Explanation::of_history([("workload", verdict)]);
             results.map = self.results.clone();
@@ -65,7 +65,7 @@ impl Remarks {
                 results.map.insert(key, figures.clone());
             }
         }
-        let today: String = results.validity.to_string();
+        let today = results.validity.to_string();
         if let Some((then, reason)) = self.earlier.as_ref().filter(|(then, _)| *then != today) {
             let reason = reason
                 .as_ref()

@@ -92,7 +92,7 @@ impl Tested {
                 .chain(&remarks.notes)
                 .cloned(),
         );
-        let mut results: Results = remarks.results(results, !case.program.is_empty());
+        let mut results = remarks.results(results, !case.program.is_empty());
         if run.explains_itself() {
             results.why.keep_first_whole();
         }
@@ -222,7 +222,7 @@ impl Tested {
     /// checker could examine, or without clients a state.
     pub(crate) fn examined_something(&self) -> bool {
         let answers = &self.judged.answers;
-        let is_decided: bool = self.results.checked.workload.validity() == Validity::True
+        let is_decided = self.results.checked.workload.validity() == Validity::True
             || answers.lack == Some(Lack::Dependencies);
         match answers.operations {
             _ if self.judged.judgement.inconclusive.is_some() => false,
@@ -243,7 +243,7 @@ impl Tested {
             (Kind::NodeError, Some(first)) => {
                 let is_alone = errors.causes.iter().all(|cause| cause.node == first.node);
                 let who: &str = if is_alone { &first.node } else { "nodes" };
-                let count: String = counted(errors.total() as usize, "error");
+                let count = counted(errors.total() as usize, "error");
                 format!("{who} reported {count}")
             }
             _ => finding.reason(&self.run, &self.plan).headline().to_owned(),

@@ -85,7 +85,7 @@ pub fn between_logs(
 ) -> Option<String> {
     nodes.iter().find_map(|node| {
         let logs = [first, second].map(|logs| fs::read(node.file(logs, "log")).unwrap_or_default());
-        let common: usize = logs[0].len().min(logs[1].len());
+        let common = logs[0].len().min(logs[1].len());
         let [first, second] = logs.map(|mut bytes| {
             if are_cut {
                 bytes.truncate(common);

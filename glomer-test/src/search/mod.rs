@@ -120,8 +120,8 @@ impl Search<'_> {
         let run = |thread: usize, place: u64| -> io::Result<Option<Step>> {
             let turn = open.guard(place);
             let (case, plan) = inputs(place).map_err(io::Error::other)?;
-            let mut tested: Tested = self.nodes.run(case, plan, Purpose::Search(thread))?;
-            let is_interrupted: bool = tested
+            let mut tested = self.nodes.run(case, plan, Purpose::Search(thread))?;
+            let is_interrupted = tested
                 .run
                 .problem
                 .as_ref()
@@ -130,7 +130,7 @@ impl Search<'_> {
             if is_interrupted && self.note_interruption() && self.threads != Threads::This {
                 return Ok(None);
             }
-            let is_last: bool = tested.has_failed()
+            let is_last = tested.has_failed()
                 && (self.ends_at_failure || tested.fails_with_any_seed())
                 || locked(&observer).ends_with(&tested);
             if !is_last {
@@ -168,7 +168,7 @@ impl Search<'_> {
 
     /// Returns whether the user wants to stop, and notes that the search then lacks runs.
     fn note_interruption(&self) -> bool {
-        let is_interrupted: bool = self.nodes.is_interrupted();
+        let is_interrupted = self.nodes.is_interrupted();
         if is_interrupted {
             self.summary().tally.is_interrupted = true;
         }

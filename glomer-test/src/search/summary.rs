@@ -182,7 +182,7 @@ impl Summary {
         let Some(failure) = tested.identity().filter(|_| tested.has_failed()) else {
             return 0;
         };
-        let alike: &mut Repeated = self.failures.entry(failure).or_default();
+        let alike = self.failures.entry(failure).or_default();
         alike.add(seed, tested.main_failure());
         alike.runs
     }
@@ -316,14 +316,14 @@ impl Summary {
         let names: Vec<String> = needless.map(|it| format!("`{}`", it.name)).collect();
         let names: Vec<&str> = names.iter().map(String::as_str).collect();
         (!names.is_empty()).then(|| {
-            let names: String = listed(&names);
+            let names = listed(&names);
             format!("the nodes sent each other no message, so {names} had no effect")
         })
     }
 
     fn is_needless(&self, fault: &FaultUse) -> bool {
         // Who aims a fault at a node or at a type of messages expects messages.
-        let is_aimed: bool = fault.is_aimed || fault.awaits == Some(Awaited::OneMessage);
+        let is_aimed = fault.is_aimed || fault.awaits == Some(Awaited::OneMessage);
         !self.nodes_talked && !fault.struck && fault.awaits_messages() && !is_aimed
     }
 
@@ -344,7 +344,7 @@ impl Summary {
     /// set has done its job if one of its faults struck.
     fn idle_faults(&self) -> impl Iterator<Item = &FaultUse> {
         let is_of_set = |fault: &FaultUse| self.of_set.contains(&fault.name);
-        let set_struck: bool = self.faults.values().any(|it| it.struck && is_of_set(it));
+        let set_struck = self.faults.values().any(|it| it.struck && is_of_set(it));
         let is_asked_for = move |fault: &&FaultUse| {
             (self.role != Role::Replay || fault.began.is_none())
                 && !(set_struck && is_of_set(fault))
@@ -424,7 +424,7 @@ impl Summary {
     pub fn caveat(&self) -> Option<String> {
         // No other doubt may hide a stuck node.
         let stuck = self.caveats.iter().filter(|(it, _)| it.kind == Kind::Stuck);
-        let stuck: Option<&Repeated> = stuck.map(|(_, it)| it).min_by_key(|it| it.seed);
+        let stuck = stuck.map(|(_, it)| it).min_by_key(|it| it.seed);
         if stuck.is_none() && self.many_inconclusive().is_some() {
             return Some(format!(
                 "{} of {} runs showed nothing",

@@ -56,7 +56,7 @@ impl SavingChange {
 
     /// Adds the change to the explanation of a run. For a run of the command, names the option that tries it.
     pub(crate) fn explain(&self, why: &mut Explanation, is_of_command: bool) {
-        let mut sentence: String = self.sentence.clone();
+        let mut sentence = self.sentence.clone();
         if is_of_command {
             sentence += &format!(" Try it: --what-if {}", quoted(&self.change.to_string()));
         }

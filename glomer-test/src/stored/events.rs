@@ -277,7 +277,7 @@ impl Reader<'_> {
             }
         }
         self.finish_node()?;
-        let journal: Journal = self.loader.finish()?;
+        let journal = self.loader.finish()?;
         Ok(Events {
             journal,
             has_causes,

@@ -10,7 +10,6 @@ use std::time::Duration;
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::internal::counted;
-use glomer_engine::faults::plan::Plan;
 use glomer_engine::faults::schedule::{NamedEffect, PlannedFault, Schedule};
 use glomer_engine::faults::{ChangedFate, Fault, Kill, MessageChange};
 use glomer_engine::internal::engine::journal::EventKind;
@@ -144,7 +143,7 @@ impl Test {
         seed: u64,
         deviations: usize,
     ) -> Result<Tests, String> {
-        let mut warnings: Vec<String> = self.unused_settings();
+        let mut warnings = self.unused_settings();
         (case.nemesis, case.swarm) = (None, false);
         // The few operations need not include all functions, as in a replay.
         case.rules.role = Role::Replay;
@@ -153,8 +152,8 @@ impl Test {
         case.concurrency = case
             .concurrency
             .or(Concurrency::fewest(&case.plan(&self.workload, seed)?, 1));
-        let plan: Plan = case.plan(&self.workload, seed)?;
-        let first: Tested = nodes.judged(case.clone(), plan.clone(), None);
+        let plan = case.plan(&self.workload, seed)?;
+        let first = nodes.judged(case.clone(), plan.clone(), None);
         let choices = first.run.choices.iter();
         let drawn = choices.filter(|(name, _)| !plan.setting.choices.contains_key(*name));
         warnings.extend(drawn.map(|(name, chosen)| {
@@ -192,11 +191,11 @@ impl Test {
             }
             level = next.lists.into_values().flatten().collect();
         }
-        let mut summary: Summary = search.summary().clone();
+        let mut summary = search.summary().clone();
         summary.tally.empty_baseline = (!first.examined_something()).then_some(seed);
         // As a run of a search, the run without deviations explains what it lacks.
         case.rules.role = Role::Search;
-        let mut tests: Tests = self.conclude(nodes, summary, last, |_| Ok((case, plan)))?;
+        let mut tests = self.conclude(nodes, summary, last, |_| Ok((case, plan)))?;
         tests.coverage = Some(coverage(deviations, requests));
         tests.warnings.splice(0..0, warnings);
         Ok(tests)

@@ -74,8 +74,8 @@ impl Nodes for InProcess<'_> {
         }
         // Invariants may count the runs that they see.
         let again = || self.record(&tested.case, &tested.plan, &[], None).0;
-        let second: Run = again();
-        let mut difference: Option<String> = difference::between(&tested.run, &second);
+        let second = again();
+        let mut difference = difference::between(&tested.run, &second);
         // Each hash table of an invariant changes the keys of the tables that nodes create later.
         if difference.is_some()
             && cfg!(feature = "seeded-hashes")
@@ -90,7 +90,7 @@ impl Nodes for InProcess<'_> {
     }
 
     fn limits(&self) -> Option<Limits> {
-        let is_off: bool = matches!(
+        let is_off = matches!(
             env::var(SHRINK_VARIABLE).as_deref(),
             Ok("0" | "false" | "no" | "off")
         );
@@ -170,8 +170,8 @@ impl InProcess<'_> {
             ));
         }
         if tested.run.entries().ne(again.entries()) {
-            let difference: String = difference::between(&tested.run, &again).unwrap_or_default();
-            let why: String = format!(
+            let difference = difference::between(&tested.run, &again).unwrap_or_default();
+            let why = format!(
                 "a second run with this seed had a different history, so the nodes are not deterministic; \
                  {CAUSES}. {difference}"
             );
@@ -191,7 +191,7 @@ impl InProcess<'_> {
     /// Applies the checks of [`Test::judge`], which see the run with the verdict of all other checks.
     fn apply_checks(&self, mut tested: Tested) -> Tested {
         let run = &mut tested.run;
-        let before_cut: usize = run.history.0.len();
+        let before_cut = run.history.0.len();
         if tested.plan.setting.requires_progress {
             run.history.0.append(&mut run.epilogue.history.0);
         }

@@ -176,7 +176,7 @@ impl Tests {
         }
         let _ = write!(end, "To repeat this run: {}", command_for(tested.seed));
         if shown.run.explains_itself() {
-            let room: usize = screen.room(&[&text, &end]).max(WHOLE_REASONS);
+            let room = screen.room(&[&text, &end]).max(WHOLE_REASONS);
             return text + &screen.cut(&reasons(shown), room) + &end;
         }
         let way_to_all = match (&self.shrunk, screen.is_endless) {

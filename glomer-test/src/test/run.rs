@@ -53,13 +53,13 @@ impl Test {
     #[track_caller]
     fn run_all<'a>(&'a self, programs: NewPrograms<'a>) -> Result<Tests, String> {
         let (mut case, of_schedule) = self.whole_case()?;
-        let plan: Plan = case.plan(&self.workload, 0)?;
-        let mut warnings: Vec<String> = Program::stateless_functions(
+        let plan = case.plan(&self.workload, 0)?;
+        let mut warnings = Program::stateless_functions(
             (0..plan.setting.nodes.len()).map(|node| programs().of_node(node)),
         );
         warnings.extend(self.case.ignored(&plan, Style::Calls));
         warnings.extend(of_schedule.into_iter().chain(self.replaced.clone()));
-        let changes: Vec<MessageChange> = MessageChange::of_test(&plan.setting.nodes);
+        let changes = MessageChange::of_test(&plan.setting.nodes);
         if let Some(schedule) = &mut case.schedule {
             *schedule = Arc::new(
                 changes
@@ -94,7 +94,7 @@ impl Test {
     /// Returns the case with the settings of its schedule and with the defaults of a test, and the warnings about
     /// that schedule.
     pub(crate) fn whole_case(&self) -> Result<(Case, Vec<String>), String> {
-        let mut case: Case = self.case.clone().or(self.defaults.clone());
+        let mut case = self.case.clone().or(self.defaults.clone());
         let mut warnings: Vec<String> = Vec::new();
         if let Some(schedule) = &self.case.schedule {
             let (recorded, plan) = (
@@ -110,7 +110,7 @@ impl Test {
                 (chosen, None) => ("GLOMER_SEED", chosen.is_none_or(|it| it == schedule.seed)),
             };
             if !has_seed {
-                let seed: u64 = schedule.seed;
+                let seed = schedule.seed;
                 warnings.push(format!("{source} replaces the seed {seed} of the schedule, so its failure may not recur"));
             }
         }
@@ -122,7 +122,7 @@ impl Test {
     /// Runs seeds until one fails.
     #[track_caller]
     fn search(&self, nodes: &InProcess<'_>, case: &Case, seeds: Vec<u64>) -> Result<Tests, String> {
-        let chosen: Option<u64> = chosen_seed();
+        let chosen = chosen_seed();
         let others = seeds.into_iter().filter(|seed| Some(*seed) != chosen);
         let seeds: Vec<u64> = chosen.into_iter().chain(others).collect();
         let search = Search {
@@ -145,8 +145,8 @@ impl Test {
         let last = search
             .run(places, &inputs, &mut ())
             .map_err(|error| error.to_string())?;
-        let summary: Summary = search.summary().clone();
-        let mut tests: Tests = self.conclude(nodes, summary, last, |seed| {
+        let summary = search.summary().clone();
+        let mut tests = self.conclude(nodes, summary, last, |seed| {
             case.of_seed(&self.workload, seed)
         })?;
         if let Some(seed) = chosen.filter(|_| tests.summary.total() > 1) {

@@ -98,7 +98,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         )));
     }
     let (workload, recorded) = settings::of_run(dir, &schedule, workloads)?;
-    let was_virtual: bool = recorded.is_virtual();
+    let was_virtual = recorded.is_virtual();
     // The schedule has the changes to messages.
     let mut case = Case {
         clock: Some(ClockKind::Virtual),
@@ -156,7 +156,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         ..Job::new(workload, case, NodeKind::Processes(&launch), output)
     };
     let (case, plan) = job.input(schedule.seed).map_err(io::Error::other)?;
-    let tested: Tested = job.run(case, plan, Purpose::Search(0))?;
+    let tested = job.run(case, plan, Purpose::Search(0))?;
     job.progress.clear();
     if job.is_interrupted() {
         return Err(io::Error::other("interrupted; the folder stays as it is"));
@@ -194,10 +194,10 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
             job.command(&tested, dir)
         )));
     }
-    let tested: Tested = job.repeat(tested, 0);
+    let tested = job.repeat(tested, 0);
     let smallest = shrink(&job, &tested, dir);
     job.progress.clear();
-    let smallest: Option<String> = smallest?;
+    let smallest = smallest?;
     print(smallest.as_deref().unwrap_or(
         "Not shrunk: the search was interrupted, or the failure does not depend on the schedule.",
     ))?;
@@ -222,11 +222,11 @@ fn shrink(job: &Job<'_>, whole: &Tested, dir: &Path) -> io::Result<Option<String
         _ => None,
     };
     let found = replays.smallest()?;
-    let reached: &Schedule = found
+    let reached = found
         .as_ref()
         .map_or(&whole.run.schedule, |it| &it.schedule);
     // Of two equal runs, the new one has the better page, unless its search was interrupted.
-    let wins_tie: bool = is_nested || job.is_interrupted();
+    let wins_tie = is_nested || job.is_interrupted();
     match earlier.filter(|it| parts(it) < parts(reached) || parts(it) == parts(reached) && wins_tie)
     {
         None => {
@@ -255,7 +255,7 @@ fn shrink(job: &Job<'_>, whole: &Tested, dir: &Path) -> io::Result<Option<String
 /// Renames the folder of the smallest run, in which the user may have edited or added files. Returns its new path.
 fn set_aside(dir: &Path) -> io::Result<PathBuf> {
     let mut names = (1..u64::MAX).map(|number| dir.join(format!("{SMALLEST}-{number}")));
-    let free: PathBuf = names
+    let free = names
         .find(|it| it.symlink_metadata().is_err())
         .expect("a name is free");
     std::fs::rename(dir.join(SMALLEST), &free).map_err(folder::named(&free))?;

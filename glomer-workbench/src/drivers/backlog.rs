@@ -9,7 +9,7 @@ pub(super) fn check(
     own: usize,
     all: impl ExactSizeIterator<Item = usize>,
 ) -> Option<ProblemKind> {
-    let limit: usize = memory_limit(all.len());
+    let limit = memory_limit(all.len());
     (own > PER_NODE && all.sum::<usize>() > limit).then(|| {
         let headline = format!(
             "unread input and unfinished lines exceed their limit of {} MiB, with {own} bytes of {node}; \

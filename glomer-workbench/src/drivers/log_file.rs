@@ -71,9 +71,9 @@ impl LogFile {
     /// Returns up to `most` bytes from a position on, and moves the position to their end. Skips all up to the last cut,
     /// and then also returns `true`.
     pub(super) fn read_on(&self, position: &mut u64, most: u64) -> io::Result<(Vec<u8>, bool)> {
-        let has_gap: bool = *position < self.tail_position;
+        let has_gap = *position < self.tail_position;
         *position = self.tail_position.max(*position);
-        let bytes: Vec<u8> = self.read(self.offset(*position), most)?;
+        let bytes = self.read(self.offset(*position), most)?;
         *position += bytes.len() as u64;
         Ok((bytes, has_gap))
     }
@@ -89,25 +89,25 @@ impl LogFile {
     pub(super) fn cut(&mut self) -> io::Result<()> {
         let (length, quarter) = (self.length()?, self.limit / 4);
         if self.missing() == 0 {
-            let last: Vec<u8> = self.read(quarter - LINE, LINE)?;
+            let last = self.read(quarter - LINE, LINE)?;
             self.head =
                 memrchr(b'\n', &last).map_or(quarter, |end| quarter - LINE + end as u64 + 1);
             (self.tail_position, self.tail_offset) = (self.head, self.head);
         }
-        let start: u64 = length.saturating_sub(quarter);
+        let start = length.saturating_sub(quarter);
         if start <= self.tail_offset {
             return Ok(());
         }
-        let start: u64 = start + memchr(b'\n', &self.read(start - 1, LINE)?).unwrap_or(0) as u64;
+        let start = start + memchr(b'\n', &self.read(start - 1, LINE)?).unwrap_or(0) as u64;
         self.spare_reports(start)?;
         self.tail_position += start - self.tail_offset;
-        let note: String = format!(
+        let note = format!(
             "\nglomer: {} bytes are cut here, except for their first errors and warnings, because the \
              log exceeds {} bytes\n",
             self.missing(),
             self.limit
         );
-        let mut rest: Vec<u8> = [&self.spared.concat(), note.as_bytes()].concat();
+        let mut rest = [&self.spared.concat(), note.as_bytes()].concat();
         self.tail_offset = self.head + rest.len() as u64;
         rest.extend(self.read(start, quarter)?);
         self.file.write_all_at(&rest, self.head)?;
@@ -117,15 +117,15 @@ impl LogFile {
     /// Collects the errors and warnings that begin between the last cut and this offset.
     fn spare_reports(&mut self, end: u64) -> io::Result<()> {
         for from in (self.tail_offset..end).step_by(PIECE as usize) {
-            let length: u64 = PIECE.min(end - from);
-            let piece: Vec<u8> = self.read(from - 1, length + LINE)?;
+            let length = PIECE.min(end - from);
+            let piece = self.read(from - 1, length + LINE)?;
             for (report, spared) in REPORTS.iter().zip(&mut self.spared) {
                 for start in memmem::find_iter(&piece, report) {
                     if start as u64 >= length || spared.len() as u64 > self.limit / 16 {
                         break;
                     }
                     let line: &[u8] = &piece[start..piece.len().min(start + LINE as usize)];
-                    let end: usize = memchr(b'\n', &line[1..]).map_or(line.len(), |end| end + 1);
+                    let end = memchr(b'\n', &line[1..]).map_or(line.len(), |end| end + 1);
                     spared.extend_from_slice(&line[..end]);
                 }
             }
@@ -155,7 +155,7 @@ mod tests {
             node.write_all(some.concat().as_bytes()).unwrap();
             log.cut().unwrap();
         }
-        let written: u64 = log.written().unwrap();
+        let written = log.written().unwrap();
         assert_eq!(written, lines.concat().len() as u64);
         let last = log.read_on(&mut (written - 6), 9).unwrap();
         assert_eq!(last, (b"99999\n".to_vec(), false));
@@ -165,7 +165,7 @@ mod tests {
 
     #[test]
     fn a_cut_log_has_its_ends_and_its_errors_whenever_it_was_cut() {
-        let log: String = cut_log(100_000);
+        let log = cut_log(100_000);
         assert!(log.len() as u64 <= LIMIT);
         assert!(log.starts_with("line 0\n") && log.ends_with("line 99999\n"));
         assert_eq!(log.matches("\nglomer error: ").count(), 100);

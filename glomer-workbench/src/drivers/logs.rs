@@ -94,7 +94,7 @@ impl NodeLogs {
     /// Notes the time if the log of a node has grown. Then returns the position of its end.
     pub(super) fn mark(&mut self, node: usize, now: Duration) -> Option<u64> {
         let NodeLog { file, marks, .. } = &mut self.logs[node];
-        let length: u64 = file.as_ref()?.written().ok()?;
+        let length = file.as_ref()?.written().ok()?;
         let before = marks.last().map_or(0, |(_, length)| *length);
         if length > before && marks.len() < MAX_MARKS {
             marks.push((now, length));

@@ -264,7 +264,7 @@ impl ProcessDriver<'_> {
         let Some(process) = &mut self.processes[node] else {
             return;
         };
-        let waiting: usize = process.waiting_input();
+        let waiting = process.waiting_input();
         if waiting > UNREAD_LIMIT {
             return self.engine.not_reading(node, waiting);
         }

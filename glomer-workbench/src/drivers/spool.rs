@@ -36,7 +36,7 @@ pub(super) struct Spool {
 impl Spool {
     /// Creates a spool that writes to this folder what exceeds the limits of the plan.
     pub(super) fn new(folder: &Path, plan: &Plan) -> Spool {
-        let minutes: u64 = plan.time_limit.as_secs().div_ceil(60).max(1);
+        let minutes = plan.time_limit.as_secs().div_ceil(60).max(1);
         Spool {
             room: minutes.saturating_mul(memory_limit(plan.setting.nodes.len()) as u64),
             folder: folder.to_owned(),
@@ -78,10 +78,10 @@ impl Spool {
             self.messages = Some(file);
             added.map(|()| bytes)
         });
-        let room: u64 = self
+        let room = self
             .room
             .saturating_add(PER_ENTRY * engine.recorded().len() as u64);
-        let limit: u64 = room.min(self.journal_limits.file);
+        let limit = room.min(self.journal_limits.file);
         match written {
             Ok(bytes) if bytes < limit => {}
             Ok(_) => {

@@ -16,7 +16,7 @@ impl ClientNames {
     /// `operations` has the order of the invocations.
     pub(super) fn of(operations: &[Pair<'_>], journal: &Journal) -> ClientNames {
         let senders = journal.all().filter_map(|event| {
-            let index: usize = journal.operation_of(event.id)?;
+            let index = journal.operation_of(event.id)?;
             let place = operations.binary_search_by_key(&index, |it| it.invocation.index);
             Some((
                 operations[place.ok()?].invocation.process,

@@ -59,7 +59,7 @@ pub fn write(dir: &Path, run: &ReportInput<'_>) -> io::Result<()> {
 pub fn write_within(most_messages: u64, dir: &Path, run: &ReportInput<'_>) -> io::Result<()> {
     let (faults, failed) = (run.journal.faults(), run.failed.as_ref());
     let mut operations = operations::operations(run.history);
-    let cut: usize = operations.len();
+    let cut = operations.len();
     operations.extend(operations::operations(run.probes));
     // The plots end a little after the last operation.
     let end = run.history.0.last().map_or(0, |op| op.time);

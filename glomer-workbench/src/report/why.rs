@@ -95,7 +95,7 @@ fn evidence(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
     for fault in shown.faults {
         *faults.entry(&fault.kind).or_default() += 1;
     }
-    let sent: u64 = run.journal.clients().sent + run.journal.servers().sent;
+    let sent = run.journal.clients().sent + run.journal.servers().sent;
     html! {
         ul.examined {
             @for (f, (ok, all)) in functions.iter().take(MAX_KINDS) { li { (printable(f)) ": " (count(*ok)) " of " (count(*all)) " succeeded" } }

@@ -131,7 +131,7 @@ pub(super) fn search(space: &mut dyn Steps, calls: &[Call], steps: &mut usize) -
 impl Deep<'_> {
     fn run(&mut self, steps: &mut usize) -> Option<Found> {
         let mut seen: FxHashSet<u128> = FxHashSet::default();
-        let mut deepest: Option<(usize, Ending)> = None;
+        let mut deepest = None;
         loop {
             self.take_reads(steps);
             if self.returned == self.returns.len() {

@@ -133,12 +133,12 @@ fn with_reads<Txn>(
     history: &TypedHistory<Txn, Txn>,
     reads: impl Fn(&Txn) -> bool,
 ) -> Verdict {
-    let has_read: bool = history.iter().any(|it| it.output().is_some_and(&reads));
+    let has_read = history.iter().any(|it| it.output().is_some_and(&reads));
     if verdict.validity() != Validity::True || has_read {
         return verdict;
     }
     let reading = || history.iter().filter(|it| reads(&it.op));
-    let succeeded: usize = reading().filter(|it| it.output().is_some()).count();
+    let succeeded = reading().filter(|it| it.output().is_some()).count();
     match (reading().count(), succeeded) {
         (0, _) => verdict,
         (count, 0) => Verdict::inconclusive(format!(

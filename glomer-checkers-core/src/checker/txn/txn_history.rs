@@ -257,7 +257,7 @@ impl<'a> TxnHistory<'a> {
     /// (`assert-type-sanity`), or a value that was read and that several transactions wrote to the
     /// same key (`wr-graph`).
     pub(super) fn confused_registers(&self) -> Option<String> {
-        let mut first: Option<&Edn> = None;
+        let mut first = None;
         for Mop { key, .. } in self.entries.iter().flat_map(|entry| &entry.mops) {
             let known = *first.get_or_insert(key);
             if std::mem::discriminant(known) != std::mem::discriminant(key) {

@@ -654,7 +654,7 @@ impl<'a> Mapping<'a> {
         };
         // Starts and ends may be dates in different units.
         let own = |column: &Column| date_unit(&[&column.times]);
-        let are_dates: bool = moments.iter().all(|(_, column)| own(column).is_some());
+        let are_dates = moments.iter().all(|(_, column)| own(column).is_some());
         let mut units = Vec::new();
         for &(field, column) in &moments {
             if let Some((least, greatest)) = column.times.mixed_dates() {

@@ -12,7 +12,6 @@ use nix::unistd::Pid;
 use super::alarms::encode_timer;
 use super::timerfd::FileTimer;
 use super::{Answer, Call};
-use crate::tracer::arch::Registers;
 use crate::tracer::signals::Signals;
 use crate::tracer::stops::{self, Stop};
 use crate::tracer::tasks::{For, Resume, State};
@@ -184,7 +183,7 @@ impl Tracer {
         ) {
             memory::write(pid, at, &memory::time((until - self.now).max(0), unit))?;
         }
-        let mut registers: Registers = wait.registers;
+        let mut registers = wait.registers;
         registers.interrupt();
         registers.set(tid)?;
         task.ended = Some(registers);

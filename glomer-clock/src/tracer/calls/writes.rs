@@ -27,7 +27,7 @@ impl Tracer {
         {
             // Earlier writes come first.
             self.output.take()?;
-            let before: usize = self.output.bytes.len();
+            let before = self.output.bytes.len();
             if copy(pid, &registers, &mut self.output).is_some() {
                 registers.answer((self.output.bytes.len() - before) as i64);
                 ignore_killed(registers.set(tid))?;

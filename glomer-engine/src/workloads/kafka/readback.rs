@@ -50,7 +50,7 @@ impl Readback<Op, Output> for LogReads {
         let reader: &mut Reader = &mut self.threads[thread];
         match (&operation.op, &operation.outcome) {
             (Op::Send(_), Outcome::Ok(output)) => {
-                let sent: Offsets = sent_offset(&output.value);
+                let sent = sent_offset(&output.value);
                 merge(&mut self.highest, &sent);
                 if stage == Stage::Probe {
                     reader.assigned.clear();
@@ -89,7 +89,7 @@ impl Readback<Op, Output> for LogReads {
 
     fn unseen(&self, thread: usize) -> Option<(Op, Unseen)> {
         let reader: &Reader = &self.threads[thread];
-        let mut lacking: Vec<(u64, i64, i64)> = self.lacking(reader);
+        let mut lacking = self.lacking(reader);
         let must_list = |reader: &Reader| reader.probed.is_some() && !reader.has_listed;
         let counts = lacking
             .iter()
@@ -107,7 +107,7 @@ impl Readback<Op, Output> for LogReads {
             );
             return Some((assign([key]), Unseen::new(count, example)));
         };
-        let is_assigned: bool = reader.assigned.contains(key);
+        let is_assigned = reader.assigned.contains(key);
         // The first thread of a node reads for those that lost their clients.
         if thread >= self.nodes && !is_assigned {
             return None;
@@ -125,7 +125,7 @@ impl Readback<Op, Output> for LogReads {
                     .collect(),
             )
         };
-        let example: String = format!("offset {last} of key {}", name(*key));
+        let example = format!("offset {last} of key {}", name(*key));
         Some((op, Unseen::new(count, example)))
     }
 }

@@ -28,7 +28,7 @@ pub(crate) struct CounterReads {
 
 impl CounterReads {
     fn lacks_only_probes(&self, read: i128) -> bool {
-        let old: i128 = self.acknowledged - self.probes.iter().sum::<i128>();
+        let old = self.acknowledged - self.probes.iter().sum::<i128>();
         let sums = self
             .possible_without_probes
             .get_or_init(|| possible_sums(old, &[&self.indeterminate[..], &self.probes].concat()));
@@ -70,11 +70,11 @@ impl Readback<AddOrRead, Edn> for CounterReads {
         let possible = self
             .possible
             .get_or_init(|| possible_sums(sum, &self.indeterminate));
-        let lags: bool = match possible.as_ref()?.iter().find(|(_, most)| read <= *most) {
+        let lags = match possible.as_ref()?.iter().find(|(_, most)| read <= *most) {
             Some((least, _)) => read < *least,
             None => self.may_fall,
         };
-        let distance: u64 = u64::try_from(read.abs_diff(sum)).ok().filter(|_| lags)?;
+        let distance = u64::try_from(read.abs_diff(sum)).ok().filter(|_| lags)?;
         Some((
             AddOrRead::Read,
             Unseen {

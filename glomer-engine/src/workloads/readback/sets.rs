@@ -34,7 +34,7 @@ impl<Op: Clone> Readback<Op, Edn> for SetReads<Op> {
     fn note(&mut self, thread: usize, stage: Stage, operation: &Operation<Op, Edn>) {
         match ((self.added)(&operation.op), &operation.outcome) {
             (Some(element), Outcome::Ok(_) | Outcome::Info) => {
-                let place: usize = *self.places.entry(element.clone()).or_insert_with(|| {
+                let place = *self.places.entry(element.clone()).or_insert_with(|| {
                     self.elements.push((element.clone(), false));
                     self.elements.len() - 1
                 });
@@ -60,7 +60,7 @@ impl<Op: Clone> Readback<Op, Edn> for SetReads<Op> {
         let mut lacking =
             all.filter(|(place, (_, is_owed))| *is_owed && has.get(*place) != Some(&true));
         let (_, (first, _)) = lacking.next()?;
-        let example: String = format!("value {}", Excerpt(first));
+        let example = format!("value {}", Excerpt(first));
         Some((
             self.read.clone(),
             Unseen::new(1 + lacking.count() as u64, example),

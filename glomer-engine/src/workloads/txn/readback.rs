@@ -52,15 +52,15 @@ impl<Mop: FromMicroOp> Readback<Txn<Mop>, Txn<Mop>> for TxnReads {
     }
 
     fn unseen(&self, thread: usize) -> Option<(Txn<Mop>, Unseen)> {
-        let own: u64 = *self.written.get(&thread)?;
-        let reads_others: bool = self.is_strict || self.examines_replication;
+        let own = *self.written.get(&thread)?;
+        let reads_others = self.is_strict || self.examines_replication;
         let others = self
             .written
             .values()
             .filter(|key| reads_others && **key != own);
         let mut keys: Vec<u64> = [own].into_iter().chain(others.copied()).collect();
         keys.retain(|key| !self.seen.contains(&(thread, *key)));
-        let first: u64 = *keys.first()?;
+        let first = *keys.first()?;
         let unseen = Unseen {
             is_promised: self.is_strict || first == own,
             ..Unseen::new(keys.len() as u64, format!("the write to key {first}"))

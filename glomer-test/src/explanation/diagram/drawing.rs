@@ -178,7 +178,7 @@ impl Diagram<'_> {
     fn repetitions(&self, shown: &BTreeSet<usize>) -> HashMap<usize, (usize, i64)> {
         let messages = &self.traffic.messages;
         let kinds: HashSet<&str> = shown.iter().map(|it| &*messages[*it].kind).collect();
-        let timeouts: Vec<i64> = self.named_timeouts();
+        let timeouts = self.named_timeouts();
         let (mut last, mut counts) = (HashMap::new(), HashMap::new());
         for (place, message) in messages.iter().enumerate() {
             if message.involves_client() || !kinds.contains(&*message.kind) {

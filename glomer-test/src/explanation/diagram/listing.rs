@@ -23,7 +23,7 @@ impl Diagram<'_> {
         let operations = self.operations();
         let of_operations = operations.iter();
         let of_operations = of_operations.map(|(begun, ended)| {
-            let same: String = match self.agreeing(begun, *ended).len() {
+            let same = match self.agreeing(begun, *ended).len() {
                 0 => String::new(),
                 count => format!(
                     ", like {}",

@@ -166,7 +166,7 @@ impl<'a> Diagram<'a> {
 
     /// Returns the faults, or those nearest to these messages if the run has many.
     fn faults_near(&self, shown: &BTreeSet<usize>) -> Vec<&FaultPeriod> {
-        let mut faults: Vec<&FaultPeriod> = self.faults.clone();
+        let mut faults = self.faults.clone();
         if !self.is_whole {
             faults.sort_by_cached_key(|fault| {
                 let times = shown
@@ -193,7 +193,7 @@ impl<'a> Diagram<'a> {
 
     /// Returns the times of the timeouts that the first reason names. No message is folded across them.
     fn named_timeouts(&self) -> Vec<i64> {
-        let named: Vec<u64> = self.why().map(Reason::named_messages).unwrap_or_default();
+        let named = self.why().map(Reason::named_messages).unwrap_or_default();
         let places = self.traffic.places(&named).into_iter();
         places
             .filter_map(|it| self.traffic.messages[it].timeout)

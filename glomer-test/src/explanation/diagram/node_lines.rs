@@ -32,7 +32,7 @@ impl Diagram<'_> {
         let mut last = None;
         for event in &run.unhandled {
             let mut messages = shown.iter().map(|place| &self.traffic.messages[*place]);
-            let is_shown: bool = self.is_whole
+            let is_shown = self.is_whole
                 || quoted.contains(event)
                 || messages.any(|it| it.ends.iter().any(|end| event.follows(&it.sent, end.time)));
             let Some(time) = event.time.filter(|_| is_shown) else {
@@ -40,7 +40,7 @@ impl Diagram<'_> {
             };
             let (node, error) = (&event.node, &event.error);
             let words = Some((error.code, &error.function, &error.text));
-            let text: String = if std::mem::replace(&mut last, words) == words {
+            let text = if std::mem::replace(&mut last, words) == words {
                 format!("{node}: the same error")
             } else {
                 format!("{node}: {error}")
@@ -65,7 +65,7 @@ impl Diagram<'_> {
             (false, false) => 0,
         };
         // The probes may repeat the error after a restart that the diagram leaves out.
-        let is_about_error: bool =
+        let is_about_error =
             !self.is_whole && self.why().is_some_and(|it| it.operations().is_empty());
         let error = run
             .violation

@@ -84,7 +84,7 @@ impl Selection {
             .chain(traffic.causes(&struck))
             .chain(first(with_effects.into_iter().collect()));
         let links = links.filter(|it| !sets_up(&messages[*it]));
-        let mut spare: Vec<usize> = add(
+        let mut spare = add(
             &mut shown,
             links,
             if is_small { MAX_LINKS } else { MAX_LINKS / 3 },
@@ -236,7 +236,7 @@ impl News {
         // For each type on each link: its number of messages, and its different contents in order.
         let mut streams: HashMap<_, (usize, HashMap<String, usize>)> = HashMap::new();
         let mut seen = HashSet::new();
-        let timeouts: Vec<i64> = diagram.named_timeouts();
+        let timeouts = diagram.named_timeouts();
         let (mut is_first, mut versions) = (Vec::new(), Vec::new());
         for message in messages {
             let sent = &*message.sent;

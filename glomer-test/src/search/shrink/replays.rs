@@ -35,12 +35,12 @@ impl<'a> Replays<'a> {
     /// Returns `None` unless the run has a failure that a smaller run may have, too, and shrinking is on.
     pub fn of(whole: &'a Tested, nodes: &'a dyn Nodes) -> Option<Replays<'a>> {
         let (run, failure) = (&whole.run, whole.failure()?);
-        let never_began: bool =
+        let never_began =
             run.schedule.is_empty() && run.problem.is_some() && run.violation.is_none();
         if whole.ending() < Ending::Invalid || !whole.can_run_again() || never_began {
             return None;
         }
-        let limits: Limits = nodes.limits()?;
+        let limits = nodes.limits()?;
         Some(Replays {
             whole,
             failure,
@@ -83,7 +83,7 @@ impl<'a> Replays<'a> {
                 return Ok(Ok(found));
             }
         }
-        let found: Smallest = self.search()?;
+        let found = self.search()?;
         match (cache, &found) {
             (Some(cache), Ok(found)) => cache.store(Some(&found.schedule), found.is_smallest),
             (Some(cache), Err(whole)) => cache.store(None, whole.is_smallest),
@@ -101,7 +101,7 @@ impl<'a> Replays<'a> {
             ..limits
         };
         let failed = OnceLock::new();
-        let asks: Asks = self.least_to_ask()?;
+        let asks = self.least_to_ask()?;
         let attempt = |thread, schedule: &Schedule| {
             let once = || self.failing(schedule, Purpose::Verdict(thread), asks);
             let tried = if self.runs_differ() {
@@ -204,7 +204,7 @@ impl<'a> Replays<'a> {
     /// Returns what smaller runs must ask the nodes. They need no probes if the whole run fails without them.
     fn least_to_ask(&self) -> io::Result<Asks> {
         let run = &self.whole.run;
-        let is_enough: bool = self.asks() == Asks::Probes
+        let is_enough = self.asks() == Asks::Probes
             && (!run.epilogue.has_probed
                 || self
                     .failing(&run.schedule, Purpose::Verdict(0), Asks::Reads)?
@@ -226,7 +226,7 @@ impl<'a> Replays<'a> {
     ) -> io::Result<(u64, Option<Tested>)> {
         // Correct nodes may make no progress in a smaller cluster, and a check of `eventually` may count them.
         let whole = &self.whole.run;
-        let keeps_nodes: bool =
+        let keeps_nodes =
             whole.unsettled.is_some() || matches!(self.failure, Finding::Stuck { .. });
         if keeps_nodes && schedule.nodes != whole.schedule.nodes {
             return Ok((0, None));

@@ -318,7 +318,7 @@ impl Challenge {
             "{}: {}, with seed {seed}",
             self.name, self.about
         )));
-        let many: bool = args.clock == ClockKind::Virtual && args.seed.is_none();
+        let many = args.clock == ClockKind::Virtual && args.seed.is_none();
         let mut runs = Runs {
             challenge: self,
             saver: Saver::new(&job),
@@ -340,7 +340,7 @@ impl Challenge {
             )
         };
         let last = search.run(0.., &inputs, &mut runs)?;
-        let last: Tested = last
+        let last = last
             .ok_or_else(|| io::Error::other("the challenge was interrupted"))?
             .tested;
         Ok(ChallengeRun {
@@ -514,7 +514,7 @@ impl ChallengeResult {
     /// States the messages that a solution needs. A challenge without targets, such as 5c, has no other
     /// figure by which to compare solutions.
     fn cost(&self) -> Option<String> {
-        let each: f64 = self.messages_per_operation?;
+        let each = self.messages_per_operation?;
         (self.done && self.targets.is_empty() && each > 0.0)
             .then(|| format!("messages between nodes for an operation {each:.2} (no target)"))
     }

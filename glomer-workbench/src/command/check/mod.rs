@@ -187,7 +187,7 @@ fn print_answer(
     if !is_for_person {
         return Ok(());
     }
-    let caveat: Option<&str> = checked.stats.warnings().first().map(String::as_str);
+    let caveat = checked.stats.warnings().first().map(String::as_str);
     print(&Paint::of_stdout().verdict(ending, caveat.or(recording.caveat())))
 }
 

@@ -46,7 +46,7 @@ pub(super) fn run_of(args: &Args, workloads: &Workloads) -> io::Result<Option<(P
         consistency_models: (!args.has_default_models).then(|| args.consistency_models.clone()),
         ..Case::default()
     };
-    let tested: Tested = stored::recheck(&dir, &given, workloads)?;
+    let tested = stored::recheck(&dir, &given, workloads)?;
     if args.needs_other_checker(tested.plan.workload.name()) {
         if tested
             .failures()
@@ -101,7 +101,7 @@ pub(super) fn check(dir: &Path, tested: &Tested, args: &Args) -> io::Result<Exit
         ));
     }
     // With an option, released scripts expect the code of the verdict also for a run that ended early.
-    let has_option: bool = args.report.is_some()
+    let has_option = args.report.is_some()
         || args.availability.is_some()
         || !args.has_default_models
         || args.needs_other_checker(workload.name());

@@ -208,7 +208,7 @@ pub fn run(args: &Args) -> io::Result<ExitCode> {
     };
     // Another member of a workspace may have the name of the challenge, and would run instead.
     let package = workspace.map_or(String::new(), |_| format!(" --package {name}"));
-    let run: Option<String> = node.run.map(|run| format!("{glomer} {run}{package}"));
+    let run = node.run.map(|run| format!("{glomer} {run}{package}"));
     write(folder, "README.md", &readme(&name, glomer, run.as_deref()))?;
     let ignored = fs::read_to_string(folder.join(".gitignore")).unwrap_or_default();
     write(folder, ".gitignore", &format!("{ignored}/store\n"))?;

@@ -28,7 +28,7 @@ impl Args for Given {
 
 impl FromArgMatches for Given {
     fn from_arg_matches(all: &ArgMatches) -> Result<Given, clap::Error> {
-        let of_runs: Command = Selection::augment_args(CaseOptions::augment_args(Command::new("")));
+        let of_runs = Selection::augment_args(CaseOptions::augment_args(Command::new("")));
         let (mut given, mut others) = (all.clone(), Vec::new());
         for id in all.ids().map(Id::as_str) {
             if all.value_source(id) != Some(ValueSource::CommandLine) {
@@ -83,7 +83,7 @@ mod tests {
         );
         assert_eq!(given.case.workload.as_deref(), Some("echo"));
         assert_eq!(given.others, ["--quiet", "--store=-s"]);
-        let case: Case = given.case.to_case().unwrap();
+        let case = given.case.to_case().unwrap();
         assert_eq!(case.options().join(" "), "--bin b --nodes n1,n2 --rate 5");
         assert_eq!(case.args, ["--rate", "7", "--"]);
     }
@@ -92,13 +92,12 @@ mod tests {
     fn the_defaults_of_the_help_are_those_of_a_plan() {
         let matches =
             TestOptions::augment_args(Command::new("test")).get_matches_from(["test", "--bin=b"]);
-        let of_help: Case = CaseOptions::from_arg_matches(&matches)
+        let of_help = CaseOptions::from_arg_matches(&matches)
             .unwrap()
             .to_case()
             .unwrap();
         let workload = AnyWorkload::new(TxnListAppend::default());
-        let [shown, mut used]: [Plan; 2] =
-            [of_help, Case::default()].map(|it| it.plan(&workload, 1).unwrap());
+        let [shown, mut used] = [of_help, Case::default()].map(|it| it.plan(&workload, 1).unwrap());
         // An omitted --concurrency or --recovery-time differs from a given default, as their help explains.
         (used.setting.concurrency, used.setting.limits_recovery) = (5, true);
         assert_eq!(format!("{shown:?}"), format!("{used:?}"));
@@ -119,7 +118,7 @@ mod tests {
             "test --package p",
             "test --package p --nemesis wipe,all,kill",
         ] {
-            let given: Case = parse(command).case.to_case().unwrap();
+            let given = parse(command).case.to_case().unwrap();
             let stored = to_value(&given).unwrap();
             let read: Case = serde_json::from_value(stored.clone()).unwrap();
             let printed: Given = parse(&read.arguments(&workload, &[]).join(" "));

@@ -52,7 +52,7 @@ pub struct TestOptions {
 impl TestOptions {
     /// Returns the long options of a stored command that this command does not know.
     pub(super) fn unknown_in<'a>(&self, words: &'a [String]) -> impl Iterator<Item = &'a str> {
-        let command: Command = Ignored::augment_args(TestOptions::augment_args(Command::new("")));
+        let command = Ignored::augment_args(TestOptions::augment_args(Command::new("")));
         let is_known = move |name: &str| {
             let mut names = command.get_arguments().flat_map(|it| {
                 it.get_all_aliases()

@@ -85,7 +85,7 @@ pub(super) fn run(
     let change: MessageChange = form.change.parse().map_err(io::Error::other)?;
     let stored = settings::schedule(dir)?;
     let schedule = Arc::new(stored.schedule);
-    let seed: u64 = schedule.seed;
+    let seed = schedule.seed;
     let (workload, recorded) = settings::of_run(dir, &schedule, workloads)?;
     let mut case = Case {
         schedule: Some(schedule),
@@ -108,7 +108,7 @@ pub(super) fn run(
         let text = format!("{}: a link leads out of the store", runs.display());
         return Err(io::Error::other(text));
     }
-    let file: PathBuf = dir.join(SCHEDULE);
+    let file = dir.join(SCHEDULE);
     fit::checked_plan(&case, &workload, Some(&file))?;
     let launch = Launch {
         program: ProgramOptions::from(case.program.clone()).find()?,

@@ -68,7 +68,7 @@ pub(super) fn add_probes(dir: &Path, entries: usize, run: &mut Run) -> io::Resul
     let file = dir.join(PROBES[0]);
     let mut history = History::open(&file)?;
     if history.0.len() != entries {
-        let text: String = format!(
+        let text = format!(
             "the file is cut or changed: it has {} entries, but the run had {entries}",
             history.0.len()
         );

@@ -112,7 +112,7 @@ pub(in crate::command) fn recheck(
 }
 
 fn load_folder(folder: Folder<'_>, workload: Option<&str>) -> io::Result<StoredRun> {
-    let dir: &Path = folder.dir;
+    let dir = folder.dir;
     let record = match RunSummary::open(dir)? {
         Some(summary) => folder.record(summary)?,
         None => upgrade::without_summary(folder, workload)?,
@@ -124,7 +124,7 @@ fn load_folder(folder: Folder<'_>, workload: Option<&str>) -> io::Result<StoredR
         run,
         mut remarks,
     } = record;
-    let own: &str = plan.workload.name();
+    let own = plan.workload.name();
     if let Some(given) = workload.filter(|given| *given != own) {
         let warning =
             format!("-w {given} has no effect, because the run names its workload: {own}.");
@@ -163,15 +163,15 @@ impl Folder<'_> {
     /// Reads a run of Glomer. Without a schedule or without its workload, the run keeps its stored results.
     pub(super) fn record(self, summary: RunSummary) -> io::Result<Record> {
         let schedule = upgrade::has_schedule(&summary).then(|| settings::schedule(self.dir));
-        let mut schedule: Option<Schedule> = schedule.transpose()?.map(|it| it.schedule);
-        let recorded: Edn = results::read(self.dir)?;
+        let mut schedule = schedule.transpose()?.map(|it| it.schedule);
+        let recorded = results::read(self.dir)?;
         let verdict = results::verdict(&recorded, &summary);
         let name = schedule.as_ref().map(|it| &it.workload);
-        let name: String = name
+        let name = name
             .or(summary.workload.as_ref())
             .cloned()
             .unwrap_or_default();
-        let is_known: bool = summary.has_workload(&name, self.workloads);
+        let is_known = summary.has_workload(&name, self.workloads);
         let mut workloads = self.workloads.clone();
         if !is_known {
             workloads.add(stand_in::workload(&name, verdict.clone()));
@@ -180,13 +180,13 @@ impl Folder<'_> {
             Some(schedule) => plan_of_schedule(self.dir, schedule, self.given, &workloads)?,
             None => plan_of_history(&name, Case::default(), &summary, &workloads)?,
         };
-        let is_scheduled: bool = schedule.is_some();
-        let run: Run = self.run(&summary, &recorded, &plan, schedule)?;
+        let is_scheduled = schedule.is_some();
+        let run = self.run(&summary, &recorded, &plan, schedule)?;
 
         let seen = summary.findings.clone().unwrap_or_default();
         case.rules = seen.rules;
         let (failed_checks, notes) = seen.of_test.unwrap_or_default();
-        let mut warnings: Vec<String> = results::warnings(&recorded);
+        let mut warnings = results::warnings(&recorded);
         if is_scheduled && !is_known && name != glomer_test::internal::REPLICA_WORKLOAD {
             warnings.push(format!(
                 "This command lacks the workload {name} of this run, so it shows the stored results. To check \
@@ -194,8 +194,8 @@ impl Folder<'_> {
             ));
         }
         // Only the run itself could check the entries after its cut.
-        let is_refuted: bool = seen.epilogue.is_some_and(|it| it.is_refuted);
-        let given: String = self.given.options().join(" ");
+        let is_refuted = seen.epilogue.is_some_and(|it| it.is_refuted);
+        let given = self.given.options().join(" ");
         if !given.is_empty() && (!is_known || is_refuted) {
             warnings.push(format!("{given} has no effect, because only the run itself could check all its operations. To check its history alone, name that file."));
         } else {
@@ -230,7 +230,7 @@ impl Folder<'_> {
         plan: &Plan,
         schedule: Option<Schedule>,
     ) -> io::Result<Run> {
-        let followed: Option<&Plan> = schedule.as_ref().map(|_| plan);
+        let followed = schedule.as_ref().map(|_| plan);
         let (history, verdict) = history::read(self.dir, summary, recorded, followed)?;
         let events = upgrade::events(self, summary, &plan.setting.nodes)?;
         let mut run = Run {
@@ -249,7 +249,7 @@ impl Folder<'_> {
             run.journal.add_missing_reply(reply.clone());
         }
         if let Some(seen) = summary.findings.clone() {
-            let probes: usize = seen.epilogue.as_ref().map_or(0, |it| it.entries);
+            let probes = seen.epilogue.as_ref().map_or(0, |it| it.entries);
             seen.restore(&mut run);
             history::add_probes(self.dir, probes, &mut run)?;
         }

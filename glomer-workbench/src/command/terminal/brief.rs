@@ -23,7 +23,7 @@ impl Paint {
     pub(crate) fn of_stdout() -> Paint {
         let is_unwanted = env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty())
             || env::var_os("TERM").is_some_and(|value| value == "dumb");
-        let is_terminal: bool = io::stdout().is_terminal();
+        let is_terminal = io::stdout().is_terminal();
         Paint {
             is_colored: is_terminal && !is_unwanted,
             reader: if is_terminal {

@@ -27,8 +27,8 @@ pub(in crate::command) fn checked_plan(
     workload: &AnyWorkload,
     schedule: Option<&Path>,
 ) -> io::Result<Plan> {
-    let asked: Plan = case.unchecked_plan(workload, 0);
-    let clients: usize = asked.setting.concurrency;
+    let asked = case.unchecked_plan(workload, 0);
+    let clients = asked.setting.concurrency;
     if let Some(given) = case.concurrency.filter(|_| clients > MAX_CLIENTS) {
         return Err(io::Error::other(format!(
             "--concurrency {given} makes {clients} clients; the maximum is {MAX_CLIENTS}"
@@ -41,7 +41,7 @@ pub(in crate::command) fn checked_plan(
                 (None, Some(clients)) => format!("{error}; use --concurrency {clients}"),
                 (None, None) => error,
             });
-    let plan: Plan = plan.map_err(io::Error::other)?;
+    let plan = plan.map_err(io::Error::other)?;
     plan.check_progress().map_err(io::Error::other)?;
     match needing_virtual_time(case) {
         _ if case.is_virtual() => drivers::fits(&plan, Needs::VirtualTime)?,

@@ -15,7 +15,6 @@ use std::io;
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::{AnyWorkload, ScheduleExt, Workloads};
 use glomer_test::internal::case::{Case, Style};
 use glomer_test::internal::judge::rules::Role;
@@ -108,10 +107,10 @@ pub fn run_elsewhere(
 /// Returns the workload and the case of the options and their schedule. Prints what it assumes and ignores.
 fn prepare(options: &TestOptions, workloads: &Workloads) -> io::Result<(AnyWorkload, Case)> {
     let (typed, selection) = (&options.given.case, &options.selection);
-    let mut given: Case = typed.to_case().map_err(io::Error::other)?;
+    let mut given = typed.to_case().map_err(io::Error::other)?;
     given.swarm = selection.swarm;
     let file = typed.schedule.as_deref();
-    let stored: Option<StoredSchedule> = file.map(StoredSchedule::open).transpose()?;
+    let stored = file.map(StoredSchedule::open).transpose()?;
     let in_file = |error: String| match file {
         Some(file) => folder::named(file)(io::Error::other(error)),
         None => io::Error::other(error),
@@ -120,7 +119,7 @@ fn prepare(options: &TestOptions, workloads: &Workloads) -> io::Result<(AnyWorkl
         .workload
         .as_ref()
         .or(stored.as_ref().map(|it| &it.schedule.workload));
-    let workload: &AnyWorkload = workloads
+    let workload = workloads
         .get(name.map_or(DEFAULT_WORKLOAD, |it| it))
         .map_err(in_file)?;
     let (mut case, mut notes) = (given.clone(), Vec::<String>::new());
@@ -129,7 +128,7 @@ fn prepare(options: &TestOptions, workloads: &Workloads) -> io::Result<(AnyWorkl
         is_shrunk,
     }) = stored
     {
-        let recorded: Case = Case::recorded_in(&schedule).map_err(in_file)?;
+        let recorded = Case::recorded_in(&schedule).map_err(in_file)?;
         notes = given.replaced(
             &given.unchecked_plan(workload, 0),
             &schedule,
@@ -150,7 +149,7 @@ fn prepare(options: &TestOptions, workloads: &Workloads) -> io::Result<(AnyWorkl
                 shell_command(&recorded.node_arguments())
             ));
         }
-        let taken: String = shell_command(&case.added_to(&given));
+        let taken = shell_command(&case.added_to(&given));
         notes.extend(
             (!taken.is_empty()).then(|| format!("Replaying with the recorded options: {taken}")),
         );
@@ -163,7 +162,7 @@ fn prepare(options: &TestOptions, workloads: &Workloads) -> io::Result<(AnyWorkl
         (None, false) => Role::Alone,
     };
     given.rules = case.rules;
-    let plan: Plan = fit::checked_plan(&case, workload, file)?;
+    let plan = fit::checked_plan(&case, workload, file)?;
     if selection.jobs.is_some() && !case.is_virtual() {
         return Err(fit::needs_virtual_time("--jobs"));
     }
@@ -192,7 +191,7 @@ fn runs(
 ) -> io::Result<ExitCode> {
     let selection = &options.selection;
     let seeds = Seeds::of(selection, case.schedule.as_ref().map(|it| it.seed))?;
-    let is_parallel: bool = seeds.total() != Some(1) && case.is_virtual();
+    let is_parallel = seeds.total() != Some(1) && case.is_virtual();
     let job = Job {
         logs: if is_parallel {
             Logs::temporary()?

@@ -42,7 +42,7 @@ impl Job<'_> {
             .filter(|it| it.name() != taken);
         let mut spoken: Vec<&str> = Vec::new();
         for plan in others.filter_map(|workload| short.plan(workload, 0).ok()) {
-            let trial: Tested = self.judged(short.clone(), plan, scratch.path(), false, None)?;
+            let trial = self.judged(short.clone(), plan, scratch.path(), false, None)?;
             if !trial.can_run_again() || self.is_interrupted() {
                 break;
             }
@@ -51,7 +51,7 @@ impl Job<'_> {
             }
         }
         if let Some(first) = spoken.first() {
-            let spoken: String = spoken.join(" or ");
+            let spoken = spoken.join(" or ");
             self.progress.print_always(&fitted(format!(
                 "The workload was {taken}, the default, but the node seems to speak {spoken}. Add -w {first}"
             )));

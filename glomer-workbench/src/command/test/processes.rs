@@ -1,6 +1,6 @@
 //! Runs the nodes of a command for a search.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -27,7 +27,7 @@ use crate::drivers::{NodeKind, node_names, processes};
 
 impl Nodes for Job<'_> {
     fn run(&self, case: Case, plan: Plan, purpose: Purpose) -> io::Result<Tested> {
-        let logs: PathBuf = match purpose {
+        let logs = match purpose {
             Purpose::Search(thread) => return self.run_seed(case, plan, thread),
             Purpose::Verdict(thread) => {
                 stay_on_one_core(thread);
@@ -86,7 +86,7 @@ impl Job<'_> {
             stay_on_one_core(thread);
         }
         if let Logs::InStore(current) = &self.logs {
-            let dir: PathBuf = self.create_dir()?;
+            let dir = self.create_dir()?;
             progress.print(&fitted(format!(
                 "{} with seed {}, in {}",
                 self.workload,
@@ -99,7 +99,7 @@ impl Job<'_> {
             }
             *locked(current) = dir;
         }
-        let plan: Plan = self.with_changed_messages(&case, plan, thread)?;
+        let plan = self.with_changed_messages(&case, plan, thread)?;
         // A search stores only a few of its runs, so it asks for no states.
         let tested = self.judged(
             case,
@@ -123,12 +123,11 @@ impl Job<'_> {
             ..case.clone()
         };
         let (logs, kept) = (self.logs.of_thread(thread), self.logs.of_original(thread));
-        let original: Tested =
-            self.judged(unchanged, plan.clone(), &logs, self.jobs.is_none(), None)?;
+        let original = self.judged(unchanged, plan.clone(), &logs, self.jobs.is_none(), None)?;
         remove(&kept)?;
         fs::rename(logs, kept)?;
         // A run without a schedule creates one.
-        let schedule: Schedule = plan
+        let schedule = plan
             .schedule
             .as_deref()
             .unwrap_or(&original.run.schedule)
@@ -175,8 +174,7 @@ impl Job<'_> {
     ) -> io::Result<Tested> {
         remove(logs)?;
         fs::create_dir_all(logs)?;
-        let mut run: Run =
-            self.record(&case, plan.clone(), logs, states, progress.as_deref_mut())?;
+        let mut run = self.record(&case, plan.clone(), logs, states, progress.as_deref_mut())?;
         run.doubts.extend(
             case.omitted_checks
                 .iter()

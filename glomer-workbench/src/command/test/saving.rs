@@ -117,10 +117,10 @@ impl Job<'_> {
         tested: &mut Tested,
         thread: usize,
     ) -> io::Result<(PathBuf, Option<String>)> {
-        let dir: PathBuf = match &self.logs {
+        let dir = match &self.logs {
             Logs::InStore(dir) => locked(dir).clone(),
             Logs::Temporary(_) => {
-                let dir: PathBuf = self.create_dir()?;
+                let dir = self.create_dir()?;
                 adopt_logs(tested, &self.logs.of_thread(thread), &dir)?;
                 dir
             }
@@ -129,7 +129,7 @@ impl Job<'_> {
             locked(&self.originals).remove(&thread),
             self.case.rules.is_shrunk,
         );
-        let warning: Option<String> = original.as_ref().and_then(|it| self.changed_verdict(it));
+        let warning = original.as_ref().and_then(|it| self.changed_verdict(it));
         self.write(tested, &dir, is_shrunk, warning.clone())?;
         let Some(mut original) = original else {
             return Ok((dir, None));
@@ -141,16 +141,16 @@ impl Job<'_> {
         adopt_logs(&mut original, &logs, inner.path())?;
         self.write(&original, inner.path(), is_shrunk, None)?;
         remove(&logs)?;
-        let difference: String = compare::write(&dir, &self.case.what_if, warning.as_deref())?;
+        let difference = compare::write(&dir, &self.case.what_if, warning.as_deref())?;
         let lines: Vec<String> = warning.into_iter().chain([difference]).collect();
         Ok((dir, Some(lines.join("\n"))))
     }
 
     /// Returns a warning if the original run has another verdict than the one beside its schedule.
     fn changed_verdict(&self, original: &Tested) -> Option<String> {
-        let now: String = original.validity().to_string();
+        let now = original.validity().to_string();
         let stored = RunSummary::read(self.schedule_file.as_deref()?.parent()?);
-        let then: String = stored.verdict.filter(|then| *then != now)?;
+        let then = stored.verdict.filter(|then| *then != now)?;
         Some(format!(
             "The original run was {then} when it was stored, and is {now} now: the program or the \
              schedule has changed since."
@@ -182,11 +182,11 @@ impl Job<'_> {
     fn store_found(&self, found: Shrunk<Tested>, dir: &Path) -> io::Result<String> {
         let (size, mut tested) = (found.to_string(), found.outcome);
         let small = RunDir::within(dir.join(SMALLEST))?;
-        let small: &Path = small.path();
+        let small = small.path();
         adopt_logs(&mut tested, &self.logs.of_shrinking(), small)?;
         self.write(&tested, small, true, None)?;
         report::link_smallest(dir, &size)?;
-        let mut text: String = format!(
+        let mut text = format!(
             "{size}\n{}{}\n{}\nReport: {}\nTo repeat this run:\n  {}",
             tested.why(),
             explain::diagram(&tested, small),
@@ -213,10 +213,9 @@ impl Job<'_> {
         if is_smallest || self.is_interrupted() {
             return String::new();
         }
-        let limit: u64 = self.output.shrink_limit.saturating_mul(4).max(SHRINK_LIMIT);
+        let limit = self.output.shrink_limit.saturating_mul(4).max(SHRINK_LIMIT);
         let words = vec!["shrink".to_owned(), dir.display().to_string()];
-        let command: String =
-            shell_command(&[this_program(), words, option("limit", limit)].concat());
+        let command = shell_command(&[this_program(), words, option("limit", limit)].concat());
         format!("\nTo shrink it with a higher limit:\n  {command}")
     }
 
@@ -234,8 +233,7 @@ impl Job<'_> {
     ) -> io::Result<()> {
         let (mut case, plan) = (with_drawn_choices(tested), &tested.plan);
         case.turn_latency = case.turn_latency_of(plan);
-        let further: Vec<String> =
-            [self.kept_options.clone(), option("seed", tested.seed)].concat();
+        let further = [self.kept_options.clone(), option("seed", tested.seed)].concat();
         // The schedule may fill the disk, and the results matter more.
         save::write_results(dir, &tested.results.map, tested.ending())?;
         save::schedule(
@@ -258,7 +256,7 @@ impl Job<'_> {
 /// Returns the command that repeats the run in `dir`, with further options. The seed alone does not repeat a
 /// replay, whose schedule has all but its programs.
 pub(crate) fn command(tested: &Tested, dir: &Path, kept: &[String]) -> String {
-    let case: Case = with_drawn_choices(tested);
+    let case = with_drawn_choices(tested);
     let (case, source) = match case.schedule {
         None => (case, option("seed", tested.seed)),
         Some(_) => {
@@ -287,7 +285,7 @@ pub(crate) fn command(tested: &Tested, dir: &Path, kept: &[String]) -> String {
 
 /// Returns the case of a run with the options of nodes that its seed drew, which a single run would not draw.
 fn with_drawn_choices(tested: &Tested) -> Case {
-    let mut case: Case = tested.case.clone();
+    let mut case = tested.case.clone();
     for (name, value) in tested.run.schedule.choices() {
         case.choices
             .entry(name.to_owned())

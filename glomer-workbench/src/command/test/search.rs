@@ -97,7 +97,7 @@ impl Observer for Printer<'_> {
     }
 
     fn examined(&mut self, step: &mut Step) -> io::Result<()> {
-        let job: &Job<'_> = self.saver.job;
+        let job = self.saver.job;
         if job.output.json {
             terminal::print(&serde_json::to_string(&step.tested.results.map)?)?;
         }
@@ -169,11 +169,11 @@ impl Printer<'_> {
 
     /// Prints why the search fails although no run did, and stores a run that shows it.
     fn explain(&mut self, shortfall: &Shortfall) -> io::Result<()> {
-        let job: &Job<'_> = self.saver.job;
+        let job = self.saver.job;
         let mut lines = vec![format!("\nThe search fails because {shortfall}.")];
         if let Some(number) = shortfall.seed() {
             let (case, plan) = job.input(number).map_err(io::Error::other)?;
-            let mut tested: Tested = job.run(case, plan, Purpose::Search(0))?;
+            let mut tested = job.run(case, plan, Purpose::Search(0))?;
             let (dir, _) = job.store(&mut tested, 0)?;
             self.needs_advice |= job.may_speak_another_workload(&tested);
             lines.push(format!("{}, in {}", seed(&tested), dir.display()));
@@ -188,11 +188,11 @@ impl Printer<'_> {
     fn progress_line(&self) -> String {
         let runs = self.search.summary();
         let (done, counts) = (runs.total(), runs.counts());
-        let rate: f64 = done as f64 / self.began.elapsed().as_secs_f64();
+        let rate = done as f64 / self.began.elapsed().as_secs_f64();
         let Some(total) = self.total else {
             return format!("{done} runs | {counts} | {rate:.1} per s");
         };
-        let left: f64 = total.saturating_sub(done) as f64 / rate;
+        let left = total.saturating_sub(done) as f64 / rate;
         format!("{done} of {total} runs | {counts} | {rate:.1} per s | {left:.0} s left")
     }
 }
@@ -208,8 +208,8 @@ fn seed(tested: &Tested) -> String {
 
 /// Returns the lines with the number of runs, the effects of faults, the warnings, and the kinds of failures.
 fn totals(summary: &Summary, began: Instant) -> Vec<String> {
-    let seconds: f64 = began.elapsed().as_secs_f64();
-    let rate: f64 = summary.total() as f64 / seconds;
+    let seconds = began.elapsed().as_secs_f64();
+    let rate = summary.total() as f64 / seconds;
     let mut lines = vec![
         format!("{summary} ({seconds:.1} s, {rate:.1} per s)"),
         format!("Faults struck: {}", summary.hits),
@@ -219,7 +219,7 @@ fn totals(summary: &Summary, began: Instant) -> Vec<String> {
         lines.push(summary.evidence());
         lines.extend(summary.warnings().iter().map(|it| format!("Warning: {it}")));
     }
-    let warnings: Vec<String> = summary.warnings_of_runs();
+    let warnings = summary.warnings_of_runs();
     lines.extend(
         warnings
             .iter()

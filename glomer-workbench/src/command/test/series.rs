@@ -83,7 +83,7 @@ impl Observer for Series<'_> {
         if let Some(difference) = &self.saver.difference {
             job.progress.print_always(difference);
         }
-        let repeat: String = if self.prints_command {
+        let repeat = if self.prints_command {
             format!("\nTo repeat the whole run:\n  {}", job.command(tested, dir))
         } else {
             format!(". To repeat the run, add --seed {}", tested.seed)

@@ -50,9 +50,9 @@ impl Eventually {
             return Ok(());
         }
         // The check needs several copies of the states.
-        let limit: usize = memory_limit(self.states.len()) / 4;
+        let limit = memory_limit(self.states.len()) / 4;
         let (name, latest) = &mut self.states[node];
-        let bytes: usize = self.bytes - json_length(latest) + json_length(state);
+        let bytes = self.bytes - json_length(latest) + json_length(state);
         if bytes > limit {
             let headline = format!(
                 "the states for --eventually exceed their limit of {} MiB, with {} bytes of {name}; show only \

@@ -157,7 +157,7 @@ impl StateChecker {
             node,
             state: self.take(state)?,
         };
-        let wrong: Option<String> = self.judge(&line, interrupt)?;
+        let wrong = self.judge(&line, interrupt)?;
         if state.is_empty() && wrong.is_some() {
             // A state that is gone cannot be wrong.
             self.unread.clear();

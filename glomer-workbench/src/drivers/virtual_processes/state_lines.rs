@@ -69,7 +69,7 @@ impl StateLines {
             unread,
             broken,
         } = &mut self.logs[node];
-        let most: u64 = PIECE.min(end.saturating_sub(*position));
+        let most = PIECE.min(end.saturating_sub(*position));
         let (bytes, has_gap) = log.read_on(position, most)?;
         if has_gap || unread.len() as u64 > log.limit {
             self.cut.get_or_insert(node);
@@ -83,7 +83,7 @@ impl StateLines {
         let mut states = Vec::new();
         let text = String::from_utf8_lossy(&unread[..end]);
         // Millions of short lines would take seconds one by one.
-        let may_have_state: bool =
+        let may_have_state =
             text.contains('{') || self.takes_bare && text.to_lowercase().contains("state");
         for line in text.lines().take_while(|_| may_have_state) {
             let count = states.len();
@@ -135,7 +135,7 @@ impl StateLines {
 
 /// Returns whether a line begins like a state and is not JSON, as with `NaN` or a printed `dict` of Python.
 fn is_broken_state(line: &str, takes_bare: bool) -> bool {
-    let object: &str = line.find('{').map_or("", |start| &line[start..]);
+    let object = line.find('{').map_or("", |start| &line[start..]);
     let is_wrapped = ["{\"state\":", "{'state':"]
         .iter()
         .any(|it| object.starts_with(it));

@@ -41,7 +41,7 @@ impl Trial<'_> {
     fn new_log(&self) -> io::Result<(NodeLogs, File)> {
         fs::write(self.log(), "")?;
         let mut logs = NodeLogs::new(self.folder, &["trial".parse().expect("a valid name")])?;
-        let file: File = logs.open(0)?;
+        let file = logs.open(0)?;
         Ok((logs, file))
     }
 

@@ -40,7 +40,7 @@ pub(super) fn periods<'a>(
         .filter(|op| op.process == Process::Nemesis)
         .peekable();
     while let Some(invoked) = entries.next() {
-        let last: &Op = entries.next_if(|op| op.f == invoked.f).unwrap_or(invoked);
+        let last = entries.next_if(|op| op.f == invoked.f).unwrap_or(invoked);
         match boundary(&invoked.f, nemesis) {
             Some(Boundary::Begin(kind)) => {
                 stop_active(&mut periods, kind, invoked.time);
@@ -72,7 +72,7 @@ pub(super) fn changes(kind: &str, value: &Edn) -> Vec<Change> {
         _ => return vec![Change::Network],
     };
     let change = |(node, what): &(Edn, Edn)| {
-        let node: String = node.name()?.to_owned();
+        let node = node.name()?.to_owned();
         if let Some(senders) = what.as_seq() {
             let link = if how == Some("held") {
                 Change::Hold

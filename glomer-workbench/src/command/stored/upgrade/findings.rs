@@ -32,7 +32,7 @@ pub(in crate::command::stored) fn findings(dir: &Path, mut record: Record) -> io
     if seen.is_some_and(|it| it.epilogue.is_some()) {
         return Ok(record);
     }
-    let mut doubts: Vec<String> = results::warnings(&remarks.results);
+    let mut doubts = results::warnings(&remarks.results);
     doubts.retain(|warning| FORMER_DOUBTS.iter().any(|part| warning.contains(part)));
     record.run.epilogue.former_doubts = Some(doubts);
 
@@ -49,13 +49,13 @@ pub(in crate::command::stored) fn findings(dir: &Path, mut record: Record) -> io
             let check = |text: String| FailedCheck { text, place: None };
             remarks.failed_checks = objections.map(check).collect();
         } else {
-            let repeated: usize = usize::from(trial.run.problem.is_some())
+            let repeated = usize::from(trial.run.problem.is_some())
                 + usize::from(trial.failures().any(|it| it.kind() == Kind::NodeError));
             remarks.notes = objections.skip(repeated).collect();
         }
     }
     // If the checker still agrees, another verdict came from the rules of progress of that version.
-    let checker: Option<Validity> = remarks.results.get("workload").and_then(Validity::of);
+    let checker = remarks.results.get("workload").and_then(Validity::of);
     if summary.verdict.is_some()
         && then != Some(today)
         && remarks.failed_checks.is_empty()

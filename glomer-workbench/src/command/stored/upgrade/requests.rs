@@ -36,7 +36,7 @@ pub(super) fn operations(run: &Run, setting: &Setting) -> Vec<(u64, usize)> {
     let mut threads: HashMap<&str, Option<u64>> = HashMap::new();
     // The index and the end of each operation, by the place of its first request.
     let mut firsts: HashMap<usize, (usize, i64)> = HashMap::new();
-    let mut later: usize = requests.len();
+    let mut later = requests.len();
     // The search goes backwards, since the set-up of nodes may have the time of the first operation.
     for (op, ended) in run.pairs().into_iter().rev() {
         let Process::Client(process) = op.process else {
