@@ -66,7 +66,7 @@ pub struct SearchSettings {
 
 impl SearchSettings {
     /// Draws the settings of a run of this length.
-    pub fn of(seed: u64, time_limit: Duration) -> SearchSettings {
+    pub fn from_seed(seed: u64, time_limit: Duration) -> SearchSettings {
         let rng = |name: &str| Rng::named(seed, &["search", name]);
         let few = rng("few").chance(0.25);
         let rate = between(&rng("rate"), RATE);

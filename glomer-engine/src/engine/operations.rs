@@ -128,7 +128,8 @@ impl Engine {
             let answer = self.plan.workload.answer(begun, Some(entry));
             self.probe_ended(now, thread, invoked.index, answer);
         } else if end.kind != OpType::Ok
-            && Answer::of(&self.history.0[invoked.index], self.history.0.last()) == Answer::Rejected
+            && Answer::new(&self.history.0[invoked.index], self.history.0.last())
+                == Answer::Rejected
         {
             self.rejected.insert(op.notation.f);
         }

@@ -43,7 +43,7 @@ pub enum Answer {
 impl Answer {
     /// Returns the answer to an operation, which may lack its completion. Only its workload can say that
     /// the answer is [`NoData`](Answer::NoData).
-    pub fn of(invoked: &Op, completed: Option<&Op>) -> Answer {
+    pub fn new(invoked: &Op, completed: Option<&Op>) -> Answer {
         let Some(completed) = completed else {
             return Answer::Timeout;
         };
@@ -115,7 +115,7 @@ mod tests {
     #[test]
     fn a_function_of_a_node_may_have_the_name_crash() {
         let op = |kind: OpType| Op::new(kind, Process::Client(0), CRASH, Edn::Nil);
-        let answer = |kind: OpType| Answer::of(&op(OpType::Invoke), Some(&op(kind)));
+        let answer = |kind: OpType| Answer::new(&op(OpType::Invoke), Some(&op(kind)));
         assert_eq!(answer(OpType::Ok), Answer::Success);
         assert_eq!(answer(OpType::Info), Answer::NotAsked);
     }
@@ -150,7 +150,7 @@ mod tests {
                     today.error = Some("other words".into());
                 }
                 for completed in [earlier, today] {
-                    let found = Answer::of(&op(OpType::Invoke), Some(&completed));
+                    let found = Answer::new(&op(OpType::Invoke), Some(&completed));
                     assert_eq!(found, answer, "{completed:?}");
                 }
             }

@@ -157,7 +157,7 @@ impl AnyWorkload {
     /// Returns the answer to an operation, which may lack its completion.
     #[doc(hidden)]
     pub fn answer(&self, invoked: &Op, completed: Option<&Op>) -> Answer {
-        match Answer::of(invoked, completed) {
+        match Answer::new(invoked, completed) {
             Answer::Unexamined(code) if self.0.examines(&notation(invoked), code) => Answer::NoData,
             answer => answer,
         }

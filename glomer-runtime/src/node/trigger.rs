@@ -7,7 +7,7 @@ use crate::message::read;
 const BODY: usize = 120;
 
 /// The maximum number of timers that wait for the driver.
-const MOST_TIMERS: usize = 1_000;
+const MAX_TIMERS: usize = 1_000;
 
 /// The start of the description of a timeout. Processes and stored runs give timers only as text, so it must stay.
 const TIMEOUT: &str = "the timeout of its request with msg_id ";
@@ -45,7 +45,7 @@ impl<S: 'static> Node<S> {
 
     pub(super) fn record_timer(&mut self, trigger: &Trigger) {
         if let Some(mut recorded) = self.recorded_timers.take() {
-            if recorded.len() < MOST_TIMERS {
+            if recorded.len() < MAX_TIMERS {
                 recorded.push(self.describe(trigger));
             }
             self.recorded_timers = Some(recorded);

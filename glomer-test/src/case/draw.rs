@@ -20,7 +20,7 @@ impl Case {
     /// Completes the case: the seed draws each setting that the user did not give.
     pub(super) fn draw(&self, workload: &AnyWorkload, seed: u64) -> Case {
         let mut plan = self.unchecked_plan(workload, seed);
-        let settings = SearchSettings::of(seed, plan.time_limit);
+        let settings = SearchSettings::from_seed(seed, plan.time_limit);
         let mut drawn: Case = if self.swarm {
             self.draw_below_limits(&mut plan)
         } else {

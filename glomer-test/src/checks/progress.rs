@@ -128,7 +128,7 @@ impl Symptom {
         };
         let replied = end
             .completed
-            .filter(|_| Answer::of(last, end.completed) != Answer::Timeout);
+            .filter(|_| Answer::new(last, end.completed) != Answer::Timeout);
         Some(Symptom {
             node: node.clone(),
             scope,

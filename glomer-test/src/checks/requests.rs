@@ -28,7 +28,7 @@ pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding
             && let Some(node) = cast.node(process)
         {
             let waited = Duration::from_nanos(end.time.abs_diff(invoked.time));
-            let alike: &mut Option<Requests> = match Answer::of(invoked, completed) {
+            let alike: &mut Option<Requests> = match Answer::new(invoked, completed) {
                 Answer::Timeout
                     if doubts_timeouts && end.time < calm_until && waited > explained =>
                 {

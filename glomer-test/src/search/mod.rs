@@ -187,9 +187,9 @@ impl Search<'_> {
     /// Counts a run, and shrinks it if it is the first of its kind of failure.
     fn add(&self, mut step: Step, observer: &Mutex<&mut dyn Observer>) -> io::Result<Step> {
         step.of_its_kind = self.summary().add(&step.tested);
-        step.is_shrunk = step.of_its_kind == 1 && Replays::of(&step.tested, self.nodes).is_some();
+        step.is_shrunk = step.of_its_kind == 1 && Replays::new(&step.tested, self.nodes).is_some();
         locked(observer).ran(&mut step)?;
-        let replays = Replays::of(&step.tested, self.nodes).filter(|_| step.is_shrunk);
+        let replays = Replays::new(&step.tested, self.nodes).filter(|_| step.is_shrunk);
         let smallest = replays.map(|it| it.smallest()).transpose();
         step.smallest = smallest.inspect_err(|_| locked(observer).stopped(&step))?;
         locked(observer).examined(&mut step)?;

@@ -124,7 +124,7 @@ impl Summary {
     }
 
     /// Returns the summary of a single run.
-    pub fn of(tested: &Tested) -> Summary {
+    pub fn from_run(tested: &Tested) -> Summary {
         let mut summary = Summary::default();
         summary.add(tested);
         summary

@@ -241,7 +241,7 @@ pub fn read(dir: &Path, logs: Option<&Path>) -> io::Result<Events> {
         logs,
     };
     let read = File::open(&path).and_then(|file| reader.read(BufReader::new(GzDecoder::new(file))));
-    read.map_err(folder::named(&path))
+    read.map_err(folder::with_path(&path))
 }
 
 struct Reader<'a> {

@@ -29,7 +29,7 @@ pub fn mark_unfinished(dir: &Path) -> io::Result<()> {
 pub(super) fn mark_finished(dir: &Path) -> io::Result<()> {
     let file = dir.join(UNFINISHED);
     if is_unfinished(dir) {
-        fs::remove_file(&file).map_err(named(&file))
+        fs::remove_file(&file).map_err(with_path(&file))
     } else {
         Ok(())
     }
@@ -49,7 +49,7 @@ pub fn require_finished(dir: &Path) -> io::Result<()> {
         return Ok(());
     }
     let text = format!("this run is half-written: {WHY_UNFINISHED}. Repeat the run");
-    Err(named(dir)(io::Error::other(text)))
+    Err(with_path(dir)(io::Error::other(text)))
 }
 
 /// Writes a whole file, or no file. Replaces a symbolic link instead of following it.
@@ -75,7 +75,7 @@ pub fn write_with(
     written.map_err(|error| {
         // Remove an incomplete file.
         let _ = fs::remove_file(path);
-        named(path)(error)
+        with_path(path)(error)
     })
 }
 
@@ -84,7 +84,7 @@ pub fn write_with(
 /// # Errors
 /// If the file system refuses. The error names the directory.
 pub fn make_dir(path: &Path) -> io::Result<()> {
-    fs::create_dir_all(path).map_err(named(path))
+    fs::create_dir_all(path).map_err(with_path(path))
 }
 
 /// Creates an empty directory, in place of an existing one.
@@ -93,8 +93,8 @@ pub fn make_dir(path: &Path) -> io::Result<()> {
 /// If the file system refuses. The error names the directory.
 pub fn make_empty_dir(path: &Path) -> io::Result<()> {
     match fs::remove_dir_all(path) {
-        Err(error) if error.kind() != ErrorKind::NotFound => Err(named(path)(error)),
-        _ => fs::create_dir(path).map_err(named(path)),
+        Err(error) if error.kind() != ErrorKind::NotFound => Err(with_path(path)(error)),
+        _ => fs::create_dir(path).map_err(with_path(path)),
     }
 }
 
@@ -107,16 +107,16 @@ pub fn has_file(dir: &Path, name: impl AsRef<Path>) -> io::Result<bool> {
     let path = dir.join(name);
     let file = match path.canonicalize() {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(false),
-        file => file.map_err(named(&path))?,
+        file => file.map_err(with_path(&path))?,
     };
-    let problem = if !file.starts_with(dir.join(".").canonicalize().map_err(named(dir))?) {
+    let problem = if !file.starts_with(dir.join(".").canonicalize().map_err(with_path(dir))?) {
         "a link leads out of the folder of the run; replace the link with a copy"
     } else if !file.is_file() {
         "not a regular file"
     } else {
         return Ok(true);
     };
-    Err(named(&path)(io::Error::other(problem)))
+    Err(with_path(&path)(io::Error::other(problem)))
 }
 
 /// Reads a file of the run in `dir`. Returns `None` if it does not exist.
@@ -125,18 +125,18 @@ pub fn has_file(dir: &Path, name: impl AsRef<Path>) -> io::Result<bool> {
 /// If it cannot be read, and as [`has_file`]. The error names the file.
 pub fn read(dir: &Path, name: impl AsRef<Path>) -> io::Result<Option<String>> {
     let path = dir.join(&name);
-    let read = || fs::read_to_string(&path).map_err(named(&path));
+    let read = || fs::read_to_string(&path).map_err(with_path(&path));
     has_file(dir, name)?.then(read).transpose()
 }
 
 /// Returns the error for a file that the run in `dir` needs and lacks.
 pub fn missing(dir: &Path, name: &str) -> io::Error {
     let text = "the file is missing; copy the whole folder of the run";
-    named(&dir.join(name))(io::Error::new(ErrorKind::NotFound, text))
+    with_path(&dir.join(name))(io::Error::new(ErrorKind::NotFound, text))
 }
 
 /// Adds the name of the file to an error.
-pub fn named(path: &Path) -> impl Fn(io::Error) -> io::Error + use<> {
+pub fn with_path(path: &Path) -> impl Fn(io::Error) -> io::Error + use<> {
     let path = path.display().to_string();
     move |error| io::Error::new(error.kind(), format!("{path}: {error}"))
 }

@@ -45,7 +45,7 @@ impl NodeOutput {
         let log = node.file(folder, LOG);
         if folder::has_file(dir, &log)? && dir.join(&log).metadata()?.len() <= MAX_LOG_BYTES {
             let log = dir.join(log);
-            let text = fs::read(&log).map_err(folder::named(&log))?;
+            let text = fs::read(&log).map_err(folder::with_path(&log))?;
             let times = folder::read(dir, node.file(folder, TIMES))?;
             if memchr::memchr_iter(b'\n', &text).count() <= MAX_LOG_LINES {
                 output.lines = timed_lines(&text, &times.unwrap_or_default());
@@ -53,7 +53,7 @@ impl NodeOutput {
         }
         let file = node.file(folder, states::FILE);
         if let Some(script) = folder::read(dir, &file)? {
-            let named = |why: String| folder::named(&dir.join(&file))(io::Error::other(why));
+            let named = |why: String| folder::with_path(&dir.join(&file))(io::Error::other(why));
             (output.states, output.states_end) = parse_states(&script).map_err(named)?;
         }
         Ok(output)

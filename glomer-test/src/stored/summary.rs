@@ -111,7 +111,7 @@ impl RunSummary {
     const VERSION: u64 = 1;
 
     /// Returns the summary of a run. `given` has the options that a list may show.
-    pub fn of(tested: &Tested, mut given: Vec<(String, String)>) -> RunSummary {
+    pub fn from_run(tested: &Tested, mut given: Vec<(String, String)>) -> RunSummary {
         let (run, results, plan) = (&tested.run, &tested.results, &tested.plan);
         let (case, nodes) = (tested.case.to_record(plan), &plan.setting.nodes);
         let clock = case.turn_latency.map_or("real", |_| "virtual");
@@ -132,12 +132,12 @@ impl RunSummary {
             findings: Some(Observations::of(tested)),
             impact: Some(run.impact.clone()),
             case: Some(case),
-            ..RunSummary::of_results(plan.workload.name(), nodes, &run.history, results)
+            ..RunSummary::from_results(plan.workload.name(), nodes, &run.history, results)
         }
     }
 
     /// Returns the summary of a run without a schedule.
-    pub fn of_results(
+    pub fn from_results(
         workload: &str,
         nodes: &[String],
         history: &History,
@@ -262,7 +262,7 @@ pub fn parse_file<T, E: std::fmt::Display>(
     file: &str,
     parse: impl Fn(&str) -> Result<T, E>,
 ) -> io::Result<Option<T>> {
-    let named = |error: E| folder::named(&dir.join(file))(io::Error::other(error.to_string()));
+    let named = |error: E| folder::with_path(&dir.join(file))(io::Error::other(error.to_string()));
     let text = folder::read(dir, file)?;
     text.map(|text| parse(&text).map_err(named)).transpose()
 }

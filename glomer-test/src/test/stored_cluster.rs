@@ -91,7 +91,7 @@ fn write(dir: &Path, failed: &FailedCluster<'_>) -> io::Result<()> {
         seconds: Some(run.end() as f64 / 1e9),
         test_command: Some(replay.clone()),
         findings: Some(Observations::of_turn(run.violation.clone())),
-        ..RunSummary::of_results(WORKLOAD, failed.nodes, &run.history, &results)
+        ..RunSummary::from_results(WORKLOAD, failed.nodes, &run.history, &results)
     };
     let workload = stand_in::workload(WORKLOAD, Verdict::new(false));
     let input = ReportInput {

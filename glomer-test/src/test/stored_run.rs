@@ -89,7 +89,7 @@ fn write_run(
     )?;
     let summary = RunSummary {
         test_command: replay.clone(),
-        ..RunSummary::of(tested, options.clone())
+        ..RunSummary::from_run(tested, options.clone())
     };
     let command = replay.as_deref().unwrap_or_default();
     save::run(dir, &ReportInput::of(tested, &options, command), &summary)

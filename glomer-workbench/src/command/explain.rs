@@ -86,7 +86,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
             "To see the smallest run that fails in the same way:\n  {command}\n"
         ))?;
     }
-    print(&paint.closing(&Summary::of(&tested)))?;
+    print(&paint.closing(&Summary::from_run(&tested)))?;
     if let Some(page) = page {
         print_error(&format!("Full report: {}", page.display()));
     }
@@ -117,7 +117,7 @@ fn read(
     workload: Option<&str>,
     workloads: &Workloads,
 ) -> io::Result<(StoredRun, Option<PathBuf>)> {
-    if !fs::metadata(dir).map_err(folder::named(dir))?.is_dir() {
+    if !fs::metadata(dir).map_err(folder::with_path(dir))?.is_dir() {
         let file = dir.display();
         let advice = match dir.parent().filter(|parent| is_run(parent)) {
             Some(run) if run != Path::new("") => {
@@ -186,7 +186,7 @@ impl Pages<'_> {
         let new = new.tempdir_in(self.dir)?;
         let run = self.write(new.path(), Path::new(".."))?;
         let explained = RunDir::within(self.dir.join(EXPLAINED))?;
-        fs::rename(new.path(), explained.path()).map_err(folder::named(explained.path()))?;
+        fs::rename(new.path(), explained.path()).map_err(folder::with_path(explained.path()))?;
         Ok((run, explained.path().join("index.html")))
     }
 

@@ -184,7 +184,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     }
     if let Some(stored) = stored.filter(|stored| !fails_alike(stored, &tested)) {
         let then = summary.reason.unwrap_or_else(|| stored.main_failure());
-        let now = RunSummary::of(&tested, Vec::new())
+        let now = RunSummary::from_run(&tested, Vec::new())
             .reason
             .unwrap_or_default();
         return Err(io::Error::other(format!(
@@ -207,7 +207,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
 /// Shrinks the run in `dir`, and describes the result. An earlier smallest run stays if it is smaller, unless it
 /// no longer fails.
 fn shrink(job: &Job<'_>, whole: &Tested, dir: &Path) -> io::Result<Option<String>> {
-    let Some(replays) = Replays::of(whole, job) else {
+    let Some(replays) = Replays::new(whole, job) else {
         return Ok(None);
     };
     job.progress.set_activity("shrinking the run");
@@ -258,7 +258,7 @@ fn set_aside(dir: &Path) -> io::Result<PathBuf> {
     let free = names
         .find(|it| it.symlink_metadata().is_err())
         .expect("a name is free");
-    std::fs::rename(dir.join(SMALLEST), &free).map_err(folder::named(&free))?;
+    std::fs::rename(dir.join(SMALLEST), &free).map_err(folder::with_path(&free))?;
     Ok(free)
 }
 

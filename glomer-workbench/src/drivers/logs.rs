@@ -10,7 +10,7 @@ use glomer_engine::internal::drivers::run::{Run, Timing};
 use glomer_engine::internal::drivers::unhandled::UnhandledErrors;
 use glomer_engine::internal::engine::problem::Problem;
 use glomer_runtime::driver::NodeName;
-use glomer_test::internal::stored::folder::named;
+use glomer_test::internal::stored::folder::with_path;
 use glomer_test::internal::stored::logs::times_text;
 use nix::sys::signal::Signal;
 
@@ -63,7 +63,7 @@ impl NodeLog {
 
     fn cut(&mut self) -> io::Result<()> {
         let cut = self.file.as_mut().map_or(Ok(()), LogFile::cut);
-        cut.map_err(named(&self.path))
+        cut.map_err(with_path(&self.path))
     }
 }
 
@@ -156,7 +156,7 @@ impl NodeLogs {
         {
             let Some(file) = file else { continue };
             if file.written()? > self.limit {
-                file.cut().map_err(named(path))?;
+                file.cut().map_err(with_path(path))?;
                 marks
                     .iter_mut()
                     .for_each(|(_, end)| *end = file.offset(*end));
@@ -203,9 +203,9 @@ impl NodeLogs {
     pub(super) fn open(&mut self, node: usize) -> io::Result<File> {
         let NodeLog { path, file, .. } = &mut self.logs[node];
         let appended = File::options().create(true).append(true).open(&path);
-        let appended = appended.map_err(named(path))?;
+        let appended = appended.map_err(with_path(path))?;
         if file.is_none() {
-            *file = Some(LogFile::open(path, self.limit).map_err(named(path))?);
+            *file = Some(LogFile::open(path, self.limit).map_err(with_path(path))?);
         }
         Ok(appended)
     }

@@ -6,7 +6,7 @@ use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 
 use glomer_test::internal::stored::folder::{
-    NODE_LOGS, SCHEDULE, make_dir, make_empty_dir, named, read, write, write_with,
+    NODE_LOGS, SCHEDULE, make_dir, make_empty_dir, read, with_path, write, write_with,
 };
 use jiff::{ToSpan, Zoned};
 
@@ -42,7 +42,7 @@ impl RunDir {
                 created => {
                     break created
                         .map(|()| (name, path.clone()))
-                        .map_err(named(&path))?;
+                        .map_err(with_path(&path))?;
                 }
             }
         };
@@ -51,7 +51,7 @@ impl RunDir {
             (root.join("latest"), &Path::new(workload).join(&name)),
             (root.join("current"), &Path::new(workload).join(&name)),
         ] {
-            replace_link(&link, target).map_err(named(&link))?;
+            replace_link(&link, target).map_err(with_path(&link))?;
         }
         Ok(RunDir { path })
     }

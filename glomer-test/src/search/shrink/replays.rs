@@ -33,7 +33,7 @@ pub struct Replays<'a> {
 
 impl<'a> Replays<'a> {
     /// Returns `None` unless the run has a failure that a smaller run may have, too, and shrinking is on.
-    pub fn of(whole: &'a Tested, nodes: &'a dyn Nodes) -> Option<Replays<'a>> {
+    pub fn new(whole: &'a Tested, nodes: &'a dyn Nodes) -> Option<Replays<'a>> {
         let (run, failure) = (&whole.run, whole.failure()?);
         let never_began =
             run.schedule.is_empty() && run.problem.is_some() && run.violation.is_none();

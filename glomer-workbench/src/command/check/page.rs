@@ -38,7 +38,7 @@ pub(super) fn is_report(dir: &Path) -> bool {
 pub(super) fn require_free(dir: &Path) -> io::Result<()> {
     let is_empty = match fs::read_dir(dir) {
         Err(error) if error.kind() == ErrorKind::NotFound => true,
-        files => files.map_err(folder::named(dir))?.next().is_none(),
+        files => files.map_err(folder::with_path(dir))?.next().is_none(),
     };
     if is_empty || is_report(dir) {
         Ok(())
@@ -85,7 +85,7 @@ impl Page<'_> {
         folder::make_dir(dir)?;
         let summary = RunSummary {
             options,
-            ..RunSummary::of_results(workload, &[], &run.history, &results)
+            ..RunSummary::from_results(workload, &[], &run.history, &results)
         };
         let workload = stand_in::workload(workload, checked.workload.clone());
         let input = ReportInput {
@@ -102,7 +102,7 @@ pub(super) fn write_run(into: &Path, dir: &Path, tested: &Tested) -> io::Result<
     let (workload, history) = (tested.plan.workload.name(), &tested.run.history);
     let summary = RunSummary {
         options: vec![(CHECKED.to_owned(), dir.display().to_string())],
-        ..RunSummary::of_results(
+        ..RunSummary::from_results(
             workload,
             &tested.plan.setting.nodes,
             history,

@@ -88,7 +88,7 @@ pub(super) fn check(dir: &Path, tested: &Tested, args: &Args) -> io::Result<Exit
             print_error(text);
         }
     }
-    let summary = Summary::of(tested);
+    let summary = Summary::from_run(tested);
     if is_for_person {
         print(&Paint::of_stdout().closing(&summary))?;
     } else if let (Ending::Valid, Some(caveat)) = (summary.ending(), summary.caveat()) {

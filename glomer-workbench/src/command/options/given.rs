@@ -62,7 +62,6 @@ fn words(all: &ArgMatches, id: &str) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use glomer_engine::faults::plan::Plan;
     use glomer_engine::internal::AnyWorkload;
     use glomer_engine::workloads::TxnListAppend;
     use glomer_test::internal::case::Case;

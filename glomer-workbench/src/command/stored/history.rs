@@ -35,7 +35,7 @@ pub(super) fn read(
         // Readers of histories take an empty file for a mistake.
         _ if summary.entries == Some(0) => (History::default(), None),
         Some(plan) if file.ends_with(HISTORIES[0]) => {
-            let (history, verdict) = checked(&file, plan).map_err(folder::named(&file))?;
+            let (history, verdict) = checked(&file, plan).map_err(folder::with_path(&file))?;
             (history, Some(verdict))
         }
         _ => (History::open(&file)?, None),
@@ -72,7 +72,7 @@ pub(super) fn add_probes(dir: &Path, entries: usize, run: &mut Run) -> io::Resul
             "the file is cut or changed: it has {} entries, but the run had {entries}",
             history.0.len()
         );
-        return Err(folder::named(&file)(io::Error::other(text)));
+        return Err(folder::with_path(&file)(io::Error::other(text)));
     }
     for (op, index) in history.0.iter_mut().zip(run.history.0.len()..) {
         op.index = index;

@@ -122,7 +122,7 @@ fn write(plan: Plan, case: Case, dir: &Path, history: History, journal: Journal)
         verdict: Some(Validity::Unknown.to_string()),
         case: None,
         is_running: true,
-        ..RunSummary::of(&tested, options)
+        ..RunSummary::from_run(&tested, options)
     };
     // The reasons so far give no verdict yet.
     let mut results = tested.results.clone();

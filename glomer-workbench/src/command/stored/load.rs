@@ -282,7 +282,7 @@ fn plan_of_schedule(
     let plan = case
         .plan(&workload, schedule.seed)
         .map_err(io::Error::other);
-    Ok((case, plan.map_err(folder::named(&dir.join(SCHEDULE)))?))
+    Ok((case, plan.map_err(folder::with_path(&dir.join(SCHEDULE)))?))
 }
 
 /// Returns the case and the plan for the check of a history without a schedule.

@@ -58,7 +58,7 @@ pub(crate) fn of_run(
 }
 
 fn in_file(dir: &Path, file: &str, error: impl Display) -> io::Error {
-    folder::named(&dir.join(file))(io::Error::other(error.to_string()))
+    folder::with_path(&dir.join(file))(io::Error::other(error.to_string()))
 }
 
 /// The options of a run that decide how its history is checked.

@@ -112,7 +112,7 @@ fn prepare(options: &TestOptions, workloads: &Workloads) -> io::Result<(AnyWorkl
     let file = typed.schedule.as_deref();
     let stored = file.map(StoredSchedule::open).transpose()?;
     let in_file = |error: String| match file {
-        Some(file) => folder::named(file)(io::Error::other(error)),
+        Some(file) => folder::with_path(file)(io::Error::other(error)),
         None => io::Error::other(error),
     };
     let name = typed

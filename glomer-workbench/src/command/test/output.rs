@@ -58,7 +58,7 @@ pub(super) fn show(
     {
         progress.print_always(&fitted(warning));
     }
-    let summary = Summary::of(tested);
+    let summary = Summary::from_run(tested);
     if ending == Ending::Valid {
         for warning in summary
             .warnings()
@@ -107,5 +107,5 @@ pub(super) fn explain(tested: &Tested) -> io::Result<()> {
     if !why.is_empty() {
         print(&format!("{}\n", paint.why(&why)))?;
     }
-    print(&paint.closing(&Summary::of(tested)))
+    print(&paint.closing(&Summary::from_run(tested)))
 }

@@ -244,7 +244,7 @@ impl Job<'_> {
         )?;
         let summary = RunSummary {
             comparison_warning,
-            ..RunSummary::of(tested, tested.case.listed(plan))
+            ..RunSummary::from_run(tested, tested.case.listed(plan))
         };
         let (options, replay) = (case.described(plan), self.command(tested, dir));
         save::run(dir, &ReportInput::of(tested, &options, &replay), &summary)?;

@@ -76,7 +76,7 @@ impl Observer for Series<'_> {
         if let Some(smallest) = &self.saver.smallest {
             let paint = Paint::of_stdout();
             print(&format!("{}\n", paint.why(smallest)))?;
-            print(&paint.closing(&Summary::of(tested)))?;
+            print(&paint.closing(&Summary::from_run(tested)))?;
         } else if step.is_shrunk {
             explain(tested)?;
         }

@@ -45,7 +45,7 @@ pub(super) fn record(folder: Folder<'_>, workload: Option<&str>) -> io::Result<R
     let history = History::open(&file)?;
     if history.0.is_empty() {
         let text = "the history has no entries, so the run cannot be checked";
-        return Err(folder::named(&file)(io::Error::other(text)));
+        return Err(folder::with_path(&file)(io::Error::other(text)));
     }
     let stored = CheckOptions::of_folder(dir)?;
     let has_messages = folder::has_file(dir, messages::FILE)?;

@@ -54,7 +54,7 @@ pub(super) struct RecordedMessages {
 /// If the file is missing, or a line is wrong. The error names the line.
 pub(super) fn read(dir: &Path) -> io::Result<RecordedMessages> {
     let file = dir.join(FILE);
-    let text = input::read(&file).map_err(folder::named(&file))?;
+    let text = input::read(&file).map_err(folder::with_path(&file))?;
     let wrong = |number: usize, why: &dyn std::fmt::Display| {
         io::Error::other(format!("{}: line {}: {why}", file.display(), number + 1))
     };
