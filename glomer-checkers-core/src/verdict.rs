@@ -295,8 +295,11 @@ impl Reason {
     /// Returns the numbers of the messages that the lines speak of, in ascending order. The further
     /// [`messages`](Reason::messages) belong to the cited operations, or also carried a missing value.
     pub fn named_messages(&self) -> Vec<u64> {
-        let subjects = self.lines_with_subjects().into_iter().flat_map(|it| it.1);
-        let messages: BTreeSet<u64> = subjects.filter_map(|it| it.message()).collect();
+        let subjects = self
+            .lines_with_subjects()
+            .into_iter()
+            .flat_map(|line| line.1);
+        let messages: BTreeSet<u64> = subjects.filter_map(|subject| subject.message()).collect();
         messages.into_iter().collect()
     }
 

@@ -319,7 +319,8 @@ fn history(object: &str, size: usize) -> History {
             "bank" => {
                 if rng.chance(0.5) {
                     let balances = accounts.iter().enumerate();
-                    let balances = balances.map(|(account, it)| (account.into(), (*it).into()));
+                    let balances =
+                        balances.map(|(account, balance)| (account.into(), (*balance).into()));
                     add("read", Edn::Nil, Edn::Map(balances.collect()));
                 } else {
                     let (from, to) = (rng.below(8) as usize, rng.below(8) as usize);

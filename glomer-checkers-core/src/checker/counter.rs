@@ -314,7 +314,7 @@ pub(crate) fn impossible_sum<Op, Output>(
                 let explains = |delta: i64| (least..=most).contains(&(sum - i128::from(delta)));
                 if let Some((addition, delta)) = refused
                     .iter()
-                    .find(|(it, delta)| it.invoked < at && explains(*delta))
+                    .find(|(addition, delta)| addition.invoked < at && explains(*delta))
                 {
                     let text = format!(
                         "An addition of {delta} would explain it, but {} refused it with a definite error, which \
@@ -429,7 +429,9 @@ fn has_one_subset<Op, Output>(added: &[Addition<'_, Op, Output>], wanted: i128) 
     for (_, delta) in added.iter().filter(|(_, delta)| *delta != 0) {
         for (sum, are_several) in sums.clone() {
             let known = sums.entry(sum + delta);
-            known.and_modify(|it| *it = true).or_insert(are_several);
+            known
+                .and_modify(|is_ambiguous| *is_ambiguous = true)
+                .or_insert(are_several);
         }
         if sums.len() > MAX_SUMS || sums.get(&wanted) == Some(&true) {
             return false;
@@ -469,12 +471,12 @@ fn come_to<Op, Output>(
     let of_nodes = |nodes: &[&str]| {
         let text = format!("the sum of all additions by {}", listed(nodes));
         let mut cited: Vec<usize> = added()
-            .filter(|(it, _)| {
+            .filter(|(addition, _)| {
                 history
-                    .node(it.process)
+                    .node(addition.process)
                     .is_some_and(|node| nodes.contains(&node))
             })
-            .map(|(it, _)| it.invoked.index)
+            .map(|(addition, _)| addition.invoked.index)
             .collect();
         // Many additions would crowd the read out of the diagram.
         if cited.len() > MAX_NAMED {
@@ -542,7 +544,7 @@ fn contains(ranges: &[(i128, i128)], sum: i128) -> bool {
 pub fn possible_sums(sum: i128, indeterminate: &[i128]) -> Option<Vec<(i128, i128)>> {
     let mut deltas = indeterminate.iter();
     deltas.try_fold(vec![(sum, sum)], |ranges, delta| {
-        Some(with_or_without(&ranges, *delta)).filter(|it| it.len() <= MAX_RANGES)
+        Some(with_or_without(&ranges, *delta)).filter(|ranges| ranges.len() <= MAX_RANGES)
     })
 }
 

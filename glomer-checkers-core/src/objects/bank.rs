@@ -68,8 +68,11 @@ pub fn transfers(history: &TypedHistory<TransferOrRead, Edn>, bank: Bank) -> Ver
         });
         balances.collect()
     };
-    let mut reads = history.iter().filter(|it| it.op == TransferOrRead::Read);
-    let wrong = reads.find_map(|it| it.output().filter(|read| balances(read).is_none()));
+    let mut reads = history
+        .iter()
+        .filter(|operation| operation.op == TransferOrRead::Read);
+    let wrong =
+        reads.find_map(|operation| operation.output().filter(|read| balances(read).is_none()));
     if let Some(wrong) = wrong {
         return Verdict::unknown(format!(
             "a read returned {wrong}, which is not a map or a vector of balances"

@@ -13,14 +13,15 @@ use crate::verdict::{Lack, Reason, Validity, Verdict};
 /// another tool without final reads, checks that each read was possible at its time, as Jepsen's
 /// `counter` does.
 pub fn counter(history: &TypedHistory<AddOrRead, Edn>) -> Verdict {
-    let has_final_reads = !history.is_foreign() || history.iter().any(|it| it.is_final);
+    let has_final_reads =
+        !history.is_foreign() || history.iter().any(|operation| operation.is_final);
     let what = |operation: &Operation<AddOrRead, Edn>| what(history, operation, has_final_reads);
-    if let Some(wrong) = history.iter().find_map(|it| what(it).err()) {
+    if let Some(wrong) = history.iter().find_map(|operation| what(operation).err()) {
         return Verdict::unknown(wrong);
     }
     let reads = history
         .iter()
-        .any(|it| it.op == AddOrRead::Read && it.output().is_some());
+        .any(|operation| operation.op == AddOrRead::Read && operation.output().is_some());
     if has_final_reads || !reads {
         let verdict = checker::counter(history, |operation| what(operation).ok()?);
         let any_read = |operation: &_| self::what(history, operation, false).ok()?;
@@ -39,12 +40,17 @@ pub fn counter(history: &TypedHistory<AddOrRead, Edn>) -> Verdict {
 
 /// Returns whether the history has no addition, or only additions of 0 apart from those that failed.
 fn adds_nothing(history: &TypedHistory<AddOrRead, Edn>) -> bool {
-    let adds = || history.iter().filter(|it| it.op != AddOrRead::Read);
+    let adds = || {
+        history
+            .iter()
+            .filter(|operation| operation.op != AddOrRead::Read)
+    };
     let mut possible = adds()
-        .filter(|it| !matches!(it.outcome, Outcome::Fail))
+        .filter(|operation| !matches!(operation.outcome, Outcome::Fail))
         .peekable();
     adds().next().is_none()
-        || possible.peek().is_some() && possible.all(|it| it.op == AddOrRead::Add(Edn::Int(0)))
+        || possible.peek().is_some()
+            && possible.all(|operation| operation.op == AddOrRead::Add(Edn::Int(0)))
 }
 
 /// Returns the meaning of an operation for the counter. If some reads are final, ignores the

@@ -53,8 +53,8 @@ pub fn fenced_lock(history: &TypedHistory<AcquireOrRelease, Edn>) -> Verdict {
             token => integer(token),
         }
     };
-    let mut acquired = history.iter().filter_map(|it| match it.op {
-        AcquireOrRelease::Acquire(_) => it.output(),
+    let mut acquired = history.iter().filter_map(|operation| match operation.op {
+        AcquireOrRelease::Acquire(_) => operation.output(),
         AcquireOrRelease::Release(_) => None,
     });
     if !acquired.any(|output| token(output).is_some()) {

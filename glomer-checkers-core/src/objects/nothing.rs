@@ -26,7 +26,7 @@ pub fn requiring_reads(history: &History, verdict: Verdict) -> Verdict {
     }
     let unknown = Verdict::inconclusive("the history has no reads, so it shows nothing");
     let figures = verdict.figures().iter().cloned();
-    figures.fold(unknown, |it, (name, value)| it.figure(name, value))
+    figures.fold(unknown, |merged, (name, value)| merged.figure(name, value))
 }
 
 /// Returns whether the end of an operation may say something about the state of its object.
@@ -69,6 +69,6 @@ fn only_misses_polls(results: &Edn) -> bool {
     errors.is_some_and(|errors| {
         errors
             .iter()
-            .all(|it| matches!(it.name(), Some(UNSEEN | EMPTY)))
+            .all(|error| matches!(error.name(), Some(UNSEEN | EMPTY)))
     })
 }

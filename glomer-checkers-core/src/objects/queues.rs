@@ -41,8 +41,10 @@ impl NotedOp for EnqueueOrDequeue {
 
 /// Checks that a queue delivers the enqueued elements.
 pub fn queues(history: &TypedHistory<EnqueueOrDequeue, Edn>, delivery: Delivery) -> Verdict {
-    let drains = history.iter().filter(|it| it.op == EnqueueOrDequeue::Drain);
-    let mut drained = drains.filter_map(|it| it.output());
+    let drains = history
+        .iter()
+        .filter(|operation| operation.op == EnqueueOrDequeue::Drain);
+    let mut drained = drains.filter_map(|drain| drain.output());
     if let Some(wrong) = drained.find(|drained| !drained.is_nil() && drained.as_seq().is_none()) {
         return Verdict::unknown(format!(
             "a drain returned {wrong}, which is not a collection"

@@ -25,8 +25,10 @@ pub(super) fn whole<'h, Op>(
         Edn::Nil => Some([].as_slice()),
         read => read.as_seq(),
     };
-    let mut reads = history.iter().filter(|it| added(&it.op).is_none());
-    let wrong = reads.find_map(|it| it.output().filter(|read| all(read).is_none()));
+    let mut reads = history
+        .iter()
+        .filter(|operation| added(&operation.op).is_none());
+    let wrong = reads.find_map(|operation| operation.output().filter(|read| all(read).is_none()));
     if let Some(wrong) = wrong {
         return Verdict::unknown(format!(
             "a read returned {wrong}, which is not a collection"

@@ -87,7 +87,10 @@ pub trait ReasonExt {
 
 impl ReasonExt for Reason {
     fn of_late_value(mut self) -> Reason {
-        let carried = self.lines.iter().find(|it| matches!(it, Line::Carried(_)));
+        let carried = self
+            .lines
+            .iter()
+            .find(|line| matches!(line, Line::Carried(_)));
         if let Some(Line::Carried(what)) = carried {
             self.headline = format!("value {} is late", crate::history::Excerpt(&what.value));
         }
@@ -177,7 +180,7 @@ impl ReasonExt for Reason {
                     let (text, messages) = describe(&what);
                     let place = text.as_ref().map(|_| self.lines.len());
                     self.missing.get_or_insert((what, place));
-                    let line = text.map(|(text, it)| Line::Said(text, it));
+                    let line = text.map(|(text, subjects)| Line::Said(text, subjects));
                     self.lines.extend(line);
                     self.messages.extend(messages);
                 }

@@ -49,7 +49,7 @@ pub(super) fn phrase<'a>(line: &str, entries: impl Fn(usize) -> Option<[&'a Op; 
                     } else {
                         [end, start]
                     };
-                    let found = order.into_iter().find(|it| it.to_string() == words);
+                    let found = order.into_iter().find(|moment| moment.to_string() == words);
                     found.map(Part::Moment)
                 })
             }
@@ -80,7 +80,9 @@ fn references(line: &str) -> Vec<(Range<usize>, Reference)> {
             '\\' => is_escaped = true,
             '"' => in_string = !in_string,
             _ if !in_string && " (".contains(previous) => {
-                found.extend(reference(&line[at..]).map(|(length, it)| (at..at + length, it)));
+                found.extend(
+                    reference(&line[at..]).map(|(length, reference)| (at..at + length, reference)),
+                );
             }
             _ => {}
         }

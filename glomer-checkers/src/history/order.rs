@@ -138,8 +138,11 @@ fn concurrent_clients(operations: &[Whole]) -> FxHashSet<u64> {
 
 /// Returns a warning if no operation ends before another starts, because then any order is allowed.
 pub(super) fn lack_of_order(operations: &[Whole]) -> Option<String> {
-    let last_start = operations.iter().map(|it| it.start).max()?;
+    let last_start = operations.iter().map(|operation| operation.start).max()?;
     let warning = "all operations start at the same time or overlap, so their times show no order";
-    (operations.len() > 2 && operations.iter().all(|it| it.end >= last_start))
-        .then(|| warning.to_owned())
+    (operations.len() > 2
+        && operations
+            .iter()
+            .all(|operation| operation.end >= last_start))
+    .then(|| warning.to_owned())
 }

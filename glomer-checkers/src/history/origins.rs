@@ -141,7 +141,7 @@ impl<'a> Terms<'a> {
             });
             return self.write(&Phrase(parts.collect()));
         }
-        let entries = |index: usize| Some(self.entries(index)?.map(|it| &self.ops[it]));
+        let entries = |index: usize| Some(self.entries(index)?.map(|entry| &self.ops[entry]));
         let lines = text.split('\n');
         let lines = lines.map(|line| self.write(&free_text::phrase(line, entries)));
         lines.collect::<Vec<String>>().join("\n")

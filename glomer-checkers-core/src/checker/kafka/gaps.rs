@@ -193,7 +193,8 @@ pub(super) fn external(side: Side, events: &[Event<'_>], logs: &Logs<'_>) -> Gap
                 continue;
             }
             if !counts && event.f == LogFunction::Poll {
-                last.values_mut().for_each(|it| it.had_failed_poll = true);
+                last.values_mut()
+                    .for_each(|position| position.had_failed_poll = true);
             }
             for (key, messages) in side.of(event) {
                 let Some(before) = last.get_mut(key) else {

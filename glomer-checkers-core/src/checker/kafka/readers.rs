@@ -101,7 +101,9 @@ impl FinalReads {
                         && !reader.seen.contains(message)
                         && is_last(reader, message.0)
                 });
-                let refused = lacking.clone().find(|it| it.is_refused(*message, *offset));
+                let refused = lacking
+                    .clone()
+                    .find(|reader| reader.is_refused(*message, *offset));
                 match refused {
                     Some(_) if !facts.was_polled(*message) => is_decided = true,
                     Some(reader) => found.undelivered.push(Edn::map([
@@ -115,7 +117,7 @@ impl FinalReads {
                         ),
                     ])),
                     None => {
-                        let delivered = readers.iter().any(|it| it.seen.contains(message));
+                        let delivered = readers.iter().any(|reader| reader.seen.contains(message));
                         unanswered += usize::from(!delivered && lacking.next().is_some());
                     }
                 }
@@ -143,7 +145,7 @@ impl FinalReads {
                 let end = events[*writer].at().index;
                 is_decided |= !readers
                     .iter()
-                    .any(|it| it.asked_for(*message, *offset, end));
+                    .any(|reader| reader.asked_for(*message, *offset, end));
             }
         }
         found.unseen_is_open = is_unseen && !is_decided;

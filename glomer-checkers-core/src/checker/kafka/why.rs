@@ -235,7 +235,8 @@ impl Words<'_> {
             .and_then(|transaction| of_key(&transaction.sends, self.names, case));
         let offset = sent.and_then(|(_, messages)| {
             let mut messages = messages.iter();
-            let own = |it: &&Message| case.get("value") == Some(self.names.value(it.value));
+            let own =
+                |message: &&Message| case.get("value") == Some(self.names.value(message.value));
             messages.find(own)?.offset
         });
         let what = match (sender.end, offset) {

@@ -143,7 +143,9 @@ pub(crate) fn search_each<'h, M: Model>(
         .into_iter()
         .enumerate()
         .map(|(place, (key, mut operations))| {
-            operations.retain(|it| it.outcome != Outcome::Fail || model.shown(it).is_some());
+            operations.retain(|operation| {
+                operation.outcome != Outcome::Fail || model.shown(operation).is_some()
+            });
             let mut space = Space::new(model, model.initial(&key));
             let calls: Vec<Call> = operations
                 .iter()

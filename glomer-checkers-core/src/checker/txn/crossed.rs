@@ -63,7 +63,7 @@ pub(super) fn cycle(txns: &TxnHistory<'_>, with_reads: bool) -> Option<Vec<Depen
     let cycle = graph.shortest(graph.cycles(&mut budget)?.first()?);
     let next = cycle.iter().cycle().skip(1);
     let links = cycle.iter().zip(next).map(|(from, to)| {
-        let [first, then] = [from, to].map(|it| ended[*it as usize].at.index);
+        let [first, then] = [from, to].map(|node| ended[*node as usize].at.index);
         steps[&(*from, *to)].describe(first, then)
     });
     Some(links.collect())
@@ -98,13 +98,16 @@ fn steps_of<'a>(
 ) -> Vec<((u32, u32), Step<'a>)> {
     let mut steps = Vec::new();
     let mut overwritten: Vec<&Edn> = Vec::new();
-    for (place, mop) in end.mops.iter().enumerate().filter(|(_, it)| !it.is_write) {
+    for (place, mop) in end.mops.iter().enumerate().filter(|(_, mop)| !mop.is_write) {
         let (key, read) = (&mop.key, &mop.value);
-        let Some((other, is_last)) = writers.get(&(key, read)).filter(|it| it.0 != own) else {
+        let Some((other, is_last)) = writers.get(&(key, read)).filter(|writer| writer.0 != own)
+        else {
             continue;
         };
         let [before, after] = [&end.mops[..place], &end.mops[place..]].map(|mops| {
-            let last = mops.iter().rfind(|it| it.is_write && it.key == *key);
+            let last = mops
+                .iter()
+                .rfind(|write| write.is_write && write.key == *key);
             last.map(|write| &write.value)
         });
         let (link, order) = match (before, after) {

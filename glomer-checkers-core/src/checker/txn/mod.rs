@@ -133,12 +133,16 @@ fn with_reads<Txn>(
     history: &TypedHistory<Txn, Txn>,
     reads: impl Fn(&Txn) -> bool,
 ) -> Verdict {
-    let has_read = history.iter().any(|it| it.output().is_some_and(&reads));
+    let has_read = history
+        .iter()
+        .any(|operation| operation.output().is_some_and(&reads));
     if verdict.validity() != Validity::True || has_read {
         return verdict;
     }
-    let reading = || history.iter().filter(|it| reads(&it.op));
-    let succeeded = reading().filter(|it| it.output().is_some()).count();
+    let reading = || history.iter().filter(|operation| reads(&operation.op));
+    let succeeded = reading()
+        .filter(|operation| operation.output().is_some())
+        .count();
     match (reading().count(), succeeded) {
         (0, _) => verdict,
         (count, 0) => Verdict::inconclusive(format!(
@@ -773,10 +777,10 @@ impl Findings {
             Vec::new()
         };
         for kind in ["internal", "future-read"] {
-            let cases = impossible.iter().filter(|it| it.kind == kind);
+            let cases = impossible.iter().filter(|read| read.kind == kind);
             if let Some(first) = cases.clone().next() {
                 let first = Evidence::Text(first.text.clone(), vec![first.end]);
-                self.forbid(kind, cases.map(|it| it.case.clone()), first);
+                self.forbid(kind, cases.map(|read| read.case.clone()), first);
                 self.accepted_by_elle.push(kind);
             }
         }

@@ -144,7 +144,7 @@ impl<'a> Names<'a> {
     fn subjects(&self, ends: &[usize]) -> Vec<Subject> {
         let known = ends.iter().filter_map(|end| self.by_end.get(end));
         known
-            .map(|it| Subject::Operation(it.invocation.at.index))
+            .map(|transaction| Subject::Operation(transaction.invocation.at.index))
             .collect()
     }
 

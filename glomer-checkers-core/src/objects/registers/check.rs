@@ -134,16 +134,22 @@ fn never_written(
                 Function::Write(new) | Function::Cas(_, new) => new == value,
             }
     };
-    let mut functions = register.operations.iter().map(|it| &it.op.f);
+    let mut functions = register.operations.iter().map(|operation| &operation.op.f);
     let computes = functions.any(|f| matches!(f, Function::Append(_) | Function::Add(_)));
     let is_read = stuck.op.f == Function::Read || stuck.op.f == Function::Get && !computes;
-    if !is_read || value.is_nil() || register.operations.iter().any(|it| writes(it)) {
+    if !is_read
+        || value.is_nil()
+        || register
+            .operations
+            .iter()
+            .any(|operation| writes(operation))
+    {
         return None;
     }
     // The search already names a write that is recorded as failed. A failed cas needs no
     // explanation.
-    let failed = history.iter().filter(|it| writes(it));
-    let is_named = { failed }.any(|it| matches!(it.op.f, Function::Write(_)));
+    let failed = history.iter().filter(|operation| writes(operation));
+    let is_named = { failed }.any(|operation| matches!(operation.op.f, Function::Write(_)));
     let place = match &stuck.op.key {
         Edn::Nil => String::new(),
         key => format!(" to key {}", Excerpt(key)),

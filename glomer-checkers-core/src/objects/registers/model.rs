@@ -258,7 +258,7 @@ impl Model for Registers {
         match op.f {
             _ if self.is_error(output, MISSING) || self.is_mismatch(output) => Effect::Reads,
             Function::Read | Function::Get
-                if output.is_some_and(|it| self.first_reads.contains(it)) =>
+                if output.is_some_and(|read| self.first_reads.contains(read)) =>
             {
                 Effect::Any
             }

@@ -28,7 +28,11 @@ pub(super) fn advice(mapping: &Mapping<'_>) -> String {
     let unknown = functions
         .iter()
         .filter(|(_, f)| !is_known(f) && *f != FAULT);
-    let unknown = some_of(unknown.map(|(word, _)| word).filter(|it| !it.is_empty()));
+    let unknown = some_of(
+        unknown
+            .map(|(word, _)| word)
+            .filter(|word| !word.is_empty()),
+    );
     if !unknown.is_empty() {
         text += &format!(
             "\n  These operations are not known: {unknown}. Name each with `--word NAME=WORD`. NAME is an \
@@ -59,7 +63,7 @@ fn filter(mapping: &Mapping<'_>, functions: &BTreeMap<&String, String>) -> Strin
     };
     let inner = mapping
         .column(Field::Result)
-        .and_then(|it| mapping.inner_key(it));
+        .and_then(|column| mapping.inner_key(column));
     let read = or_value(Field::Result) + &inner.map_or(String::new(), |key| format!(".{key}"));
     let [mut names, mut values, mut expected, mut results] = [const { BTreeMap::new() }; 4];
     for (word, f) in functions {
@@ -131,7 +135,7 @@ fn quoted(word: Option<&str>) -> String {
 fn lookup(table: &BTreeMap<&str, String>, index: &str) -> String {
     let rows = table
         .iter()
-        .map(|(key, it)| format!("{}: {it}", json!(key)));
+        .map(|(key, value)| format!("{}: {value}", json!(key)));
     if table.is_empty() {
         TODO.to_owned()
     } else {

@@ -33,7 +33,7 @@ pub(super) fn split_arguments(
     };
     let is_possible = match keys {
         // A register may hold lists.
-        0 => mapping.all(Field::Result).any(|it| it.lists == 0),
+        0 => mapping.all(Field::Result).any(|column| column.lists == 0),
         1 => mapping.is_within(Field::Key, Field::Value) || mapping.lacks(Field::Key),
         _ => false,
     };

@@ -40,7 +40,7 @@ impl Conditions {
             self.values.insert(origin, values);
         }
         let column = mapping.column(Field::Expected);
-        if column.is_some_and(|it| it.is_null_in(entry)) && !mapping.is_table {
+        if column.is_some_and(|column| column.is_null_in(entry)) && !mapping.is_table {
             self.nulls.insert(origin);
         }
     }
@@ -77,7 +77,9 @@ impl Conditions {
         }
         let has_versions =
             mapping.has(Field::Version) || mapping.column(Field::Expected).is_some_and(is_version);
-        let has_cas = operations.iter().any(|it| it.invocation.f == "cas");
+        let has_cas = operations
+            .iter()
+            .any(|operation| operation.invocation.f == "cas");
         // Programs write null or a zero for "no condition", so only the emptiest form may mean that.
         let mut emptiest: FxHashMap<String, u8> = FxHashMap::default();
         for operation in &*operations {
@@ -99,7 +101,10 @@ impl Conditions {
                     {
                         (None, expected.take())
                     }
-                    _ if writes => (expected.take(), version.take().filter(|it| !is_blank(it))),
+                    _ if writes => (
+                        expected.take(),
+                        version.take().filter(|version| !is_blank(version)),
+                    ),
                     _ => (None, version.take()),
                 };
                 for (name, version) in [(EXPECTED_VERSION, expects), (RETURNED_VERSION, returns)] {
@@ -175,8 +180,8 @@ impl Conditions {
         let values: FxHashSet<&Edn> = written(operations).collect();
         let ends = operations
             .iter()
-            .filter(|it| self.converted.contains(&it.invocation.index))
-            .filter_map(|it| it.completion.as_ref());
+            .filter(|operation| self.converted.contains(&operation.invocation.index))
+            .filter_map(|operation| operation.completion.as_ref());
         let unwritten = ends
             .filter(|end| end.kind == OpType::Ok)
             .filter_map(|end| end.value.as_seq()?.first())
@@ -228,7 +233,7 @@ pub(super) fn versions(mapping: &Mapping<'_>) -> Option<Doubt> {
     // A revision alone is mostly that of the whole store.
     let is_paired = !expected.is_empty() || mapping.has(Field::Expected);
     let mut others = others.into_iter();
-    let returned = others.find(|it| is_paired || plain(it.key()) == "version");
+    let returned = others.find(|column| is_paired || plain(column.key()) == "version");
     let fields = [
         (Field::Expected, expected.first().copied()),
         (Field::Version, returned),

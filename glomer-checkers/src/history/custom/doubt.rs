@@ -150,7 +150,10 @@ impl Doubt {
 
 impl fmt::Display for Doubt {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let offers = self.readings.iter().filter(|it| !it.case.is_empty());
+        let offers = self
+            .readings
+            .iter()
+            .filter(|reading| !reading.case.is_empty());
         let offers: Vec<String> = offers.map(Reading::to_string).collect();
         let add = if offers.is_empty() { "" } else { ". Add " };
         write!(f, "{}{add}{}", self.guess, offers.join(", or "))
@@ -199,7 +202,13 @@ pub(in crate::history) fn overturned(
             named.assumed.keys.extend(reading.assumed.keys.clone());
         }
         let overturns = |validity| match validity {
-            Validity::Unknown if trial.iter().any(|(_, it)| it.effect == Effect::Proves) => false,
+            Validity::Unknown
+                if trial
+                    .iter()
+                    .any(|(_, reading)| reading.effect == Effect::Proves) =>
+            {
+                false
+            }
             validity => (validity == Validity::False) != is_invalid,
         };
         if check(&named).is_some_and(overturns) {

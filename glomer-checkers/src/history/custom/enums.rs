@@ -132,7 +132,7 @@ fn joined(outer: &str, key: &str) -> String {
 fn is_enum(column: &Column, is_content: bool, survey: &Survey, named: &Named) -> bool {
     let is = |fields: &[Field]| {
         let mut given = named.fields.iter();
-        given.any(|it| fields.contains(&it.field) && it.key == column.name)
+        given.any(|choice| fields.contains(&choice.field) && choice.key == column.name)
     };
     let keys = || survey.children(column).map(|(key, _)| key);
     let is_value = |key: &str| among(&plain(key), "value val v");
@@ -148,7 +148,8 @@ fn is_enum(column: &Column, is_content: bool, survey: &Survey, named: &Named) ->
     {
         return false;
     }
-    let is_usual = |fields: &[Field], key: &str| fields.iter().any(|it| it.rank(key).is_some());
+    let is_usual =
+        |fields: &[Field], key: &str| fields.iter().any(|field| field.rank(key).is_some());
     let is_capital = |key: &str| key.starts_with(char::is_uppercase);
     let has_data = keys().any(|key| is_value(key) || among(&plain(key), "key result"));
     let varies = keys().count() + column.words.len() > 1;

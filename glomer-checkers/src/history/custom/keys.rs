@@ -50,7 +50,10 @@ pub(super) fn require_keys(
 pub(super) fn spellings(operations: &[Whole]) -> Option<Doubt> {
     let mut reading = Reading::new(Effect::Changes, "");
     let (mut firsts, mut example) = (FxHashMap::default(), None);
-    for key in operations.iter().filter_map(|it| it.invocation.key()) {
+    for key in operations
+        .iter()
+        .filter_map(|operation| operation.invocation.key())
+    {
         let first: &Edn = firsts.entry(with_numbers(key)).or_insert(key);
         if first != key {
             example.get_or_insert([first, key]);

@@ -228,8 +228,13 @@ impl<'a> Mapping<'a> {
     pub(super) fn result<'e>(&self, entry: &'e Edn, f: &str) -> Option<(&'a Column, &'e Edn)> {
         let results = self
             .all(Field::Result)
-            .filter_map(|it| Some((it, self.result_in(it, entry)?)));
-        results.min_by_key(|(_, it)| (it.as_bool().is_some() != (f == "cas"), words::is_blank(it)))
+            .filter_map(|column| Some((column, self.result_in(column, entry)?)));
+        results.min_by_key(|(_, result)| {
+            (
+                result.as_bool().is_some() != (f == "cas"),
+                words::is_blank(result),
+            )
+        })
     }
 
     /// Returns the result in a column, without the map around it.
@@ -582,7 +587,7 @@ impl<'a> Mapping<'a> {
                 column.booleans() > 0
                     || ["true", "false"]
                         .iter()
-                        .any(|it| column.items.contains(*it))
+                        .any(|literal| column.items.contains(*literal))
             }
             word => column.words.contains_key(word) || column.items.contains(word),
         })

@@ -136,7 +136,9 @@ impl<'a> Operations<'a> {
                 end
             });
             let last = completion.as_ref().unwrap_or(&op).index;
-            self.unread.iter_mut().for_each(|it| it.watch(entry, last));
+            self.unread
+                .iter_mut()
+                .for_each(|unread| unread.watch(entry, last));
             self.whole.push(Whole::new(op, completion));
             return Ok(());
         }
@@ -155,7 +157,7 @@ impl<'a> Operations<'a> {
         }
         self.unread
             .iter_mut()
-            .for_each(|it| it.watch(entry, op.index));
+            .for_each(|unread| unread.watch(entry, op.index));
         let id = mapping.get(Field::Id, entry).cloned().unwrap_or_default();
         match mapping.form {
             Form::Ends => self.whole.push(Whole::new(op.clone(), Some(op))),
@@ -394,7 +396,7 @@ impl<'a> Operations<'a> {
             Form::Ends => self
                 .whole
                 .into_iter()
-                .flat_map(|it| it.completion)
+                .flat_map(|operation| operation.completion)
                 .collect(),
             Form::Whole | Form::StartsAndEnds => in_order(self.whole, Vec::new()),
         };
@@ -463,7 +465,11 @@ impl<'a> Operations<'a> {
 
     /// Returns the fields that no operation of the log uses.
     fn idle_fields(&self) -> Vec<Field> {
-        let any = |test: fn(&Op) -> bool| self.whole.iter().any(|it| test(&it.invocation));
+        let any = |test: fn(&Op) -> bool| {
+            self.whole
+                .iter()
+                .any(|operation| test(&operation.invocation))
+        };
         let mut idle = vec![Field::Ignore, Field::Index];
         if !any(is_conditional) {
             idle.extend([Field::Expected, Field::New]);

@@ -283,7 +283,7 @@ impl<'a> Outcomes<'a> {
         if is_reader(&end.f) && !said.has_result && self.with_results.contains(&end.f) {
             let signal = said.signal.map(|signal| &self.signals[signal as usize]);
             if let Some(Signal { key, .. }) =
-                signal.filter(|it| it.is_result && it.meaning == Meaning::Ok)
+                signal.filter(|signal| signal.is_result && signal.meaning == Meaning::Ok)
             {
                 return Err(place.error(format!(
                     "`{key}` has an outcome here, and other words for other reads: add `{}`",
@@ -340,7 +340,7 @@ impl<'a> Outcomes<'a> {
         // A key without a value differs from any expectation but an empty one.
         let expected = end.beside(EXPECTED_VERSION);
         let expected = expected.or_else(|| argument.as_seq()?.first());
-        let is_missed = meaning == Meaning::Nil && expected.is_some_and(|it| !is_blank(it));
+        let is_missed = meaning == Meaning::Nil && expected.is_some_and(|value| !is_blank(value));
         if f == "cas" && (meaning == Meaning::Declined || is_missed) {
             end.error = Some(Edn::vector([Edn::kw(REFUSED)]));
         }
@@ -368,7 +368,9 @@ impl<'a> Outcomes<'a> {
 
     /// Notes whether a `cas` may have been refused, which would show that its register had another value.
     fn note_answer(&mut self, said: Said, place: Place) {
-        let word = said.signal.map_or("", |it| &self.signals[it as usize].word);
+        let word = said
+            .signal
+            .map_or("", |signal| &self.signals[signal as usize].word);
         let is_given = self.mapping.named.given_meaning(word).is_some();
         match self.meaning(said.signal) {
             Meaning::Ok | Meaning::Declined if !said.has_result => {
@@ -502,7 +504,8 @@ impl<'a> Outcomes<'a> {
     /// Returns the outcomes that rest on a guess.
     pub(super) fn doubts(&self) -> Vec<Doubt> {
         let guessed = self.signals.iter();
-        let guessed = guessed.filter_map(|it| Some((it, (it.key, it.guess.as_ref()?.1.as_str()))));
+        let guessed = guessed
+            .filter_map(|signal| Some((signal, (signal.key, signal.guess.as_ref()?.1.as_str()))));
         let mut similar: FxHashMap<(&str, &str), Vec<&Signal<'_>>> = FxHashMap::default();
         for (signal, group) in guessed.clone() {
             similar.entry(group).or_default().push(signal);
@@ -513,8 +516,11 @@ impl<'a> Outcomes<'a> {
             }
             all @ [first, ..] if std::ptr::eq(*first, signal) => self.doubt(&Signal {
                 word: group.1.to_owned(),
-                functions: all.iter().flat_map(|it| it.functions.clone()).collect(),
-                has_value: all.iter().any(|it| it.has_value),
+                functions: all
+                    .iter()
+                    .flat_map(|member| member.functions.clone())
+                    .collect(),
+                has_value: all.iter().any(|member| member.has_value),
                 ..signal.clone()
             }),
             _ => None,
@@ -597,7 +603,7 @@ impl<'a> Outcomes<'a> {
     /// Returns the words that stand for no value.
     pub(super) fn nil_words(&self) -> impl Iterator<Item = Edn> {
         let signals = self.signals.iter();
-        let signals = signals.filter(|it| it.endings[Ending::Nil as usize] > 0);
+        let signals = signals.filter(|signal| signal.endings[Ending::Nil as usize] > 0);
         signals.map(|signal| signal.word.as_str().into())
     }
 

@@ -37,7 +37,9 @@ impl Strict {
         let mut strict = Strict::default();
         let lines = text.lines().zip((1..).map(Place::Line));
         for (line, place) in lines.filter(|(line, _)| !line.trim().is_empty()) {
-            strict.push(line, place).map_err(|it| place.error(it))?;
+            strict
+                .push(line, place)
+                .map_err(|problem| place.error(problem))?;
         }
         let (unit, mut origins) = (any_unit(&[&strict.range]), strict.origins);
         let mut operations = Vec::new();
@@ -98,7 +100,7 @@ impl Strict {
 
     /// Notes a start or an end, and returns its origin.
     fn origin(&mut self, place: Place, name: &str, value: &Edn) -> Result<usize, String> {
-        let is_stamp = (value.name()).is_some_and(|it| it.parse::<jiff::Timestamp>().is_ok());
+        let is_stamp = (value.name()).is_some_and(|text| text.parse::<jiff::Timestamp>().is_ok());
         let time = Time::of(value).filter(|_| is_stamp || value.name().is_none());
         let time = time.ok_or_else(|| wrong(name, value, "a number or a timestamp of RFC 3339"))?;
         if !self.times.is_empty() && self.range.has_stamps != is_stamp {
@@ -112,7 +114,11 @@ impl Strict {
 
 /// Returns the function and the outcome of an entry, if it has the fields that these need, and no other.
 fn validate(entry: &Edn) -> Result<(&'static str, OpType), String> {
-    let mut keys = entry.as_map().unwrap_or_default().iter().map(|it| &it.0);
+    let mut keys = entry
+        .as_map()
+        .unwrap_or_default()
+        .iter()
+        .map(|pair| &pair.0);
     if let Some(key) = keys.find(|key| !key.name().is_some_and(|key| among(key, KEYS))) {
         let known = KEYS.replace(' ', ", ");
         return Err(format!(
@@ -124,8 +130,10 @@ fn validate(entry: &Edn) -> Result<(&'static str, OpType), String> {
     if !matches!(field("process"), Edn::Int(_) | Edn::String(_)) {
         return Err(wrong("process", field("process"), "an integer or a text"));
     }
-    let row = FUNCTIONS.iter().find(|it| field("f").name() == Some(it.0));
-    let names = || format!("one of: {}", FUNCTIONS.map(|it| it.0).join(", "));
+    let row = FUNCTIONS
+        .iter()
+        .find(|row| field("f").name() == Some(row.0));
+    let names = || format!("one of: {}", FUNCTIONS.map(|row| row.0).join(", "));
     let &(f, [key, value, result]) = row.ok_or_else(|| wrong("f", field("f"), &names()))?;
     let outcome = field("outcome").name().and_then(OpType::from_name);
     let outcome = outcome.filter(|outcome| *outcome != OpType::Invoke);

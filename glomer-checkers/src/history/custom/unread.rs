@@ -30,7 +30,11 @@ pub(super) struct Unread<'a> {
 impl<'a> Unread<'a> {
     pub(super) fn all(mapping: &Mapping<'a>) -> Vec<Unread<'a>> {
         // The details of an error are not fields.
-        let is_free = |it: &&Column| it.outer_keys().all(|key| Field::Error.rank(key).is_none());
+        let is_free = |column: &&Column| {
+            column
+                .outer_keys()
+                .all(|key| Field::Error.rank(key).is_none())
+        };
         let columns = mapping.unread().into_iter().filter(is_free);
         let watched = columns.map(|column| Unread {
             column,
@@ -40,8 +44,12 @@ impl<'a> Unread<'a> {
     }
 
     pub(super) fn watch(&mut self, entry: &Edn, origin: usize) {
-        let value = self.column.of(entry).filter(|it| it.name() != Some(""));
-        self.values.extend(value.map(|it| (origin, it.clone())));
+        let value = self
+            .column
+            .of(entry)
+            .filter(|value| value.name() != Some(""));
+        self.values
+            .extend(value.map(|value| (origin, value.clone())));
     }
 
     /// Returns the value in the entry of a start or an end. That of a whole operation counts as its end.
@@ -60,8 +68,12 @@ impl<'a> Unread<'a> {
 
     /// Returns the functions whose entries have the key.
     pub(super) fn functions<'o>(&self, operations: &'o [Whole]) -> BTreeSet<&'o str> {
-        let having = operations.iter().filter(|it| self.of(it).is_some());
-        having.map(|it| it.invocation.f.as_str()).collect()
+        let having = operations
+            .iter()
+            .filter(|operation| self.of(operation).is_some());
+        having
+            .map(|operation| operation.invocation.f.as_str())
+            .collect()
     }
 
     /// Returns whether only reads have the key, or they have a written value under it.
@@ -70,7 +82,8 @@ impl<'a> Unread<'a> {
         let shown = |value: &Edn| text(value).map_or_else(|| value.to_string(), String::from);
         let written: BTreeSet<String> = written(operations).map(shown).collect();
         let values = reads(operations).filter_map(|end| self.at(end));
-        let mut values = values.map(|it| it.as_seq().and_then(<[Edn]>::first).unwrap_or(it));
+        let mut values =
+            values.map(|value| value.as_seq().and_then(<[Edn]>::first).unwrap_or(value));
         values.any(|read| is_of_reads || written.contains(&shown(read)))
     }
 
@@ -85,7 +98,10 @@ impl<'a> Unread<'a> {
         is_by_client: bool,
     ) -> Option<Doubt> {
         let name = &self.column.name;
-        let ends: Vec<&Op> = operations.iter().flat_map(|it| &it.completion).collect();
+        let ends: Vec<&Op> = operations
+            .iter()
+            .flat_map(|operation| &operation.completion)
+            .collect();
         // If results show the refusals, only a second flag may contradict them.
         let has_refusals = ends.iter().any(|end| outcomes.answer(end) == Some(false));
         if self.is_of_cas(&ends) && (!has_refusals || self.column.booleans() > 0) {
@@ -108,11 +124,22 @@ impl<'a> Unread<'a> {
 
     /// Returns whether the key has several values. If only some operations have it, compares those of one function.
     fn differs(&self, operations: &[Whole]) -> bool {
-        let is_of_all = operations.iter().all(|it| self.of(it).is_some());
-        let is_certain = |it: &&Whole| it.completion.iter().any(|end| end.kind != OpType::Info);
-        varies(operations.iter().filter(is_certain).map(|it| {
-            let group = if is_of_all { "" } else { &it.invocation.f };
-            (group, self.of(it))
+        let is_of_all = operations
+            .iter()
+            .all(|operation| self.of(operation).is_some());
+        let is_certain = |operation: &&Whole| {
+            operation
+                .completion
+                .iter()
+                .any(|end| end.kind != OpType::Info)
+        };
+        varies(operations.iter().filter(is_certain).map(|operation| {
+            let group = if is_of_all {
+                ""
+            } else {
+                &operation.invocation.f
+            };
+            (group, self.of(operation))
         }))
     }
 
@@ -124,8 +151,9 @@ impl<'a> Unread<'a> {
     fn is_of_cas(&self, ends: &[&Op]) -> bool {
         let having = ends.iter().filter(|end| self.at(end).is_some());
         let (own, others): (Vec<&Op>, Vec<&Op>) = having.partition(|end| is_conditional(end));
-        let [is_used, is_shared] = [&own, &others].map(|it| it.iter().any(|it| self.is_filled(it)));
-        let is_in_result = (self.column.outer_keys()).any(|it| Field::Result.rank(it).is_some());
+        let [is_used, is_shared] =
+            [&own, &others].map(|group| group.iter().any(|end| self.is_filled(end)));
+        let is_in_result = (self.column.outer_keys()).any(|key| Field::Result.rank(key).is_some());
         let is_flag = is_used && self.column.booleans() > 0;
         !own.is_empty() && !is_shared && (is_flag || is_in_result || others.is_empty())
     }
@@ -139,12 +167,16 @@ impl<'a> Unread<'a> {
     ) -> Vec<Reading> {
         let (column, mut readings) = (self.column, Vec::new());
         let (functions, entries) = (self.functions(operations), mapping.survey.entries());
-        let ends = || operations.iter().flat_map(|it| &it.completion);
+        let ends = || {
+            operations
+                .iter()
+                .flat_map(|operation| &operation.completion)
+        };
         let filled = || ends().filter(|end| self.is_filled(end));
         let mut offer = |field: Field, effect, case| {
             let keys = mapping.names_with(field, column).into_iter();
-            readings.push(keys.fold(Reading::new(effect, case), |it, key| {
-                it.field(field.name(), key)
+            readings.push(keys.fold(Reading::new(effect, case), |reading, key| {
+                reading.field(field.name(), key)
             }));
         };
         let has_numbers = column.times.count == column.count;
@@ -156,7 +188,7 @@ impl<'a> Unread<'a> {
         }
         let is_token = words(column.key())
             .iter()
-            .any(|it| among(it, "token fence fencing"));
+            .any(|word| among(word, "token fence fencing"));
         if is_token && has_numbers && functions.contains("acquire") {
             offer(Field::Result, Effect::Changes, "it is the fencing token");
         } else if column.transactions > 0
@@ -224,15 +256,17 @@ impl<'a> Unread<'a> {
     /// Returns whether the key has many values, and most reads of a value share theirs with no write, as
     /// with identifiers of requests. As the key, it explains nothing, and its trial takes quadratic time.
     fn isolates_reads<'o>(&self, operations: &'o [Whole]) -> bool {
-        let object = |it: &'o Whole| (self.of(it), it.invocation.key());
-        let writes = operations.iter().filter(|it| !is_reader(&it.invocation.f));
+        let object = |operation: &'o Whole| (self.of(operation), operation.invocation.key());
+        let writes = operations
+            .iter()
+            .filter(|operation| !is_reader(&operation.invocation.f));
         let written: BTreeSet<_> = writes.map(object).collect();
         let reads = || {
             operations
                 .iter()
-                .filter(|it| it.completion.iter().any(has_returned))
+                .filter(|operation| operation.completion.iter().any(has_returned))
         };
-        let alone = reads().filter(|it| !written.contains(&object(it)));
+        let alone = reads().filter(|operation| !written.contains(&object(operation)));
         self.column.has_more_words && 2 * alone.count() > reads().count()
     }
 

@@ -47,7 +47,11 @@ pub(super) fn require_values(
         let advice = format!("Name each key with one, `--field {field}=KEY`: the keys are {keys}");
         Err(origins.place(op.index).error(format!("{what}. {advice}")))
     };
-    let has_unread = |f: &str| unread.iter().any(|it| it.functions(operations).contains(f));
+    let has_unread = |f: &str| {
+        unread
+            .iter()
+            .any(|column| column.functions(operations).contains(f))
+    };
 
     let writes = operations.iter().map(|operation| &operation.invocation);
     let writes = writes.filter(|start| needs_argument(&start.f));

@@ -166,7 +166,7 @@ pub(super) fn matches(given: &str, word: &str) -> bool {
     };
     let inner = word
         .strip_prefix(first)
-        .and_then(|it| it.strip_suffix(last));
+        .and_then(|rest| rest.strip_suffix(last));
     let mut parts = given[first.len()..given.len() - last.len()].split('*');
     inner
         .and_then(|inner| parts.try_fold(inner, |rest, part| Some(rest.split_once(part)?.1)))

@@ -46,7 +46,8 @@ pub(in crate::history::custom) const FUNCTIONS: [(&str, [Kind; 3]); 20] = [
 impl Kind {
     /// Returns whether a value is of this kind, and the words for the kind.
     pub(super) fn test(self, value: &Edn) -> (bool, &'static str) {
-        let all = |test: fn(&Edn) -> bool| value.as_seq().is_some_and(|it| it.iter().all(test));
+        let all =
+            |test: fn(&Edn) -> bool| value.as_seq().is_some_and(|items| items.iter().all(test));
         match self {
             Null => (value.is_nil(), "null or left out"),
             Any => (true, "any value"),
@@ -54,7 +55,7 @@ impl Kind {
             Flag => (value.as_bool().is_some(), "true or false"),
             Integer => (value.as_int().is_some(), "an integer"),
             Text => (value.name().is_some(), "a text"),
-            Texts => (all(|it| it.name().is_some()), "a list of texts"),
+            Texts => (all(|item| item.name().is_some()), "a list of texts"),
             List => (value.as_seq().is_some(), "a list"),
             Transfer => (is_transfer(value), TRANSFER),
             Steps => (all(is_step), STEPS),
@@ -70,14 +71,19 @@ const STEPS: &str = concat!(
 );
 
 fn is_transfer(value: &Edn) -> bool {
-    let parts = ["from", "to", "amount"].map(|key| value.get(key).filter(|it| !it.is_nil()));
+    let parts = ["from", "to", "amount"].map(|key| value.get(key).filter(|part| !part.is_nil()));
     matches!(parts, [Some(_), Some(_), Some(Edn::Int(_))])
         && value.as_map().is_some_and(|fields| fields.len() == 3)
 }
 
 fn is_step(step: &Edn) -> bool {
-    let is_message = |it: &Edn| matches!(it.as_seq(), Some([Edn::Int(0..) | Edn::Nil, _]));
-    let are_messages = |it: &Edn| it.as_seq().is_some_and(|all| all.iter().all(is_message));
+    let is_message =
+        |message: &Edn| matches!(message.as_seq(), Some([Edn::Int(0..) | Edn::Nil, _]));
+    let are_messages = |messages: &Edn| {
+        messages
+            .as_seq()
+            .is_some_and(|all| all.iter().all(is_message))
+    };
     let Some([Edn::String(f), rest @ ..]) = step.as_seq() else {
         return false;
     };
