@@ -69,15 +69,15 @@ pub fn read(path: &Path) -> io::Result<String> {
 ///
 /// # Errors
 /// Returns an error if the file is larger, and in the cases of [`read`].
-pub fn read_within(most: u64, path: &Path) -> io::Result<String> {
+pub fn read_within(max_bytes: u64, path: &Path) -> io::Result<String> {
     let invalid = |error: String| io::Error::new(ErrorKind::InvalidData, error);
     let mut bytes = if path.as_os_str() == "-" {
-        read_bytes(io::stdin(), most)?
+        read_bytes(io::stdin(), max_bytes)?
     } else {
-        read_bytes(fs::File::open(path)?, most)?
+        read_bytes(fs::File::open(path)?, max_bytes)?
     };
     if bytes.starts_with(&GZIP) {
-        let unpacked = read_bytes(MultiGzDecoder::new(bytes.as_slice()), most);
+        let unpacked = read_bytes(MultiGzDecoder::new(bytes.as_slice()), max_bytes);
         bytes = unpacked.map_err(|error| match error.kind() {
             ErrorKind::FileTooLarge => error,
             _ => invalid(format!("damaged gzip file: {error}")),
@@ -89,13 +89,16 @@ pub fn read_within(most: u64, path: &Path) -> io::Result<String> {
     decode(bytes).map_err(invalid)
 }
 
-fn read_bytes(input: impl Read, most: u64) -> io::Result<Vec<u8>> {
+fn read_bytes(input: impl Read, max_bytes: u64) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
-    input.take(most + 1).read_to_end(&mut bytes)?;
-    if bytes.len() as u64 > most {
+    input.take(max_bytes + 1).read_to_end(&mut bytes)?;
+    if bytes.len() as u64 > max_bytes {
         return Err(io::Error::new(
             ErrorKind::FileTooLarge,
-            format!("the file is too large; the maximum is {} MB", most >> 20),
+            format!(
+                "the file is too large; the maximum is {} MB",
+                max_bytes >> 20
+            ),
         ));
     }
     Ok(bytes)

@@ -253,7 +253,7 @@ impl Reason {
     }
 
     /// Makes the headline the kind, with its numbers: it names an anomaly such as `G1a`, and has no data.
-    pub(crate) fn of_anomaly(mut self) -> Reason {
+    pub(crate) fn with_headline_as_kind(mut self) -> Reason {
         self.kind = Some(self.headline.clone().into());
         self
     }
@@ -390,9 +390,9 @@ impl Verdict {
     pub fn unknown(error: impl Into<String>) -> Verdict {
         let error: String = error.into();
         // Checkers that are older than `inconclusive` say it with these words.
-        let shows_nothing = error.trim_end_matches('.').ends_with("shows nothing");
+        let is_inconclusive = error.trim_end_matches('.').ends_with("shows nothing");
         Verdict {
-            lack: shows_nothing.then_some(Lack::Results),
+            lack: is_inconclusive.then_some(Lack::Results),
             ..Verdict::new(Validity::Unknown).figure(ERROR, error)
         }
     }
@@ -522,8 +522,8 @@ fn entry_of(history: &History, meant: &Edn) -> Option<Edn> {
         _ => (meant, None),
     };
     let index = usize::try_from(index.as_int()?).ok()?;
-    let place = history.0.binary_search_by_key(&index, |op| op.index).ok()?;
-    let mut op = history.0[place].clone();
+    let position = history.0.binary_search_by_key(&index, |op| op.index).ok()?;
+    let mut op = history.0[position].clone();
     if let Some(f) = f {
         f.clone_into(&mut op.f);
     }

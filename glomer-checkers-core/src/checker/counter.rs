@@ -203,13 +203,13 @@ pub fn counter_at_any_time<Op, Output>(
         }
     }
     changes.sort();
-    let (mut least, mut most) = (0, 0);
+    let (mut min, mut max) = (0, 0);
     let bounds: Vec<(Moment, i128, i128)> = changes
         .into_iter()
         .map(|(at, less, more)| {
-            least += less;
-            most += more;
-            (at, least, most)
+            min += less;
+            max += more;
+            (at, min, max)
         })
         .collect();
     reads.sort_by_key(|(_, end, _)| *end);
@@ -221,18 +221,18 @@ pub fn counter_at_any_time<Op, Output>(
             let during = &bounds[from.saturating_sub(1)..to];
             // The sum before the first addition is 0.
             let nothing = (from == 0).then_some((0, 0));
-            let during = during.iter().map(|(_, least, most)| (*least, *most));
-            let (least, most) = nothing
+            let during = during.iter().map(|(_, min, max)| (*min, *max));
+            let (min, max) = nothing
                 .into_iter()
                 .chain(during)
                 .reduce(|one, other| (one.0.min(other.0), one.1.max(other.1)))?;
-            let is_wrong = *sum < least || most < *sum;
-            is_wrong.then_some((*operation, *end, *sum, least, most))
+            let is_wrong = *sum < min || max < *sum;
+            is_wrong.then_some((*operation, *end, *sum, min, max))
         })
         .collect();
     let errors = wrong.iter().take(ERRORS_SHOWN);
-    let errors = errors
-        .map(|(.., sum, least, most)| Edn::vector([number(*least), number(*sum), number(*most)]));
+    let errors =
+        errors.map(|(.., sum, min, max)| Edn::vector([number(*min), number(*sum), number(*max)]));
     let validity = if reads.is_empty() {
         Validity::Unknown
     } else {
@@ -247,28 +247,28 @@ pub fn counter_at_any_time<Op, Output>(
             "no read succeeded, so the history shows nothing",
         ));
     }
-    let Some((operation, end, sum, least, most)) = wrong.first() else {
+    let Some((operation, end, sum, min, max)) = wrong.first() else {
         return verdict;
     };
     let (who, index) = (history.who(operation.process), operation.invoked.index);
-    let reason = Reason::new(if sum < least {
-        format!("a read returned {sum}, but the sum was at least {least}")
+    let reason = Reason::new(if sum < min {
+        format!("a read returned {sum}, but the sum was at least {min}")
     } else {
-        format!("a read returned {sum}, but at most {most} was possible")
+        format!("a read returned {sum}, but at most {max} was possible")
     })
     .of_kind("a read returned an impossible sum")
     .because(
         format!("{who} returned {sum} at {end} (operation {index})."),
         [index],
     );
-    let reason = if sum < least {
+    let reason = if sum < min {
         reason.because(
-            format!("The additions that were acknowledged before it began sum to {least}."),
+            format!("The additions that were acknowledged before it began sum to {min}."),
             [],
         )
     } else {
         reason.because(
-            format!("All additions that had begun by then sum to {most}."),
+            format!("All additions that had begun by then sum to {max}."),
             [],
         )
     };
@@ -296,22 +296,22 @@ pub(crate) fn impossible_sum<Op, Output>(
         }
     }
     events.sort_by_key(|(at, ..)| *at);
-    let (mut least, mut most) = (0_i128, 0_i128);
+    let (mut min, mut max) = (0_i128, 0_i128);
     for (at, event, operation) in events {
         match event {
             CounterOp::Add(delta) => {
-                least += i128::from(delta.min(0));
-                most += i128::from(delta.max(0));
+                min += i128::from(delta.min(0));
+                max += i128::from(delta.max(0));
             }
-            CounterOp::Read(sum) if sum < least || most < sum => {
+            CounterOp::Read(sum) if sum < min || max < sum => {
                 let (who, index) = (history.who(operation.process), operation.invoked.index);
                 let text = format!(
                     "{who} returned {sum} at {at} (operation {index}). By then, the additions \
-                     allowed {least} to {most}."
+                     allowed {min} to {max}."
                 );
                 let reason = Reason::new("a read returned an impossible sum");
                 let mut reason = reason.because(text, [index]);
-                let explains = |delta: i64| (least..=most).contains(&(sum - i128::from(delta)));
+                let explains = |delta: i64| (min..=max).contains(&(sum - i128::from(delta)));
                 if let Some((addition, delta)) = refused
                     .iter()
                     .find(|(addition, delta)| addition.invoked < at && explains(*delta))
@@ -509,7 +509,7 @@ fn come_to<Op, Output>(
     }
     let chosen = |subset: u32| {
         let sums = sums.iter().enumerate();
-        sums.filter(move |(place, _)| subset >> place & 1 == 1)
+        sums.filter(move |(bit, _)| subset >> bit & 1 == 1)
             .map(|(_, (node, sum))| (*node, *sum))
     };
     let found = (1_u32..1 << sums.len().min(MAX_NODES))

@@ -148,7 +148,9 @@ where
     let elements = found.elements.iter();
     let duplicated = found.duplicated.into_iter();
     let found = Finished {
-        elements: elements.map(|element| element.of(*element.value)).collect(),
+        elements: elements
+            .map(|element| element.with_value(*element.value))
+            .collect(),
         duplicated: duplicated
             .map(|(element, times)| (*element, times))
             .collect(),
@@ -517,8 +519,8 @@ fn begun_at<Op, Output>(
     moment: Moment,
 ) -> Option<&Operation<Op, Output>> {
     let operations = history.operations();
-    let place = operations.binary_search_by_key(&moment, |operation| operation.invoked);
-    place.ok().map(|place| &operations[place])
+    let index = operations.binary_search_by_key(&moment, |operation| operation.invoked);
+    index.ok().map(|index| &operations[index])
 }
 
 fn ended_at<Op, Output>(
@@ -573,13 +575,13 @@ fn quantiles(mut latencies: Vec<i64>) -> Option<Edn> {
     latencies.sort();
     let last = latencies.len().checked_sub(1)?;
     let entries = QUANTILES.map(|quantile| {
-        let place = (latencies.len() as f64 * quantile).floor() as usize;
+        let index = (latencies.len() as f64 * quantile).floor() as usize;
         let key = if quantile.fract() == 0.0 {
             Edn::Int(quantile as i64)
         } else {
             Edn::Float(quantile)
         };
-        (key, latencies[place.min(last)].into())
+        (key, latencies[index.min(last)].into())
     });
     Some(Edn::Map(entries.into()))
 }
@@ -594,7 +596,7 @@ pub fn latency(verdict: &Verdict, quantile: f64) -> Option<f64> {
         _ => None,
     };
     let mut latencies = latencies.iter();
-    let (_, found) = latencies.find(|(of, _)| number(of) == Some(quantile))?;
+    let (_, found) = latencies.find(|(with_value, _)| number(with_value) == Some(quantile))?;
     number(found)
 }
 

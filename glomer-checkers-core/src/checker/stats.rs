@@ -81,7 +81,7 @@ pub fn stats(history: &History) -> Verdict {
         .iter()
         .filter(|(f, counts)| counts.ok == 0 && !MAY_NEVER_SUCCEED.contains(f))
         .collect();
-    let valid: Validity = never.is_empty().into();
+    let valid = Validity::from(never.is_empty());
     let shown = Edn::map(
         by_f.iter()
             .map(|(f, counts)| (*f, counts.verdict(counts.succeeded()).to_edn(history))),

@@ -513,11 +513,11 @@ impl<'a> Reader<'a> {
         let start = self.at;
         let mut escaped = false;
         let rest = self.text[start + 2..].char_indices();
-        for (place, c) in rest {
+        for (offset, c) in rest {
             match c {
                 '"' if !escaped => {
-                    let text = &self.text[start + 2..start + 2 + place];
-                    self.at = start + 2 + place + 1;
+                    let text = &self.text[start + 2..start + 2 + offset];
+                    self.at = start + 2 + offset + 1;
                     return Ok(Edn::String(text.to_owned()));
                 }
                 _ => escaped = c == '\\' && !escaped,
@@ -530,12 +530,12 @@ impl<'a> Reader<'a> {
     fn unreadable(&mut self) -> Result<Edn, EdnError> {
         let start = self.at;
         let mut depth = 0;
-        for (place, c) in self.text[start..].char_indices() {
+        for (offset, c) in self.text[start..].char_indices() {
             match c {
                 '<' => depth += 1,
                 '>' if depth == 1 => {
-                    let text = &self.text[start + 2..start + place];
-                    self.at = start + place + 1;
+                    let text = &self.text[start + 2..start + offset];
+                    self.at = start + offset + 1;
                     let text = Box::new(Edn::String(text.to_owned()));
                     return Ok(Edn::Tagged("object".to_owned(), text));
                 }

@@ -231,8 +231,8 @@ fn keyed(value: Edn) -> Edn {
 /// Converts `CasOrCreate` and `cas_or_create` to `cas-or-create`.
 fn kebab(name: &str) -> String {
     let mut text = String::with_capacity(name.len() + 2);
-    for (place, c) in name.char_indices() {
-        if c.is_uppercase() && place > 0 && !text.ends_with('-') {
+    for (index, c) in name.char_indices() {
+        if c.is_uppercase() && index > 0 && !text.ends_with('-') {
             text.push('-');
         }
         match c {

@@ -196,10 +196,10 @@ impl<Op, Output> TypedHistory<Op, Output> {
     /// Returns the client that a process belongs to, if the history names it. A client that sends
     /// several requests at once has several processes.
     pub(crate) fn client(&self, process: u64) -> Option<&Edn> {
-        let place = self
+        let index = self
             .clients
             .binary_search_by_key(&process, |(process, _)| *process);
-        Some(&self.clients[place.ok()?].1)
+        Some(&self.clients[index.ok()?].1)
     }
 
     /// Iterates over the operations, in the order in which they began.

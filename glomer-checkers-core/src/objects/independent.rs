@@ -46,7 +46,7 @@ pub(super) fn split(history: &History) -> Option<History> {
         let (key, _) = pair(start)?;
         for op in [start].into_iter().chain(end) {
             let mut split = op.clone();
-            if let Some((_, value)) = pair(op).filter(|(own, _)| *own == key) {
+            if let Some((_, value)) = pair(op).filter(|(op_key, _)| *op_key == key) {
                 split.value = value.clone();
             }
             split.extra.push((KEY.to_owned(), key.clone()));

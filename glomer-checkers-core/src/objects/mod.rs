@@ -27,13 +27,13 @@ pub(crate) mod counters;
 mod expected;
 pub(crate) mod guess;
 pub(crate) mod ids;
+pub(crate) mod inconclusive;
 mod independent;
 mod initial_values;
 mod keyed;
 pub(crate) mod locks;
 pub(crate) mod logs;
 mod multi_register;
-pub(crate) mod nothing;
 pub(crate) mod queues;
 pub(crate) mod registers;
 pub(crate) mod sets;
@@ -60,11 +60,11 @@ pub(crate) use guess::advice;
 pub use guess::{guess, is_known_function};
 pub use ids::Generate;
 pub(crate) use ids::unique_ids;
+pub(crate) use inconclusive::nothing;
 pub(crate) use locks::{fenced_lock, mutex};
 pub(crate) use logs::logs;
 pub use logs::{LogsOp, LogsOutput};
 pub use multi_register::multi_register;
-pub(crate) use nothing::nothing;
 pub(crate) use queues::queues;
 #[doc(hidden)]
 #[allow(deprecated)]

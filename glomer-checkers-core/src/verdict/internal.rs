@@ -109,8 +109,8 @@ impl ReasonExt for Reason {
     }
 
     fn about(mut self, subjects: impl IntoIterator<Item = Subject>) -> Reason {
-        if let Some(Line::Said(_, own)) = self.lines.last_mut() {
-            own.extend(subjects);
+        if let Some(Line::Said(_, existing)) = self.lines.last_mut() {
+            existing.extend(subjects);
         }
         self
     }
@@ -178,8 +178,8 @@ impl ReasonExt for Reason {
                 Line::Said(..) => self.lines.push(line),
                 Line::Carried(what) => {
                     let (text, messages) = describe(&what);
-                    let place = text.as_ref().map(|_| self.lines.len());
-                    self.missing.get_or_insert((what, place));
+                    let index = text.as_ref().map(|_| self.lines.len());
+                    self.missing.get_or_insert((what, index));
                     let line = text.map(|(text, subjects)| Line::Said(text, subjects));
                     self.lines.extend(line);
                     self.messages.extend(messages);

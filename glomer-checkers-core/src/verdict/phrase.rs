@@ -62,9 +62,9 @@ impl Phrase {
     /// Joins phrases with a separator, and the last two with `last`.
     pub(crate) fn join(phrases: Vec<Phrase>, separator: &str, last: &str) -> Phrase {
         let (count, mut parts) = (phrases.len(), Vec::new());
-        for (place, phrase) in phrases.into_iter().enumerate() {
-            if place > 0 {
-                parts.extend(Phrase::from(if place + 1 == count { last } else { separator }).0);
+        for (index, phrase) in phrases.into_iter().enumerate() {
+            if index > 0 {
+                parts.extend(Phrase::from(if index + 1 == count { last } else { separator }).0);
             }
             parts.extend(phrase.0);
         }

@@ -123,11 +123,11 @@ fn show(
 /// Ignores failed transactions. Indeterminate ones may end at any time.
 fn realtime(events: &[Event<'_>]) -> Vec<(usize, usize)> {
     let mut moments: Vec<(usize, bool, usize)> = Vec::new();
-    for (place, event) in events.iter().enumerate() {
+    for (index, event) in events.iter().enumerate() {
         if event.transaction().is_some() && event.end != OpType::Fail {
-            moments.push((event.invoked.index, false, place));
+            moments.push((event.invoked.index, false, index));
             if event.end == OpType::Ok {
-                moments.push((event.at().index, true, place));
+                moments.push((event.at().index, true, index));
             }
         }
     }
@@ -136,15 +136,15 @@ fn realtime(events: &[Event<'_>]) -> Vec<(usize, usize)> {
     // The ended transactions that do not precede another ended one.
     let mut frontier: Vec<usize> = Vec::new();
     let mut before: FxHashMap<usize, Vec<usize>> = FxHashMap::default();
-    for (_, ended, place) in moments {
+    for (_, ended, index) in moments {
         if ended {
-            if let Some(before) = before.remove(&place) {
+            if let Some(before) = before.remove(&index) {
                 frontier.retain(|earlier| !before.contains(earlier));
             }
-            frontier.push(place);
+            frontier.push(index);
         } else {
-            edges.extend(frontier.iter().map(|&earlier| (earlier, place)));
-            before.insert(place, frontier.clone());
+            edges.extend(frontier.iter().map(|&earlier| (earlier, index)));
+            before.insert(index, frontier.clone());
         }
     }
     edges

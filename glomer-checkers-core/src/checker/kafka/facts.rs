@@ -24,15 +24,15 @@ pub(super) struct Facts {
 }
 
 impl Facts {
-    pub(super) fn of(events: &[Event<'_>]) -> Self {
+    pub(super) fn new(events: &[Event<'_>]) -> Self {
         let mut facts = Self::default();
-        for (place, event) in events.iter().enumerate() {
+        for (index, event) in events.iter().enumerate() {
             let Some(transaction) = event.transaction() else {
                 continue;
             };
             for (key, messages) in &transaction.sends {
                 for message in messages {
-                    facts.sender.insert((*key, message.value), place);
+                    facts.sender.insert((*key, message.value), index);
                     if event.end == OpType::Fail {
                         facts.failed.insert((*key, message.value));
                     }
@@ -41,7 +41,7 @@ impl Facts {
             for (key, messages) in &transaction.polls {
                 for message in messages {
                     let message = (*key, message.value);
-                    facts.pollers.entry(message).or_default().push(place);
+                    facts.pollers.entry(message).or_default().push(index);
                     if event.end == OpType::Ok {
                         facts.polled.insert(message);
                     }

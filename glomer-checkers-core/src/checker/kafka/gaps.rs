@@ -115,7 +115,7 @@ pub(super) enum Side {
 }
 
 impl Side {
-    fn of<'e>(self, event: &'e Event<'_>) -> &'e [(Id, Vec<Message>)] {
+    fn messages<'e>(self, event: &'e Event<'_>) -> &'e [(Id, Vec<Message>)] {
         match (&event.what, self) {
             (EventKind::Transaction(transaction), Self::Polls) => &transaction.polls,
             (EventKind::Transaction(transaction), Self::Sends) => &transaction.sends,
@@ -135,14 +135,14 @@ pub(super) fn internal(
     names: &Names<'_>,
 ) -> Gaps {
     let mut gaps = Gaps::default();
-    for (place, event) in events.iter().enumerate() {
-        for (key, messages) in side.of(event) {
+    for (index, event) in events.iter().enumerate() {
+        for (key, messages) in side.messages(event) {
             if side == Side::Polls && event.rebalanced.contains(names.value(*key)) {
                 continue;
             }
             for pair in messages.windows(2) {
                 let values = [pair[0].value, pair[1].value];
-                gaps.compare(logs.get(key).copied(), *key, values, &[place], false);
+                gaps.compare(logs.get(key).copied(), *key, values, &[index], false);
             }
         }
     }
@@ -167,18 +167,18 @@ struct Position {
 pub(super) fn external(side: Side, events: &[Event<'_>], logs: &Logs<'_>) -> Gaps {
     let mut processes: Vec<Vec<usize>> = Vec::new();
     let mut numbers = FxHashMap::default();
-    for (place, event) in events.iter().enumerate() {
+    for (index, event) in events.iter().enumerate() {
         let number = *numbers.entry(event.process).or_insert_with(|| {
             processes.push(Vec::new());
             processes.len() - 1
         });
-        processes[number].push(place);
+        processes[number].push(index);
     }
     let mut gaps = Gaps::default();
-    for places in &processes {
+    for indices in &processes {
         let mut last: FxHashMap<Id, Position> = FxHashMap::default();
-        for &place in places {
-            let event = &events[place];
+        for &index in indices {
+            let event = &events[index];
             let counts = match side {
                 Side::Polls => event.end == OpType::Ok,
                 Side::Sends => matches!(event.end, OpType::Ok | OpType::Info),
@@ -196,7 +196,7 @@ pub(super) fn external(side: Side, events: &[Event<'_>], logs: &Logs<'_>) -> Gap
                 last.values_mut()
                     .for_each(|position| position.had_failed_poll = true);
             }
-            for (key, messages) in side.of(event) {
+            for (key, messages) in side.messages(event) {
                 let Some(before) = last.get_mut(key) else {
                     continue;
                 };
@@ -208,15 +208,15 @@ pub(super) fn external(side: Side, events: &[Event<'_>], logs: &Logs<'_>) -> Gap
                         logs.get(key).copied(),
                         *key,
                         [before.value, first.value],
-                        &[before.event, place],
+                        &[before.event, index],
                         before.had_empty_poll,
                     ),
                 }
             }
-            for (key, messages) in side.of(event).iter().filter(|_| counts) {
+            for (key, messages) in side.messages(event).iter().filter(|_| counts) {
                 if let Some(message) = messages.last() {
                     let position = Position {
-                        event: place,
+                        event: index,
                         value: message.value,
                         had_empty_poll: false,
                         had_failed_poll: false,
@@ -236,7 +236,7 @@ pub(super) fn after_assignments(events: &[Event<'_>], logs: &Logs<'_>) -> Vec<Ga
     // the committed offset, if these are known.
     let mut followed: FxHashMap<u64, FxHashMap<Id, Option<(usize, i64)>>> = FxHashMap::default();
     let mut gaps = Vec::new();
-    for (place, event) in events.iter().enumerate() {
+    for (index, event) in events.iter().enumerate() {
         let keys = followed.entry(event.process).or_default();
         match (&event.what, event.end) {
             (EventKind::Assign(assigned), OpType::Ok) => {
@@ -246,7 +246,7 @@ pub(super) fn after_assignments(events: &[Event<'_>], logs: &Logs<'_>) -> Vec<Ga
                         committed.find_map(|(other, offset)| (other == key).then_some(*offset));
                     match keys.get(key) {
                         Some(known) => *known,
-                        None => Some((place, offset.unwrap_or(-1))),
+                        None => Some((index, offset.unwrap_or(-1))),
                     }
                 };
                 *keys = assigned.keys.iter().map(|key| (*key, start(key))).collect();
@@ -269,7 +269,7 @@ pub(super) fn after_assignments(events: &[Event<'_>], logs: &Logs<'_>) -> Vec<Ga
                             values: [first.value; 2],
                             delta: skipped.len() as i64 + 1,
                             skipped,
-                            events: vec![assignment, place],
+                            events: vec![assignment, index],
                             is_beyond_jepsen: true,
                         });
                     }

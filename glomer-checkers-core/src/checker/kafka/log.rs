@@ -28,17 +28,17 @@ pub(super) struct Log {
 /// Every poll counts, because pollers must never see uncommitted messages. A send counts only if
 /// its effect must be visible. A log starts at offset 0. Smaller offsets are ignored.
 pub(super) fn logs(events: &[Event<'_>], facts: &Facts, names: &Names<'_>) -> Vec<(Id, Log)> {
-    let mut places: FxHashMap<Id, usize> = FxHashMap::default();
+    let mut slots: FxHashMap<Id, usize> = FxHashMap::default();
     let mut logs: Vec<(Id, Log)> = Vec::new();
     let mut note = |key: Id, message: &Message| {
         let Some(offset) = message.offset.filter(|offset| *offset >= 0) else {
             return;
         };
-        let place = *places.entry(key).or_insert_with(|| {
+        let slot = *slots.entry(key).or_insert_with(|| {
             logs.push((key, Log::default()));
             logs.len() - 1
         });
-        let at = logs[place].1.offsets.entry(offset).or_default();
+        let at = logs[slot].1.offsets.entry(offset).or_default();
         if !at.contains(&message.value) {
             at.push(message.value);
         }

@@ -85,8 +85,8 @@ pub(crate) fn check<'h, Op, Output>(
 ) -> Result<Verdict, String> {
     let (events, names) = transaction::read(history, what)?;
     let node = |process| history.node(process);
-    let facts = Facts::of(&events);
-    let reads = FinalReads::of(&events, &facts, &names, &node);
+    let facts = Facts::new(&events);
+    let reads = FinalReads::new(&events, &facts, &names, &node);
     let Errors {
         by_type: errors,
         beyond_jepsen,
@@ -171,8 +171,8 @@ fn errors(
     errors.note("precommitted-read", messages::own_polled(events, names));
     errors.note("unwritten-read", messages::never_sent(events, facts, names));
     errors.note("lost-write", messages::lost(events, facts, &logs, names));
-    errors.most("inconsistent-offsets", log::inconsistent(&logs, names));
-    errors.most("duplicate", log::duplicates(&logs, names));
+    errors.add_by_size("inconsistent-offsets", log::inconsistent(&logs, names));
+    errors.add_by_size("duplicate", log::duplicates(&logs, names));
     let polls = internal(Side::Polls);
     errors.skips("int-poll-skip", polls.skips, within);
     errors.nonmonotonic("int-nonmonotonic-poll", polls.nonmonotonic, within);
@@ -234,7 +234,7 @@ impl Errors {
     }
 
     /// Adds the greatest errors of a type. Each comes with its number of messages or offsets.
-    fn most(&mut self, kind: &'static str, mut found: Vec<(usize, Edn)>) {
+    fn add_by_size(&mut self, kind: &'static str, mut found: Vec<(usize, Edn)>) {
         if !found.is_empty() {
             let count = found.len();
             found.sort_by_key(|(size, _)| *size);

@@ -66,7 +66,7 @@ pub(super) struct FinalReads {
 }
 
 impl FinalReads {
-    pub(super) fn of(
+    pub(super) fn new(
         events: &[Event<'_>],
         facts: &Facts,
         names: &Names<'_>,
@@ -157,12 +157,12 @@ impl FinalReads {
 fn acknowledged(events: &[Event<'_>]) -> impl Iterator<Item = (usize, KeyValue, Option<i64>)> {
     let sends = events.iter().enumerate();
     let sends = sends.filter(|(_, event)| event.end == OpType::Ok);
-    sends.flat_map(|(place, event)| {
+    sends.flat_map(|(index, event)| {
         let sends = event.transaction().into_iter();
         let sends = sends.flat_map(|transaction| &transaction.sends);
         sends.flat_map(move |(key, messages)| {
             let messages = messages.iter();
-            messages.map(move |message| (place, (*key, message.value), message.offset))
+            messages.map(move |message| (index, (*key, message.value), message.offset))
         })
     })
 }
@@ -171,7 +171,7 @@ fn acknowledged(events: &[Event<'_>]) -> impl Iterator<Item = (usize, KeyValue, 
 fn readers<'n>(events: &[Event<'_>], node: NodeOf<'n>) -> Vec<Reader<'n>> {
     let mut readers: Vec<Reader<'n>> = Vec::new();
     let mut current: FxHashMap<u64, usize> = FxHashMap::default();
-    for (place, event) in events.iter().enumerate() {
+    for (index, event) in events.iter().enumerate() {
         let transaction = match &event.what {
             EventKind::Assign(assigned) => {
                 current.remove(&event.process);
@@ -207,7 +207,7 @@ fn readers<'n>(events: &[Event<'_>], node: NodeOf<'n>) -> Vec<Reader<'n>> {
             reader.has_failed_poll = true;
             continue;
         }
-        reader.last_poll = Some(place);
+        reader.last_poll = Some(index);
         reader.polls_without_news += 1;
         for (key, messages) in &transaction.polls {
             for message in messages {

@@ -225,12 +225,12 @@ fn transaction<'a>(value: &'a Edn, names: &mut Names<'a>) -> Option<Transaction>
                         value: names.id(value),
                     },
                 };
-                of_key(&mut transaction.sends, names.id(key)).push(message);
+                messages_mut(&mut transaction.sends, names.id(key)).push(message);
             }
             [function] if function.name() == Some("poll") => {}
             [function, polled] if function.name() == Some("poll") => {
                 for (key, messages) in polled.as_map()? {
-                    let polled = of_key(&mut transaction.polls, names.id(key));
+                    let polled = messages_mut(&mut transaction.polls, names.id(key));
                     let messages = match messages {
                         Edn::Nil => &[],
                         messages => messages.as_seq()?,
@@ -264,7 +264,7 @@ fn pair<'a>(pair: &'a Edn, names: &mut Names<'a>) -> Option<Message> {
     }
 }
 
-fn of_key(by_key: &mut Vec<(Id, Vec<Message>)>, key: Id) -> &mut Vec<Message> {
+fn messages_mut(by_key: &mut Vec<(Id, Vec<Message>)>, key: Id) -> &mut Vec<Message> {
     let at = by_key
         .iter()
         .position(|(other, _)| *other == key)

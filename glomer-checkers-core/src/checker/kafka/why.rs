@@ -116,7 +116,7 @@ impl Words<'_> {
                 let reason = new(format!("{} is lost", message()));
                 let reason = self.sent(reason, event("writer"), case);
                 let reader = event("max-read").and_then(|reader| {
-                    let (_, polled) = of_key(&reader.transaction()?.polls, self.names, case)?;
+                    let (_, polled) = for_key(&reader.transaction()?.polls, self.names, case)?;
                     Some((reader, polled.iter().max_by_key(|message| message.offset)?))
                 });
                 match reader {
@@ -232,12 +232,12 @@ impl Words<'_> {
         };
         let sent = sender
             .transaction()
-            .and_then(|transaction| of_key(&transaction.sends, self.names, case));
+            .and_then(|transaction| for_key(&transaction.sends, self.names, case));
         let offset = sent.and_then(|(_, messages)| {
             let mut messages = messages.iter();
-            let own =
+            let is_same_value =
                 |message: &&Message| case.get("value") == Some(self.names.value(message.value));
-            messages.find(own)?.offset
+            messages.find(is_same_value)?.offset
         });
         let what = match (sender.end, offset) {
             (OpType::Fail, _) => "refused it".to_owned(),
@@ -252,10 +252,10 @@ impl Words<'_> {
     fn seen(&self, reason: Reason, key: Option<&Edn>, value: &Edn, offset: Option<&Edn>) -> Reason {
         let wanted = offset.and_then(Edn::as_int);
         let has = |by_key: &[(Id, Vec<Message>)]| {
-            let of_key = by_key
+            let for_key = by_key
                 .iter()
                 .filter(|(other, _)| key == Some(self.names.value(*other)));
-            let mut messages = of_key.flat_map(|(_, messages)| messages);
+            let mut messages = for_key.flat_map(|(_, messages)| messages);
             messages
                 .any(|message| message.offset == wanted && self.names.value(message.value) == value)
         };
@@ -300,18 +300,18 @@ impl Words<'_> {
             } else {
                 &transaction.sends
             };
-            of_key(by_key, self.names, case).map(|(_, messages)| messages.clone())
+            for_key(by_key, self.names, case).map(|(_, messages)| messages.clone())
         };
         let mut reason = Reason::new(headline);
         if let Some(event) = self.event(case.get("op")) {
             let values: Vec<&Edn> = case.get("values")?.as_seq()?.iter().collect();
             let messages = side(event)?;
-            let place = messages.windows(2).position(|pair| {
+            let index = messages.windows(2).position(|pair| {
                 [0, 1]
                     .iter()
-                    .all(|place| values.get(*place) == Some(&self.names.value(pair[*place].value)))
+                    .all(|index| values.get(*index) == Some(&self.names.value(pair[*index].value)))
             })?;
-            let pair = [&messages[place], &messages[place + 1]];
+            let pair = [&messages[index], &messages[index + 1]];
             let what = format!(
                 "{did} {} and then {}",
                 self.at_offset(pair[0]),
@@ -360,10 +360,15 @@ impl Words<'_> {
             .iter()
             .take(steps.len())
             .enumerate()
-            .map(|(place, event)| {
+            .map(|(position, event)| {
                 let (who, index) = ((self.who)(event.process), event.invoked.index);
                 let operation = Part::Operation(index, Form::Within);
-                phrase!("T{} is {} by {}", (place + 1).to_string(), operation, who)
+                phrase!(
+                    "T{} is {} by {}",
+                    (position + 1).to_string(),
+                    operation,
+                    who
+                )
             })
             .collect();
         let reason = reason.says(phrase!("{}.", Phrase::join(names, ", ", " and ")));
@@ -371,13 +376,13 @@ impl Words<'_> {
             steps
                 .iter()
                 .enumerate()
-                .fold(reason, |reason, (place, step)| {
-                    let next = (place + 1) % steps.len();
+                .fold(reason, |reason, (position, step)| {
+                    let next = (position + 1) % steps.len();
                     let but = if next == 0 { "But " } else { "" };
-                    let (from, to) = (format!("T{}", place + 1), format!("T{}", next + 1));
+                    let (from, to) = (format!("T{}", position + 1), format!("T{}", next + 1));
                     let why = if step.get("type").and_then(Edn::name) == Some("realtime") {
                         let moment = |at: usize| events.get(at);
-                        match (moment(place), moment(next)) {
+                        match (moment(position), moment(next)) {
                             (Some(first), Some(then)) => {
                                 phrase!(
                                     "{} ended at {}, and {} began at {}",
@@ -466,7 +471,7 @@ impl Words<'_> {
 }
 
 /// Returns the messages of a transaction for the key of a case.
-fn of_key<'e>(
+fn for_key<'e>(
     by_key: &'e [(Id, Vec<Message>)],
     names: &Names<'_>,
     case: &Edn,

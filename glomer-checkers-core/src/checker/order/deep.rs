@@ -102,8 +102,8 @@ pub(super) fn search(space: &mut dyn Steps, calls: &[Call], steps: &mut usize) -
         previous[call as usize] = last;
         last = call;
     }
-    let is_read = |place: &usize| {
-        let call = &calls[returns[*place] as usize];
+    let is_read = |index: &usize| {
+        let call = &calls[returns[*index] as usize];
         space.effect(call.action) == Effect::Reads
     };
     let reads = (0..returns.len()).filter(is_read).collect();
@@ -137,7 +137,7 @@ impl Deep<'_> {
             if self.returned == self.returns.len() {
                 return Some(Found::Order(vec![self.ending(NEVER)]));
             }
-            let is_new = seen.insert(self.fingerprint ^ self.own_mark());
+            let is_new = seen.insert(self.fingerprint ^ self.state_mark());
             let before = self.open.len();
             if is_new {
                 self.add_choices(steps);
@@ -173,7 +173,7 @@ impl Deep<'_> {
     }
 
     /// Returns the part of the fingerprint for the state and for the last write.
-    fn own_mark(&self) -> u128 {
+    fn state_mark(&self) -> u128 {
         let state = mark(u64::from(self.state) | 1 << 40);
         state ^ mark(self.last_write as u64 | 1 << 41)
     }
@@ -243,8 +243,8 @@ impl Deep<'_> {
         choices.sort_unstable_by_key(|choice| (end_of(choice), choice.call));
         // Of several calls that do the same, the first one to return comes first.
         let mut kept = before;
-        for place in before..self.open.len() {
-            let choice = self.open[place];
+        for index in before..self.open.len() {
+            let choice = self.open[index];
             let action = |choice: &Choice| calls[choice.call as usize].action;
             let mut others = self.open[before..kept].iter();
             if !others.any(|other| action(other) == action(&choice)) {
@@ -297,11 +297,11 @@ impl Deep<'_> {
         let invoked = |write: &u32| self.calls[*write as usize].invoked;
         let begun = self.writes.partition_point(|write| invoked(write) < end);
         let mut left = begun - self.taken_writes;
-        for place in (0..begun).rev() {
+        for index in (0..begun).rev() {
             if left == 0 {
                 break;
             }
-            let write = self.writes[place] as usize;
+            let write = self.writes[index] as usize;
             if self.is_taken[write] {
                 continue;
             }
@@ -318,7 +318,7 @@ impl Deep<'_> {
 
     fn choose(&mut self, choice: Choice, open: usize) {
         let Choice { call, is_hidden } = choice;
-        let place = call as usize;
+        let index = call as usize;
         self.made.push(Made {
             choice,
             state: self.state,
@@ -327,10 +327,10 @@ impl Deep<'_> {
             returned: self.returned,
             open,
         });
-        let action = self.calls[place].action;
+        let action = self.calls[index].action;
         if !is_hidden {
             self.state = self.space.step(self.state, action).unwrap_or(self.state);
-            if !self.calls[place].is_failed {
+            if !self.calls[index].is_failed {
                 self.last = Some(call);
             }
         }
@@ -340,10 +340,10 @@ impl Deep<'_> {
                 self.last_write = self.end();
             }
         }
-        let (next, previous) = (self.next[place], self.previous[place]);
+        let (next, previous) = (self.next[index], self.previous[index]);
         self.next[previous as usize] = next;
         self.previous[next as usize] = previous;
-        self.is_taken[place] = true;
+        self.is_taken[index] = true;
         self.fingerprint ^= mark(call.into());
         while let Some(call) = self.returns.get(self.returned)
             && self.is_taken[*call as usize]
@@ -353,13 +353,13 @@ impl Deep<'_> {
     }
 
     fn take_back(&mut self, made: Made) {
-        let place = made.choice.call as usize;
-        let (next, previous) = (self.next[place], self.previous[place]);
+        let index = made.choice.call as usize;
+        let (next, previous) = (self.next[index], self.previous[index]);
         self.next[previous as usize] = made.choice.call;
         self.previous[next as usize] = made.choice.call;
-        self.is_taken[place] = false;
+        self.is_taken[index] = false;
         self.fingerprint ^= mark(made.choice.call.into());
-        if self.space.effect(self.calls[place].action) == Effect::Writes {
+        if self.space.effect(self.calls[index].action) == Effect::Writes {
             self.taken_writes -= 1;
         }
         (self.state, self.last) = (made.state, made.last);
@@ -377,7 +377,7 @@ impl Deep<'_> {
         Ending {
             state: self.state,
             last: self.last.map(|call| call as usize),
-            pending: pending.map(|(place, _)| place).collect(),
+            pending: pending.map(|(index, _)| index).collect(),
         }
     }
 }

@@ -142,7 +142,7 @@ pub(crate) fn search_each<'h, M: Model>(
     let searched = objects
         .into_iter()
         .enumerate()
-        .map(|(place, (key, mut operations))| {
+        .map(|(index, (key, mut operations))| {
             operations.retain(|operation| {
                 operation.outcome != Outcome::Fail || model.shown(operation).is_some()
             });
@@ -162,7 +162,7 @@ pub(crate) fn search_each<'h, M: Model>(
             let mut steps = MAX_STEPS;
             let found = search(&mut space, &calls, &mut steps, one);
             if let Found::TooMany { call } = found {
-                open.push((place, calls, call, steps));
+                open.push((index, calls, call, steps));
             }
             Searched {
                 found,
@@ -176,8 +176,8 @@ pub(crate) fn search_each<'h, M: Model>(
     let is_invalid = |object: &Searched<'h, M>| object.validity() == Validity::False;
     // The verdict on one object that is not linearizable holds for the history.
     if !searched.iter().any(is_invalid) {
-        for (place, calls, furthest, mut steps) in open {
-            let object = &mut searched[place];
+        for (index, calls, furthest, mut steps) in open {
+            let object = &mut searched[index];
             object.found = search_long(&mut object.space, &calls, &mut steps, furthest);
             if is_invalid(object) {
                 break;

@@ -41,7 +41,7 @@ pub(super) const MAX_HELD: usize = 50_000;
 
 /// The limits of a search.
 #[derive(Clone, Copy)]
-struct Way {
+struct Limits {
     /// The number of configurations of one return that continue together. The others follow if
     /// these fail.
     portion: usize,
@@ -50,12 +50,12 @@ struct Way {
 }
 
 /// First, all configurations together while they are few. Then, the most promising ones first.
-const WAYS: [Way; 2] = [
-    Way {
+const ATTEMPTS: [Limits; 2] = [
+    Limits {
         portion: usize::MAX,
         held: 10_000,
     },
-    Way {
+    Limits {
         portion: 1,
         held: MAX_HELD,
     },
@@ -67,12 +67,12 @@ const WAYS: [Way; 2] = [
 pub(super) fn search(space: &mut dyn Steps, calls: &[Call], steps: &mut usize, one: bool) -> Found {
     if one {
         // Most histories have an order, and this way finds it soon.
-        let mut few = QUICK * calls.len() + 1_000;
+        let mut few = QUICK_STEPS_PER_CALL * calls.len() + 1_000;
         if let Some(found @ Found::Order(_)) = deep::search(space, calls, &mut few) {
             return found;
         }
     }
-    search_by(&WAYS[..1], space, calls, steps)
+    search_by(&ATTEMPTS[..1], space, calls, steps)
 }
 
 /// Searches an order where [`search`] found too many configurations at the return of `furthest`.
@@ -82,11 +82,11 @@ pub(super) fn search_long(
     steps: &mut usize,
     furthest: usize,
 ) -> Found {
-    let mut many = DEEP;
+    let mut many = MAX_DEEP_STEPS;
     if let Some(found) = deep::search(space, calls, &mut many) {
         return found;
     }
-    match search_by(&WAYS[1..], space, calls, steps) {
+    match search_by(&ATTEMPTS[1..], space, calls, steps) {
         Found::TooMany { call } => Found::TooMany {
             call: std::cmp::max_by_key(call, furthest, |call| calls[*call].returned),
         },
@@ -95,32 +95,37 @@ pub(super) fn search_long(
 }
 
 /// The number of steps for each call of the first search.
-const QUICK: usize = 200;
+const QUICK_STEPS_PER_CALL: usize = 200;
 /// The maximum number of steps of the search in depth.
-const DEEP: usize = 20_000_000;
+const MAX_DEEP_STEPS: usize = 20_000_000;
 
 /// Tries one set of limits after the other, until one suffices.
-fn search_by(ways: &[Way], space: &mut dyn Steps, calls: &[Call], steps: &mut usize) -> Found {
+fn search_by(
+    attempts: &[Limits],
+    space: &mut dyn Steps,
+    calls: &[Call],
+    steps: &mut usize,
+) -> Found {
     let mut events: Vec<(usize, Edge)> = Vec::new();
     let mut unknown: Vec<Unknown> = Vec::new();
-    let mut places = FxHashMap::default();
+    let mut kinds = FxHashMap::default();
     for (number, call) in calls.iter().enumerate() {
         if let Some(returned) = call.returned {
             events.push((call.invoked, Edge::Invoked(number)));
             events.push((returned, Edge::Returned(number)));
         } else if space.effect(call.action) != Effect::Reads {
             // Indeterminate reads are ignored, because they never change the state.
-            let place = *places.entry(call.action).or_insert_with(|| {
+            let kind = *kinds.entry(call.action).or_insert_with(|| {
                 unknown.push(Unknown {
                     action: call.action,
                     calls: Vec::new(),
                 });
                 unknown.len() - 1
             });
-            unknown[place].calls.push(number);
+            unknown[kind].calls.push(number);
         }
     }
-    events.sort_by_key(|(place, _)| *place);
+    events.sort_by_key(|(position, _)| *position);
     let mut search = Search {
         space,
         calls,
@@ -129,12 +134,12 @@ fn search_by(ways: &[Way], space: &mut dyn Steps, calls: &[Call], steps: &mut us
         held: 0,
         furthest: (0, 0),
     };
-    let mut found = search.run(&events, ways[0]);
-    for way in &ways[1..] {
+    let mut found = search.run(&events, attempts[0]);
+    for limits in &attempts[1..] {
         if !matches!(found, Found::TooMany { .. }) {
             break;
         }
-        found = search.run(&events, *way);
+        found = search.run(&events, *limits);
     }
     found
 }
@@ -187,7 +192,7 @@ struct Level {
     /// The position of the return among the events.
     at: usize,
     /// The position of the return in the history.
-    place: usize,
+    position: usize,
     /// The call that returns.
     call: usize,
     /// The configurations that are not processed yet.
@@ -219,7 +224,7 @@ struct Search<'s> {
 }
 
 impl Search<'_> {
-    fn run(&mut self, events: &[(usize, Edge)], way: Way) -> Found {
+    fn run(&mut self, events: &[(usize, Edge)], limits: Limits) -> Found {
         self.held = 0;
         let mut gone: FxHashMap<usize, Frontier> = FxHashMap::default();
         let mut levels: Vec<Level> = Vec::new();
@@ -227,7 +232,7 @@ impl Search<'_> {
         let mut configurations = vec![Configuration::default()];
         let mut trail = Trail::default();
         let mut at = 0;
-        while let Some(&(place, event)) = events.get(at) {
+        while let Some(&(position, event)) = events.get(at) {
             let call = match event {
                 Edge::Invoked(call) => {
                     self.invoke(&mut configurations, call);
@@ -240,7 +245,7 @@ impl Search<'_> {
             self.furthest = self.furthest.max((at, call));
             let mut level = Level {
                 at,
-                place,
+                position,
                 call,
                 queue: Queue::default(),
                 seen: Frontier::default(),
@@ -248,10 +253,10 @@ impl Search<'_> {
             for configuration in configurations.iter().rev() {
                 level.queue.add(configuration.clone());
             }
-            trail.add(place, call, configurations);
+            trail.add(position, call, configurations);
             let after = loop {
                 let gone = gone.get(&level.at);
-                let Some(after) = self.returns(&mut level, gone, way) else {
+                let Some(after) = self.returns(&mut level, gone, limits) else {
                     let (_, call) = self.furthest;
                     return Found::TooMany { call };
                 };
@@ -267,7 +272,7 @@ impl Search<'_> {
                 };
                 self.held -= earlier.held();
                 level = earlier;
-                trail.back_to(level.place);
+                trail.back_to(level.position);
             };
             at = level.at + 1;
             let is_open = !level.queue.open.is_empty();
@@ -290,7 +295,7 @@ impl Search<'_> {
     /// Returns the result for a call that cannot return, at the end of the trail.
     fn stuck(&mut self, trail: &Trail) -> Found {
         let mut returns = trail.returns.iter().rev();
-        let Some((place, call, configurations)) = returns.next() else {
+        let Some((position, call, configurations)) = returns.next() else {
             return Found::Order(Vec::new());
         };
         let mut room = if trail.forgot {
@@ -298,8 +303,8 @@ impl Search<'_> {
         } else {
             Room::Never
         };
-        for (place, returned, configurations) in returns {
-            if let Some(made_by) = self.room(*place, configurations, *call) {
+        for (position, returned, configurations) in returns {
+            if let Some(made_by) = self.room(*position, configurations, *call) {
                 room = Room::Until {
                     returned: *returned,
                     made_by,
@@ -313,7 +318,7 @@ impl Search<'_> {
         }
         Found::Stuck {
             call: *call,
-            before: self.endings(configurations, *place),
+            before: self.endings(configurations, *position),
             room,
         }
     }
@@ -322,7 +327,7 @@ impl Search<'_> {
     /// that had made it possible.
     fn room(
         &mut self,
-        place: usize,
+        position: usize,
         configurations: &[Configuration],
         call: usize,
     ) -> Option<Option<usize>> {
@@ -331,7 +336,7 @@ impl Search<'_> {
         let mut seen = Frontier::default();
         for configuration in configurations.iter().rev() {
             let mut start = configuration.clone();
-            if place < self.calls[call].invoked {
+            if position < self.calls[call].invoked {
                 start.waiting.push(call);
             }
             queue.add(start);
@@ -341,7 +346,7 @@ impl Search<'_> {
             if taken || self.step(configuration.state, action).is_some() {
                 return Some(configuration.changed.filter(|&changed| changed != call));
             }
-            for next in self.steps(&configuration, place, call) {
+            for next in self.steps(&configuration, position, call) {
                 if seen.add(&next) {
                     queue.add(next);
                 }
@@ -372,19 +377,19 @@ impl Search<'_> {
         &mut self,
         level: &mut Level,
         gone: Option<&Frontier>,
-        way: Way,
+        limits: Limits,
     ) -> Option<Frontier> {
-        let Level { place, call, .. } = *level;
+        let Level { position, call, .. } = *level;
         let mut after = Frontier::default();
         let mut found = 0;
-        while after.len < way.portion
+        while after.len < limits.portion
             && let Some(configuration) = level.queue.take()
         {
             let contains = |list: &[usize]| list.binary_search(&call).is_ok();
             let must = contains(&configuration.waiting) || contains(&configuration.writes);
             let may = contains(&configuration.free);
             if must || may {
-                for next in self.steps(&configuration, place, call) {
+                for next in self.steps(&configuration, position, call) {
                     if level.seen.add(&next) {
                         level.queue.add(next);
                     }
@@ -403,7 +408,7 @@ impl Search<'_> {
                     after.add(&done);
                 }
             }
-            if *self.steps == 0 || self.held + level.held() + after.len > way.held {
+            if *self.steps == 0 || self.held + level.held() + after.len > limits.held {
                 return None;
             }
         }
@@ -415,7 +420,7 @@ impl Search<'_> {
     fn steps(
         &mut self,
         configuration: &Configuration,
-        place: usize,
+        position: usize,
         call: usize,
     ) -> Vec<Configuration> {
         let mut steps = Vec::new();
@@ -427,10 +432,10 @@ impl Search<'_> {
             }
             // A write that does not change the state may still hide writes in flight.
             let hides = effect == Effect::Writes && !configuration.writes.is_empty();
-            if let Some(number) = self.unused(configuration, kind, place)
+            if let Some(number) = self.unused(configuration, kind, position)
                 && let Some(state) = self.step(configuration.state, action)
                 && (state != configuration.state || hides)
-                && self.leads_on(configuration, state, place)
+                && self.leads_on(configuration, state, position)
             {
                 let mut next = self.after(configuration, number, state);
                 let at = next.used.partition_point(|&used| used < kind);
@@ -442,12 +447,12 @@ impl Search<'_> {
         let returned = |number: usize| calls[number].returned;
         let nothing_follows = configuration.waiting.is_empty() && self.unknown.is_empty();
         let mut first: Vec<(Action, usize)> = Vec::new();
-        let under_way = [
+        let in_flight = [
             &configuration.waiting,
             &configuration.writes,
             &configuration.free,
         ];
-        for &number in under_way.into_iter().flatten() {
+        for &number in in_flight.into_iter().flatten() {
             let action = calls[number].action;
             match self.space.effect(action) {
                 Effect::Reads => continue,
@@ -465,7 +470,7 @@ impl Search<'_> {
         for (action, number) in first {
             let may_wait = self.space.effect(action) == Effect::Writes && number != call;
             if let Some(state) = self.step(configuration.state, action)
-                && (!may_wait || self.leads_on(configuration, state, place))
+                && (!may_wait || self.leads_on(configuration, state, position))
             {
                 let mut next = self.after(configuration, number, state);
                 for list in [&mut next.waiting, &mut next.writes, &mut next.free] {
@@ -499,7 +504,7 @@ impl Search<'_> {
 
     /// Returns whether an operation other than a write can take effect in a state. Only then does
     /// it matter that the object was in this state.
-    fn leads_on(&mut self, configuration: &Configuration, state: StateId, place: usize) -> bool {
+    fn leads_on(&mut self, configuration: &Configuration, state: StateId, position: usize) -> bool {
         let calls = self.calls;
         let mut waiting = configuration.waiting.iter();
         if waiting.any(|&number| self.step(state, calls[number].action).is_some()) {
@@ -508,18 +513,18 @@ impl Search<'_> {
         (0..self.unknown.len()).any(|kind| {
             let action = self.unknown[kind].action;
             self.space.effect(action) != Effect::Writes
-                && self.unused(configuration, kind, place).is_some()
+                && self.unused(configuration, kind, position).is_some()
                 && self.step(state, action).is_some()
         })
     }
 
     /// Returns the first indeterminate call of this kind that was invoked before a position in the
     /// history and has not taken effect.
-    fn unused(&self, configuration: &Configuration, kind: usize, place: usize) -> Option<usize> {
+    fn unused(&self, configuration: &Configuration, kind: usize, position: usize) -> Option<usize> {
         let used = |bound| configuration.used.partition_point(|&used| used < bound);
         let unused = used(kind + 1) - used(kind);
         let number = *self.unknown[kind].calls.get(unused)?;
-        (self.calls[number].invoked < place).then_some(number)
+        (self.calls[number].invoked < position).then_some(number)
     }
 
     fn step(&mut self, state: StateId, action: Action) -> Option<StateId> {
@@ -558,8 +563,8 @@ impl Search<'_> {
             .map(|configuration| {
                 let mut pending = configuration.waiting.clone();
                 pending.extend(configuration.writes.iter().chain(&configuration.free));
-                for (place, unknown) in self.unknown.iter().enumerate() {
-                    let used = configuration.used.iter().filter(|&&used| used == place);
+                for (kind, unknown) in self.unknown.iter().enumerate() {
+                    let used = configuration.used.iter().filter(|&&used| used == kind);
                     let unused = &unknown.calls[used.count()..];
                     let begun = unused.partition_point(|&call| self.calls[call].invoked < until);
                     pending.extend(&unused[..begun]);
@@ -596,9 +601,9 @@ impl Queue {
 }
 
 impl Trail {
-    fn add(&mut self, place: usize, call: usize, configurations: Vec<Configuration>) {
+    fn add(&mut self, position: usize, call: usize, configurations: Vec<Configuration>) {
         self.held += configurations.len();
-        self.returns.push_back((place, call, configurations));
+        self.returns.push_back((position, call, configurations));
         while self.held > MAX_HELD && self.returns.len() > 1 {
             let oldest = self.returns.pop_front();
             self.held -= oldest.map_or(0, |(.., configurations)| configurations.len());
@@ -607,8 +612,8 @@ impl Trail {
     }
 
     /// Drops the returns after a position in the history.
-    fn back_to(&mut self, place: usize) {
-        while self.returns.back().is_some_and(|last| last.0 > place) {
+    fn back_to(&mut self, position: usize) {
+        while self.returns.back().is_some_and(|last| last.0 > position) {
             let last = self.returns.pop_back();
             self.held -= last.map_or(0, |(.., configurations)| configurations.len());
         }
@@ -618,7 +623,7 @@ impl Trail {
 impl Configuration {
     /// Returns whether all continuations of `other` are possible after this configuration too, if
     /// both have the same state and the same waiting calls.
-    fn stands_for(&self, other: &Self) -> bool {
+    fn subsumes(&self, other: &Self) -> bool {
         let contains = |list: &[usize], number: &usize| list.binary_search(number).is_ok();
         (other.unseen_write || !self.unseen_write)
             && self
@@ -656,18 +661,18 @@ impl Frontier {
     fn covers(&self, configuration: &Configuration) -> bool {
         self.groups
             .get(&(configuration.state, configuration.waiting.clone()))
-            .is_some_and(|same| same.iter().any(|other| other.stands_for(configuration)))
+            .is_some_and(|same| same.iter().any(|other| other.subsumes(configuration)))
     }
 
     /// Adds a configuration, unless another one replaces it. Returns whether it was added.
     fn add(&mut self, configuration: &Configuration) -> bool {
         let group = (configuration.state, configuration.waiting.clone());
         let same = self.groups.entry(group).or_default();
-        if same.iter().any(|other| other.stands_for(configuration)) {
+        if same.iter().any(|other| other.subsumes(configuration)) {
             return false;
         }
         let before = same.len();
-        same.retain(|other| !configuration.stands_for(other));
+        same.retain(|other| !configuration.subsumes(other));
         same.push(configuration.clone());
         self.len = self.len - before + same.len();
         true
@@ -707,7 +712,8 @@ pub fn each_search<M: Model>(
         is_failed: false,
     });
     let calls: Vec<Call> = calls.collect();
-    let [first, second] = WAYS.map(|way| search_by(&[way], &mut space, &calls, &mut 1_000_000));
+    let [first, second] =
+        ATTEMPTS.map(|limits| search_by(&[limits], &mut space, &calls, &mut 1_000_000));
     let deep = deep::search(&mut space, &calls, &mut 1_000_000);
     [Some(first), Some(second), deep].map(|found| match found? {
         Found::TooMany { .. } => None,

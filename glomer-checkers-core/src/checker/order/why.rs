@@ -27,12 +27,12 @@ pub(super) fn explain<'s, M: Model>(
 where
     M::State: 's,
 {
-    let words = |place: usize| {
-        let operation = operations[place];
+    let words = |position: usize| {
+        let operation = operations[position];
         model.words(&operation.op, model.shown(operation))
     };
-    let at = |place: usize, moment: Option<Moment>| {
-        let operation = operations[place];
+    let at = |position: usize, moment: Option<Moment>| {
+        let operation = operations[position];
         let whose = node(operation.process).map(|node| format!("on {node} "));
         let cited = phrase!(
             "{}({})",
@@ -44,7 +44,7 @@ where
             None => phrase!("at an unknown time {}", cited),
         }
     };
-    let when = |place: usize| at(place, operations[place].completed);
+    let when = |position: usize| at(position, operations[position].completed);
     let reason = Reason::new(format!("no order of operations explains {}", words(stuck)))
         .of_kind("no order of operations explains an operation");
     let reason = match room {
@@ -55,8 +55,8 @@ where
                 words(returned),
                 when(returned)
             ));
-            let ends_later = |place: usize| {
-                let end = operations[place].completed;
+            let ends_later = |position: usize| {
+                let end = operations[position].completed;
                 end.is_none() || end > operations[returned].completed
             };
             match made_by {

@@ -44,7 +44,7 @@ pub(super) enum Durability {
 
 impl<E> Element<'_, E> {
     /// Copies the facts to another value.
-    pub(super) fn of<'o, Other>(&self, value: &'o Other) -> Element<'o, Other> {
+    pub(super) fn with_value<'o, Other>(&self, value: &'o Other) -> Element<'o, Other> {
         Element {
             value,
             known: self.known,

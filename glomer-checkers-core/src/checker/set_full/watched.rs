@@ -23,7 +23,7 @@ pub(super) struct Finished<'w, K> {
 /// The tracked state of a set. Keys identify the elements.
 #[derive(Clone, Debug)]
 pub(super) struct Watched<K> {
-    places: FxHashMap<K, usize>,
+    indices: FxHashMap<K, usize>,
     elements: Vec<Seen>,
     /// The reads, in the order in which they began.
     reads: Vec<Read>,
@@ -68,7 +68,7 @@ struct Read {
 impl<K> Default for Watched<K> {
     fn default() -> Self {
         Watched {
-            places: FxHashMap::default(),
+            indices: FxHashMap::default(),
             elements: Vec::new(),
             reads: Vec::new(),
             in_flight: BTreeSet::new(),
@@ -83,17 +83,17 @@ impl<K> Default for Watched<K> {
 impl<K: Clone + Eq + Hash> Watched<K> {
     /// Handles the start of an addition. Earlier events say nothing about the new attempt.
     pub(super) fn add(&mut self, element: K, at: Moment) {
-        let place = *self.places.entry(element).or_insert(self.elements.len());
+        let index = *self.indices.entry(element).or_insert(self.elements.len());
         let seen = Seen {
             added: at,
-            attempts: self.elements.get(place).map_or(0, |seen| seen.attempts) + 1,
+            attempts: self.elements.get(index).map_or(0, |seen| seen.attempts) + 1,
             known: None,
             present: None,
             absent: None,
             not_final: None,
             times: 0,
         };
-        match self.elements.get_mut(place) {
+        match self.elements.get_mut(index) {
             Some(known) => *known = seen,
             None => self.elements.push(seen),
         }
@@ -101,17 +101,17 @@ impl<K: Clone + Eq + Hash> Watched<K> {
 
     /// Handles the acknowledgement of an addition.
     pub(super) fn added(&mut self, element: &K, at: Moment) {
-        if let Some(place) = self.places.get(element) {
+        if let Some(index) = self.indices.get(element) {
             let by_a_read = false;
-            let seen = &mut self.elements[*place];
+            let seen = &mut self.elements[*index];
             seen.known.get_or_insert(Known { at, by_a_read });
         }
     }
 
     /// Handles an addition that certainly did not take effect.
     pub(super) fn refused(&mut self, element: &K) {
-        if let Some(place) = self.places.get(element) {
-            self.elements[*place].attempts -= 1;
+        if let Some(index) = self.indices.get(element) {
+            self.elements[*index].attempts -= 1;
         }
     }
 
@@ -138,7 +138,7 @@ impl<K: Clone + Eq + Hash> Watched<K> {
             let mut returned = Vec::new();
             let mut strays: FxHashMap<&K, usize> = FxHashMap::default();
             for element in elements {
-                let Some(place) = self.places.get(element) else {
+                let Some(index) = self.indices.get(element) else {
                     *strays.entry(element).or_default() += 1;
                     if !self.strays.contains_key(element) {
                         let number = self.strays.len();
@@ -146,13 +146,13 @@ impl<K: Clone + Eq + Hash> Watched<K> {
                     }
                     continue;
                 };
-                let seen = &mut self.elements[*place];
+                let seen = &mut self.elements[*index];
                 seen.times += 1;
                 if seen.times == 1 {
-                    returned.push(*place);
+                    returned.push(*index);
                 } else {
-                    let most = self.duplicated.entry(element.clone()).or_default();
-                    *most = (*most).max(seen.times);
+                    let max_times = self.duplicated.entry(element.clone()).or_default();
+                    *max_times = (*max_times).max(seen.times);
                 }
                 let by_a_read = true;
                 seen.known.get_or_insert(Known { at, by_a_read });
@@ -160,12 +160,12 @@ impl<K: Clone + Eq + Hash> Watched<K> {
             if is_final {
                 self.compare_final_read(invoked);
             }
-            for place in &returned {
-                self.elements[*place].times = 0;
+            for index in &returned {
+                self.elements[*index].times = 0;
             }
             for (element, times) in strays.into_iter().filter(|(_, times)| *times > 1) {
-                let most = self.duplicated.entry(element.clone()).or_default();
-                *most = (*most).max(times);
+                let max_times = self.duplicated.entry(element.clone()).or_default();
+                *max_times = (*max_times).max(times);
             }
             self.waiting.insert(invoked, (at, returned));
         }
@@ -194,11 +194,11 @@ impl<K: Clone + Eq + Hash> Watched<K> {
     fn take(&mut self, invoked: Moment, completed: Moment, returned: &[usize]) {
         let number = self.reads.len();
         let before = self.reads.last().map(|read| read.all_completed);
-        for place in returned {
-            let Seen { added, present, .. } = self.elements[*place];
+        for index in returned {
+            let Seen { added, present, .. } = self.elements[*index];
             if added < completed {
                 let absent = self.last_without(present, added);
-                let seen = &mut self.elements[*place];
+                let seen = &mut self.elements[*index];
                 seen.absent = absent.or(seen.absent);
                 seen.present = Some(number);
             }
@@ -216,7 +216,7 @@ impl<K: Clone + Eq + Hash> Watched<K> {
         let reads = self.reads[from..].iter().enumerate().rev();
         let mut reads = reads.take_while(|(_, read)| read.all_completed > added);
         let found = reads.find(|(_, read)| read.completed > added);
-        found.map(|(place, _)| from + place)
+        found.map(|(index, _)| from + index)
     }
 
     /// Returns what the run showed.
@@ -228,8 +228,8 @@ impl<K: Clone + Eq + Hash> Watched<K> {
         for (invoked, (completed, returned)) in std::mem::take(&mut self.waiting) {
             self.take(invoked, completed, &returned);
         }
-        let elements = self.places.iter().map(|(value, place)| {
-            let seen = &self.elements[*place];
+        let elements = self.indices.iter().map(|(value, index)| {
+            let seen = &self.elements[*index];
             let absent = self.last_without(seen.present, seen.added).or(seen.absent);
             let begun = |read: usize| self.reads[read].invoked;
             Element {
@@ -245,11 +245,11 @@ impl<K: Clone + Eq + Hash> Watched<K> {
         let made_up = first.map(|(first, (_, read))| MadeUp {
             first,
             read: *read,
-            is_added_later: self.places.contains_key(first),
+            is_added_later: self.indices.contains_key(first),
             count: self.strays.len(),
         });
         let duplicated = self.duplicated.iter();
-        let duplicated = duplicated.filter(|(element, _)| self.places.contains_key(*element));
+        let duplicated = duplicated.filter(|(element, _)| self.indices.contains_key(*element));
         let mut duplicated: Vec<(&K, usize)> = duplicated
             .map(|(element, times)| (element, *times))
             .collect();

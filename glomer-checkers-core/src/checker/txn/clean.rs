@@ -74,7 +74,7 @@ struct List {
 }
 
 /// What a transaction knows about a list.
-struct Own {
+struct TxnView {
     list: u32,
     /// The number of elements that it read last, and whether it got null.
     read: Option<(u32, bool)>,
@@ -145,9 +145,9 @@ impl Lists {
 
     /// Adds the appends of a transaction without a result.
     fn add_appends(&mut self, transaction: u32, mops: &[MopRef<'_>]) -> Option<()> {
-        for (place, mop) in mops.iter().enumerate().filter(|(_, mop)| mop.is_write) {
+        for (index, mop) in mops.iter().enumerate().filter(|(_, mop)| mop.is_write) {
             let list = self.list(mop.key);
-            let mut later = mops[place + 1..].iter();
+            let mut later = mops[index + 1..].iter();
             let appends = &mut self.lists[list as usize].appends;
             appends.push(Append {
                 number: appends.len() as u32,
@@ -162,14 +162,14 @@ impl Lists {
 
     /// Adds the operations of a transaction that succeeded.
     fn add_done(&mut self, transaction: u32, mops: &[MopRef<'_>]) -> Option<()> {
-        let mut known: Vec<Own> = Vec::new();
+        let mut known: Vec<TxnView> = Vec::new();
         for mop in mops {
             let id = self.list(mop.key);
             let list = &mut self.lists[id as usize];
-            let own = match known.iter().position(|own| own.list == id) {
-                Some(place) => &mut known[place],
+            let view = match known.iter().position(|view| view.list == id) {
+                Some(index) => &mut known[index],
                 None => {
-                    known.push(Own {
+                    known.push(TxnView {
                         list: id,
                         read: None,
                         appended: 0,
@@ -179,15 +179,15 @@ impl Lists {
                 }
             };
             if mop.is_write {
-                if let Some(last) = own.last.replace(list.appends.len()) {
+                if let Some(last) = view.last.replace(list.appends.len()) {
                     list.appends[last].is_last = false;
                 }
-                own.appended += 1;
+                view.appended += 1;
                 list.appends.push(Append {
                     number: list.appends.len() as u32,
                     element: mop.value.clone(),
                     transaction,
-                    after: own.read.map_or(0, |(length, _)| length),
+                    after: view.read.map_or(0, |(length, _)| length),
                     is_last: true,
                 });
                 self.has_writes = true;
@@ -202,20 +202,20 @@ impl Lists {
                 return None;
             }
             list.longest.extend_from_slice(&read[both..]);
-            let appended = &list.appends[list.appends.len() - own.appended..];
+            let appended = &list.appends[list.appends.len() - view.appended..];
             let mut appended = appended.iter().rev().zip(read.iter().rev());
             let (length, is_null) = (read.len() as u32, mop.value.is_nil());
-            let fits = match own.read {
+            let fits = match view.read {
                 Some((before, was_null)) => {
-                    length as usize == before as usize + own.appended
-                        && (own.appended > 0 || was_null == is_null)
+                    length as usize == before as usize + view.appended
+                        && (view.appended > 0 || was_null == is_null)
                 }
-                None => read.len() >= own.appended,
+                None => read.len() >= view.appended,
             };
             if !fits || !appended.all(|(append, element)| append.element == *element) {
                 return None;
             }
-            (own.read, own.appended) = (Some((length, is_null)), 0);
+            (view.read, view.appended) = (Some((length, is_null)), 0);
             list.reads.push((transaction, length));
             self.has_reads |= length > 0;
         }
@@ -269,13 +269,13 @@ impl List {
         let mut order = Vec::with_capacity(self.longest.len());
         let mut numbers = Vec::with_capacity(self.longest.len());
         let mut is_seen = vec![false; self.appends.len()];
-        for (place, element) in self.longest.iter().enumerate() {
+        for (index, element) in self.longest.iter().enumerate() {
             let found = self
                 .appends
                 .binary_search_by(|append| append.element.cmp(element));
             let Ok(found) = found else { return None };
             let append = &self.appends[found];
-            let is_wrong = append.transaction >= FAILED || (append.after as usize) > place;
+            let is_wrong = append.transaction >= FAILED || (append.after as usize) > index;
             if is_wrong || std::mem::replace(&mut is_seen[found], true) {
                 return None;
             }
@@ -362,7 +362,7 @@ impl List {
             return true;
         }
         let seen = order.iter().zip(numbers).enumerate();
-        let seen = seen.map(|(place, ((transaction, _), number))| (*transaction, *number, place));
+        let seen = seen.map(|(index, ((transaction, _), number))| (*transaction, *number, index));
         let unseen = self
             .appends
             .iter()

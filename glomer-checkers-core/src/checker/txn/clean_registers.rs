@@ -40,7 +40,7 @@ struct Register {
 }
 
 /// What a transaction knows about a register.
-struct Own<'a> {
+struct TxnView<'a> {
     register: u32,
     value: &'a Edn,
     has_read: bool,
@@ -91,16 +91,16 @@ impl Registers {
             None => node = NONE,
         }
         let is_ok = matches!(end, Some((_, OpType::Ok)));
-        let mut known: Vec<Own<'_>> = Vec::new();
+        let mut known: Vec<TxnView<'_>> = Vec::new();
         for mop in done.iter().filter(|mop| mop.is_write || is_ok) {
             let id = self.register(mop.key)?;
             let register = &mut self.registers[id as usize];
-            let own = known.iter_mut().find(|own| own.register == id);
-            let is_after_read = own.as_ref().is_some_and(|own| own.has_read);
-            let last = own.as_ref().and_then(|own| own.last);
+            let view = known.iter_mut().find(|view| view.register == id);
+            let is_after_read = view.as_ref().is_some_and(|view| view.has_read);
+            let last = view.as_ref().and_then(|view| view.last);
             if !mop.is_write {
-                if let Some(own) = own {
-                    (own.value == mop.value).then_some(())?;
+                if let Some(view) = view {
+                    (view.value == mop.value).then_some(())?;
                     continue;
                 }
                 register.reads.push(Read {
@@ -112,7 +112,7 @@ impl Registers {
             } else if let Some(last) = last {
                 register.writes[last].is_last = false;
             }
-            let mut now = Own {
+            let mut now = TxnView {
                 register: id,
                 value: mop.value,
                 has_read: is_after_read || !mop.is_write,
@@ -127,7 +127,7 @@ impl Registers {
                     is_after_read,
                 });
             }
-            known.retain(|own| own.register != id);
+            known.retain(|view| view.register != id);
             known.push(now);
         }
         Some(())
@@ -212,15 +212,15 @@ impl Register {
             let found = self
                 .writes
                 .binary_search_by(|write| write.value.cmp(&read.value));
-            let place = found.ok()?;
-            let write = &self.writes[place];
+            let index = found.ok()?;
+            let write = &self.writes[index];
             let is_wrong = write.transaction >= FAILED || write.transaction == read.transaction;
             if is_wrong || !write.is_last {
                 return None;
             }
             has_any |= is_ok(write.transaction);
             edges.add(Some(write.transaction), read.transaction);
-            by_write.push((place, read.transaction));
+            by_write.push((index, read.transaction));
         }
         let later = self
             .writes
@@ -230,9 +230,9 @@ impl Register {
         later.sort_unstable();
         by_write.sort_unstable();
         let mut next = by_write.iter().copied().peekable();
-        while let Some((place, first)) = next.next() {
+        while let Some((index, first)) = next.next() {
             let mut readers = vec![first];
-            while let Some((_, reader)) = next.next_if(|(other, _)| *other == place) {
+            while let Some((_, reader)) = next.next_if(|(other, _)| *other == index) {
                 readers.push(reader);
             }
             let is_later = |reader: &&u32| later.binary_search(reader).is_ok();
@@ -290,7 +290,7 @@ impl Register {
                 return true;
             };
             let found = ends.binary_search_by(|(value, _)| (*value).cmp(&read.value));
-            match found.map(|place| ends[place].1) {
+            match found.map(|index| ends[index].1) {
                 Ok(Some(end)) => end >= missed,
                 // An indeterminate write may take effect at any time.
                 Ok(None) => true,

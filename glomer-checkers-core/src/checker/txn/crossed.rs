@@ -51,8 +51,8 @@ pub(super) fn cycle(txns: &TxnHistory<'_>, with_reads: bool) -> Option<Vec<Depen
         all: Vec::new(),
         nodes: ended.len() as u32,
     };
-    for (own, end) in (0..).zip(&ended).filter(|(_, end)| end.kind == OpType::Ok) {
-        for (link, step) in steps_of(own, end, &writers) {
+    for (txn, end) in (0..).zip(&ended).filter(|(_, end)| end.kind == OpType::Ok) {
+        for (link, step) in steps_of(txn, end, &writers) {
             if (with_reads || !matches!(step.order, Order::Read)) && !steps.contains_key(&link) {
                 edges.add(Some(link.0), link.1);
                 steps.insert(link, step);
@@ -75,10 +75,10 @@ fn writers<'a>(
     ended: &[&'a Entry],
 ) -> FxHashMap<(&'a Edn, &'a Edn), Writer> {
     let mut writers = FxHashMap::default();
-    for (own, end) in (0..).zip(ended) {
+    for (txn, end) in (0..).zip(ended) {
         let last: FxHashMap<&Edn, &Edn> = end.writes().collect();
         let writes = end.writes().filter(|(_, value)| !value.is_nil());
-        writers.extend(writes.map(|(key, value)| ((key, value), (own, last[key] == value))));
+        writers.extend(writes.map(|(key, value)| ((key, value), (txn, last[key] == value))));
     }
     let mut requested = FxHashSet::default();
     let requests = txns.transactions().iter();
@@ -92,19 +92,19 @@ fn writers<'a>(
 
 /// Returns the orders that the reads of one transaction show.
 fn steps_of<'a>(
-    own: u32,
+    txn: u32,
     end: &'a Entry,
     writers: &FxHashMap<(&'a Edn, &'a Edn), Writer>,
 ) -> Vec<((u32, u32), Step<'a>)> {
     let mut steps = Vec::new();
     let mut overwritten: Vec<&Edn> = Vec::new();
-    for (place, mop) in end.mops.iter().enumerate().filter(|(_, mop)| !mop.is_write) {
+    for (index, mop) in end.mops.iter().enumerate().filter(|(_, mop)| !mop.is_write) {
         let (key, read) = (&mop.key, &mop.value);
-        let Some((other, is_last)) = writers.get(&(key, read)).filter(|writer| writer.0 != own)
+        let Some((other, is_last)) = writers.get(&(key, read)).filter(|writer| writer.0 != txn)
         else {
             continue;
         };
-        let [before, after] = [&end.mops[..place], &end.mops[place..]].map(|mops| {
+        let [before, after] = [&end.mops[..index], &end.mops[index..]].map(|mops| {
             let last = mops
                 .iter()
                 .rfind(|write| write.is_write && write.key == *key);
@@ -113,14 +113,14 @@ fn steps_of<'a>(
         let (link, order) = match (before, after) {
             (Some(wrote), _) => {
                 overwritten.push(key);
-                ((own, *other), Order::WroteThenRead(wrote))
+                ((txn, *other), Order::WroteThenRead(wrote))
             }
-            (None, Some(wrote)) if *is_last => ((*other, own), Order::ReadThenWrote(wrote)),
-            (None, _) => ((*other, own), Order::Read),
+            (None, Some(wrote)) if *is_last => ((*other, txn), Order::ReadThenWrote(wrote)),
+            (None, _) => ((*other, txn), Order::Read),
         };
         steps.push((link, Step { order, key, read }));
     }
-    steps.retain(|((first, _), step)| *first == own || !overwritten.contains(&step.key));
+    steps.retain(|((first, _), step)| *first == txn || !overwritten.contains(&step.key));
     steps
 }
 

@@ -43,9 +43,9 @@ impl Edges {
         let mut free = starts.clone();
         let mut ends = vec![0; self.all.len()];
         for (from, to) in self.all {
-            let place = &mut free[from as usize];
-            ends[*place as usize] = to;
-            *place += 1;
+            let index = &mut free[from as usize];
+            ends[*index as usize] = to;
+            *index += 1;
         }
         Graph { starts, ends }
     }
@@ -102,8 +102,8 @@ impl Graph {
                     low[above] = low[above].min(low[at]);
                 }
                 if low[at] == index[at] {
-                    let place = stack.iter().rposition(|node| *node as usize == at)?;
-                    let cycle = stack.split_off(place);
+                    let position = stack.iter().rposition(|node| *node as usize == at)?;
+                    let cycle = stack.split_off(position);
                     for node in &cycle {
                         on_stack[*node as usize] = false;
                     }
@@ -127,7 +127,7 @@ impl Graph {
     }
 
     fn cycle_from(&self, start: u32, among: &[u32]) -> Option<Vec<u32>> {
-        let place = |node: u32| among.binary_search(&node).ok();
+        let index = |node: u32| among.binary_search(&node).ok();
         let mut before: Vec<Option<u32>> = vec![None; among.len()];
         let mut open = VecDeque::from([start]);
         while let Some(node) = open.pop_front() {
@@ -136,16 +136,16 @@ impl Graph {
                     let mut cycle = vec![node];
                     let mut at = node;
                     while at != start {
-                        at = before[place(at)?]?;
+                        at = before[index(at)?]?;
                         cycle.push(at);
                     }
                     cycle.reverse();
                     return Some(cycle);
                 }
-                if let Some(place) = place(to)
-                    && before[place].is_none()
+                if let Some(index) = index(to)
+                    && before[index].is_none()
                 {
-                    before[place] = Some(node);
+                    before[index] = Some(node);
                     open.push_back(to);
                 }
             }

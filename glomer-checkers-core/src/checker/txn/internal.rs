@@ -60,14 +60,14 @@ pub(super) struct Impossible {
 pub(super) fn impossible(txns: &TxnHistory<'_>) -> Vec<Impossible> {
     let cases = txns.oks().filter_map(|ok| {
         let reads = ok.mops.iter().enumerate().filter(|(_, mop)| !mop.is_write);
-        let mut found = reads.filter_map(|(place, read)| {
+        let mut found = reads.filter_map(|(index, read)| {
             let own = |mops: &'_ [Mop]| -> Vec<Edn> {
                 let writes = mops
                     .iter()
                     .filter(|mop| mop.is_write && mop.key == read.key);
                 writes.map(|mop| mop.value.clone()).collect()
             };
-            let (before, after) = ok.mops.split_at(place);
+            let (before, after) = ok.mops.split_at(index);
             let (earlier, later) = (own(before), own(after));
             let seen = txns.seen(read);
             let missing = match earlier.split_last() {

@@ -170,9 +170,9 @@ where
     Element: Clone + Into<Edn>,
 {
     let transactions = transactions::<Txn, ListOp<Key, Element>>(history);
-    let txns = TxnHistory::of(&transactions, "append");
+    let txns = TxnHistory::new(&transactions, "append");
     let (models, undecided) = &known_models(&transactions, models);
-    let mut findings = Findings::of(&txns, adya::Workload::ListAppend, models);
+    let mut findings = Findings::new(&txns, adya::Workload::ListAppend, models);
     findings.add_unwritten_reads(&txns, &txns.unwritten_reads());
     let is_accepted = findings.valid != Validity::False;
     if is_accepted {
@@ -259,9 +259,9 @@ where
     Value: Clone + Into<Edn>,
 {
     let transactions = transactions::<Txn, RegisterOp<Key, Value>>(history);
-    let txns = TxnHistory::of(&transactions, "w");
+    let txns = TxnHistory::new(&transactions, "w");
     let (models, undecided) = &known_models(&transactions, models);
-    let mut findings = Findings::of(&txns, adya::Workload::RwRegister, models);
+    let mut findings = Findings::new(&txns, adya::Workload::RwRegister, models);
     findings.anomalies.remove("cycle-search-timeout");
     let mut after_null = internal::after_null(&txns);
     let is_new = forbid(models, "internal") && !findings.anomalies.contains_key("internal");
@@ -560,7 +560,7 @@ impl Default for Findings {
 
 impl Findings {
     /// Checks each model, except those that another one implies.
-    fn of(txns: &TxnHistory<'_>, workload: adya::Workload, models: &[ConsistencyModel]) -> Self {
+    fn new(txns: &TxnHistory<'_>, workload: adya::Workload, models: &[ConsistencyModel]) -> Self {
         let is_implied = |model: &&ConsistencyModel| {
             let mut others = models.iter().filter(|other| other != model);
             others.any(|other| adya::model::implied_models(&[other.name()]).contains(model.name()))

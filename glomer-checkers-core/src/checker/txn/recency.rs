@@ -58,7 +58,7 @@ pub(super) fn stale_reads(txns: &TxnHistory<'_>) -> Vec<StaleRead> {
     }
     let stale = results.iter().filter_map(|(request, ok)| {
         let mut reads = ok.mops.iter().enumerate().filter(|(_, mop)| !mop.is_write);
-        reads.find_map(|(place, read)| {
+        reads.find_map(|(index, read)| {
             let is_own = |mop: &Mop| mop.is_write && mop.key == read.key;
             let writes = latest.get(&read.key)?;
             let count = writes.partition_point(|(end, _)| *end < request.at.index);
@@ -66,7 +66,7 @@ pub(super) fn stale_reads(txns: &TxnHistory<'_>) -> Vec<StaleRead> {
             let end = ends.get(&(&read.key, &read.value));
             // A value that nobody wrote comes before all others.
             let is_stale = end.is_none_or(|end| *end < missed.start);
-            if !is_stale || ok.mops[..place].iter().any(is_own) {
+            if !is_stale || ok.mops[..index].iter().any(is_own) {
                 return None;
             }
             let (writer, reader) = (missed.end, ok.at.index);

@@ -140,7 +140,7 @@ struct Source<'a> {
 
 /// Searches a cycle in the constraints that a model puts on the orders.
 pub(super) fn search(txns: &TxnHistory<'_>, guarantee: Guarantee) -> Found {
-    let accesses = Accesses::of(txns);
+    let accesses = Accesses::new(txns);
     let mut budget = MAX_EDGES;
     let whole = accesses.graph(guarantee, None);
     let Some(cycles) = whole.cycles(&mut budget) else {
@@ -160,9 +160,9 @@ pub(super) fn search(txns: &TxnHistory<'_>, guarantee: Guarantee) -> Found {
             *access = true;
         }
     }
-    let is_kept = |place: &u32| {
-        let mut seen = accesses.seen_by(*place).iter();
-        in_cycle[*place as usize] || seen.any(|write| in_cycle[*write as usize])
+    let is_kept = |index: &u32| {
+        let mut seen = accesses.seen_by(*index).iter();
+        in_cycle[*index as usize] || seen.any(|write| in_cycle[*write as usize])
     };
     let kept: Vec<u32> = (0..accesses.all.len() as u32).filter(is_kept).collect();
     let accesses = accesses.only(&kept);
@@ -187,7 +187,7 @@ fn is_ok(transaction: &Transaction) -> bool {
 impl<'a> Accesses<'a> {
     /// Collects the accesses of transactions that took effect: all of successful ones, and the
     /// writes of indeterminate ones if a read saw them.
-    fn of(txns: &TxnHistory<'a>) -> Self {
+    fn new(txns: &TxnHistory<'a>) -> Self {
         let are_registers = txns.write == "w";
         let values = |mop: &'a Mop| -> &'a [Edn] {
             match &mop.value {
@@ -247,10 +247,10 @@ impl<'a> Accesses<'a> {
                     writes.push(Vec::new());
                     writes.len() as u32 - 1
                 });
-                let place = all.len() as u32;
+                let index = all.len() as u32;
                 if mop.is_write {
-                    writers.insert((&mop.key, &mop.value), place);
-                    writes[key as usize].push(place);
+                    writers.insert((&mop.key, &mop.value), index);
+                    writes[key as usize].push(index);
                 }
                 all.push(Access {
                     transaction: source.transactions.len() as u32,
@@ -281,18 +281,18 @@ impl<'a> Accesses<'a> {
         }
     }
 
-    fn seen_by(&self, place: u32) -> &[u32] {
-        let Range { start, end } = self.all[place as usize].seen;
+    fn seen_by(&self, index: u32) -> &[u32] {
+        let Range { start, end } = self.all[index as usize].seen;
         &self.seen[start as usize..end as usize]
     }
 
-    fn mop(&self, place: u32) -> &'a Mop {
-        self.source.mops[self.origin[place as usize] as usize]
+    fn mop(&self, index: u32) -> &'a Mop {
+        self.source.mops[self.origin[index as usize] as usize]
     }
 
     /// Returns only these accesses, which are sorted.
     fn only(&self, kept: &[u32]) -> Self {
-        let now = |old: &u32| kept.binary_search(old).ok().map(|place| place as u32);
+        let now = |old: &u32| kept.binary_search(old).ok().map(|index| index as u32);
         let mut seen = Vec::new();
         let all = kept.iter().map(|&old| {
             let start = seen.len() as u32;
@@ -325,24 +325,24 @@ impl<'a> Accesses<'a> {
         // The writes to a register that are known to follow others.
         let mut later: FxHashMap<u32, Vec<u32>> = FxHashMap::default();
         let mut before = 0;
-        for own in self.all.chunk_by(|one, other| one.process == other.process) {
-            let places = before..before + own.len() as u32;
-            before = places.end;
+        for session in self.all.chunk_by(|one, other| one.process == other.process) {
+            let indices = before..before + session.len() as u32;
+            before = indices.end;
             if self.source.are_registers {
                 self.keep_values(
                     &mut edges,
                     guarantee,
-                    is_seen(&own[0]),
-                    places.clone(),
+                    is_seen(&session[0]),
+                    indices.clone(),
                     &mut later,
                 );
             }
-            self.keep_order(&mut edges, guarantee, is_seen(&own[0]), places);
+            self.keep_order(&mut edges, guarantee, is_seen(&session[0]), indices);
         }
         let mut reads: Vec<Vec<u32>> = vec![Vec::new(); self.writes.len()];
-        for (place, access) in self.all.iter().enumerate() {
+        for (index, access) in self.all.iter().enumerate() {
             if !access.writes && is_seen(access) {
-                reads[access.key as usize].push(place as u32);
+                reads[access.key as usize].push(index as u32);
             }
         }
         for (reads, writes) in reads.iter().zip(&self.writes) {
@@ -365,41 +365,41 @@ impl<'a> Accesses<'a> {
         edges: &mut Edges,
         guarantee: Guarantee,
         is_own: bool,
-        places: Range<u32>,
+        indices: Range<u32>,
     ) {
         let (mut last, mut last_read, mut last_write) = (None, None, None);
         // Nodes that follow all writes of the process, and all writes that it saw.
         let (mut written, mut causes) = (None, None);
-        for place in places {
-            let writes = self.all[place as usize].writes;
+        for index in indices {
+            let writes = self.all[index as usize].writes;
             let keeps = |earlier| is_own && guarantee.keeps_own(earlier, writes);
             if guarantee.keeps_all() || keeps(true) && keeps(false) {
-                edges.add(last, place);
+                edges.add(last, index);
             } else if writes {
                 if guarantee.keeps_writes() {
-                    edges.add(last_write, place);
+                    edges.add(last_write, index);
                 }
-                edges.add(causes, place);
+                edges.add(causes, index);
             } else if keeps(true) {
-                edges.add(written, place);
+                edges.add(written, index);
             } else if keeps(false) {
-                edges.add(last_read, place);
+                edges.add(last_read, index);
             }
-            last = Some(place);
+            last = Some(index);
             if writes {
                 last_write = last;
                 if guarantee == Guarantee::ReadYourWrites && is_own {
-                    written = Some(edges.after(written, place));
+                    written = Some(edges.after(written, index));
                 }
                 continue;
             }
             last_read = last;
             if guarantee.keeps_all() && !is_own {
-                let seen = self.seen_by(place).iter();
-                seen.for_each(|write| edges.add(Some(*write), place));
+                let seen = self.seen_by(index).iter();
+                seen.for_each(|write| edges.add(Some(*write), index));
             }
             if guarantee == Guarantee::WritesFollowReads {
-                for write in self.seen_by(place) {
+                for write in self.seen_by(index) {
                     causes = Some(edges.after(causes, *write));
                 }
             }
@@ -412,13 +412,13 @@ impl<'a> Accesses<'a> {
         edges: &mut Edges,
         guarantee: Guarantee,
         is_own: bool,
-        places: Range<u32>,
+        indices: Range<u32>,
         later: &mut FxHashMap<u32, Vec<u32>>,
     ) {
         let mut known: FxHashMap<u32, u32> = FxHashMap::default();
-        for place in places {
-            let access = &self.all[place as usize];
-            let Some(before) = known.insert(access.key, place) else {
+        for index in indices {
+            let access = &self.all[index as usize];
+            let Some(before) = known.insert(access.key, index) else {
                 continue;
             };
             let wrote = self.all[before as usize].writes;
@@ -435,9 +435,9 @@ impl<'a> Accesses<'a> {
                     guarantee.keeps_causes()
                 };
                 if let Some(had) = had.filter(|_| keeps || everywhere) {
-                    later.entry(had).or_default().push(place);
+                    later.entry(had).or_default().push(index);
                 }
-            } else if let Some(&now) = self.seen_by(place).first()
+            } else if let Some(&now) = self.seen_by(index).first()
                 && keeps
                 && had != Some(now)
             {
@@ -517,9 +517,9 @@ impl<'a> Accesses<'a> {
     /// it.
     fn keep_real_time(&self, edges: &mut Edges) {
         let mut moments: Vec<(Moment, Moment, Option<u32>, u32)> = Vec::new();
-        let own = |one: &Access, other: &Access| one.transaction == other.transaction;
+        let same_transaction = |one: &Access, other: &Access| one.transaction == other.transaction;
         let mut first = 0;
-        for accesses in self.all.chunk_by(own) {
+        for accesses in self.all.chunk_by(same_transaction) {
             let next = first + accesses.len() as u32;
             let transaction = self.source.transactions[accesses[0].transaction as usize];
             let began = transaction.invocation.at;
@@ -550,8 +550,8 @@ impl<'a> Accesses<'a> {
         let cycle = graph.shortest(among).into_iter();
         let cycle = cycle.filter(|node| (*node as usize) < self.all.len());
         let cycle: Vec<u32> = cycle.collect();
-        let end = |place: u32| {
-            let transaction = self.all[place as usize].transaction;
+        let end = |index: u32| {
+            let transaction = self.all[index as usize].transaction;
             let transaction = self.source.transactions[transaction as usize];
             let completion = transaction.completion.as_ref();
             completion.map_or(transaction.invocation.at.index, |end| end.at.index)

@@ -34,7 +34,7 @@ pub(super) struct TxnHistory<'a> {
 }
 
 impl<'a> TxnHistory<'a> {
-    pub(super) fn of(transactions: &'a [Transaction], write: &'static str) -> Self {
+    pub(super) fn new(transactions: &'a [Transaction], write: &'static str) -> Self {
         let entries = transactions.iter().flat_map(|transaction| {
             iter::once(&transaction.invocation).chain(&transaction.completion)
         });
@@ -313,9 +313,9 @@ impl<'a> TxnHistory<'a> {
         };
         let is_same = |one: &Edn, other: &Edn| one == other || text(one) == text(other);
         let found = self.results().filter_map(|(requested, returned)| {
-            let is_requested = |place: usize, mop: &Mop| {
-                let at_same_place = requested.mops.get(place);
-                at_same_place.is_some_and(|request| request.is_answered_by(mop))
+            let is_requested = |index: usize, mop: &Mop| {
+                let at_same_index = requested.mops.get(index);
+                at_same_index.is_some_and(|request| request.is_answered_by(mop))
                     || requested.mops.iter().any(|request| {
                         request.is_write == mop.is_write
                             && is_same(&request.key, &mop.key)
@@ -323,7 +323,7 @@ impl<'a> TxnHistory<'a> {
                     })
             };
             let mut mops = returned.mops.iter().enumerate();
-            let (_, mop) = mops.find(|(place, mop)| !is_requested(*place, mop))?;
+            let (_, mop) = mops.find(|(index, mop)| !is_requested(*index, mop))?;
             Some((returned, mop))
         });
         found.collect()

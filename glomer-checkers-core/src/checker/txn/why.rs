@@ -68,8 +68,8 @@ pub(super) struct Dependency {
 
 /// Returns the position of an anomaly in the order of importance.
 pub(super) fn rank(kind: &str) -> (usize, usize) {
-    let place = ORDER.iter().position(|name| kind.starts_with(name));
-    (place.unwrap_or(ORDER.len()), kind.len())
+    let index = ORDER.iter().position(|name| kind.starts_with(name));
+    (index.unwrap_or(ORDER.len()), kind.len())
 }
 
 /// Describes a case. `who` returns the node of a process.
@@ -78,8 +78,8 @@ pub(super) fn reason(case: &Case, txns: &TxnHistory<'_>, who: &dyn Fn(u64) -> Ph
         Some(meaning) => format!("{}: {meaning}", case.kind),
         None => case.kind.clone(),
     };
-    let names = Names::of(txns, who);
-    let reason = Reason::new(headline).of_anomaly();
+    let names = Names::new(txns, who);
+    let reason = Reason::new(headline).with_headline_as_kind();
     let reason = match &case.what {
         Evidence::Text(text, ends) => {
             let reason = names.introduce(reason, ends);
@@ -122,7 +122,7 @@ struct Names<'a> {
 }
 
 impl<'a> Names<'a> {
-    fn of(txns: &'a TxnHistory<'a>, who: &'a dyn Fn(u64) -> Phrase) -> Self {
+    fn new(txns: &'a TxnHistory<'a>, who: &'a dyn Fn(u64) -> Phrase) -> Self {
         let ends = txns.transactions().iter();
         let by_end = ends.filter_map(|transaction| {
             Some((transaction.completion.as_ref()?.at.index, transaction))
@@ -136,8 +136,8 @@ impl<'a> Names<'a> {
 
     /// Returns the name of a transaction: `T1` for the first of `ends`.
     fn name(&self, end: usize, ends: &[usize]) -> String {
-        let place = ends.iter().position(|other| *other == end);
-        place.map_or_else(|| format!("T{end}"), |place| format!("T{}", place + 1))
+        let index = ends.iter().position(|other| *other == end);
+        index.map_or_else(|| format!("T{end}"), |index| format!("T{}", index + 1))
     }
 
     /// Returns the operations of the transactions with these ends.

@@ -150,11 +150,11 @@ fn never_written(
     // explanation.
     let failed = history.iter().filter(|operation| writes(operation));
     let is_named = { failed }.any(|operation| matches!(operation.op.f, Function::Write(_)));
-    let place = match &stuck.op.key {
+    let to_key = match &stuck.op.key {
         Edn::Nil => String::new(),
         key => format!(" to key {}", Excerpt(key)),
     };
-    (!is_named).then(|| format!("No operation wrote {}{place}.", Excerpt(value)))
+    (!is_named).then(|| format!("No operation wrote {}{to_key}.", Excerpt(value)))
 }
 
 type Register<'h> = Searched<'h, Registers>;
@@ -162,7 +162,7 @@ type Register<'h> = Searched<'h, Registers>;
 /// Returns the results of a register in the form of Knossos.
 fn linearizable(register: &Register<'_>) -> Edn {
     let valid = ("valid?", Edn::from(register.validity()));
-    let operation = |place: usize| completed(register.operations[place]);
+    let operation = |index: usize| completed(register.operations[index]);
     match &register.found {
         Found::Order(endings) => Edn::map([
             valid,
@@ -226,7 +226,7 @@ fn configs(register: &Register<'_>, endings: &[Ending]) -> Edn {
     Edn::list(endings.iter().take(SHOWN).map(|ending| {
         let last = ending.last.map(|last| completed(register.operations[last]));
         let pending = ending.pending.iter();
-        let pending = pending.map(|&place| invoked(register.operations[place]));
+        let pending = pending.map(|&index| invoked(register.operations[index]));
         Edn::map([
             ("model", model(&register.state(ending).0)),
             ("last-op", last.into()),

@@ -5,7 +5,7 @@ use crate::history::{History, Op, Process};
 
 /// The place of the key in an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Place {
+enum KeyLocation {
     /// In the value, `[key value]`.
     Value,
     /// Nowhere: the value stands alone.
@@ -14,17 +14,17 @@ enum Place {
     Unclear,
 }
 
-fn place(op: &Op) -> Place {
+fn key_location(op: &Op) -> KeyLocation {
     let argument = match &op.value {
-        Edn::Nil if ["read", "get"].contains(&op.f.as_str()) => return Place::Unclear,
+        Edn::Nil if ["read", "get"].contains(&op.f.as_str()) => return KeyLocation::Unclear,
         value => match value.as_seq() {
             Some([_, argument]) => argument,
-            _ => return Place::Nowhere,
+            _ => return KeyLocation::Nowhere,
         },
     };
     match op.f.as_str() {
-        "cas" if !matches!(argument.as_seq(), Some([_, _])) => Place::Unclear,
-        _ => Place::Value,
+        "cas" if !matches!(argument.as_seq(), Some([_, _])) => KeyLocation::Unclear,
+        _ => KeyLocation::Value,
     }
 }
 
@@ -57,11 +57,11 @@ pub fn with_key(history: &mut History, key: &Edn) {
 /// Returns whether the values have no keys, because there is only one register.
 fn is_bare(history: &History) -> bool {
     let mut is_bare = false;
-    for place in history.client_ops().map(place) {
-        match place {
-            Place::Value => return false,
-            Place::Nowhere => is_bare = true,
-            Place::Unclear => {}
+    for key_location in history.client_ops().map(key_location) {
+        match key_location {
+            KeyLocation::Value => return false,
+            KeyLocation::Nowhere => is_bare = true,
+            KeyLocation::Unclear => {}
         }
     }
     is_bare

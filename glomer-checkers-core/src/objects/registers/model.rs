@@ -15,21 +15,21 @@ use crate::history::{HAD_NO_VALUE, HAD_VALUE, REFUSED};
 pub(super) struct Registers {
     initial: Value,
     /// The results of the reads that may be the first to show an unknown initial value.
-    first_reads: FxHashSet<KeyedOutput>,
+    initial_reads: FxHashSet<KeyedOutput>,
     /// Whether a read of null from a single register may mean an unknown value.
-    has_unknown_reads: bool,
+    null_may_be_unknown: bool,
     /// Whether values only change by writes and appends.
-    only_grows: bool,
+    only_writes_and_appends: bool,
     /// Whether values may be sums or joined texts, so that no write shows whether 6 or "6" is meant.
-    computes: bool,
+    has_computed_values: bool,
     /// Whether 6 and "6" differ even then.
     is_literal: bool,
     /// What failed operations show; `None` to ignore it, like Knossos.
-    errors: Option<Errors>,
+    errors: Option<ErrorOutputs>,
 }
 
 /// The errors that show something, as outputs. No client receives a keyword as a value.
-struct Errors {
+struct ErrorOutputs {
     missing: KeyedOutput,
     mismatch: KeyedOutput,
     refused: KeyedOutput,
@@ -56,7 +56,7 @@ pub(super) fn error_name(operation: &Operation<Op, KeyedOutput>) -> Option<&str>
 
 /// Returns the results of the reads that began before any operation had settled the value of their
 /// register. Only these can change the state, and the search is much faster for all others.
-fn first_reads(history: &TypedHistory<Op, KeyedOutput>) -> FxHashSet<KeyedOutput> {
+fn initial_reads(history: &TypedHistory<Op, KeyedOutput>) -> FxHashSet<KeyedOutput> {
     let mut settled: FxHashMap<&Edn, usize> = FxHashMap::default();
     let mut reads = FxHashSet::default();
     for operation in history {
@@ -85,17 +85,17 @@ impl Registers {
         };
         Registers {
             initial: Value(initial.clone()),
-            first_reads: if is_unknown(initial) {
-                first_reads(history)
+            initial_reads: if is_unknown(initial) {
+                initial_reads(history)
             } else {
                 FxHashSet::default()
             },
-            has_unknown_reads: !history.iter().any(deletes),
-            only_grows: !history.iter().any(|operation| {
+            null_may_be_unknown: !history.iter().any(deletes),
+            only_writes_and_appends: !history.iter().any(|operation| {
                 matches!(operation.op.f, Function::Cas(..) | Function::Add(_))
                     || had_value(&operation.op, operation.output()).is_some()
             }),
-            computes: computes(history),
+            has_computed_values: computes(history),
             is_literal: history.is_literal,
             errors: None,
         }
@@ -107,7 +107,7 @@ impl Registers {
             value: Edn::kw(error),
         };
         Registers {
-            errors: Some(Errors {
+            errors: Some(ErrorOutputs {
                 missing: output(MISSING),
                 mismatch: output(MISMATCH),
                 refused: output(REFUSED),
@@ -123,7 +123,7 @@ impl Registers {
             .filter_map(Operation::output)
             .filter(|_| is_unknown(initial));
         Registers {
-            first_reads: outputs.cloned().collect(),
+            initial_reads: outputs.cloned().collect(),
             ..Registers::exact(history, initial)
         }
     }
@@ -131,7 +131,8 @@ impl Registers {
     fn are_same(&self, one: &Edn, other: &Edn) -> bool {
         let number =
             |value: &Edn| integer(value).filter(|_| !self.is_literal || value.name().is_none());
-        one == other || self.computes && number(one).is_some_and(|n| number(other) == Some(n))
+        one == other
+            || self.has_computed_values && number(one).is_some_and(|n| number(other) == Some(n))
     }
 
     /// Returns whether a `cas` failed because the register had another value.
@@ -141,11 +142,11 @@ impl Registers {
 
     /// Returns whether a read of null says nothing about its register.
     fn may_be_unknown(&self, op: &Op) -> bool {
-        op.f == Function::Read && self.has_unknown_reads && (!self.is_exact() || op.key.is_nil())
+        op.f == Function::Read && self.null_may_be_unknown && (!self.is_exact() || op.key.is_nil())
     }
 
     /// Returns the state after an operation on a register whose value nobody has seen yet.
-    fn first_step(&self, op: &Op, output: Option<&KeyedOutput>) -> Edn {
+    fn step_from_unknown(&self, op: &Op, output: Option<&KeyedOutput>) -> Edn {
         let returned = output.map(|output| &output.value);
         match (&op.f, returned) {
             _ if self.is_error(output, MISSING) || self.is_mismatch(output) => unknown(),
@@ -208,7 +209,7 @@ impl Model for Registers {
 
     fn step(&self, value: &Value, op: &Op, output: Option<&KeyedOutput>) -> Option<Value> {
         if is_unknown(&value.0) {
-            return Some(Value(self.first_step(op, output)));
+            return Some(Value(self.step_from_unknown(op, output)));
         }
         if self.is_error(output, MISSING) {
             return value.0.is_nil().then(|| value.clone());
@@ -246,7 +247,7 @@ impl Model for Registers {
 
     fn leads_to(&self, value: &Value, _: &Op, output: Option<&KeyedOutput>) -> bool {
         let read = output.map(|output| &output.value);
-        match (self.only_grows, value.0.name(), read) {
+        match (self.only_writes_and_appends, value.0.name(), read) {
             (true, Some(text), Some(Edn::String(read))) if !is_unknown(&value.0) => {
                 read.starts_with(text)
             }
@@ -258,7 +259,7 @@ impl Model for Registers {
         match op.f {
             _ if self.is_error(output, MISSING) || self.is_mismatch(output) => Effect::Reads,
             Function::Read | Function::Get
-                if output.is_some_and(|read| self.first_reads.contains(read)) =>
+                if output.is_some_and(|read| self.initial_reads.contains(read)) =>
             {
                 Effect::Any
             }
