@@ -244,7 +244,7 @@ pub fn counter_at_any_time<Op, Output>(
         .figure("errors", Edn::list(errors));
     if reads.is_empty() {
         return verdict.because(Reason::new(
-            "no read succeeded, so the history shows nothing",
+            "no read succeeded, so the history is inconclusive",
         ));
     }
     let Some((operation, end, sum, min, max)) = wrong.first() else {
@@ -318,7 +318,7 @@ pub(crate) fn impossible_sum<Op, Output>(
                 {
                     let text = format!(
                         "An addition of {delta} would explain it, but {} refused it with a definite error, which \
-                         promises that nothing changed.",
+                         guarantees that nothing changed.",
                         history.who(addition.process)
                     );
                     reason = reason.because(text, [addition.invoked.index]);
@@ -376,7 +376,7 @@ fn why<Op, Output>(
     if let Some((first, delta)) = first_refused.filter(|_| contains(acceptable, read - of_refused))
     {
         let text = format!(
-            "The sum is correct with the {} that failed with a definite error, which promises that \
+            "The sum is correct with the {} that failed with a definite error, which guarantees that \
              nothing changed. {} refused to add {delta} at {}.",
             counted(refused.len(), "addition"),
             history.who(first.process),

@@ -286,7 +286,7 @@ fn refused_but_read<Op, Output, E: Clone + Into<Edn>>(
     let error = addition.error.as_ref();
     let error = error.map(|error| format!(" with {}", Excerpt(error)));
     let refusal = phrase!(
-        "{} refused it{} at {} ({}). A definite error promises that nothing changed.",
+        "{} refused it{} at {} ({}). A definite error guarantees that nothing changed.",
         history.node_phrase(addition.process),
         error.unwrap_or_default(),
         addition.completed.unwrap_or(added),
@@ -476,7 +476,7 @@ fn never_read<Op, Output, E: Clone + Into<Edn>>(
     let headline = match elements.len() {
         0 => {
             return Some(Reason::new(
-                "no value was added, so the history shows nothing",
+                "no value was added, so the history is inconclusive",
             ));
         }
         1 => "the only added value is not in the last reads".to_owned(),

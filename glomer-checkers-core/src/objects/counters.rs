@@ -29,7 +29,7 @@ pub fn counter(history: &TypedHistory<AddOrRead, Edn>) -> Verdict {
         return match impossible.filter(|_| verdict.validity() != Validity::False) {
             Some(reason) => verdict.refuted(reason),
             None if verdict.validity() == Validity::True && adds_nothing(history) => {
-                let reason = Reason::new("nothing was added, so the history shows nothing");
+                let reason = Reason::new("nothing was added, so the history is inconclusive");
                 verdict.lacking(Lack::Results).because(reason)
             }
             None => verdict,

@@ -11,7 +11,7 @@ use crate::verdict::{Validity, Verdict};
 
 /// Returns the verdict on a history without operations.
 pub fn nothing() -> Verdict {
-    Verdict::inconclusive("the history has no operations of clients, so it shows nothing")
+    Verdict::inconclusive("the history has no operations of clients, so it is inconclusive")
 }
 
 /// Makes the verdict on a history without reads unknown, unless the writes contradict each other.
@@ -24,7 +24,7 @@ pub fn requiring_reads(history: &History, verdict: Verdict) -> Verdict {
     {
         return verdict;
     }
-    let unknown = Verdict::inconclusive("the history has no reads, so it shows nothing");
+    let unknown = Verdict::inconclusive("the history has no reads, so it is inconclusive");
     let figures = verdict.figures().iter().cloned();
     figures.fold(unknown, |merged, (name, value)| merged.figure(name, value))
 }

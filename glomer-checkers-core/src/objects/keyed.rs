@@ -56,11 +56,13 @@ pub(super) fn each_key(history: &History, check: impl Fn(&History) -> Verdict) -
     let failures = verdicts
         .iter()
         .filter(|(_, verdict)| verdict.validity() == Validity::False);
-    let error = verdicts
-        .iter()
-        .find_map(|(key, verdict)| Some(format!("at key {key}, {}", verdict.error()?)));
+    let error = verdicts.iter().find_map(|(key, verdict)| {
+        let error = format!("at key {key}, {}", verdict.error()?);
+        Some((error, verdict.is_inconclusive()))
+    });
     let mut merged = match error.filter(|_| validity == Validity::Unknown) {
-        Some(error) => Verdict::unknown(error),
+        Some((error, true)) => Verdict::inconclusive(error),
+        Some((error, false)) => Verdict::unknown(error),
         None => Verdict::new(validity),
     }
     .figure("results", Edn::Map(results.collect()))

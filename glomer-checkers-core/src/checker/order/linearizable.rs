@@ -214,7 +214,7 @@ impl<M: Model> Searched<'_, M> {
                             None => "is recorded as failed. If it may have taken effect, record it as :info"
                                 .to_owned(),
                             Some(node) => format!(
-                                "{node} refused it with a definite error, which promises that nothing changed"
+                                "{node} refused it with a definite error, which guarantees that nothing changed"
                             ),
                         };
                         let failed = Part::Operation(index, Form::Start);

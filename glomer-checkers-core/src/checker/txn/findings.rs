@@ -217,7 +217,7 @@ impl Findings {
         if found.valid == Validity::True && txns.oks().flat_map(Entry::reads).next().is_none() {
             found.valid = Validity::Unknown;
             let kind = EMPTY;
-            let text = "no transaction read a value, so the history shows nothing";
+            let text = "no transaction read a value, so the history is inconclusive";
             found.anomalies.insert(kind.to_owned(), Edn::list([text]));
             found.cases.push(Case {
                 kind: kind.to_owned(),

@@ -62,7 +62,7 @@ pub fn meaning(name: &str) -> Option<&'static str> {
         "dirty-update" => "a transaction built on the write of one that failed",
         "duplicate-elements" => "a read has one element more than once",
         "empty-transaction-graph" => {
-            "no transaction saw an effect of another, so the history shows nothing"
+            "no transaction saw an effect of another, so the history is inconclusive"
         }
         "future-read" => "a transaction read a value that it wrote later",
         "incompatible-order" => "reads of one key disagree about the order of its elements",

@@ -135,15 +135,15 @@ fn with_reads<Txn>(
     match (reading().count(), succeeded) {
         (0, _) => verdict,
         (count, 0) => Verdict::inconclusive(format!(
-            "none of {} that read succeeded, so the history shows nothing",
+            "none of {} that read succeeded, so the history is inconclusive",
             counted(count, "transaction")
         )),
         (_, count) => {
-            let unknown = Verdict::unknown(format!(
-                "the results of {} lack their reads, so the history shows nothing",
+            let inconclusive = Verdict::inconclusive(format!(
+                "the results of {} lack their reads, so the history is inconclusive",
                 counted(count, "transaction")
             ));
-            verdict.warnings().iter().fold(unknown, Verdict::warn)
+            verdict.warnings().iter().fold(inconclusive, Verdict::warn)
         }
     }
 }

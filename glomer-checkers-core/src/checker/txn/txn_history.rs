@@ -338,7 +338,7 @@ impl<'a> TxnHistory<'a> {
         })
     }
 
-    /// Returns the reason why the history shows nothing if clients tried to write, but no write
+    /// Returns the reason why the history is inconclusive if clients tried to write, but no write
     /// succeeded or was read.
     pub(super) fn without_writes(&self) -> Option<String> {
         let is_writing = |entry: &Entry| entry.writes().next().is_some();
@@ -352,7 +352,7 @@ impl<'a> TxnHistory<'a> {
             return None;
         }
         Some(format!(
-            "none of {} that write succeeded, so the history shows nothing",
+            "none of {} that write succeeded, so the history is inconclusive",
             counted(requested, "transaction")
         ))
     }
