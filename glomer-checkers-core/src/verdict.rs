@@ -96,13 +96,13 @@ pub struct Reason {
     operations: Vec<usize>,
     messages: Vec<u64>,
     nodes: Vec<String>,
-    /// The first value that a node lacks, and the place of the line on its messages, if any.
+    /// The first value that a node lacks, and the index of the line on its messages, if any.
     missing: Option<(Carried, Option<usize>)>,
     is_accepted_by_maelstrom: bool,
     source: Source,
 }
 
-/// The place in the source that created a reason. It does not make equal reasons differ.
+/// The source location that created a reason. It does not make equal reasons differ.
 #[derive(Clone, Copy, Debug, Eq)]
 struct Source(&'static Location<'static>);
 
@@ -148,8 +148,8 @@ pub struct Carried {
 impl Reason {
     /// Creates a reason from its headline, without a full stop: `value 12 is lost`.
     ///
-    /// The headline may contain data: shrinking keeps the failure whose reason was created at the same place
-    /// in the source. If one call serves several failures, name each with [`of_kind`](Reason::of_kind).
+    /// The headline may contain data: shrinking keeps the failure whose reason was created at the same
+    /// source location. If one call serves several failures, name each with [`of_kind`](Reason::of_kind).
     #[track_caller]
     pub fn new(headline: impl Into<String>) -> Reason {
         Reason {
@@ -327,7 +327,7 @@ fn begin_sentence(text: &mut String) {
     }
 }
 
-/// Returns whether a text names an operation, as in `operation 75`.
+/// Returns whether `text` names an operation, as in `operation 75`.
 fn names(text: &str, index: usize) -> bool {
     let mut numbers = text.split("peration ").skip(1);
     numbers.any(|rest| {
@@ -358,11 +358,11 @@ pub struct Verdict {
     before: usize,
     reasons: Vec<Reason>,
     warnings: Vec<String>,
-    /// What the history lacks, if it only shows too little.
+    /// Set if the history is inconclusive.
     lack: Option<Lack>,
 }
 
-/// What a history lacks to show anything.
+/// What an inconclusive history lacks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Lack {
     /// Suitable operations that succeeded.
@@ -385,11 +385,11 @@ impl Verdict {
     }
 
     /// Creates the verdict `unknown`, with an error that says why the checker cannot decide. Such a run
-    /// fails a search. For a history that only shows too little, use
+    /// fails a search. For a history that merely has too little evidence, use
     /// [`inconclusive`](Verdict::inconclusive).
     pub fn unknown(error: impl Into<String>) -> Verdict {
         let error: String = error.into();
-        // Checkers that are older than `inconclusive` say it with these words.
+        // Kept for compatibility: custom checkers that predate `inconclusive` use these words.
         let is_inconclusive = error.trim_end_matches('.').ends_with("shows nothing");
         Verdict {
             lack: is_inconclusive.then_some(Lack::Results),
@@ -397,8 +397,8 @@ impl Verdict {
         }
     }
 
-    /// Creates the verdict `unknown` for a history in which nothing is wrong, but which shows too little.
-    /// Correct nodes have such runs, so a search goes on with its next seed.
+    /// Creates the verdict `unknown` for a history with no violation, but too little evidence to pass.
+    /// Correct nodes have such runs, so a search continues with its next seed.
     ///
     /// ```
     /// use glomer_checkers::verdict::{Validity, Verdict};
@@ -413,7 +413,7 @@ impl Verdict {
     }
 
     /// Returns whether the verdict is unknown only because the history
-    /// [shows too little](Verdict::inconclusive).
+    /// is [inconclusive](Verdict::inconclusive).
     pub fn is_inconclusive(&self) -> bool {
         self.validity == Validity::Unknown && self.lack.is_some()
     }

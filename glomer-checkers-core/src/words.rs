@@ -29,7 +29,7 @@ pub fn listed(names: &[&str]) -> String {
     }
 }
 
-/// Replaces each number in a text by `#`.
+/// Replaces each number in a string with `#`.
 pub fn without_numbers(text: &str) -> String {
     let mut plain = String::new();
     for c in text.chars() {

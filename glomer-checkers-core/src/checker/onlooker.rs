@@ -15,7 +15,7 @@ pub trait Onlooker<Op, Output> {
     /// Returns the verdict. `history` contains the operations with the remaining results.
     fn verdict(self: Box<Self>, history: &TypedHistory<Op, Output>) -> Verdict;
 
-    /// Returns a copy in the same state, so that a run can get a verdict and go on.
+    /// Returns a copy in the same state, so that a run can get a verdict and continue.
     #[doc(hidden)]
     fn boxed_copy(&self) -> Option<Box<dyn Onlooker<Op, Output>>> {
         None

@@ -113,7 +113,7 @@ impl Edn {
         self.shortened().layout(width, true)
     }
 
-    /// Cuts strings of more than a thousand characters, and adds their length.
+    /// Truncates strings of more than a thousand characters, and adds their length.
     pub fn shortened(&self) -> Edn {
         let all = |items: &[Edn]| items.iter().map(Edn::shortened).collect();
         match self {

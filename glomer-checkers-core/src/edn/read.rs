@@ -33,7 +33,7 @@ impl fmt::Display for EdnError {
 impl std::error::Error for EdnError {}
 
 impl Edn {
-    /// Reads a text that contains one value.
+    /// Parses a string that contains one value.
     ///
     /// # Errors
     /// Returns an error if the text is not EDN, contains no value or several, or nests deeper than
@@ -54,7 +54,7 @@ impl Edn {
         }
     }
 
-    /// Reads all values of a text.
+    /// Reads all values in a string.
     ///
     /// # Errors
     /// Returns an error in the same cases as [`Edn::parse`], except that several values are
@@ -69,7 +69,7 @@ impl Edn {
     }
 }
 
-/// Iterates over the values of a text, or over the items of its only vector or list.
+/// Iterates over the values in a string, or over the items of its only vector or list.
 #[allow(missing_debug_implementations, reason = "internal")]
 pub struct Items<'a> {
     reader: Reader<'a>,
@@ -78,7 +78,7 @@ pub struct Items<'a> {
 }
 
 impl<'a> Items<'a> {
-    /// Starts at the first value of a text.
+    /// Starts at the first value in a string.
     pub fn of(text: &'a str) -> Self {
         let mut reader = Reader::new(text);
         reader.skip_blank();

@@ -4,7 +4,7 @@ use std::fmt;
 
 use crate::edn::Edn;
 
-/// Prints a value for a message, cut after 160 characters.
+/// Prints a value for a message, truncated to 160 characters.
 #[derive(Debug)]
 pub struct Excerpt<'a>(pub &'a Edn);
 

@@ -132,7 +132,7 @@ pub struct TypedHistory<Op, Output> {
     cast: Cast,
     /// The names of clients by process, sorted.
     clients: Vec<(u64, Edn)>,
-    /// Whether values mean just what they say, so that a text never stands for a number.
+    /// Whether values are taken literally, so that a string never stands for a number.
     pub(crate) is_literal: bool,
 }
 

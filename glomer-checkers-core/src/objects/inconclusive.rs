@@ -1,4 +1,4 @@
-//! The verdicts on histories that show nothing.
+//! Verdicts for inconclusive histories: those without operations, or without reads.
 
 use super::independent;
 use crate::checker::kafka::{EMPTY, UNSEEN};
@@ -14,7 +14,7 @@ pub fn nothing() -> Verdict {
     Verdict::inconclusive("the history has no operations of clients, so it is inconclusive")
 }
 
-/// Makes the verdict on a history without reads unknown, unless the writes contradict each other.
+/// Makes the verdict on a history without reads inconclusive, unless the writes contradict each other.
 pub fn requiring_reads(history: &History, verdict: Verdict) -> Verdict {
     let split = independent::split(history);
     let mut operations = split.as_ref().unwrap_or(history).pairs().into_iter();

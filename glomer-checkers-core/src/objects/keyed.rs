@@ -41,7 +41,7 @@ pub(super) fn each_key(history: &History, check: impl Fn(&History) -> Verdict) -
         ops.sort_by_key(|op| op.index);
         let is_untouched = has_changes && ops.iter().all(|op| op.f == "read");
         let verdict = check(&History(ops.into_iter().cloned().collect()));
-        // A key that rightly stayed empty takes nothing from what the others show.
+        // A key that nobody wrote must not make the whole history inconclusive.
         if is_untouched && verdict.is_inconclusive() {
             (key, Verdict::new(true))
         } else {

@@ -57,7 +57,7 @@ pub trait ReasonExt {
     #[must_use]
     fn and_others(self, count: usize, singular: &str) -> Reason;
 
-    /// Writes the headline and the lines anew. `write` gets each text, and its phrase if it has one.
+    /// Rewrites the headline and the lines. `write` gets each text, and its phrase if it has one.
     #[must_use]
     fn rewritten(self, write: impl Fn(&str, Option<&Phrase>) -> String) -> Reason;
 
@@ -67,10 +67,10 @@ pub trait ReasonExt {
     /// Removes that line.
     fn forget_maelstrom(&mut self);
 
-    /// Returns the place in the source that created the reason, unless it has a kind of its own.
+    /// Returns the source location that created the reason, unless it has an explicit kind.
     fn place(&self) -> Option<&'static Location<'static>>;
 
-    /// Returns the first value that a node lacks, and the place of the line on its messages among
+    /// Returns the first value that a node lacks, and the index of the line on its messages among
     /// [`lines`](Reason::lines), if there is such a line.
     fn missing(&self) -> Option<(&Carried, Option<usize>)>;
 

@@ -22,7 +22,7 @@ pub enum Part {
     Moment(Moment),
 }
 
-/// The place of an operation in its sentence.
+/// The position of an operation in its sentence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Form {
     /// It begins the sentence.
@@ -33,7 +33,7 @@ pub enum Form {
     Aside,
 }
 
-/// Returns a [`Phrase`] like `format!`. Each `{}` takes a part, a moment, a text or another phrase.
+/// Returns a [`Phrase`] like `format!`. Each `{}` takes a part, a moment, a string or another phrase.
 macro_rules! phrase {
     ($template:literal $(, $part:expr)* $(,)?) => {{
         // The compiler counts the parts.
@@ -43,13 +43,13 @@ macro_rules! phrase {
 }
 pub(crate) use phrase;
 
-/// Returns the name of an operation for a place in parentheses.
+/// Returns the name of an operation for use in parentheses.
 pub(crate) fn aside(index: usize) -> Part {
     Part::Operation(index, Form::Aside)
 }
 
 impl Phrase {
-    /// Puts phrases at the places of `{}` in a template.
+    /// Replaces each `{}` in a template with the next phrase.
     pub(crate) fn fill<const N: usize>(template: &str, phrases: [Phrase; N]) -> Phrase {
         let (mut parts, mut phrases) = (Vec::new(), phrases.into_iter());
         for text in template.split("{}") {

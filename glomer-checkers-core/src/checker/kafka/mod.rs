@@ -18,7 +18,7 @@
 //! | `:int-…` | the same errors within one transaction |
 //! | `:G1c`, `:G1c-realtime` | transactions that depend on each other in a cycle |
 //!
-//! Maelstrom accepts the following errors, which break a promise to a client:
+//! Maelstrom accepts the following errors, which violate a guarantee to clients:
 //!
 //! | error | meaning |
 //! | --- | --- |
@@ -233,7 +233,7 @@ impl Errors {
         }
     }
 
-    /// Adds the greatest errors of a type. Each comes with its number of messages or offsets.
+    /// Adds the errors of a type, sorted by their size: the number of messages or offsets.
     fn add_by_size(&mut self, kind: &'static str, mut found: Vec<(usize, Edn)>) {
         if !found.is_empty() {
             let count = found.len();

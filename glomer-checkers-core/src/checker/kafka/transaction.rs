@@ -129,14 +129,12 @@ impl Event<'_> {
     }
 }
 
-/// Returns the successful transactions.
 pub(super) fn ok_transactions<'e, 'a>(
     events: &'e [Event<'a>],
 ) -> impl Iterator<Item = (&'e Event<'a>, &'e Transaction)> {
     transactions(events).filter(|(event, _)| event.end == OpType::Ok)
 }
 
-/// Returns the transactions.
 pub(super) fn transactions<'e, 'a>(
     events: &'e [Event<'a>],
 ) -> impl Iterator<Item = (&'e Event<'a>, &'e Transaction)> {

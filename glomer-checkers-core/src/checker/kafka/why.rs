@@ -54,7 +54,7 @@ pub(super) fn reasons(
         names,
         who,
     };
-    // Without one place for each message, skips and steps backwards follow from that alone.
+    // If messages have no unique position, skips and backward steps are mere consequences.
     let has_order =
         !errors.contains_key("duplicate") && !errors.contains_key("inconsistent-offsets");
     let is_gap = |kind: &str| kind.ends_with("-skip") || kind.contains("nonmonotonic");

@@ -1,7 +1,7 @@
-//! Searches an order of operations depth first, as Porcupine does (Wing and Gong, *Testing and verifying
-//! concurrent objects*, 1993, with Lowe's memory of configurations).
+//! Searches for an order of operations depth first, as Porcupine does (Wing and Gong, *Testing and verifying
+//! concurrent objects*, 1993, with Lowe's memoization of configurations).
 //!
-//! The search follows one order until an operation cannot return, then takes back the last choice. In a
+//! The search follows one order until an operation cannot return, then backtracks. In a
 //! valid history, the first choices are mostly right. So this search is faster than the one that keeps
 //! all configurations, and it can decide histories with too many of them. It says less about an order
 //! that does not exist.
@@ -61,10 +61,10 @@ struct Deep<'a> {
     calls: &'a [Call],
     /// The calls that returned, in the order of their returns.
     returns: Vec<u32>,
-    /// The places of reads in `returns`.
+    /// The indices of reads in `returns`.
     reads: Vec<usize>,
     /// For each call, the next and the previous one that has not taken effect, in the order of their
-    /// invocations. The last place is the head of the list.
+    /// invocations. The last slot is the head of the list.
     next: Vec<u32>,
     previous: Vec<u32>,
     is_taken: Vec<bool>,
@@ -82,7 +82,7 @@ struct Deep<'a> {
     made: Vec<Made>,
 }
 
-/// Searches an order. Returns `None` if the search exceeds the number of steps.
+/// Searches for an order. Returns `None` if the search exceeds the number of steps.
 pub(super) fn search(space: &mut dyn Steps, calls: &[Call], steps: &mut usize) -> Option<Found> {
     let head = calls.len();
     let mut returns: Vec<u32> = (0..calls.len() as u32).collect();

@@ -1,5 +1,10 @@
 //! Checks linearizability: each operation must take effect at one moment, its linearization point,
 //! between its invocation and its completion.
+//!
+//! Linearizability is local: a history is linearizable exactly if each object's subhistory is (Herlihy
+//! and Wing, *Linearizability: a correctness condition for concurrent objects*, 1990). So every key gets
+//! a cheap search first, and undecided keys get a long one only while no counterexample is known.
+//! [`search`](mod@super::search) describes the algorithm.
 
 use std::fmt::Debug;
 
@@ -109,7 +114,7 @@ pub fn linearizable<M: Model>(history: &TypedHistory<M::Op, M::Output>, model: &
     reasons.fold(verdict, Verdict::because)
 }
 
-/// Returns the name of an object. That of a text has no quotes.
+/// Returns an object's name, without quotes if the key is a string.
 fn name(key: &impl Debug) -> String {
     let name = format!("{key:?}");
     serde_json::from_str(&name).unwrap_or(name)

@@ -1,11 +1,29 @@
-//! Searches an order of operations that explains their results.
+//! Searches for a linearization of one object's operations.
 //!
-//! The algorithm is just-in-time linearization (Lowe, *Testing for linearizability*, 2017). It goes
-//! through invocations and returns in order, and keeps the set of configurations in which the
-//! object may be. Operations take effect only when one of them returns, since the order does not
-//! matter before. With too many configurations, the search continues only with those in which the
-//! fewest operations took effect early, and returns to the others if these fail. So it can find an
-//! order without trying all.
+//! The algorithm is just-in-time linearization (Lowe, *Testing for linearizability*, 2017). It walks
+//! through invocations and returns in history order, and keeps a set of *configurations*: a state of the
+//! object, plus the operations in flight that have not taken effect yet. Operations take effect only
+//! when one of them returns, since their order does not matter before.
+//!
+//! # Invariant
+//!
+//! After each return, every configuration results from a linearization of the history so far, and every
+//! such linearization is covered by a configuration that is kept or awaits backtracking. So the history
+//! is linearizable if a configuration survives the last return. If none survives some return, the
+//! history up to that return is a counterexample.
+//!
+//! # Limits
+//!
+//! The problem is NP-complete, so the cheap attempts come first:
+//!
+//! 1. [`search`] runs a short depth-first search ([`deep`]) if one linearization suffices. Failing that,
+//!    it advances all configurations together while they are few.
+//! 2. [`search_long`] runs a long depth-first search. Failing that, it advances one configuration at a
+//!    time, the one in which the fewest operations took effect early, and backtracks to the others.
+//!
+//! Exceeding the limits yields [`Found::TooMany`], never a violation.
+//!
+//! # Pruning
 //!
 //! The [`Effect`] of operations reduces the number of configurations:
 //!

@@ -1,5 +1,21 @@
-//! Checks sequential consistency: an order of all operations must exist that keeps the order of
-//! each process.
+//! Checks sequential consistency: some total order of all operations must explain every result and keep
+//! each process's order (Lamport, *How to make a multiprocessor computer that correctly executes
+//! multiprocess programs*, 1979).
+//!
+//! The property is not local, so one depth-first search interleaves the processes over all objects. A
+//! [`Position`] holds each process's progress, each object's state, and the indeterminate operations
+//! that took effect. The search tries the earliest invocation first, since a valid order is usually
+//! close to real time.
+//!
+//! Invariant: the path to the current position is a legal order of a prefix of every process. What can
+//! follow depends only on the position, not on the path, which allows two shortcuts:
+//!
+//! - No position is explored twice. The search stores only a 128-bit fingerprint, the XOR of one hash
+//!   per fact, which it updates on each step and undo (Zobrist hashing).
+//! - A read that is legal now is taken without branching. It changes no state, so delaying it cannot
+//!   make another operation legal.
+//!
+//! If the fingerprints would exceed [`MAX_BYTES`], the verdict is unknown.
 
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};

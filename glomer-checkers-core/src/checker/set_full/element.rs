@@ -55,7 +55,7 @@ impl<E> Element<'_, E> {
         }
     }
 
-    /// Returns whether a client was promised the element and does not find it.
+    /// Returns whether the element is guaranteed to exist, but a client does not find it.
     pub(super) fn is_lost(&self) -> bool {
         self.not_final.is_some() || matches!(self.durability(), Durability::Lost { .. })
     }

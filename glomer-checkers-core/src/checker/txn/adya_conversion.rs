@@ -169,7 +169,7 @@ const DETAILS: [&str; 9] = [
     "key", "value", "values", "txns", "op", "mop", "writer", "element", "expected",
 ];
 
-/// Returns a text of `adya` with the notation of each value. `adya` quotes those that are not
+/// Removes the quotes that `adya` puts, in its explanations, around values that are not
 /// integers.
 fn unquoted(text: &str) -> String {
     let mut plain = String::with_capacity(text.len());

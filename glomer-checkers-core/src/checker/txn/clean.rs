@@ -1,16 +1,23 @@
-//! Finds out whether a history of transactions over lists has no anomaly at all, in a fraction of the
-//! time and memory that it takes to describe one.
+//! The fast path for list transactions: proves that a history has no anomaly, in a fraction of the time
+//! and memory that it takes to describe one.
 //!
-//! The other modules keep a copy of each transaction, to compare and to quote it. Here, each key has the
-//! longest list that a client read, and each other read only its length. A history is clean under these
-//! conditions:
+//! Appended elements are unique, so the longest read of a key gives its version order, and with it the
+//! write-write, write-read and read-write dependencies (Kingsbury and Alvaro, *Elle: inferring isolation
+//! anomalies from experimental observations*, 2020). The full checker keeps a copy of each transaction,
+//! to compare and to quote it. This module keeps only the longest read of each key, and the lengths of
+//! the others. Where one group of transactions precedes another, an auxiliary node between them keeps
+//! the number of edges linear.
+//!
+//! A history is *clean* under these conditions:
 //!
 //! - Each result repeats its request, and the reads of a transaction fit its own operations.
 //! - All reads of a key are prefixes of one list, whose elements were each appended once, by a
 //!   transaction that did not fail. No read ends between two appends of one transaction.
 //! - The dependencies between transactions form no cycle, given the order that the models need.
 //!
-//! If any of them does not hold, nothing is decided, and the other modules look for the anomaly.
+//! Invariant: the full checker accepts every clean history. The converse does not hold, since weak models
+//! allow some cycles. So "not clean" decides nothing, and the full checker runs. It also runs for a
+//! history without dependencies, which may be inconclusive.
 
 use rustc_hash::FxHashMap;
 
@@ -60,7 +67,7 @@ struct Append {
     after: u32,
     /// Whether the transaction did not append to this list again.
     is_last: bool,
-    /// The place among all appends to this list. Those of a transaction are in its order.
+    /// The index among all appends to this list. Those of a transaction are in its order.
     number: u32,
 }
 
@@ -80,7 +87,7 @@ struct TxnView {
     read: Option<(u32, bool)>,
     /// The number of its own appends since.
     appended: usize,
-    /// Its last append, as a place in [`List::appends`].
+    /// Its last append, as an index into [`List::appends`].
     last: Option<usize>,
 }
 

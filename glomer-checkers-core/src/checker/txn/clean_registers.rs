@@ -1,5 +1,9 @@
-//! Finds out whether a history of transactions over registers has no anomaly at all, like
-//! [`clean`](super::clean) for lists.
+//! The fast path for register transactions, like [`clean`](super::clean) for lists, and with the same
+//! invariant: the full checker accepts every clean history, and decides all others.
+//!
+//! Written values are unique, so a read identifies its writer. Unlike a list, a register does not reveal
+//! its earlier versions, so the version order is only partly known. "Clean" therefore means that no
+//! anomaly can be inferred, not that the history is serializable.
 //!
 //! A history is clean under these conditions:
 //!
@@ -44,7 +48,7 @@ struct TxnView<'a> {
     register: u32,
     value: &'a Edn,
     has_read: bool,
-    /// Its last write, as a place in [`Register::writes`].
+    /// Its last write, as an index into [`Register::writes`].
     last: Option<usize>,
 }
 

@@ -5,7 +5,7 @@
 //! findings to the format of Elle. It finds two anomalies itself, because `adya` defines them
 //! differently: `:internal`, and the `:G1b` of a result that does not repeat the request.
 //!
-//! Some results break a promise to a client under every model, although Elle accepts them or stops
+//! Some results violate a safety property under every model, although Elle accepts them or stops
 //! with an assertion:
 //!
 //! - `:unwritten-read`: a value that no transaction wrote. Registers may begin with a value, so the
@@ -17,7 +17,7 @@
 //!   of a transaction on each key.
 //! - `:stale-read`, only under models with real-time order: an old value of a register.
 //!
-//! If no write succeeded, the verdict is unknown.
+//! If no write succeeded, the history is inconclusive.
 //!
 //! One thing differs from Elle's results: the steps of a cycle contain their type and reason
 //! (`:why`) in words, where Elle prints indices of transactions.

@@ -12,6 +12,18 @@
 //! shows which appends came before it and which did not. So all constraints are known, and an order
 //! exists unless they form a cycle. A read of a register shows less: a cycle still proves a
 //! violation, but some violations leave none.
+//!
+//! # Algorithm
+//!
+//! The graph has a node for each read and write, and auxiliary nodes that stand for sets of them.
+//! Invariant: in the graph for one required order, a path from `a` to `b` means that this order must put
+//! `a` before `b`. So any cycle in it is a counterexample.
+//!
+//! One graph per process would be expensive, so [`search`] first combines the constraints of all
+//! processes. If that graph is acyclic, so is each process's. If it has a cycle and the model requires a
+//! single order, the model is violated. Otherwise the cycle may only mean that processes disagree, which
+//! is allowed. The search then builds each reader's graph, restricted to the accesses on cycles and the
+//! reads that saw them. It gives up after visiting [`MAX_EDGES`] edges.
 
 use std::ops::Range;
 use std::rc::Rc;

@@ -148,7 +148,7 @@ impl<'a> Names<'a> {
             .collect()
     }
 
-    /// Replaces each `T17` in a text by this name.
+    /// Replaces each `T17` in `text` with this name.
     fn rename(&self, text: &str, ends: &[usize]) -> String {
         let mut renamed = String::new();
         let mut before = ' ';

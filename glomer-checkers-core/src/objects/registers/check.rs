@@ -45,7 +45,7 @@ pub fn registers(history: &TypedHistory<Op, KeyedOutput>) -> Verdict {
     registers_from(history, &Edn::Nil, "")
 }
 
-/// Checks that each key is linearizable. `hint` follows the remark that no operation wrote a value.
+/// Checks that each key is linearizable. `hint` follows the sentence that no operation wrote a value.
 pub(super) fn registers_from(
     history: &TypedHistory<Op, KeyedOutput>,
     initial: &Edn,

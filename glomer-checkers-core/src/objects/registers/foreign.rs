@@ -92,7 +92,7 @@ pub(in crate::objects) fn keys_with_unwritten_reads(
 
 /// Checks that each key is linearizable. `initial` is the first value of each register.
 ///
-/// If the history is invalid, this function looks for two causes that are no mistake of the system:
+/// If the history is invalid, this function looks for two causes that are not bugs in the system:
 /// reads may return numbers as texts, and registers may begin with another value. Then the reason names
 /// the option for that value. The verdict is unknown if registers often begin so, such as with 0.
 fn linearizable_registers(history: &TypedHistory<Op, KeyedOutput>, initial: &Edn) -> Verdict {

@@ -1,9 +1,9 @@
-//! Finds the keys of registers, which histories write in different places.
+//! Finds the keys of registers, whose location differs between histories.
 
 use crate::edn::Edn;
 use crate::history::{History, Op, Process};
 
-/// The place of the key in an operation.
+/// Where an operation has its key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum KeyLocation {
     /// In the value, `[key value]`.

@@ -1,4 +1,14 @@
-//! The model of a register.
+//! The sequential specification of a register, for the linearizability and sequential consistency
+//! checkers.
+//!
+//! The state is the register's value, or null if it has none. Recorded histories add three complications:
+//!
+//! - The initial value may be unknown. The state is then the sentinel [`unknown`], which allows any
+//!   result, until an operation sets or reveals the value.
+//! - A failed operation can still observe the state: a `cas` that fails its precondition proves that the
+//!   register held another value. [`Registers::exact`] checks such errors like reads, and
+//!   [`Registers::knossos`] ignores them.
+//! - Some stores return numbers as strings, so `6` and `"6"` may be the same value.
 
 use std::fmt;
 
@@ -14,24 +24,32 @@ use crate::history::{HAD_NO_VALUE, HAD_VALUE, REFUSED};
 /// Registers that all start with the same value.
 pub(super) struct Registers {
     initial: Value,
-    /// The results of the reads that may be the first to show an unknown initial value.
+    /// The results of reads that may reveal an unknown initial value. Unlike other reads, these change
+    /// the state, from [`unknown`] to the value read. Empty if the initial value is known.
     initial_reads: FxHashSet<KeyedOutput>,
-    /// Whether a read of null from a single register may mean an unknown value.
+    /// Whether a read of null may mean "result not recorded", as in Knossos. False if the history has
+    /// deletions, since null then means "no value".
     null_may_be_unknown: bool,
-    /// Whether values only change by writes and appends.
+    /// If so, a string only grows between two writes, so the search can prune states that are not a
+    /// prefix of the next read.
     only_writes_and_appends: bool,
-    /// Whether values may be sums or joined texts, so that no write shows whether 6 or "6" is meant.
+    /// Whether the history has additions or appends. No client wrote their results, so the type is
+    /// unknown, and `6` equals `"6"`.
     has_computed_values: bool,
-    /// Whether 6 and "6" differ even then.
+    /// Whether the history's types are exact, so that `6` differs from `"6"` even in computed values.
     is_literal: bool,
-    /// What failed operations show; `None` to ignore it, like Knossos.
+    /// `None` ignores failed operations, like Knossos.
     errors: Option<ErrorOutputs>,
 }
 
-/// The errors that show something, as outputs. No client receives a keyword as a value.
+/// Stand-in outputs for the errors that reveal something about the state. They are keywords, which no
+/// client receives as a value, so they cannot collide with real results.
 struct ErrorOutputs {
+    /// Error 20: the key does not exist.
     missing: KeyedOutput,
+    /// Error 22: a `cas` found another value.
     mismatch: KeyedOutput,
+    /// A `cas` returned false.
     refused: KeyedOutput,
 }
 
@@ -49,7 +67,7 @@ fn is_unknown(value: &Edn) -> bool {
     matches!(value, Edn::Symbol(name) if name == UNKNOWN)
 }
 
-/// Returns the name of the error of an operation. Maelstrom's clients note a name and a text.
+/// Returns the name of the error of an operation. Maelstrom's clients record a name and a message.
 pub(super) fn error_name(operation: &Operation<Op, KeyedOutput>) -> Option<&str> {
     operation.error.as_ref()?.as_seq()?.first()?.name()
 }
@@ -78,8 +96,8 @@ fn initial_reads(history: &TypedHistory<Op, KeyedOutput>) -> FxHashSet<KeyedOutp
 }
 
 impl Registers {
+    /// Creates a model that ignores failed operations.
     pub(super) fn knossos(history: &TypedHistory<Op, KeyedOutput>, initial: &Edn) -> Registers {
-        // If an operation deletes a value, null means that there is none.
         let deletes = |operation: &Operation<Op, KeyedOutput>| {
             matches!(operation.op.f, Function::Write(Edn::Nil))
         };
@@ -101,6 +119,7 @@ impl Registers {
         }
     }
 
+    /// Creates a model in which errors must also agree with the state.
     pub(super) fn exact(history: &TypedHistory<Op, KeyedOutput>, initial: &Edn) -> Registers {
         let output = |error| KeyedOutput {
             key: Edn::Nil,
@@ -307,7 +326,7 @@ impl Model for Registers {
     }
 }
 
-/// Returns the number in a register. Without a value, it is 0. Some stores keep numbers as texts.
+/// Returns the number in a register. Without a value, it is 0. Some stores keep numbers as strings.
 fn number(value: &Edn) -> Option<i64> {
     match value {
         Edn::Nil => Some(0),
@@ -325,7 +344,7 @@ fn had_value(op: &Op, output: Option<&KeyedOutput>) -> Option<bool> {
     }
 }
 
-/// Returns whether a read returned an empty text for a register without a value.
+/// Returns whether a read returned an empty string for a register without a value.
 fn is_empty(read: &Edn, value: &Edn) -> bool {
     value.is_nil() && read.name() == Some("")
 }

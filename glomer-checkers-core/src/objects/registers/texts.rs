@@ -1,4 +1,4 @@
-//! Finds reads that return numbers as texts, as many stores do, or texts as numbers.
+//! Finds reads that return numbers as strings, as many stores do, or strings as numbers.
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -6,7 +6,7 @@ use super::operation::{Function, KeyedOp, KeyedOutput};
 use crate::edn::Edn;
 use crate::history::typed::{Outcome, TypedHistory};
 
-/// Returns whether registers may have values that no client wrote: sums, and joined texts.
+/// Returns whether registers may have values that no client wrote: sums, and joined strings.
 pub(super) fn computes(history: &TypedHistory<KeyedOp, KeyedOutput>) -> bool {
     let mut functions = history.iter().map(|operation| &operation.op.f);
     functions.any(|f| matches!(f, Function::Append(_) | Function::Add(_)))
@@ -59,7 +59,7 @@ pub(super) fn with_texts_as_written(
     Some((converted, warning))
 }
 
-/// Returns an integer, also from a text such as `"1"`, or from a float such as `1.0` of a spreadsheet.
+/// Returns a value as an integer. Accepts strings such as `"1"`, and a spreadsheet's floats such as `1.0`.
 pub fn integer(value: &Edn) -> Option<i64> {
     match value {
         Edn::String(text) => text.parse().ok().filter(|n: &i64| n.to_string() == *text),
@@ -69,7 +69,7 @@ pub fn integer(value: &Edn) -> Option<i64> {
     }
 }
 
-/// Returns a value without the difference between numbers and texts.
+/// Returns a value without the difference between numbers and strings.
 pub(super) fn text(value: &Edn) -> String {
     value
         .name()
