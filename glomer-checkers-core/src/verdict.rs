@@ -369,6 +369,8 @@ pub(crate) enum Lack {
     Results,
     /// Operations that depend on each other.
     Dependencies,
+    /// A read that reveals a bank's total.
+    Total,
 }
 
 impl Verdict {
@@ -422,6 +424,11 @@ impl Verdict {
     pub(crate) fn lacking(mut self, lack: Lack) -> Verdict {
         self.lack = Some(lack);
         self.undecided()
+    }
+
+    /// Returns whether the history is inconclusive because no suitable operation succeeded.
+    pub(crate) fn lacks_results(&self) -> bool {
+        self.is_inconclusive() && self.lack == Some(Lack::Results)
     }
 
     /// Adds a figure after the existing ones. Use kebab-case for the name.

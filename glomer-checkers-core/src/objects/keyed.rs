@@ -58,7 +58,7 @@ pub(super) fn each_key(history: &History, check: impl Fn(&History) -> Verdict) -
         .filter(|(_, verdict)| verdict.validity() == Validity::False);
     let error = verdicts.iter().find_map(|(key, verdict)| {
         let error = format!("at key {key}, {}", verdict.error()?);
-        Some((error, verdict.is_inconclusive()))
+        Some((error, verdict.lacks_results()))
     });
     let mut merged = match error.filter(|_| validity == Validity::Unknown) {
         Some((error, true)) => Verdict::inconclusive(error),
