@@ -2,22 +2,22 @@
 
 use std::collections::BTreeMap;
 
+use glomer_checkers_core::history::HistoryError;
 use serde_json::json;
 
 use super::mapping::Mapping;
 use super::names::Field;
-use super::strict::functions::{FUNCTIONS, Kind};
+use super::strict::functions::{FORM, FUNCTIONS, Kind};
 use super::survey::Column;
 use super::words::{FAULT, Meaning, is_delete, is_known, is_reader, is_write, some_of};
 
-pub(super) const FORM: &str = r#"
-Convert the log to the strict form, which needs no guess. It has a line of JSON for each whole operation:
-  {"process": 1, "f": "cas", "key": "a", "expected": 1, "value": 2, "result": false, "outcome": "ok", "start": 0, "end": 5}
-The outcome is "ok" after a reply, "fail" if the operation had no effect, and "info" if that is unknown.
-The page "Check your own log" has all operations, and filters for several shapes of logs."#;
-
 /// Stands for all that only the user knows. jq refuses to run a filter with this word.
 const TODO: &str = "TODO";
+
+/// Appends to an error how to convert the log to the strict form.
+pub(super) fn with_advice(error: &HistoryError, mapping: &Mapping<'_>) -> HistoryError {
+    HistoryError::Json(format!("{error}{}", advice(mapping)))
+}
 
 /// Returns the advice for a log without a verdict. It begins with a new line.
 pub(super) fn advice(mapping: &Mapping<'_>) -> String {

@@ -5,12 +5,12 @@ use glomer_checkers_core::history::HistoryError;
 use glomer_checkers_core::internal::Excerpt;
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use super::accesses::written;
 use super::doubt::{Doubt, Effect, Reading};
 use super::mapping::{Dropped, Mapping};
-use super::names::{Field, among, plain, words};
+use super::names::{Field, words};
 use super::survey::Column;
-use super::values::written;
-use super::words::{is_blank, is_delete, is_reader, is_write, text};
+use super::words::{among, is_blank, is_delete, is_reader, is_write, plain, text};
 use crate::history::entry::{EXPECTED_VERSION, Op, OpType, RETURNED_VERSION};
 use crate::history::order::Whole;
 use crate::history::origins::{Origins, Place};

@@ -5,11 +5,9 @@
 
 use std::fmt;
 
-use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::verdict::Validity;
-use rustc_hash::FxHashMap;
 
-use super::names::Named;
+use super::names::{Assumed, Named};
 use super::words::Meaning;
 use crate::history::origins::Place;
 
@@ -44,15 +42,6 @@ impl Effect {
             Effect::Explains
         }
     }
-}
-
-/// The assumptions of a trial that no option states.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Assumed {
-    /// The outcomes of the operations that end at these places.
-    pub(super) endings: FxHashMap<Place, Meaning>,
-    /// Keys, each with the key that it stands for. Null stands for a missing one.
-    pub(super) keys: FxHashMap<Edn, Edn>,
 }
 
 /// One way to read a file.

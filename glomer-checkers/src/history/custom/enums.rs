@@ -9,9 +9,9 @@
 use glomer_checkers_core::edn::Edn;
 use rustc_hash::FxHashMap;
 
-use super::names::{Field, Named, among, plain};
+use super::names::{Field, Named};
 use super::survey::{Column, Survey};
-use super::words::is_known;
+use super::words::{among, is_known, plain};
 
 /// The key of the variant if the entries themselves are enums.
 const VARIANT: &str = "variant";

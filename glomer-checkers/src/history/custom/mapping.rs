@@ -8,12 +8,11 @@ use std::collections::BTreeSet;
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::HistoryError;
 
-use super::advice::advice;
 use super::doubt::option;
-use super::names::{Field, Named, among, plain, unit_in, unit_name};
+use super::names::{Field, Named, unit_in, unit_name};
 use super::survey::{Column, Survey};
 use super::times::{TimeRange, any_unit, date_unit, duration_with_unit};
-use super::words::{self, is_known, some_of};
+use super::words::{self, among, is_known, plain, some_of};
 
 /// The form of a log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -57,11 +56,12 @@ pub(super) struct Mapping<'a> {
 impl<'a> Mapping<'a> {
     /// # Errors
     /// Returns an error that names the keys if the log lacks a field that it needs.
+    /// Returns the mapping even if it is incomplete, because the advice for the error builds on it.
     pub(super) fn find(
         survey: &'a Survey,
         named: &'a Named,
         is_table: bool,
-    ) -> Result<Mapping<'a>, HistoryError> {
+    ) -> (Mapping<'a>, Result<(), HistoryError>) {
         let mut mapping = Mapping {
             named,
             survey,
@@ -89,8 +89,7 @@ impl<'a> Mapping<'a> {
         let complete = taken
             .and(mapping.require_fields())
             .and_then(|()| mapping.find_units());
-        complete.map_err(|error| mapping.advising(&error))?;
-        Ok(mapping)
+        (mapping, complete)
     }
 
     pub(super) fn column(&self, field: Field) -> Option<&'a Column> {
@@ -212,11 +211,6 @@ impl<'a> Mapping<'a> {
     pub(super) fn part<'e>(&self, key: &str, entry: &'e Edn) -> Option<&'e Edn> {
         let mut columns = self.columns.iter().filter(|column| column.key() == key);
         columns.find_map(|column| column.of(entry))
-    }
-
-    /// Adds the way to the strict form to an error.
-    pub(super) fn advising(&self, error: &HistoryError) -> HistoryError {
-        HistoryError::Json(format!("{error}{}", advice(self)))
     }
 
     /// Returns whether a word of the field `type` marks a start. Porcupine's events have `false`.

@@ -2,6 +2,7 @@
 //! from a survey of the whole file, and applies it to each entry. What the file leaves open becomes a
 //! doubt. The guesser is frozen: it learns no new word, and sends people to the strict form instead.
 
+mod accesses;
 mod advice;
 mod arguments;
 mod conditions;
@@ -22,6 +23,7 @@ mod words;
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::HistoryError;
 
+use self::advice::with_advice;
 use self::enums::Enums;
 use self::mapping::Mapping;
 use self::names::Field;
@@ -55,11 +57,12 @@ pub(super) fn read(
     }
     let named = enums.rename(named);
     let survey = if enums.is_empty() { survey } else { &flat };
-    let mapping = Mapping::find(survey, &named, !source.is_json() && !source.is_edn())?;
+    let (mapping, complete) = Mapping::find(survey, &named, !source.is_json() && !source.is_edn());
+    complete.map_err(|error| with_advice(&error, &mapping))?;
     let mut operations = Operations::new(&mapping);
     let pushed = each(&mut |place, entry| operations.push(place, entry));
     let read = pushed.and_then(|_| operations.finish());
-    read.map_err(|error| mapping.advising(&error))
+    read.map_err(|error| with_advice(&error, &mapping))
 }
 
 /// Returns whether an entry has the end or the duration of a whole operation.
@@ -82,7 +85,7 @@ pub(super) fn only_resembles_jepsens(ops: &[Op], is_edn: bool) -> bool {
             others.push(key);
         }
     }
-    others.retain(|key| !names::among(key, "key client id node"));
+    others.retain(|key| !words::among(key, "key client id node"));
     let lacks_values = |is_meant: &dyn Fn(&Op) -> bool| {
         let mut meant = ops().filter(|op| is_meant(op)).peekable();
         meant.peek().is_some() && meant.all(|op| op.value.is_nil())

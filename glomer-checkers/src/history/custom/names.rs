@@ -1,8 +1,14 @@
 //! The fields of people's own logs, their usual names, and the names that the user gives.
 
-use super::doubt::Assumed;
-use super::words::some_of;
+use glomer_checkers_core::edn::Edn;
+use rustc_hash::FxHashMap;
+
+use super::words::{
+    Meaning, STARTS, among, http_meaning, is_outcome_name, matches, meaning_of_name, plain,
+    some_of, usual_meaning,
+};
 use crate::history::clock::SECOND;
+use crate::history::origins::Place;
 
 /// What a key of an entry means.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -165,17 +171,6 @@ impl Field {
     }
 }
 
-/// Returns whether a word is one of those in a list, which spaces separate.
-pub(super) fn among(word: &str, list: &str) -> bool {
-    list.split(' ').any(|other| other == word)
-}
-
-/// Returns a name without case and punctuation.
-pub(super) fn plain(name: &str) -> String {
-    let letters = name.chars().filter(|c| c.is_alphanumeric());
-    letters.flat_map(char::to_lowercase).collect()
-}
-
 /// Splits a name such as `start_ns`, `startNs` or `start (ns)` into words in lower case.
 pub(super) fn words(name: &str) -> Vec<String> {
     let mut spaced = String::new();
@@ -224,6 +219,15 @@ pub(super) struct NamedField {
     /// The key, or the keys of nested maps with dots between them. Empty if the log lacks the field.
     pub(super) key: String,
     pub(super) unit: Option<i64>,
+}
+
+/// The assumptions of a trial that no option states.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Assumed {
+    /// The outcomes of the operations that end at these places.
+    pub(super) endings: FxHashMap<Place, Meaning>,
+    /// Keys, each with the key that it stands for. Null stands for a missing one.
+    pub(super) keys: FxHashMap<Edn, Edn>,
 }
 
 /// The fields and words that the user named.
@@ -282,5 +286,94 @@ impl Named {
             .iter()
             .filter(move |(other, _)| other == word.trim());
         same.map(|(_, name)| name.as_str())
+    }
+
+    /// Returns the function that a word stands for, or `None` if it cannot be one.
+    pub(super) fn function(&self, word: &str) -> Option<String> {
+        let word = word.trim_start_matches(':');
+        let is_function = |name: &&str| !is_outcome_name(name);
+        let name = match self.names_of(word).find(is_function) {
+            Some(name) => name.to_owned(),
+            None => {
+                let is_name = word.starts_with(|c: char| c.is_alphabetic() || "/_".contains(c))
+                    && word.len() <= 40
+                    && !word.contains(char::is_whitespace)
+                    && !among(word, "true false");
+                is_name.then(|| word.to_lowercase())?
+            }
+        };
+        Some(match plain(&name).as_str() {
+            "r" => "read".to_owned(),
+            "w" => "write".to_owned(),
+            "compareandset" | "compareandswap" | "compareexchange" => "cas".to_owned(),
+            "lock" => "acquire".to_owned(),
+            "unlock" => "release".to_owned(),
+            _ => name,
+        })
+    }
+
+    /// Returns whether a word marks the start of an operation.
+    pub(super) fn is_start(&self, word: &str) -> bool {
+        let is_usual = |word: &str| among(&plain(word), STARTS);
+        self.names_of(word).any(is_usual) || is_usual(word) && self.given_meaning(word).is_none()
+    }
+
+    /// Returns the outcome that the user gave to a word.
+    pub(super) fn given_meaning(&self, word: &str) -> Option<Meaning> {
+        self.names_of(word).find_map(meaning_of_name)
+    }
+
+    /// Returns the outcome that the user gave to a pattern with `*` that fits a word.
+    pub(super) fn patterned_meaning(&self, word: &str) -> Option<Meaning> {
+        let mut fitting = self.words.iter().filter(|(given, _)| matches(given, word));
+        fitting.find_map(|(_, name)| meaning_of_name(name))
+    }
+
+    /// Returns the outcome that the user gave to a word, or else its usual one.
+    pub(super) fn known_meaning(&self, word: &str) -> Option<Meaning> {
+        let known = self.given_meaning(word).or_else(|| usual_meaning(word));
+        known.or_else(|| self.patterned_meaning(word))
+    }
+
+    /// Returns whether the user said that a word stands for no value.
+    pub(super) fn is_nil(&self, word: &str) -> bool {
+        self.names_of(word)
+            .any(|name| meaning_of_name(name) == Some(Meaning::Nil))
+    }
+
+    /// Returns whether a write that expects this empty value has a condition, if the user said so.
+    pub(super) fn is_condition(&self, empty: &str) -> Option<bool> {
+        let name = self.names_of(empty).find(|name| among(name, "cas write"));
+        name.map(|name| name == "cas")
+    }
+
+    /// Returns the meaning of a word in the field for outcomes.
+    pub(super) fn outcome(&self, word: &str) -> Meaning {
+        let known = self.known_meaning(word).or_else(|| http_meaning(word));
+        known.unwrap_or(match word {
+            "true" => Meaning::Ok,
+            "false" => Meaning::False,
+            _ => Meaning::Unclear,
+        })
+    }
+
+    /// Returns the meaning of a text in the field for errors.
+    pub(super) fn error(&self, word: &str) -> Meaning {
+        if let Some(given) = self.given_meaning(word) {
+            return given;
+        }
+        if word == "-" || among(&plain(word), "ok success none nil null nan na noerror") {
+            return Meaning::Ok;
+        }
+        match usual_meaning(word).or_else(|| http_meaning(word)) {
+            Some(Meaning::Fail) => Meaning::Info,
+            // Of the words for success, only a status and those above mean "no error".
+            Some(Meaning::Ok) if http_meaning(word).is_none() => Meaning::UnclearError,
+            Some(meaning) => meaning,
+            None if word == "true" => Meaning::Info,
+            None => self
+                .patterned_meaning(word)
+                .unwrap_or(Meaning::UnclearError),
+        }
     }
 }

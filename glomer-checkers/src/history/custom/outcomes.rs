@@ -8,9 +8,9 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use super::conditions::is_conditional;
 use super::doubt::{Doubt, Effect, Reading, option};
 use super::mapping::{Dropped, Mapping};
-use super::names::{Field, plain};
+use super::names::Field;
 use super::survey::Column;
-use super::words::{self, Meaning, is_blank, is_delete, is_reader, text};
+use super::words::{self, Meaning, is_blank, is_delete, is_reader, plain, text};
 use crate::history::entry::{
     EXPECTED_VERSION, HAD_NO_VALUE, HAD_VALUE, LITERAL, Op, OpType, REFUSED,
 };

@@ -8,9 +8,9 @@ use glomer_checkers_core::internal::Excerpt;
 use rustc_hash::FxHashMap;
 
 use self::functions::{FUNCTIONS, Kind};
-use super::names::among;
 use super::operations::Log;
 use super::times::{TimeRange, any_unit};
+use super::words::among;
 use crate::history::clock::{Time, time_text};
 use crate::history::collect::Collected;
 use crate::history::entry::{

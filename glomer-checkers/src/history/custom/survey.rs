@@ -5,10 +5,9 @@ use glomer_checkers_core::history::HistoryError;
 use glomer_checkers_core::internal::Excerpt;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::advice::FORM;
-use super::names::among;
+use super::strict::functions::FORM;
 use super::times::TimeRange;
-use super::words::{some_of, text, usual_meaning};
+use super::words::{among, some_of, text, usual_meaning};
 use crate::history::entry::is_transaction;
 use crate::history::origins::Place;
 use crate::history::source::Source;

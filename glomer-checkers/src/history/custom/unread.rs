@@ -5,15 +5,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use glomer_checkers_core::edn::Edn;
 use rustc_hash::FxHashMap;
 
+use super::accesses::{reads, written};
 use super::conditions::is_conditional;
 use super::doubt::{Doubt, Effect, Reading};
 use super::mapping::{Form, Mapping};
-use super::names::{Field, among, words};
+use super::names::{Field, words};
 use super::outcomes::Outcomes;
 use super::survey::Column;
-use super::values::{reads, written};
 use super::words::{
-    Meaning, http_meaning, is_blank, is_increment, is_reader, is_write, some_of, text,
+    Meaning, among, http_meaning, is_blank, is_increment, is_reader, is_write, some_of, text,
     usual_meaning,
 };
 use crate::history::entry::{Op, OpType};

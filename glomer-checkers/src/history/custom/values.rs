@@ -5,6 +5,7 @@ use glomer_checkers_core::history::HistoryError;
 use glomer_checkers_core::internal::Excerpt;
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use super::accesses::{reads, written};
 use super::doubt::{Doubt, Effect, Reading};
 use super::mapping::Mapping;
 use super::names::Field;
@@ -13,27 +14,9 @@ use super::words::{
     Meaning, is_blank, is_increment, is_phrase, is_reader, is_write, needs_argument, text,
     usual_meaning,
 };
-use crate::history::entry::{KEY, Op, OpType, is_transaction};
+use crate::history::entry::{KEY, Op, is_transaction};
 use crate::history::order::Whole;
 use crate::history::origins::Origins;
-
-/// Returns the ends of the reads that succeeded.
-pub(super) fn reads(operations: &[Whole]) -> impl Iterator<Item = &Op> {
-    let ends = operations
-        .iter()
-        .filter_map(|operation| operation.completion.as_ref());
-    ends.filter(|end| end.kind == OpType::Ok && is_reader(&end.f))
-}
-
-/// Returns the values that operations write.
-pub(super) fn written(operations: &[Whole]) -> impl Iterator<Item = &Edn> {
-    operations
-        .iter()
-        .filter_map(|Whole { invocation, .. }| match invocation.f.as_str() {
-            "cas" => invocation.value.as_seq()?.last(),
-            f => needs_argument(f).then_some(&invocation.value),
-        })
-}
 
 /// Returns an error if the arguments or the results of a function are under a key that is not read.
 pub(super) fn require_values(

@@ -95,3 +95,10 @@ fn is_step(step: &Edn) -> bool {
         _ => false,
     }
 }
+
+/// Describes the strict form, at the end of an error.
+pub(in crate::history::custom) const FORM: &str = r#"
+Convert the log to the strict form, which needs no guess. It has a line of JSON for each whole operation:
+  {"process": 1, "f": "cas", "key": "a", "expected": 1, "value": 2, "result": false, "outcome": "ok", "start": 0, "end": 5}
+The outcome is "ok" after a reply, "fail" if the operation had no effect, and "info" if that is unknown.
+The page "Check your own log" has all operations, and filters for several shapes of logs."#;
