@@ -17,17 +17,17 @@ type request struct{ f, key, value string }
 // Registers of text. An append changes the value, and a get returns it.
 var registers = porcupine.Model{
 	Partition: func(history []porcupine.Operation) [][]porcupine.Operation {
-		places := map[string]int{}
+		indices := map[string]int{}
 		var parts [][]porcupine.Operation
 		for _, operation := range history {
 			key := operation.Input.(request).key
-			place, known := places[key]
+			index, known := indices[key]
 			if !known {
-				place = len(parts)
-				places[key] = place
+				index = len(parts)
+				indices[key] = index
 				parts = append(parts, nil)
 			}
-			parts[place] = append(parts[place], operation)
+			parts[index] = append(parts[index], operation)
 		}
 		return parts
 	},

@@ -20,7 +20,7 @@ pub(super) enum Time {
 
 impl Time {
     /// Returns `None` if the value is not a time.
-    pub(super) fn of(value: &Edn) -> Option<Time> {
+    pub(super) fn from_edn(value: &Edn) -> Option<Time> {
         match value {
             Edn::Int(number) => Some(Time::Whole(*number)),
             Edn::Float(number) => number.is_finite().then_some(Time::Decimal(*number)),
@@ -29,13 +29,13 @@ impl Time {
                 if !text.starts_with(|c: char| c.is_ascii_digit() || "+-.".contains(c)) {
                     return None;
                 }
-                let decimal = || Time::of(&Edn::Float(text.replace(',', ".").parse().ok()?));
+                let decimal = || Time::from_edn(&Edn::Float(text.replace(',', ".").parse().ok()?));
                 let whole = text.parse().ok().map(Time::Whole);
                 whole
                     .or_else(decimal)
                     .or_else(|| timestamp(text).map(Time::Stamp))
             }
-            Edn::Tagged(_, value) => Time::of(value),
+            Edn::Tagged(_, value) => Time::from_edn(value),
             _ => None,
         }
     }
@@ -98,7 +98,7 @@ impl Clock {
 
     /// Returns a time in nanoseconds, or `None` if the value is not a time.
     pub(super) fn read(&mut self, value: &Edn) -> Option<i64> {
-        let time = Time::of(value)?;
+        let time = Time::from_edn(value)?;
         if time.has_fraction() && self.unit == 1 {
             (self.unit, self.late_factor) = (SECOND, SECOND);
         }

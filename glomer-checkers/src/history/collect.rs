@@ -8,7 +8,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use super::clock::{Clock, time_text};
 use super::entry::{self, Op, OpType, Process};
 use super::order::{CLIENT, in_order};
-use super::origins::{Origins, Place};
+use super::origins::{Location, Origins};
 use super::pairing::{are_finished_transactions, ids_fit, ordered_by_time, paired, sort_by_time};
 
 /// The entries read so far.
@@ -47,10 +47,10 @@ impl Collector {
     }
 
     /// Adds an entry in the notation of Jepsen.
-    pub(super) fn push(&mut self, place: Place, map: Edn) -> Result<(), HistoryError> {
+    pub(super) fn push(&mut self, location: Location, map: Edn) -> Result<(), HistoryError> {
         // The history itself keeps the times that are whole numbers.
         let time = map.get("time").filter(|time| time.as_int().is_none());
-        self.origins.push(place, time.map(time_text).as_deref());
+        self.origins.push(location, time.map(time_text).as_deref());
         let position = self.ops.len();
         let wrong = |message| HistoryError::Op { position, message };
         let next = self.ops.last().map_or(0, |op| op.index + 1);
@@ -127,8 +127,8 @@ impl Collector {
             sort_by_time(&mut entries);
         }
         let (operations, others) = paired(entries, back.is_some())
-            .map_err(|(origin, message)| self.origins.place(origin).error(message))?;
-        let warning = back.map(|origin| ordered_by_time(self.origins.place(origin)));
+            .map_err(|(origin, message)| self.origins.location(origin).error(message))?;
+        let warning = back.map(|origin| ordered_by_time(self.origins.location(origin)));
         let mut ops = in_order(operations, others);
         self.origins.renumber(&mut ops);
         Ok((ops, self.origins, warning.into_iter().collect()))
@@ -205,11 +205,11 @@ fn find_processes(ops: &mut [Op]) -> Result<(), HistoryError> {
             let other = &before[*invoked];
             other.f == op.f && other.value == op.value
         };
-        let place = match open.as_slice() {
+        let slot = match open.as_slice() {
             [_] => Some(0),
             open => open.iter().position(same),
         };
-        let place = place.ok_or_else(|| {
+        let slot = slot.ok_or_else(|| {
             let shown = op.to_edn();
             let message = format!(
                 "several operations are in flight, and {} does not say which one it completes: \
@@ -218,7 +218,7 @@ fn find_processes(ops: &mut [Op]) -> Result<(), HistoryError> {
             );
             HistoryError::Op { position, message }
         })?;
-        let (number, _) = open.remove(place);
+        let (number, _) = open.remove(slot);
         in_flight.remove(&number);
         op.process = Process::Client(number);
     }

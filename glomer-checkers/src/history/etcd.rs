@@ -50,7 +50,7 @@ pub(super) fn history(operations: &[Edn]) -> Result<Vec<Op>, (usize, String)> {
     let mut leased: FxHashMap<i64, Vec<Edn>> = FxHashMap::default();
     for put in operations
         .iter()
-        .flat_map(|operation| of(operation, true))
+        .flat_map(|operation| branch_requests(operation, true))
         .filter_map(put)
     {
         if let Some(lease @ 1..) = put.get("LeaseID").and_then(Edn::as_int) {
@@ -79,7 +79,7 @@ pub(super) fn history(operations: &[Edn]) -> Result<Vec<Op>, (usize, String)> {
         } else {
             [true, false]
                 .into_iter()
-                .flat_map(|success| of(operation, success))
+                .flat_map(|success| branch_requests(operation, success))
                 .filter_map(written)
                 .collect()
         };
@@ -139,7 +139,7 @@ pub(super) fn history(operations: &[Edn]) -> Result<Vec<Op>, (usize, String)> {
 
 /// Returns the requests of an operation. A transaction has one list for success and one for
 /// failure.
-fn of(operation: &Edn, success: bool) -> &[Edn] {
+fn branch_requests(operation: &Edn, success: bool) -> &[Edn] {
     let list = if success {
         "OperationsOnSuccess"
     } else {
@@ -166,8 +166,8 @@ fn written(request: &Edn) -> Option<Access> {
 }
 
 /// Returns the value of a key. A hash replaces long values.
-fn value(of: &Edn) -> Edn {
-    let value = of.get("Value").unwrap_or(&Edn::Nil);
+fn value(branch_requests: &Edn) -> Edn {
+    let value = branch_requests.get("Value").unwrap_or(&Edn::Nil);
     let text = value.get("Value").cloned().unwrap_or_default();
     match value.get("Hash") {
         Some(hash @ Edn::Int(1..)) => hash.clone(),
@@ -220,7 +220,7 @@ fn known_accesses(operation: &Edn, output: &Edn) -> Vec<Access> {
         .get("Results")
         .and_then(Edn::as_seq)
         .unwrap_or_default();
-    let requests = of(operation, !failed).iter().zip(results);
+    let requests = branch_requests(operation, !failed).iter().zip(results);
     let accesses = requests.flat_map(|(request, result)| match written(request) {
         Some(write) => vec![write],
         None => range(request.get("Range").unwrap_or(&Edn::Nil), result),

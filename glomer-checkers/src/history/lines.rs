@@ -6,7 +6,7 @@ use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{History, Op};
 
 use super::collect::Collector;
-use super::origins::Place;
+use super::origins::Location;
 
 /// Reads a history with one entry of EDN in each line. `each` sees each entry at once, and may shorten it.
 ///
@@ -22,7 +22,7 @@ pub fn read_lines(input: impl BufRead, mut each: impl FnMut(&mut Op)) -> io::Res
         let damaged = |error| io::Error::other(format!("line {number} is cut or damaged: {error}"));
         let entry: Edn = Edn::parse(&line).map_err(damaged)?;
         entries
-            .push(Place::Line(number), entry)
+            .push(Location::Line(number), entry)
             .map_err(io::Error::other)?;
         entries.last_mut().map(&mut each);
     }

@@ -10,23 +10,23 @@ use super::free_text;
 
 /// The place of an entry in its file, from 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) enum Place {
+pub(super) enum Location {
     Line(u32),
     /// The number of an entry that shares its line with the one before.
     Entry(u32),
 }
 
-impl Place {
+impl Location {
     pub(super) fn error(self, message: impl fmt::Display) -> HistoryError {
         HistoryError::Json(format!("{self}: {message}"))
     }
 }
 
-impl fmt::Display for Place {
+impl fmt::Display for Location {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Place::Line(number) => write!(f, "line {number}"),
-            Place::Entry(number) => write!(f, "entry {number}"),
+            Location::Line(number) => write!(f, "line {number}"),
+            Location::Entry(number) => write!(f, "entry {number}"),
         }
     }
 }
@@ -34,7 +34,7 @@ impl fmt::Display for Place {
 /// The places and times of starts and ends, numbered in the order of the file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Origins {
-    places: Vec<Place>,
+    locations: Vec<Location>,
     /// The times as the file has them, one after the other.
     times: String,
     /// The end of each time in `times`. An origin without a time there has that of its entry.
@@ -56,18 +56,19 @@ pub(super) struct Style {
 
 impl Origins {
     /// Adds an origin, and returns its number.
-    pub(super) fn push(&mut self, place: Place, time: Option<&str>) -> usize {
+    pub(super) fn push(&mut self, location: Location, time: Option<&str>) -> usize {
         if let Some(time) = time {
-            self.time_ends.resize(self.places.len(), self.times.len());
+            self.time_ends
+                .resize(self.locations.len(), self.times.len());
             self.times.push_str(time);
             self.time_ends.push(self.times.len());
         }
-        self.places.push(place);
-        self.places.len() - 1
+        self.locations.push(location);
+        self.locations.len() - 1
     }
 
-    pub(super) fn place(&self, origin: usize) -> Place {
-        self.places[origin]
+    pub(super) fn location(&self, origin: usize) -> Location {
+        self.locations[origin]
     }
 
     /// Numbers entries from 0. Until now, their indices were their origins.
@@ -86,24 +87,24 @@ impl Origins {
     fn time(&self, ops: &[Op], position: usize) -> String {
         let origin = self.origin(position);
         let Some(unit) = self.unit else {
-            return self.place(origin).to_string();
+            return self.location(origin).to_string();
         };
-        let own = self.time_ends.get(origin).map(|end| {
+        let as_written = self.time_ends.get(origin).map(|end| {
             let start = origin
                 .checked_sub(1)
                 .map_or(0, |before| self.time_ends[before]);
             &self.times[start..*end]
         });
-        match own {
+        match as_written {
             None | Some("") => (ops[position].time / unit).to_string(),
-            Some(own) => own.to_owned(),
+            Some(as_written) => as_written.to_owned(),
         }
     }
 
-    fn places_of(&self, start: usize, end: usize) -> String {
-        match [start, end].map(|position| self.place(self.origin(position))) {
+    fn locations_of(&self, start: usize, end: usize) -> String {
+        match [start, end].map(|position| self.location(self.origin(position))) {
             [start, end] if start == end => start.to_string(),
-            [Place::Line(start), Place::Line(end)] => format!("lines {start} and {end}"),
+            [Location::Line(start), Location::Line(end)] => format!("lines {start} and {end}"),
             [start, end] => format!("{start} and {end}"),
         }
     }
@@ -129,7 +130,7 @@ impl<'a> Terms<'a> {
 
     /// Writes a text of a checker anew: from its phrase, if it has one.
     pub(super) fn rewrite(&self, text: &str, phrase: Option<&Phrase>) -> String {
-        if self.origins.places.is_empty() {
+        if self.origins.locations.is_empty() {
             return text.to_owned();
         }
         if let Some(phrase) = phrase {
@@ -152,7 +153,7 @@ impl<'a> Terms<'a> {
         // The words since the last operation are about the next one.
         let mut since = 0;
         for part in &phrase.0 {
-            let own = match part {
+            let as_written = match part {
                 Part::Text(_) => None,
                 Part::Process(process) => {
                     let mut ops = self.ops.iter();
@@ -165,7 +166,7 @@ impl<'a> Terms<'a> {
                 }
                 Part::Operation(index, form) => self.operation(*index, *form, &written[since..]),
             };
-            written += &own.unwrap_or_else(|| part.to_string());
+            written += &as_written.unwrap_or_else(|| part.to_string());
             if matches!(part, Part::Operation(..)) {
                 since = written.len();
             }
@@ -176,22 +177,22 @@ impl<'a> Terms<'a> {
     /// Names an operation by its places, and by its client unless the words `before` it do.
     fn operation(&self, index: usize, form: Form, before: &str) -> Option<String> {
         let [start, end] = self.entries(index)?;
-        let (mut places, number) = (
-            self.origins.places_of(start, end),
+        let (mut locations, number) = (
+            self.origins.locations_of(start, end),
             Part::Operation(index, form),
         );
         match (self.style.keeps_numbers, form) {
-            (true, Form::Aside) => places = format!("{number}, {places}"),
-            (true, _) => return Some(format!("{number} ({places})")),
+            (true, Form::Aside) => locations = format!("{number}, {locations}"),
+            (true, _) => return Some(format!("{number} ({locations})")),
             (false, _) => {}
         }
         Some(match (form, self.client(&self.ops[start])) {
-            (Form::Start, _) => format!("The operation in {places}"),
-            (Form::Within, _) => format!("the operation in {places}"),
+            (Form::Start, _) => format!("The operation in {locations}"),
+            (Form::Within, _) => format!("the operation in {locations}"),
             (Form::Aside, Some(client)) if !before.contains(&format!("{client} ")) => {
-                format!("{places}, {client}")
+                format!("{locations}, {client}")
             }
-            (Form::Aside, _) => places,
+            (Form::Aside, _) => locations,
         })
     }
 

@@ -26,10 +26,10 @@ pub(super) fn repeats_request(f: &str) -> bool {
     )
 }
 
-/// Returns a warning that the entries were sorted. `place` is the first one that was out of order.
-pub(super) fn ordered_by_time(place: impl std::fmt::Display) -> String {
+/// Returns a warning that the entries were sorted. `location` is the first one that was out of order.
+pub(super) fn ordered_by_time(location: impl std::fmt::Display) -> String {
     format!(
-        "the times go back at {place}, so the entries are ordered by time. If several machines \
+        "the times go back at {location}, so the entries are ordered by time. If several machines \
          wrote the times, their clocks must agree"
     )
 }

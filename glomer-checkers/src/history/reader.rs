@@ -11,7 +11,7 @@ use glomer_checkers_core::internal::entries::Parsers;
 use super::collect::Collector;
 use super::custom::{self, Named, Survey};
 use super::entry::{OpType, is_transaction, plain_name};
-use super::origins::Place;
+use super::origins::Location;
 use super::recording::Recording;
 use super::source::Source;
 use super::{etcd, log};
@@ -158,7 +158,7 @@ impl Reader {
     /// its operations need.
     pub fn read(&self, text: &str) -> Result<Recording, HistoryError> {
         match (self.is_strict, self.named.is_empty()) {
-            (true, true) => return Recording::of_strict(text),
+            (true, true) => return Recording::from_strict(text),
             (true, false) => {
                 return Err(HistoryError::Json(
                     "the strict form has fixed names: remove the fields and words".to_owned(),
@@ -166,7 +166,7 @@ impl Reader {
             }
             (false, _) => {}
         }
-        let source = Source::of(text);
+        let source = Source::new(text);
         if self.named.is_empty() && is_jepsens_log(&source, text) {
             return jepsen_log(text);
         }
@@ -186,7 +186,7 @@ inventory::submit! {
 
 /// Reads EDN, JSON (if the first key is a string), a table, or a log of Jepsen.
 fn parse(text: &str) -> Result<History, HistoryError> {
-    let source = Source::of(text).whole();
+    let source = Source::new(text).whole();
     if is_jepsens_log(&source, text) {
         Ok(jepsen_log(text)?.history)
     } else {
@@ -217,7 +217,7 @@ fn jepsen_log(text: &str) -> Result<Recording, HistoryError> {
     let mut entries = Collector::new();
     for (line, number) in text.lines().zip(1..) {
         if let Some(op) = log::operation(line) {
-            entries.push(Place::Line(number), op)?;
+            entries.push(Location::Line(number), op)?;
         }
     }
     if entries.is_empty() {
@@ -227,25 +227,25 @@ fn jepsen_log(text: &str) -> Result<Recording, HistoryError> {
                 .to_owned(),
         ));
     }
-    Ok(Recording::of_tool("Jepsen", entries.finish()?))
+    Ok(Recording::from_tool("Jepsen", entries.finish()?))
 }
 
 /// The entries of a file so far, in the notation that the first one has.
 enum Entries {
     Jepsen(Collector),
     Etcd(Vec<Edn>),
-    Own(Survey),
+    Custom(Survey),
 }
 
 fn read_entries(source: &Source<'_>, named: &Named) -> Result<Recording, HistoryError> {
     if named.is_empty()
         && source.is_json()
-        && let Ok(recording) = Recording::of_strict(source.original())
+        && let Ok(recording) = Recording::from_strict(source.original())
     {
         return Ok(recording);
     }
     let mut entries = None;
-    let left_out = source.each(&mut |place, entry| {
+    let left_out = source.each(&mut |location, entry| {
         if entries.is_none() && is_results(&entry) {
             return Err(HistoryError::Json(
                 "this file has the results of a run, but no history. The history is in history.edn, \
@@ -256,34 +256,34 @@ fn read_entries(source: &Source<'_>, named: &Named) -> Result<Recording, History
         let entries = entries.get_or_insert_with(|| match named.is_empty() {
             true if etcd::is_operation(&entry) => Entries::Etcd(Vec::new()),
             true if is_jepsens(&entry) => Entries::Jepsen(Collector::new()),
-            _ => Entries::Own(Survey::default()),
+            _ => Entries::Custom(Survey::default()),
         });
         match entries {
-            Entries::Jepsen(entries) => entries.push(place, entry)?,
+            Entries::Jepsen(entries) => entries.push(location, entry)?,
             Entries::Etcd(operations) => operations.push(entry),
-            Entries::Own(survey) => survey.add(place, &entry)?,
+            Entries::Custom(survey) => survey.add(location, &entry)?,
         }
         Ok(())
     })?;
     let mut recording = match entries {
         None => Recording::default(),
-        Some(Entries::Own(survey)) => Recording::of_log(source, &survey, named)?,
+        Some(Entries::Custom(survey)) => Recording::from_custom_log(source, &survey, named)?,
         Some(Entries::Etcd(operations)) => {
             let ops = etcd::history(&operations)
                 .map_err(|(position, message)| HistoryError::Op { position, message })?;
-            Recording::of_tool("etcd", (ops, Default::default(), Vec::new()))
+            Recording::from_tool("etcd", (ops, Default::default(), Vec::new()))
         }
         Some(Entries::Jepsen(entries)) => {
             let collected = entries.finish()?;
             if custom::only_resembles_jepsens(&collected.0, source.is_edn()) {
                 drop(collected);
-                Recording::of_log(source, &Survey::of(source)?, named)?
+                Recording::from_custom_log(source, &Survey::new(source)?, named)?
             } else {
-                Recording::of_tool("Jepsen", collected)
+                Recording::from_tool("Jepsen", collected)
             }
         }
     };
-    recording.leave_out(&left_out);
+    recording.warn_about_skipped(&left_out);
     Ok(recording)
 }
 

@@ -23,106 +23,117 @@ pub struct Recording {
     pub history: History,
     /// What the reader assumed, in sentences.
     pub warnings: Vec<String>,
-    notation: Notation,
+    format: Format,
     origins: Origins,
-    is_cut: bool,
+    is_truncated: bool,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-enum Notation {
+enum Format {
     /// The file has no entries.
     #[default]
-    None,
+    Empty,
     /// The notation of the tool with this name.
     Tool(&'static str),
     Strict(Log),
-    /// Another log, with its names and its text, to read it in other ways. The text is empty without doubts.
-    Guessed(Log, Box<Named>, String),
+    /// Any other custom log. The reader inferred what its keys and words mean.
+    Guessed {
+        log: Log,
+        /// The user's `--field` and `--word` options.
+        named: Box<Named>,
+        /// The file's content, which [`Recording::confirm`] parses again for each alternative to a
+        /// guess. Empty if there are no guesses, to save memory.
+        text: String,
+    },
 }
 
 impl Recording {
-    fn new(notation: Notation, (ops, origins, warnings): Collected) -> Recording {
+    fn new(format: Format, (ops, origins, warnings): Collected) -> Recording {
         Recording {
             history: History(ops),
             warnings,
-            notation,
+            format,
             origins,
-            is_cut: false,
+            is_truncated: false,
         }
     }
 
-    pub(super) fn of_tool(tool: &'static str, collected: Collected) -> Recording {
-        Recording::new(Notation::Tool(tool), collected)
+    pub(super) fn from_tool(tool: &'static str, collected: Collected) -> Recording {
+        Recording::new(Format::Tool(tool), collected)
     }
 
-    pub(super) fn of_strict(text: &str) -> Result<Recording, HistoryError> {
+    pub(super) fn from_strict(text: &str) -> Result<Recording, HistoryError> {
         let (collected, log) = Strict::read(text)?;
-        Ok(Recording::new(Notation::Strict(log), collected))
+        Ok(Recording::new(Format::Strict(log), collected))
     }
 
-    pub(super) fn of_log(
+    pub(super) fn from_custom_log(
         source: &Source<'_>,
         survey: &Survey,
         named: &Named,
     ) -> Result<Recording, HistoryError> {
         let (collected, log) = custom::read(source, survey, named)?;
-        let text = if log.doubts.is_empty() {
+        let text = if log.guesses.is_empty() {
             ""
         } else {
             source.original()
         };
-        let notation = Notation::Guessed(log, Box::new(named.clone()), text.to_owned());
-        Ok(Recording::new(notation, collected))
+        let format = Format::Guessed {
+            log,
+            named: Box::new(named.clone()),
+            text: text.to_owned(),
+        };
+        Ok(Recording::new(format, collected))
     }
 
     /// Adds warnings about the lines without an entry.
-    pub(super) fn leave_out(&mut self, lines: &LeftOut) {
-        if let Some(first) = lines.texts.first() {
-            self.warnings.push(match lines.texts.len() {
+    pub(super) fn warn_about_skipped(&mut self, lines: &LeftOut) {
+        if let Some(first) = lines.non_json.first() {
+            self.warnings.push(match lines.non_json.len() {
                 1 => format!("left out line {first}, which is not JSON"),
                 count => {
                     format!("left out {count} lines that are not JSON; the first is line {first}")
                 }
             });
         }
-        if let Some(line) = lines.cut {
-            self.is_cut = true;
+        if let Some(line) = lines.truncated {
+            self.is_truncated = true;
             self.warnings
                 .push(format!("left out line {line}, the last one, which is cut"));
         }
     }
 
-    fn own(&self) -> Option<&Log> {
-        match &self.notation {
-            Notation::Strict(log) | Notation::Guessed(log, ..) => Some(log),
-            Notation::None | Notation::Tool(_) => None,
+    fn custom_log(&self) -> Option<&Log> {
+        match &self.format {
+            Format::Strict(log) | Format::Guessed { log, .. } => Some(log),
+            Format::Empty | Format::Tool(_) => None,
         }
     }
 
     /// Returns whether the file has a notation of its own, and not that of Jepsen or etcd.
     pub fn is_own_log(&self) -> bool {
-        self.own().is_some()
+        self.custom_log().is_some()
     }
 
     /// Returns the first of the warnings that say why a valid history may still hide an anomaly.
     #[doc(hidden)]
     pub fn caveat(&self) -> Option<&str> {
-        self.own()?.caveats.first().map(String::as_str)
+        self.custom_log()?.caveats.first().map(String::as_str)
     }
 
     /// Returns whether the reader left out a last line that was cut.
     pub fn is_cut(&self) -> bool {
-        self.is_cut
+        self.is_truncated
     }
 
     /// Returns what the reader understood, in a few lines: which key is which field, how many
     /// operations have each outcome and by which words, and which keys it did not read.
     pub fn mapping(&self) -> Vec<String> {
-        let tool = match &self.notation {
-            Notation::None => return Vec::new(),
-            Notation::Strict(_) => "the strict form",
-            Notation::Guessed(log, ..) => return log.mapping.clone(),
-            Notation::Tool(tool) => tool,
+        let tool = match &self.format {
+            Format::Empty => return Vec::new(),
+            Format::Strict(_) => "the strict form",
+            Format::Guessed { log, .. } => return log.mapping.clone(),
+            Format::Tool(tool) => tool,
         };
         let count = |kind| {
             self.history
@@ -176,7 +187,7 @@ impl Recording {
     }
 
     fn terms(&self, keeps_numbers: bool) -> Terms<'_> {
-        let role = match self.own() {
+        let role = match self.custom_log() {
             Some(log) => log.has_clients.then_some("client"),
             None => Some("process"),
         };
@@ -189,15 +200,16 @@ impl Recording {
 
     /// Returns whether the reader took this value for the log's word for no value.
     pub fn means_no_value(&self, value: &Edn) -> bool {
-        self.own().is_some_and(|log| log.nil_words.contains(value))
+        self.custom_log()
+            .is_some_and(|log| log.nil_words.contains(value))
     }
 
     /// Returns the history with times that a picture can show. If the file has no times, or does not
     /// show their unit, also returns a sentence that says what the times stand for.
     pub fn into_timed_history(self) -> (History, Option<String>) {
         const MILLISECOND: i64 = 1_000_000;
-        let has_unit = self.own().is_none_or(|log| log.has_unit);
-        let has_clients = self.own().is_some_and(|log| log.has_clients);
+        let has_unit = self.custom_log().is_none_or(|log| log.has_unit);
+        let has_clients = self.custom_log().is_some_and(|log| log.has_clients);
         let mut history = self.history;
         // A client whose name is the number of its process is still a client to the reader.
         for op in history
@@ -258,17 +270,17 @@ impl Recording {
         validity: Validity,
         check: impl Fn(&History) -> Validity,
     ) -> Result<(), String> {
-        let Notation::Guessed(log, named, text) = &self.notation else {
+        let Format::Guessed { log, named, text } = &self.format else {
             return Ok(());
         };
-        if log.doubts.is_empty() || validity == Validity::Unknown {
+        if log.guesses.is_empty() || validity == Validity::Unknown {
             return Ok(());
         }
         let is_invalid = validity == Validity::False;
-        let source = Source::of(text);
+        let source = Source::new(text);
         let survey = OnceCell::new();
-        custom::overturned(&log.doubts, named, is_invalid, |named| {
-            let survey = survey.get_or_init(|| Survey::of(&source)).as_ref();
+        custom::overturned(&log.guesses, named, is_invalid, |named| {
+            let survey = survey.get_or_init(|| Survey::new(&source)).as_ref();
             // A reading that the file contradicts is not a possible one.
             let ((ops, ..), _) = custom::read(&source, survey.ok()?, named).ok()?;
             Some(check(&History(ops)))
@@ -279,6 +291,6 @@ impl Recording {
     /// Returns the lines with which a refusal ends: the unknown operations, and the way to the strict form.
     #[doc(hidden)]
     pub fn questions(&self) -> &str {
-        self.own().map_or("", |log| &log.advice)
+        self.custom_log().map_or("", |log| &log.advice)
     }
 }

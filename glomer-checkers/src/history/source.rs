@@ -8,7 +8,7 @@ use glomer_checkers_core::history::HistoryError;
 use glomer_checkers_core::internal::Items;
 use serde_json::value::RawValue;
 
-use super::origins::Place;
+use super::origins::Location;
 use super::table::Table;
 
 /// A text with entries.
@@ -34,16 +34,16 @@ enum Format {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct LeftOut {
     /// The last line, if it ends within an entry.
-    pub(super) cut: Option<u32>,
+    pub(super) truncated: Option<u32>,
     /// The lines of plain text.
-    pub(super) texts: Vec<u32>,
+    pub(super) non_json: Vec<u32>,
 }
 
-type Visit<'v> = dyn FnMut(Place, Edn) -> Result<(), HistoryError> + 'v;
+type Visit<'v> = dyn FnMut(Location, Edn) -> Result<(), HistoryError> + 'v;
 
 impl<'a> Source<'a> {
     /// Finds the format of a text.
-    pub(super) fn of(original: &'a str) -> Source<'a> {
+    pub(super) fn new(original: &'a str) -> Source<'a> {
         let (text, first_line) = without_frame(original);
         let start = text.trim_start();
         let is_json = start.starts_with(['[', '{'])
@@ -117,12 +117,13 @@ impl<'a> Source<'a> {
             Format::Json => left_out = self.each_json(&mut cursor, visit)?,
             Format::Edn => self.each_edn(&mut cursor, visit)?,
             Format::Table(table) => {
-                let cut = table.each(&self.text, !self.is_whole, &mut |at, row| {
-                    let place = cursor.entry_at(at);
-                    let row = row.map_err(|error| HistoryError::Json(format!("{place}, {error}")));
-                    visit(place, row?)
+                let truncated = table.each(&self.text, !self.is_whole, &mut |at, row| {
+                    let location = cursor.entry_at(at);
+                    let row =
+                        row.map_err(|error| HistoryError::Json(format!("{location}, {error}")));
+                    visit(location, row?)
                 })?;
-                left_out.cut = cut.map(|at| cursor.line_at(at));
+                left_out.truncated = truncated.map(|at| cursor.line_at(at));
             }
         }
         Ok(left_out)
@@ -158,7 +159,7 @@ impl<'a> Source<'a> {
             let at = offset(rest);
             let first_line = || rest.lines().next().unwrap_or_default();
             if !self.is_whole && !rest.starts_with('{') && is_plain_text(first_line()) {
-                left_out.texts.push(cursor.line_at(at));
+                left_out.non_json.push(cursor.line_at(at));
                 rest = rest[first_line().len()..].trim_start();
                 continue;
             }
@@ -166,16 +167,18 @@ impl<'a> Source<'a> {
             let value = match values.next().transpose() {
                 Ok(None) => break,
                 Ok(Some(value)) => value,
-                Err(_) if !self.is_whole && cursor.entries > 0 && is_cut_line(rest) => {
-                    left_out.cut = Some(cursor.line_at(at));
+                Err(_) if !self.is_whole && cursor.entries > 0 && is_truncated_line(rest) => {
+                    left_out.truncated = Some(cursor.line_at(at));
                     break;
                 }
                 Err(error) => return Err(cursor.json_error(at, &error)),
             };
-            let list = match value.get().starts_with('[') {
-                true => serde_json::from_str(value.get()).ok(),
-                false if may_be_wrapped => raw_entries_within(value),
-                false => None,
+            let list = if value.get().starts_with('[') {
+                serde_json::from_str(value.get()).ok()
+            } else if may_be_wrapped {
+                raw_entries_within(value)
+            } else {
+                None
             };
             may_be_wrapped = list.is_some();
             for entry in list.as_deref().unwrap_or(&[value]) {
@@ -209,13 +212,13 @@ impl Cursor<'_> {
     }
 
     /// Returns the place of the next entry.
-    fn entry_at(&mut self, at: usize) -> Place {
+    fn entry_at(&mut self, at: usize) -> Location {
         let line = self.line_at(at);
         self.entries += 1;
         if std::mem::replace(&mut self.last_line, line) == line {
-            Place::Entry(self.entries)
+            Location::Entry(self.entries)
         } else {
-            Place::Line(line)
+            Location::Line(line)
         }
     }
 
@@ -242,7 +245,7 @@ fn is_plain_text(line: &str) -> bool {
 }
 
 /// Returns whether a text is one line with the beginning of an object.
-fn is_cut_line(text: &str) -> bool {
+fn is_truncated_line(text: &str) -> bool {
     let text = text.trim_end();
     let ends_early = || serde_json::from_str::<&RawValue>(text).is_err_and(|error| error.is_eof());
     text.starts_with('{') && !text.contains('\n') && ends_early()

@@ -79,11 +79,11 @@ impl Table {
         (head.to_owned() + &body.replace(&spaced, &format!("{separator}\""))).into()
     }
 
-    /// Calls `visit` for each row. If `may_be_cut` and the last row is cut, returns its position.
+    /// Calls `visit` for each row. If `may_be_truncated` and the last row is cut, returns its position.
     pub(super) fn each(
         &self,
         text: &str,
-        may_be_cut: bool,
+        may_be_truncated: bool,
         visit: &mut Visit<'_>,
     ) -> Result<Option<usize>, HistoryError> {
         let body = &text[self.start..];
@@ -105,7 +105,7 @@ impl Table {
             }
             let is_full = row.len() >= self.names.len();
             let is_unfinished = to == body.len() && !body.ends_with(['\r', '\n']);
-            if may_be_cut && is_unfinished && !is_full && are_full == Some(true) {
+            if may_be_truncated && is_unfinished && !is_full && are_full == Some(true) {
                 return Ok(Some(at));
             }
             are_full = Some(is_full && are_full != Some(false));

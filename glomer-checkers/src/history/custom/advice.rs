@@ -53,9 +53,9 @@ pub(super) fn advice(mapping: &Mapping<'_>) -> String {
 }
 
 fn filter(mapping: &Mapping<'_>, functions: &BTreeMap<&String, String>) -> String {
-    let of = |field| mapping.column(field).map_or(TODO.to_owned(), path);
+    let path_for = |field| mapping.column(field).map_or(TODO.to_owned(), path);
     let or_value = |field| {
-        of(if mapping.has(field) {
+        path_for(if mapping.has(field) {
             field
         } else {
             Field::Value
@@ -78,10 +78,10 @@ fn filter(mapping: &Mapping<'_>, functions: &BTreeMap<&String, String>) -> Strin
             continue;
         };
         if f == "cas" {
-            expected.insert(f, of(Field::Expected));
+            expected.insert(f, path_for(Field::Expected));
             values.insert(f, or_value(Field::New));
         } else if value != Kind::Null {
-            values.insert(f, of(Field::Value));
+            values.insert(f, path_for(Field::Value));
         }
         if result != Kind::Null {
             results.insert(f, if is_reader(f) { &read } else { TODO }.to_owned());
@@ -91,14 +91,15 @@ fn filter(mapping: &Mapping<'_>, functions: &BTreeMap<&String, String>) -> Strin
     let key = if keys.len() > 1 {
         format!("[{}]", keys.join(", "))
     } else {
-        of(Field::Key)
+        path_for(Field::Key)
     };
-    let f = lookup(&names, &format!("{} | tostring", of(Field::F)));
-    let [process, start, end] = [Field::Process, Field::Start, Field::End].map(of);
+    let f = lookup(&names, &format!("{} | tostring", path_for(Field::F)));
+    let [process, start, end] = [Field::Process, Field::Start, Field::End].map(path_for);
     let (value, result) = (lookup(&values, "$f"), lookup(&results, "$f"));
-    let expected = match expected.is_empty() {
-        true if !mapping.has(Field::Expected) => String::new(),
-        _ => format!(" expected: {},", lookup(&expected, "$f")),
+    let expected = if expected.is_empty() && !mapping.has(Field::Expected) {
+        String::new()
+    } else {
+        format!(" expected: {},", lookup(&expected, "$f"))
     };
     format!(
         "{f} as $f | {{process: {process}, f: $f, key: {key},{expected} value: {value}, result: {result}, \

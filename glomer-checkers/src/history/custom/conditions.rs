@@ -6,14 +6,14 @@ use glomer_checkers_core::internal::Excerpt;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::accesses::written;
-use super::doubt::{Doubt, Effect, Reading};
+use super::guess::{Effect, Guess, Reading};
 use super::mapping::{Dropped, Mapping};
 use super::names::{Field, words};
 use super::survey::Column;
 use super::words::{among, is_blank, is_delete, is_reader, is_write, plain, text};
 use crate::history::entry::{EXPECTED_VERSION, Op, OpType, RETURNED_VERSION};
 use crate::history::order::Whole;
-use crate::history::origins::{Origins, Place};
+use crate::history::origins::{Location, Origins};
 
 const FIELDS: [Field; 3] = [Field::Expected, Field::New, Field::Version];
 
@@ -28,7 +28,7 @@ pub(super) struct Conditions {
     /// The origins of the entries that expect null.
     nulls: FxHashSet<usize>,
     /// The first empty expectation that counts as none, if that is a guess.
-    first_empty: Option<(Place, Edn)>,
+    first_empty: Option<(Location, Edn)>,
     /// The origins of the writes that became a `cas`.
     converted: FxHashSet<usize>,
 }
@@ -45,7 +45,7 @@ impl Conditions {
         }
     }
 
-    fn of(&self, operation: &Whole) -> Values {
+    fn values_for(&self, operation: &Whole) -> Values {
         let (start, end) = (&operation.invocation, &operation.completion);
         let origins = [Some(start.index), end.as_ref().map(|end| end.index)];
         let mut both = origins.map(|origin| self.values.get(&origin?));
@@ -58,7 +58,7 @@ impl Conditions {
 
     /// Returns how much an operation says about its expected value: nothing, null, or a value.
     fn fullness(&self, operation: &Whole) -> u8 {
-        match self.of(operation) {
+        match self.values_for(operation) {
             [Some(_), ..] => 2,
             _ => self.nulls.contains(&operation.invocation.index).into(),
         }
@@ -87,7 +87,7 @@ impl Conditions {
             *least = self.fullness(operation).min(*least);
         }
         for operation in operations {
-            let [mut expected, mut new, mut version] = self.of(operation);
+            let [mut expected, mut new, mut version] = self.values_for(operation);
             let fullness = self.fullness(operation);
             let (start, end) = (&mut operation.invocation, &mut operation.completion);
             let f = start.f.clone();
@@ -111,7 +111,7 @@ impl Conditions {
                     let Some(version) = version else { continue };
                     let Some(number) = text(&version).and_then(|text| text.parse().ok()) else {
                         let message = format!("the version {version} is not a whole number");
-                        return Err(origins.place(start.index).error(message));
+                        return Err(origins.location(start.index).error(message));
                     };
                     start.extra.push((name.to_owned(), Edn::Int(number)));
                 }
@@ -134,8 +134,8 @@ impl Conditions {
                     (start.f, start.value) = ("cas".to_owned(), Edn::vector([old, new]));
                     self.converted.insert(start.index);
                 } else if given == Some(None) && !has_cas {
-                    let place = origins.place(start.index);
-                    self.first_empty.get_or_insert((place, old));
+                    let location = origins.location(start.index);
+                    self.first_empty.get_or_insert((location, old));
                 }
             }
             for (field, left) in FIELDS.into_iter().zip([expected, new, version]) {
@@ -152,7 +152,7 @@ impl Conditions {
     }
 
     /// Returns a doubt if writes that expect null or a zero may have a condition.
-    pub(super) fn doubt_of_empty(&self, mapping: &Mapping<'_>) -> Option<Doubt> {
+    pub(super) fn guess_about_empty(&self, mapping: &Mapping<'_>) -> Option<Guess> {
         // A key that is always null is not in use.
         let is_used = mapping.column(Field::Expected)?.count > 0;
         let (first, value) = self.first_empty.as_ref().filter(|_| is_used)?;
@@ -161,18 +161,18 @@ impl Conditions {
             Reading::new(Effect::None, "such a write has none").word("write", &word),
             Reading::new(Effect::Tightens, "it is the condition").word("cas", &word),
         ];
-        Some(Doubt::new(
+        Some(Guess::new(
             format!("the expected {word} (first in {first}) does not count as a condition"),
             readings,
         ))
     }
 
     /// Returns a doubt if a write succeeded although nobody wrote the value that it expects.
-    pub(super) fn doubt_of_unwritten(
+    pub(super) fn guess_about_unwritten(
         &self,
         operations: &[Whole],
         mapping: &Mapping<'_>,
-    ) -> Option<Doubt> {
+    ) -> Option<Guess> {
         let name = &mapping.column(Field::Expected)?.name;
         if self.converted.is_empty() || mapping.named.field(Field::Expected).is_some() {
             return None;
@@ -186,7 +186,7 @@ impl Conditions {
             .filter(|end| end.kind == OpType::Ok)
             .filter_map(|end| end.value.as_seq()?.first())
             .find(|old| !is_blank(old) && !values.contains(old))?;
-        Some(Doubt::new(
+        Some(Guess::new(
             format!(
                 "the expected {} counts as a value, although no operation wrote it",
                 Excerpt(unwritten)
@@ -220,7 +220,7 @@ fn is_version(column: &Column) -> bool {
 }
 
 /// Returns a doubt if unread keys may have the versions that writes expect.
-pub(super) fn versions(mapping: &Mapping<'_>) -> Option<Doubt> {
+pub(super) fn versions(mapping: &Mapping<'_>) -> Option<Guess> {
     let mut columns = mapping.unread();
     columns.retain(|column| is_version(column));
     let is_expected = |column: &&Column| {
@@ -257,7 +257,7 @@ pub(super) fn versions(mapping: &Mapping<'_>) -> Option<Doubt> {
         readings.insert(1, returning.field("version", name).field("expected", ""));
     }
     (!names.is_empty()).then(|| {
-        Doubt::new(
+        Guess::new(
             format!("the versions in `{}` are not read", names.join("` and `")),
             readings,
         )

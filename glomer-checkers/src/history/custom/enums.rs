@@ -27,11 +27,11 @@ pub(super) struct Enums {
 
 impl Enums {
     pub(super) fn find(survey: &Survey, named: &Named) -> Enums {
-        Enums::of(survey.root(), "", None, survey, named)
+        Enums::from_column(survey.root(), "", None, survey, named)
     }
 
     /// `outer` is the name of the enum that has this column as a variant.
-    fn of(
+    fn from_column(
         column: &Column,
         name: &str,
         outer: Option<&str>,
@@ -49,9 +49,9 @@ impl Enums {
         let prefix = outer.unwrap_or(&name);
         let inner = survey.children(column).map(|(key, child)| {
             let plan = if is_enum {
-                Enums::of(child, &joined(&name, key), Some(prefix), survey, named)
+                Enums::from_column(child, &joined(&name, key), Some(prefix), survey, named)
             } else {
-                Enums::of(child, &joined(prefix, key), None, survey, named)
+                Enums::from_column(child, &joined(prefix, key), None, survey, named)
             };
             (key.to_owned(), plan)
         });

@@ -6,7 +6,7 @@ use glomer_checkers_core::internal::Excerpt;
 use glomer_checkers_core::internal::objects::integer;
 use rustc_hash::FxHashMap;
 
-use super::doubt::{Doubt, Effect, Reading};
+use super::guess::{Effect, Guess, Reading};
 use super::mapping::Mapping;
 use super::names::Field;
 use super::words::{is_reader, is_write};
@@ -37,7 +37,7 @@ pub(super) fn require_keys(
             && starts(other).all(has_key)
         {
             let (name, f, other) = (&column.name, &lacking.f, &having.f);
-            return Err(origins.place(lacking.index).error(format!(
+            return Err(origins.location(lacking.index).error(format!(
                 "each `{other}` has the key `{name}`, but no `{f}` has it, so they never meet. Log the \
                  key of each `{f}`, or add `--field key=` if the log has a single register"
             )));
@@ -47,7 +47,7 @@ pub(super) fn require_keys(
 }
 
 /// Returns a doubt if the log has keys such as 7, 7.0 and `"7"`, which a store may keep apart or not.
-pub(super) fn spellings(operations: &[Whole]) -> Option<Doubt> {
+pub(super) fn spellings(operations: &[Whole]) -> Option<Guess> {
     let mut reading = Reading::new(Effect::Changes, "");
     let (mut firsts, mut example) = (FxHashMap::default(), None);
     for key in operations
@@ -61,19 +61,19 @@ pub(super) fn spellings(operations: &[Whole]) -> Option<Doubt> {
         }
     }
     let [one, other] = example?.map(Excerpt);
-    let guess = format!("the keys {one} and {other} count as different keys");
-    Some(Doubt::new(guess, vec![reading]).with_warning())
+    let description = format!("the keys {one} and {other} count as different keys");
+    Some(Guess::new(description, vec![reading]).with_warning())
 }
 
 /// Returns a doubt if only some writes have a key, because Go omits the key 0.
-pub(super) fn omitted_zero(operations: &[Whole]) -> Option<Doubt> {
+pub(super) fn omitted_zero(operations: &[Whole]) -> Option<Guess> {
     let starts = || operations.iter().map(|operation| &operation.invocation);
     let keyed = starts().find(|start| start.key().is_some())?;
     starts().find(|start| start.key().is_none() && start.f == keyed.f)?;
     let mut reading = Reading::new(Effect::Explains, "");
     reading.assumed.keys.insert(Edn::Nil, Edn::Int(0));
-    let guess = "a missing key does not count as the key 0".to_owned();
-    Some(Doubt::new(guess, vec![reading]))
+    let description = "a missing key does not count as the key 0".to_owned();
+    Some(Guess::new(description, vec![reading]))
 }
 
 /// Returns a key in which each part that spells an integer is that integer.

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::HistoryError;
 
-use super::doubt::option;
+use super::guess::option;
 use super::names::{Field, Named, unit_in, unit_name};
 use super::survey::{Column, Survey};
 use super::times::{TimeRange, any_unit, date_unit, duration_with_unit};
@@ -112,7 +112,7 @@ impl<'a> Mapping<'a> {
 
     /// Returns a field of an entry, unless it is missing or null.
     pub(super) fn get<'e>(&self, field: Field, entry: &'e Edn) -> Option<&'e Edn> {
-        self.all(field).find_map(|column| column.of(entry))
+        self.all(field).find_map(|column| column.value_in(entry))
     }
 
     /// Returns the key of the object of an entry. Several fields make a list.
@@ -121,7 +121,9 @@ impl<'a> Mapping<'a> {
             return self.get(Field::Key, entry).cloned();
         }
         self.get(Field::Key, entry)?;
-        let parts = self.all(Field::Key).map(|column| column.of(entry).cloned());
+        let parts = self
+            .all(Field::Key)
+            .map(|column| column.value_in(entry).cloned());
         Some(Edn::vector(parts.map(Option::unwrap_or_default)))
     }
 
@@ -210,7 +212,7 @@ impl<'a> Mapping<'a> {
     /// Returns the part of a transfer with this name, if it has a column of its own.
     pub(super) fn part<'e>(&self, key: &str, entry: &'e Edn) -> Option<&'e Edn> {
         let mut columns = self.columns.iter().filter(|column| column.key() == key);
-        columns.find_map(|column| column.of(entry))
+        columns.find_map(|column| column.value_in(entry))
     }
 
     /// Returns whether a word of the field `type` marks a start. Porcupine's events have `false`.
@@ -233,7 +235,7 @@ impl<'a> Mapping<'a> {
 
     /// Returns the result in a column, without the map around it.
     fn result_in<'e>(&self, column: &Column, entry: &'e Edn) -> Option<&'e Edn> {
-        let result = column.of(entry)?;
+        let result = column.value_in(entry)?;
         let Some(fields) = result.as_map() else {
             return Some(result);
         };
@@ -486,10 +488,10 @@ impl<'a> Mapping<'a> {
     fn best(&self, field: Field) -> Option<&'a Column> {
         let mut columns = self.candidates(field);
         columns.retain(|column| self.fits(field, column));
-        let most = columns.iter().map(|column| column.count).max()?;
+        let max_count = columns.iter().map(|column| column.count).max()?;
         match field {
             Field::Result | Field::Value | Field::Expected | Field::New => {}
-            _ => columns.retain(|column| 2 * column.count > most || most == 0),
+            _ => columns.retain(|column| 2 * column.count > max_count || max_count == 0),
         }
         if field == Field::F {
             let is_known = |word: &str| self.named.function(word).is_some_and(|f| is_known(&f));
@@ -652,8 +654,10 @@ impl<'a> Mapping<'a> {
             ))
         };
         // Starts and ends may be dates in different units.
-        let own = |column: &Column| date_unit(&[&column.times]);
-        let are_dates = moments.iter().all(|(_, column)| own(column).is_some());
+        let column_unit = |column: &Column| date_unit(&[&column.times]);
+        let are_dates = moments
+            .iter()
+            .all(|(_, column)| column_unit(column).is_some());
         let mut units = Vec::new();
         for &(field, column) in &moments {
             if let Some((least, greatest)) = column.times.mixed_dates() {
@@ -663,7 +667,7 @@ impl<'a> Mapping<'a> {
                 )));
             }
             let unit = stated(field, column).or(shown);
-            let unit = unit.or_else(|| own(column).filter(|_| are_dates));
+            let unit = unit.or_else(|| column_unit(column).filter(|_| are_dates));
             if unit.is_none() && has_stamps && column.times.has_numbers() {
                 return Err(unknown(field, column, "timestamps"));
             }

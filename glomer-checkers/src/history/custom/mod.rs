@@ -6,8 +6,8 @@ mod accesses;
 mod advice;
 mod arguments;
 mod conditions;
-mod doubt;
 mod enums;
+mod guess;
 mod keys;
 mod mapping;
 mod names;
@@ -30,10 +30,10 @@ use self::names::Field;
 use self::operations::Operations;
 use super::collect::Collected;
 use super::entry::{Op, OpType, Process};
-use super::origins::Place;
+use super::origins::Location;
 use super::source::Source;
 
-pub(super) use self::doubt::overturned;
+pub(super) use self::guess::overturned;
 pub(super) use self::names::Named;
 pub(super) use self::operations::Log;
 pub(super) use self::strict::Strict;
@@ -47,12 +47,12 @@ pub(super) fn read(
     named: &Named,
 ) -> Result<(Collected, Log), HistoryError> {
     let enums = Enums::find(survey, named);
-    let each = |visit: &mut dyn FnMut(Place, &Edn) -> Result<(), HistoryError>| {
-        source.each(&mut |place, entry| visit(place, &enums.flatten(entry)))
+    let each = |visit: &mut dyn FnMut(Location, &Edn) -> Result<(), HistoryError>| {
+        source.each(&mut |location, entry| visit(location, &enums.flatten(entry)))
     };
     let mut flat = Survey::default();
     if !enums.is_empty() {
-        each(&mut |place, entry| flat.add(place, entry))?;
+        each(&mut |location, entry| flat.add(location, entry))?;
         enums.mark(&mut flat);
     }
     let named = enums.rename(named);
@@ -60,7 +60,7 @@ pub(super) fn read(
     let (mapping, complete) = Mapping::find(survey, &named, !source.is_json() && !source.is_edn());
     complete.map_err(|error| with_advice(&error, &mapping))?;
     let mut operations = Operations::new(&mapping);
-    let pushed = each(&mut |place, entry| operations.push(place, entry));
+    let pushed = each(&mut |location, entry| operations.push(location, entry));
     let read = pushed.and_then(|_| operations.finish());
     read.map_err(|error| with_advice(&error, &mapping))
 }

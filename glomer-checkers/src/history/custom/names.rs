@@ -8,7 +8,7 @@ use super::words::{
     some_of, usual_meaning,
 };
 use crate::history::clock::SECOND;
-use crate::history::origins::Place;
+use crate::history::origins::Location;
 
 /// What a key of an entry means.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -225,7 +225,7 @@ pub(super) struct NamedField {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Assumed {
     /// The outcomes of the operations that end at these places.
-    pub(super) endings: FxHashMap<Place, Meaning>,
+    pub(super) endings: FxHashMap<Location, Meaning>,
     /// Keys, each with the key that it stands for. Null stands for a missing one.
     pub(super) keys: FxHashMap<Edn, Edn>,
 }

@@ -10,7 +10,7 @@ use rustc_hash::FxHashMap;
 use super::advice::advice;
 use super::arguments::split_arguments;
 use super::conditions::{Conditions, is_conditional, versions};
-use super::doubt::Doubt;
+use super::guess::Guess;
 use super::keys::{assume_keys, omitted_zero, require_keys, spellings};
 use super::mapping::{Dropped, Form, Mapping, TRANSFER};
 use super::names::Field;
@@ -25,7 +25,7 @@ use crate::history::entry::{
     EXPECTED_VERSION, KEY, Op, OpType, Process, RETURNED_VERSION, is_transaction, plain_name,
 };
 use crate::history::order::{CLIENT, Whole, in_order, lack_of_order};
-use crate::history::origins::{Origins, Place};
+use crate::history::origins::{Location, Origins};
 use crate::history::pairing::{ordered_by_time, paired, sort_by_time};
 
 /// What the reader understood of a log.
@@ -38,7 +38,7 @@ pub(in crate::history) struct Log {
     pub(in crate::history) has_unit: bool,
     /// The values that the reader took for no value.
     pub(in crate::history) nil_words: Vec<Edn>,
-    pub(in crate::history) doubts: Vec<Doubt>,
+    pub(in crate::history) guesses: Vec<Guess>,
     /// The warnings that say why a valid history may still hide an anomaly.
     pub(in crate::history) caveats: Vec<String>,
     /// The end of a refusal.
@@ -64,9 +64,9 @@ pub(super) struct Operations<'a> {
     halves: Vec<(Op, Edn)>,
     whole: Vec<Whole>,
     /// The number of entries that are not operations, and the first of them.
-    left_out: Option<(usize, Place)>,
+    left_out: Option<(usize, Location)>,
     /// The first start or end without a time.
-    timeless: Option<Place>,
+    timeless: Option<Location>,
 }
 
 impl<'a> Operations<'a> {
@@ -87,9 +87,9 @@ impl<'a> Operations<'a> {
         }
     }
 
-    pub(super) fn push(&mut self, place: Place, entry: &Edn) -> Result<(), HistoryError> {
+    pub(super) fn push(&mut self, location: Location, entry: &Edn) -> Result<(), HistoryError> {
         let mapping = self.mapping;
-        let wrong = |message: String| place.error(format!("{} {message}", Excerpt(entry)));
+        let wrong = |message: String| location.error(format!("{} {message}", Excerpt(entry)));
         let word = |field| mapping.get(field, entry).and_then(text).unwrap_or_default();
         let (f_word, type_word) = (word(Field::F), word(Field::Type));
         let is_start = mapping.form == Form::StartsAndEnds && mapping.is_start(&type_word);
@@ -100,7 +100,7 @@ impl<'a> Operations<'a> {
             .function(&f_word)
             .filter(|_| !is_end || !f_word.is_empty());
         if self.is_about_fault(entry, f.as_deref(), &type_word) {
-            self.left_out.get_or_insert((0, place)).0 += 1;
+            self.left_out.get_or_insert((0, location)).0 += 1;
             return Ok(());
         }
         let f = match f {
@@ -123,10 +123,10 @@ impl<'a> Operations<'a> {
         let mut op = self.request(entry, f);
         if mapping.form == Form::Whole {
             let (start, end) = self.span(entry).map_err(wrong)?;
-            (op.time, op.index) = (start.0, self.origins.push(place, Some(&start.1)));
+            (op.time, op.index) = (start.0, self.origins.push(location, Some(&start.1)));
             self.conditions.watch(mapping, entry, op.index);
-            let completion = end.map(|(time, own)| {
-                let index = self.origins.push(place, Some(&own));
+            let completion = end.map(|(time, as_written)| {
+                let index = self.origins.push(location, Some(&as_written));
                 let mut end = Op {
                     time,
                     index,
@@ -144,11 +144,12 @@ impl<'a> Operations<'a> {
         }
         let time = self.moment(Field::Time, entry).map_err(wrong)?;
         if time.is_none() {
-            self.timeless.get_or_insert(place);
+            self.timeless.get_or_insert(location);
         }
-        op.index = self
-            .origins
-            .push(place, time.as_ref().map(|(_, own)| own.as_str()));
+        op.index = self.origins.push(
+            location,
+            time.as_ref().map(|(_, as_written)| as_written.as_str()),
+        );
         op.time = time.map_or(0, |(time, _)| time);
         self.conditions.watch(mapping, entry, op.index);
         if !is_start {
@@ -264,9 +265,9 @@ impl<'a> Operations<'a> {
         else {
             return Ok(None);
         };
-        let time = match Time::of(value) {
+        let time = match Time::from_edn(value) {
             // A negative number means "never", and may overflow in a large unit.
-            Some(Time::Whole(..0)) if field == Field::End => Time::of(value).map(|time| {
+            Some(Time::Whole(..0)) if field == Field::End => Time::from_edn(value).map(|time| {
                 time.nanoseconds(self.mapping.unit(field))
                     .unwrap_or(i64::MIN)
             }),
@@ -277,10 +278,11 @@ impl<'a> Operations<'a> {
         let time =
             time.ok_or_else(|| format!("has the {} {value}, which is not a time", field.name()))?;
         let unit = self.mapping.shown_unit(field);
-        let text = match unit.filter(|_| field == Field::Duration && Time::of(value).is_some()) {
-            Some(unit) => format!("{} {unit}", time_text(value)),
-            None => time_text(value).into_owned(),
-        };
+        let text =
+            match unit.filter(|_| field == Field::Duration && Time::from_edn(value).is_some()) {
+                Some(unit) => format!("{} {unit}", time_text(value)),
+                None => time_text(value).into_owned(),
+            };
         Ok(Some((time, text)))
     }
 
@@ -348,18 +350,18 @@ impl<'a> Operations<'a> {
         require_values(&self.whole, mapping, &self.unread, &self.origins)?;
         require_keys(&self.whole, mapping, &self.origins)?;
         assume_keys(&mut self.whole, &mapping.named.assumed.keys);
-        let (mut nil_words, nil_doubts) = find_nil(&mut self.whole, mapping, &self.origins);
-        let mut doubts = self.outcomes.doubts();
-        doubts.extend(nil_doubts);
-        doubts.extend(versions(mapping));
-        doubts.extend(self.conditions.doubt_of_empty(mapping));
-        doubts.extend(self.conditions.doubt_of_unwritten(&self.whole, mapping));
-        doubts.extend(settle_pairs(&mut self.whole, mapping));
-        doubts.extend(increments(&self.whole, mapping));
-        doubts.extend(spellings(&self.whole));
-        doubts.extend(omitted_zero(&self.whole));
+        let (mut nil_words, nil_guesses) = find_nil(&mut self.whole, mapping, &self.origins);
+        let mut guesses = self.outcomes.guesses();
+        guesses.extend(nil_guesses);
+        guesses.extend(versions(mapping));
+        guesses.extend(self.conditions.guess_about_empty(mapping));
+        guesses.extend(self.conditions.guess_about_unwritten(&self.whole, mapping));
+        guesses.extend(settle_pairs(&mut self.whole, mapping));
+        guesses.extend(increments(&self.whole, mapping));
+        guesses.extend(spellings(&self.whole));
+        guesses.extend(omitted_zero(&self.whole));
         for key in &self.unread {
-            doubts.extend(key.doubt(
+            guesses.extend(key.guess(
                 mapping,
                 &self.whole,
                 &self.outcomes,
@@ -368,12 +370,12 @@ impl<'a> Operations<'a> {
             ));
         }
 
-        let mut guesses = doubts.iter().filter(|doubt| doubt.needs_warning);
-        warnings.extend(guesses.by_ref().take(4).map(Doubt::to_string));
-        if let more @ 1.. = guesses.count() {
+        let mut to_warn = guesses.iter().filter(|guess| guess.needs_warning);
+        warnings.extend(to_warn.by_ref().take(4).map(Guess::to_string));
+        if let more @ 1.. = to_warn.count() {
             warnings.push(format!("the reader made {more} more such guesses"));
         }
-        doubts.retain(Doubt::is_open);
+        guesses.retain(Guess::is_open);
         let mut caveats = Vec::from_iter(unread_caveat(&self.unread, &self.whole));
         caveats.extend(lack_of_order(&self.whole).filter(|_| mapping.form != Form::Ends));
         warnings.extend_from_slice(&caveats);
@@ -413,7 +415,7 @@ impl<'a> Operations<'a> {
             has_clients: mapping.has(Field::Process),
             has_unit: mapping.has_unit(),
             nil_words,
-            doubts,
+            guesses,
             caveats,
             advice: advice(mapping),
         };
@@ -428,19 +430,19 @@ impl<'a> Operations<'a> {
             .find(|pair| pair[1].0.time < pair[0].0.time);
         let back = back
             .filter(|_| self.timeless.is_none())
-            .map(|pair| self.origins.place(pair[1].0.index));
+            .map(|pair| self.origins.location(pair[1].0.index));
         if back.is_some() {
             sort_by_time(&mut halves);
         }
         (self.whole, _) = paired(halves, back.is_some()).map_err(|(origin, message)| {
             let advice = "If the entry is not an operation, name its word: `--word fault=WORD`";
             self.origins
-                .place(origin)
+                .location(origin)
                 .error(format!("{message}. {advice}"))
         })?;
         let timeless = self.timeless.filter(|_| self.mapping.has(Field::Time));
-        let timeless =
-            timeless.map(|place| format!("{place} has no time, so the order of the file counts"));
+        let timeless = timeless
+            .map(|location| format!("{location} has no time, so the order of the file counts"));
         Ok(back.map(ordered_by_time).or(timeless))
     }
 

@@ -6,7 +6,7 @@ use glomer_checkers_core::internal::Excerpt;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::conditions::is_conditional;
-use super::doubt::{Doubt, Effect, Reading, option};
+use super::guess::{Effect, Guess, Reading, option};
 use super::mapping::{Dropped, Mapping};
 use super::names::Field;
 use super::survey::Column;
@@ -14,7 +14,7 @@ use super::words::{self, Meaning, is_blank, is_delete, is_reader, plain, text};
 use crate::history::entry::{
     EXPECTED_VERSION, HAD_NO_VALUE, HAD_VALUE, LITERAL, Op, OpType, REFUSED,
 };
-use crate::history::origins::{Origins, Place};
+use crate::history::origins::{Location, Origins};
 use crate::history::pairing::repeats_request;
 
 /// The number of words that the mapping shows for each outcome.
@@ -43,7 +43,7 @@ struct Signal<'a> {
     /// Whether a read with the word returned a value.
     has_value: bool,
     /// The first operation whose outcome is a guess, and the word without its numbers and its key.
-    guess: Option<(Place, String)>,
+    guess: Option<(Location, String)>,
 }
 
 /// How an operation ended.
@@ -88,7 +88,7 @@ pub(super) struct Outcomes<'a> {
     /// The texts that clients write, if the log has results.
     written: FxHashSet<Edn>,
     /// The first deletion whose result counts as whether it found a value.
-    first_deletion: Option<Place>,
+    first_deletion: Option<Location>,
     /// Whether the field `found` is true for any deletion. Go writes `false` into all other entries.
     has_found_deletion: bool,
     /// Whether a read without a value is marked as a success.
@@ -97,9 +97,9 @@ pub(super) struct Outcomes<'a> {
     endings: [usize; 4],
     without_end: usize,
     /// The ends of each `cas` whose error may be a refusal.
-    unclear: Vec<Place>,
+    unclear: Vec<Location>,
     /// The ends of each `cas` that counts as done or refused, by its answer.
-    answers: FxHashMap<Option<bool>, Vec<Place>>,
+    answers: FxHashMap<Option<bool>, Vec<Location>>,
 }
 
 impl<'a> Outcomes<'a> {
@@ -164,7 +164,7 @@ impl<'a> Outcomes<'a> {
         let (mapping, named) = (self.mapping, self.mapping.named);
         let mut said = Said::default();
         for column in mapping.all(Field::Type).chain(mapping.all(Field::Outcome)) {
-            let word = column.of(entry).map(whole_text).unwrap_or_default();
+            let word = column.value_in(entry).map(whole_text).unwrap_or_default();
             let may_lack = self
                 .only_success
                 .is_some_and(|only| std::ptr::eq(only, column));
@@ -181,7 +181,7 @@ impl<'a> Outcomes<'a> {
             self.hear(&mut said, signal);
         }
         for column in mapping.all(Field::Error) {
-            if let Some(error) = column.of(entry).filter(|error| !is_blank(error)) {
+            if let Some(error) = column.value_in(entry).filter(|error| !is_blank(error)) {
                 let word = whole_text(error);
                 let signal = self.signal(column, &word, || named.error(&word));
                 self.hear(&mut said, signal);
@@ -275,7 +275,7 @@ impl<'a> Outcomes<'a> {
         dropped: &mut Dropped,
     ) -> Result<(), HistoryError> {
         let mut said = self.said[end.index];
-        let place = origins.place(end.index);
+        let location = origins.location(end.index);
         if said.found == Some(true) && end.value.name() == Some("") {
             start.extra.push((LITERAL.to_owned(), true.into()));
         }
@@ -285,7 +285,7 @@ impl<'a> Outcomes<'a> {
             if let Some(Signal { key, .. }) =
                 signal.filter(|signal| signal.is_result && signal.meaning == Meaning::Ok)
             {
-                return Err(place.error(format!(
+                return Err(location.error(format!(
                     "`{key}` has an outcome here, and other words for other reads: add `{}`",
                     option("field", &format!("outcome={key}"))
                 )));
@@ -302,7 +302,7 @@ impl<'a> Outcomes<'a> {
             dropped.insert((Field::Found, end.f.clone()));
         }
         let found = if is_delete(f) && argument.as_seq().is_none() {
-            self.found_by_deletion(said, end, place)
+            self.found_by_deletion(said, end, location)
         } else {
             None
         };
@@ -320,9 +320,9 @@ impl<'a> Outcomes<'a> {
             }
         }
         if f == "cas" {
-            self.note_answer(said, place);
+            self.note_answer(said, location);
         }
-        let assumed = self.mapping.named.assumed.endings.get(&place);
+        let assumed = self.mapping.named.assumed.endings.get(&location);
         let meaning = assumed.copied().unwrap_or(self.meaning(said.signal));
         let (ending, is_guessed) = self.ending(meaning, f);
         let ending = match ending {
@@ -357,7 +357,7 @@ impl<'a> Outcomes<'a> {
             signal.endings[ending as usize] += 1;
             signal.has_value |= is_reader(f) && !is_blank(&end.value);
             if is_guessed && signal.guess.is_none() {
-                signal.guess = Some((place, pattern(&signal.word, end.key())));
+                signal.guess = Some((location, pattern(&signal.word, end.key())));
             }
             if !signal.functions.contains(f) {
                 signal.functions.insert(f.clone());
@@ -367,30 +367,30 @@ impl<'a> Outcomes<'a> {
     }
 
     /// Notes whether a `cas` may have been refused, which would show that its register had another value.
-    fn note_answer(&mut self, said: Said, place: Place) {
+    fn note_answer(&mut self, said: Said, location: Location) {
         let word = said
             .signal
             .map_or("", |signal| &self.signals[signal as usize].word);
         let is_given = self.mapping.named.given_meaning(word).is_some();
         match self.meaning(said.signal) {
             Meaning::Ok | Meaning::Declined if !said.has_result => {
-                self.answers.entry(said.answer).or_default().push(place)
+                self.answers.entry(said.answer).or_default().push(location)
             }
-            Meaning::False | Meaning::UnclearError => self.unclear.push(place),
+            Meaning::False | Meaning::UnclearError => self.unclear.push(location),
             Meaning::Fail if word == "false" || said.answer == Some(false) => {
-                self.unclear.push(place)
+                self.unclear.push(location)
             }
             Meaning::Info
                 if !is_given && (word.starts_with('4') || plain(word).starts_with("fail")) =>
             {
-                self.unclear.push(place)
+                self.unclear.push(location)
             }
             _ => {}
         }
     }
 
     /// Returns the doubts about each `cas` that does not say whether it was refused.
-    fn doubts_of_refusals(&self) -> impl Iterator<Item = Doubt> {
+    fn guesses_about_refusals(&self) -> impl Iterator<Item = Guess> {
         // Go omits `false`.
         let has = |answer| self.answers.contains_key(&Some(answer));
         let silent = self.answers.get(&None).filter(|_| has(true) && !has(false));
@@ -398,15 +398,15 @@ impl<'a> Outcomes<'a> {
             (Some(&self.unclear), Effect::Tightens),
             (silent, Effect::Changes),
         ];
-        groups.into_iter().filter_map(|(places, effect)| {
-            let first = places?.first()?;
-            let guess = format!("a `cas` (first in {first}) may have been refused, because its register had another value");
-            Some(Doubt::new(guess, vec![Reading::assuming(effect, Meaning::Declined, places?)]))
+        groups.into_iter().filter_map(|(locations, effect)| {
+            let first = locations?.first()?;
+            let description = format!("a `cas` (first in {first}) may have been refused, because its register had another value");
+            Some(Guess::new(description, vec![Reading::assuming(effect, Meaning::Declined, locations?)]))
         })
     }
 
     /// Returns whether a deletion found a value, if its entry says so.
-    fn found_by_deletion(&mut self, said: Said, end: &Op, place: Place) -> Option<bool> {
+    fn found_by_deletion(&mut self, said: Said, end: &Op, location: Location) -> Option<bool> {
         let signal = said.signal.map(|signal| &self.signals[signal as usize]);
         if said.found.is_some() || self.meaning(said.signal) == Meaning::Nil {
             return said.found.or(Some(false));
@@ -430,7 +430,7 @@ impl<'a> Outcomes<'a> {
             "0" | "false" => false,
             _ => return None,
         };
-        self.first_deletion.get_or_insert(place);
+        self.first_deletion.get_or_insert(location);
         Some(found)
     }
 
@@ -502,7 +502,7 @@ impl<'a> Outcomes<'a> {
     }
 
     /// Returns the outcomes that rest on a guess.
-    pub(super) fn doubts(&self) -> Vec<Doubt> {
+    pub(super) fn guesses(&self) -> Vec<Guess> {
         let guessed = self.signals.iter();
         let guessed = guessed
             .filter_map(|signal| Some((signal, (signal.key, signal.guess.as_ref()?.1.as_str()))));
@@ -510,11 +510,11 @@ impl<'a> Outcomes<'a> {
         for (signal, group) in guessed.clone() {
             similar.entry(group).or_default().push(signal);
         }
-        let doubts = guessed.filter_map(|(signal, group)| match similar[&group].as_slice() {
+        let guesses = guessed.filter_map(|(signal, group)| match similar[&group].as_slice() {
             all if all.len() <= SIMILAR || !group.1.contains(char::is_alphabetic) => {
-                self.doubt(signal)
+                self.guess(signal)
             }
-            all @ [first, ..] if std::ptr::eq(*first, signal) => self.doubt(&Signal {
+            all @ [first, ..] if std::ptr::eq(*first, signal) => self.guess(&Signal {
                 word: group.1.to_owned(),
                 functions: all
                     .iter()
@@ -525,14 +525,14 @@ impl<'a> Outcomes<'a> {
             }),
             _ => None,
         });
-        doubts
-            .chain(self.doubts_of_refusals())
-            .chain(self.doubt_of_deletions())
+        guesses
+            .chain(self.guesses_about_refusals())
+            .chain(self.guess_about_deletions())
             .collect()
     }
 
     /// Returns the doubt about a word, with each meaning that it can have.
-    fn doubt(&self, signal: &Signal<'_>) -> Option<Doubt> {
+    fn guess(&self, signal: &Signal<'_>) -> Option<Guess> {
         let any = |test: &dyn Fn(&str) -> bool| signal.functions.iter().any(|f| test(f));
         let when = |holds: bool, effect: Effect| if holds { effect } else { Effect::None };
         let writes = any(&|f| !is_reader(f) || f == "dequeue");
@@ -575,7 +575,7 @@ impl<'a> Outcomes<'a> {
         });
         let (label, (first, _)) = (signal.label(), signal.guess.as_ref()?);
         Some(
-            Doubt::new(
+            Guess::new(
                 format!("{label} (first in {first}) counts as {counts_as}"),
                 readings.collect(),
             )
@@ -584,12 +584,12 @@ impl<'a> Outcomes<'a> {
     }
 
     /// Returns the doubt about results such as 1 and `true`, which may only mean success.
-    fn doubt_of_deletions(&self) -> Option<Doubt> {
+    fn guess_about_deletions(&self) -> Option<Guess> {
         let first = self
             .first_deletion
             .filter(|_| self.mapping.lacks(Field::Found))?;
         let name = &self.mapping.column(Field::Result)?.name;
-        Some(Doubt::new(
+        Some(Guess::new(
             format!(
                 "the result of a deletion (first in {first}) counts as whether the key had a value"
             ),

@@ -17,7 +17,7 @@ use crate::history::entry::{
     CLIENT, HAD_NO_VALUE, HAD_VALUE, KEY, LITERAL, Op, OpType, Process, REFUSED,
 };
 use crate::history::order::{Whole, in_order, lack_of_order};
-use crate::history::origins::{Origins, Place};
+use crate::history::origins::{Location, Origins};
 
 const KEYS: &str = "process f key value expected result outcome start end final?";
 
@@ -35,23 +35,23 @@ pub(in crate::history) struct Strict {
 impl Strict {
     pub(in crate::history) fn read(text: &str) -> Result<(Collected, Log), HistoryError> {
         let mut strict = Strict::default();
-        let lines = text.lines().zip((1..).map(Place::Line));
-        for (line, place) in lines.filter(|(line, _)| !line.trim().is_empty()) {
+        let lines = text.lines().zip((1..).map(Location::Line));
+        for (line, location) in lines.filter(|(line, _)| !line.trim().is_empty()) {
             strict
-                .push(line, place)
-                .map_err(|problem| place.error(problem))?;
+                .push(line, location)
+                .map_err(|problem| location.error(problem))?;
         }
         let (unit, mut origins) = (any_unit(&[&strict.range]), strict.origins);
         let mut operations = Vec::new();
         for (mut invocation, mut completion) in strict.operations {
-            let place = origins.place(invocation.index);
+            let location = origins.location(invocation.index);
             for op in completion.iter_mut().chain([&mut invocation]) {
                 let time = strict.times[op.index].nanoseconds(unit);
-                op.time = time.ok_or_else(|| place.error("a time is too large"))?;
+                op.time = time.ok_or_else(|| location.error("a time is too large"))?;
             }
             let operation = Whole::new(invocation, completion);
             if operation.end < operation.start {
-                return Err(place.error("`end` is before `start`"));
+                return Err(location.error("`end` is before `start`"));
             }
             operations.push(operation);
         }
@@ -67,7 +67,7 @@ impl Strict {
         Ok(((ops, origins, log.caveats.clone()), log))
     }
 
-    fn push(&mut self, line: &str, place: Place) -> Result<(), String> {
+    fn push(&mut self, line: &str, location: Location) -> Result<(), String> {
         let is_object = line.trim_start().starts_with('{');
         let entry = is_object.then(|| Edn::from_json(line).ok()).flatten();
         let entry = entry.ok_or("expected one whole object of JSON, as `jq -c` prints it")?;
@@ -87,11 +87,11 @@ impl Strict {
             return Err("either each line needs a `key`, or none".to_owned());
         }
         start.extra.extend(key.map(|key| (KEY.to_owned(), key)));
-        start.index = self.origin(place, "start", &field("start"))?;
+        start.index = self.origin(location, "start", &field("start"))?;
         let mut end = None;
         if outcome != OpType::Info || !field("end").is_nil() {
             let end = end.insert(completion(&start, outcome, field("result")));
-            end.index = self.origin(place, "end", &field("end"))?;
+            end.index = self.origin(location, "end", &field("end"))?;
         }
         start.extra.push((LITERAL.to_owned(), true.into()));
         self.operations.push((start, end));
@@ -99,16 +99,16 @@ impl Strict {
     }
 
     /// Notes a start or an end, and returns its origin.
-    fn origin(&mut self, place: Place, name: &str, value: &Edn) -> Result<usize, String> {
+    fn origin(&mut self, location: Location, name: &str, value: &Edn) -> Result<usize, String> {
         let is_stamp = (value.name()).is_some_and(|text| text.parse::<jiff::Timestamp>().is_ok());
-        let time = Time::of(value).filter(|_| is_stamp || value.name().is_none());
+        let time = Time::from_edn(value).filter(|_| is_stamp || value.name().is_none());
         let time = time.ok_or_else(|| wrong(name, value, "a number or a timestamp of RFC 3339"))?;
         if !self.times.is_empty() && self.range.has_stamps != is_stamp {
             return Err("either all times must be numbers, or all timestamps".to_owned());
         }
         self.range.add(value);
         self.times.push(time);
-        Ok(self.origins.push(place, Some(&time_text(value))))
+        Ok(self.origins.push(location, Some(&time_text(value))))
     }
 }
 

@@ -9,15 +9,15 @@ use super::strict::functions::FORM;
 use super::times::TimeRange;
 use super::words::{among, some_of, text, usual_meaning};
 use crate::history::entry::is_transaction;
-use crate::history::origins::Place;
+use crate::history::origins::Location;
 use crate::history::source::Source;
 
 /// The maximum depth of a key in nested maps.
-const DEPTH: usize = 5;
+const MAX_DEPTH: usize = 5;
 /// The maximum number of keys of one map. Values may be maps with ever new keys.
-const KEYS: usize = 200;
+const MAX_KEYS: usize = 200;
 /// The number of different words that a column keeps.
-const WORDS: usize = 64;
+const MAX_WORDS: usize = 64;
 
 /// All values under one key.
 #[derive(Debug, Default)]
@@ -47,7 +47,7 @@ pub(super) struct Column {
 
 impl Column {
     /// Returns the value of an entry, unless it is missing or null.
-    pub(super) fn of<'e>(&self, entry: &'e Edn) -> Option<&'e Edn> {
+    pub(super) fn value_in<'e>(&self, entry: &'e Edn) -> Option<&'e Edn> {
         self.cell(entry).filter(|value| !value.is_nil())
     }
 
@@ -112,7 +112,7 @@ impl Column {
                 self.lists += 1;
                 self.transactions += usize::from(is_transaction(value));
                 let last = value.as_seq().and_then(<[Edn]>::last);
-                let last = last.filter(|last| self.items.len() < WORDS && may_be_outcome(last));
+                let last = last.filter(|last| self.items.len() < MAX_WORDS && may_be_outcome(last));
                 self.items.extend(last.and_then(text).map(String::from));
             }
             Edn::Int(_) | Edn::Float(_) if self.has_more_words => {}
@@ -124,7 +124,7 @@ impl Column {
         let Some(word) = text(value) else { return };
         if let Some(count) = self.words.get_mut(&*word) {
             *count += 1;
-        } else if self.words.len() < WORDS || may_be_outcome(value) {
+        } else if self.words.len() < MAX_WORDS || may_be_outcome(value) {
             self.words.insert(word.into_owned(), 1);
         } else {
             self.has_more_words = true;
@@ -147,7 +147,7 @@ pub(in crate::history) struct Survey {
     /// The first column stands for the entries themselves.
     columns: Vec<Column>,
     /// The first entry, for messages.
-    first: Option<(Place, String)>,
+    first: Option<(Location, String)>,
 }
 
 impl Default for Survey {
@@ -160,15 +160,15 @@ impl Default for Survey {
 }
 
 impl Survey {
-    pub(in crate::history) fn of(source: &Source<'_>) -> Result<Survey, HistoryError> {
+    pub(in crate::history) fn new(source: &Source<'_>) -> Result<Survey, HistoryError> {
         let mut survey = Survey::default();
-        source.each(&mut |place, entry| survey.add(place, &entry))?;
+        source.each(&mut |location, entry| survey.add(location, &entry))?;
         Ok(survey)
     }
 
     pub(in crate::history) fn add(
         &mut self,
-        place: Place,
+        location: Location,
         entry: &Edn,
     ) -> Result<(), HistoryError> {
         let entry = match entry {
@@ -176,20 +176,20 @@ impl Survey {
             entry => entry,
         };
         if entry.as_map().is_none() {
-            return Err(place.error(format!(
+            return Err(location.error(format!(
                 "expected an operation map, found {}{FORM}",
                 Excerpt(entry)
             )));
         }
         self.first
-            .get_or_insert_with(|| (place, Excerpt(entry).to_string()));
+            .get_or_insert_with(|| (location, Excerpt(entry).to_string()));
         self.add_to(0, entry);
         Ok(())
     }
 
     fn add_to(&mut self, column: usize, value: &Edn) {
         self.columns[column].add(value);
-        if self.columns[column].path.len() == DEPTH {
+        if self.columns[column].path.len() == MAX_DEPTH {
             return;
         }
         for (key, value) in value.as_map().unwrap_or_default() {
@@ -205,7 +205,7 @@ impl Survey {
         if let Some(child) = outer.children.get(key) {
             return Some(*child);
         }
-        if column > 0 && (outer.children.len() >= KEYS || next >= 10 * KEYS) {
+        if column > 0 && (outer.children.len() >= MAX_KEYS || next >= 10 * MAX_KEYS) {
             return None;
         }
         outer.children.insert(key.to_owned(), next);
@@ -255,10 +255,10 @@ impl Survey {
 
     /// Returns an error about all entries, with the first one as an example.
     pub(super) fn error(&self, message: &str) -> HistoryError {
-        let (place, entry) = self
+        let (location, entry) = self
             .first
             .clone()
-            .unwrap_or((Place::Line(1), String::new()));
-        place.error(format!("{entry} {message}"))
+            .unwrap_or((Location::Line(1), String::new()));
+        location.error(format!("{entry} {message}"))
     }
 }

@@ -29,7 +29,9 @@ impl TimeRange {
             self.count += 1;
             return;
         }
-        let Some(time) = Time::of(value) else { return };
+        let Some(time) = Time::from_edn(value) else {
+            return;
+        };
         self.count += 1;
         self.has_fractions |= time.has_fraction();
         let number = match time {

@@ -7,7 +7,7 @@ use rustc_hash::FxHashMap;
 
 use super::accesses::{reads, written};
 use super::conditions::is_conditional;
-use super::doubt::{Doubt, Effect, Reading};
+use super::guess::{Effect, Guess, Reading};
 use super::mapping::{Form, Mapping};
 use super::names::{Field, words};
 use super::outcomes::Outcomes;
@@ -46,7 +46,7 @@ impl<'a> Unread<'a> {
     pub(super) fn watch(&mut self, entry: &Edn, origin: usize) {
         let value = self
             .column
-            .of(entry)
+            .value_in(entry)
             .filter(|value| value.name() != Some(""));
         self.values
             .extend(value.map(|value| (origin, value.clone())));
@@ -57,7 +57,7 @@ impl<'a> Unread<'a> {
         self.values.get(&op.index)
     }
 
-    fn of(&self, operation: &Whole) -> Option<&Edn> {
+    fn value_for(&self, operation: &Whole) -> Option<&Edn> {
         let end = || self.at(operation.completion.as_ref()?);
         self.at(&operation.invocation).or_else(end)
     }
@@ -70,7 +70,7 @@ impl<'a> Unread<'a> {
     pub(super) fn functions<'o>(&self, operations: &'o [Whole]) -> BTreeSet<&'o str> {
         let having = operations
             .iter()
-            .filter(|operation| self.of(operation).is_some());
+            .filter(|operation| self.value_for(operation).is_some());
         having
             .map(|operation| operation.invocation.f.as_str())
             .collect()
@@ -89,14 +89,14 @@ impl<'a> Unread<'a> {
 
     /// Returns the doubt about this key. `is_by_client` says that the log has the entries of one
     /// client after those of another.
-    pub(super) fn doubt(
+    pub(super) fn guess(
         &self,
         mapping: &Mapping<'_>,
         operations: &[Whole],
         outcomes: &Outcomes<'_>,
         origins: &Origins,
         is_by_client: bool,
-    ) -> Option<Doubt> {
+    ) -> Option<Guess> {
         let name = &self.column.name;
         let ends: Vec<&Op> = operations
             .iter()
@@ -105,8 +105,8 @@ impl<'a> Unread<'a> {
         // If results show the refusals, only a second flag may contradict them.
         let has_refusals = ends.iter().any(|end| outcomes.answer(end) == Some(false));
         if self.is_of_cas(&ends) && (!has_refusals || self.column.booleans() > 0) {
-            let guess = format!("the key `{name}` may say whether a `cas` found its value");
-            return Some(Doubt::new(guess, self.as_answer(&ends, origins)));
+            let description = format!("the key `{name}` may say whether a `cas` found its value");
+            return Some(Guess::new(description, self.as_answer(&ends, origins)));
         }
         let mut readings = self.as_outcome(&ends, outcomes, origins);
         let may_be_outcome = !readings.is_empty();
@@ -117,16 +117,16 @@ impl<'a> Unread<'a> {
         };
         readings.extend(self.as_fields(mapping, operations, is_by_client));
         readings.push(Reading::new(Effect::None, "it does not matter").field("ignore", name));
-        let mut doubt = Doubt::new(format!("the key `{name}` is not read{more}"), readings);
-        doubt.needs_warning = may_be_outcome;
-        Some(doubt).filter(Doubt::is_open)
+        let mut guess = Guess::new(format!("the key `{name}` is not read{more}"), readings);
+        guess.needs_warning = may_be_outcome;
+        Some(guess).filter(Guess::is_open)
     }
 
     /// Returns whether the key has several values. If only some operations have it, compares those of one function.
     fn differs(&self, operations: &[Whole]) -> bool {
         let is_of_all = operations
             .iter()
-            .all(|operation| self.of(operation).is_some());
+            .all(|operation| self.value_for(operation).is_some());
         let is_certain = |operation: &&Whole| {
             operation
                 .completion
@@ -139,7 +139,7 @@ impl<'a> Unread<'a> {
             } else {
                 &operation.invocation.f
             };
-            (group, self.of(operation))
+            (group, self.value_for(operation))
         }))
     }
 
@@ -150,12 +150,13 @@ impl<'a> Unread<'a> {
     /// Returns whether the key belongs to the ends of `cas`. Go writes `false` into all other results.
     fn is_of_cas(&self, ends: &[&Op]) -> bool {
         let having = ends.iter().filter(|end| self.at(end).is_some());
-        let (own, others): (Vec<&Op>, Vec<&Op>) = having.partition(|end| is_conditional(end));
+        let (conditional, others): (Vec<&Op>, Vec<&Op>) =
+            having.partition(|end| is_conditional(end));
         let [is_used, is_shared] =
-            [&own, &others].map(|group| group.iter().any(|end| self.is_filled(end)));
+            [&conditional, &others].map(|group| group.iter().any(|end| self.is_filled(end)));
         let is_in_result = (self.column.outer_keys()).any(|key| Field::Result.rank(key).is_some());
         let is_flag = is_used && self.column.booleans() > 0;
-        !own.is_empty() && !is_shared && (is_flag || is_in_result || others.is_empty())
+        !conditional.is_empty() && !is_shared && (is_flag || is_in_result || others.is_empty())
     }
 
     /// Returns the readings in which this key is a field that an option can name.
@@ -256,7 +257,7 @@ impl<'a> Unread<'a> {
     /// Returns whether the key has many values, and most reads of a value share theirs with no write, as
     /// with identifiers of requests. As the key, it explains nothing, and its trial takes quadratic time.
     fn isolates_reads<'o>(&self, operations: &'o [Whole]) -> bool {
-        let object = |operation: &'o Whole| (self.of(operation), operation.invocation.key());
+        let object = |operation: &'o Whole| (self.value_for(operation), operation.invocation.key());
         let writes = operations
             .iter()
             .filter(|operation| !is_reader(&operation.invocation.f));
@@ -289,7 +290,7 @@ impl<'a> Unread<'a> {
             words
                 .entry(self.word(end))
                 .or_default()
-                .push(origins.place(end.index));
+                .push(origins.location(end.index));
         }
         let refusals = words.iter().filter(|(word, _)| match word.as_str() {
             "false" | "0" => true,
@@ -302,7 +303,7 @@ impl<'a> Unread<'a> {
             }
         });
         let refusals = refusals
-            .map(|(_, places)| Reading::assuming(Effect::Changes, Meaning::Declined, places));
+            .map(|(_, locations)| Reading::assuming(Effect::Changes, Meaning::Declined, locations));
         let all: Vec<_> = words.values().flatten().copied().collect();
         refusals
             .chain([Reading::assuming(Effect::Explains, Meaning::Info, &all)])
@@ -315,7 +316,7 @@ impl<'a> Unread<'a> {
         // A read that returned a value succeeded. Any other word may mean an error or a failure.
         let returned = ends.iter().filter(|end| has_returned(end));
         let mut successes: BTreeSet<String> = returned.map(|end| self.word(end)).collect();
-        // A `cas` that returned `true` clears its word, but alone it casts no doubt on other words.
+        // A `cas` that returned `true` clears its word, but alone it does not make other words suspect.
         if !successes.is_empty() {
             let swapped = ends.iter().filter(|end| outcomes.answer(end) == Some(true));
             successes.extend(swapped.map(|end| self.word(end)));
@@ -335,7 +336,7 @@ impl<'a> Unread<'a> {
         let having: BTreeSet<&String> = having.map(|end| &end.f).collect();
         let ends = || ends.iter().filter(|end| having.contains(&end.f));
         let suspects = ends().filter(|end| !is_success(&self.word(end)));
-        let suspects: Vec<_> = suspects.map(|end| origins.place(end.index)).collect();
+        let suspects: Vec<_> = suspects.map(|end| origins.location(end.index)).collect();
         let has_one_success = successes.len() <= 1
             && (ends().count() > suspects.len() + 1
                 || ends().any(|end| end.kind == OpType::Ok && self.at(end).is_none()));
@@ -347,7 +348,7 @@ impl<'a> Unread<'a> {
         let failures = (is_telling && differs && column.words.len() <= 8).then(|| {
             let mut reading = Reading::assuming(Effect::Changes, Meaning::Fail, &suspects);
             let known = ends()
-                .filter_map(|end| Some((origins.place(end.index), meaning(&self.word(end))?)));
+                .filter_map(|end| Some((origins.location(end.index), meaning(&self.word(end))?)));
             reading
                 .assumed
                 .endings

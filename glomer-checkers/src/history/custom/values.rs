@@ -6,7 +6,7 @@ use glomer_checkers_core::internal::Excerpt;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::accesses::{reads, written};
-use super::doubt::{Doubt, Effect, Reading};
+use super::guess::{Effect, Guess, Reading};
 use super::mapping::Mapping;
 use super::names::Field;
 use super::unread::Unread;
@@ -28,7 +28,9 @@ pub(super) fn require_values(
     let refuse = |op: &Op, what: &str, field: Field| {
         let (field, keys) = (field.name(), mapping.survey.keys());
         let advice = format!("Name each key with one, `--field {field}=KEY`: the keys are {keys}");
-        Err(origins.place(op.index).error(format!("{what}. {advice}")))
+        Err(origins
+            .location(op.index)
+            .error(format!("{what}. {advice}")))
     };
     let has_unread = |f: &str| {
         unread
@@ -109,7 +111,7 @@ pub(super) fn find_nil(
     operations: &mut [Whole],
     mapping: &Mapping<'_>,
     origins: &Origins,
-) -> (Vec<Edn>, Vec<Doubt>) {
+) -> (Vec<Edn>, Vec<Guess>) {
     let named = mapping.named;
     // Appends and sums return values that nobody wrote.
     let computes = |operation: &Whole| {
@@ -137,7 +139,7 @@ pub(super) fn find_nil(
     let has_word = named.words.iter().any(|(word, _)| named.is_nil(word));
     let unclear = reads(operations).filter(|end| may_guess && unwritten.remove(&end.value));
     let unclear = unclear.filter(|end| !usual.contains(&end.value));
-    let doubts = unclear.filter_map(|end| {
+    let guesses = unclear.filter_map(|end| {
         let word = text(&end.value).filter(|word| !named.is_nil(word) && !named.is_nil("null"))?;
         let mut readings =
             vec![Reading::new(Effect::Relaxes, "it stands for no value").word("nil", &word)];
@@ -146,17 +148,17 @@ pub(super) fn find_nil(
         }
         readings
             .push(Reading::new(Effect::None, "only null stands for no value").word("nil", "null"));
-        let (value, place) = (Excerpt(&end.value), origins.place(end.index));
-        Some(Doubt::new(
-            format!("{value} in {place} counts as a value, although no operation wrote it"),
+        let (value, location) = (Excerpt(&end.value), origins.location(end.index));
+        Some(Guess::new(
+            format!("{value} in {location} counts as a value, although no operation wrote it"),
             readings,
         ))
     });
-    let doubts: Vec<Doubt> = doubts.take(4).collect();
+    let guesses: Vec<Guess> = guesses.take(4).collect();
 
     let mut words: Vec<Edn> = Vec::new();
     if usual.is_empty() && !has_word {
-        return (words, doubts);
+        return (words, guesses);
     }
     let mut clear = |value: &mut Edn| {
         if !value.is_nil()
@@ -183,11 +185,11 @@ pub(super) fn find_nil(
             _ => {}
         }
     }
-    (words, doubts)
+    (words, guesses)
 }
 
 /// Returns a doubt if the values of increments may be their results.
-pub(super) fn increments(operations: &[Whole], mapping: &Mapping<'_>) -> Option<Doubt> {
+pub(super) fn increments(operations: &[Whole], mapping: &Mapping<'_>) -> Option<Guess> {
     let starts = || operations.iter().map(|operation| &operation.invocation);
     let name = &mapping.column(Field::Value)?.name;
     let is_open = mapping.named.field(Field::Value).is_none()
@@ -195,7 +197,7 @@ pub(super) fn increments(operations: &[Whole], mapping: &Mapping<'_>) -> Option<
         && !starts().any(|start| needs_argument(&start.f));
     let first =
         starts().find(|start| is_open && is_increment(&start.f) && !start.value.is_nil())?;
-    Some(Doubt::new(
+    Some(Guess::new(
         format!("`{name}` counts as the amount of each `{}`", first.f),
         vec![
             Reading::new(Effect::None, "that is right").field("value", name),
@@ -208,7 +210,7 @@ pub(super) fn increments(operations: &[Whole], mapping: &Mapping<'_>) -> Option<
 
 /// Decides whether the pairs that a log without keys writes are values, or `[key value]` as in
 /// Jepsen's histories. Returns a doubt if the log does not show it.
-pub(super) fn settle_pairs(operations: &mut [Whole], mapping: &Mapping<'_>) -> Option<Doubt> {
+pub(super) fn settle_pairs(operations: &mut [Whole], mapping: &Mapping<'_>) -> Option<Guess> {
     let is_pair = |value: &Edn| matches!(value.as_seq(), Some([_, _])) && !is_transaction(value);
     let writes = || {
         let starts = operations.iter().map(|operation| &operation.invocation);
@@ -237,7 +239,7 @@ pub(super) fn settle_pairs(operations: &mut [Whole], mapping: &Mapping<'_>) -> O
         };
     let name = &mapping.column(Field::Value)?.name;
     (!operations.iter().any(shows_key)).then(|| {
-        Doubt::new(
+        Guess::new(
             format!("each pair in `{name}` counts as a key and its value"),
             vec![
                 Reading::new(Effect::None, "that is right").field("key", name),

@@ -9,13 +9,13 @@ use glomer_checkers_core::verdict::Validity;
 
 use super::names::{Assumed, Named};
 use super::words::Meaning;
-use crate::history::origins::Place;
+use crate::history::origins::Location;
 
 /// The number of guesses that a message names.
-const SHOWN: usize = 20;
+const MAX_SHOWN: usize = 20;
 /// The number of readings that are tried one by one, and the number that are tried in pairs.
-const SINGLES: usize = 64;
-const PAIRED: usize = 6;
+const MAX_SINGLES: usize = 64;
+const MAX_PAIRED: usize = 6;
 
 /// What another reading can do to a verdict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -77,9 +77,12 @@ impl Reading {
     }
 
     /// Creates the reading in which the operations that end at these places have one outcome.
-    pub(super) fn assuming(effect: Effect, meaning: Meaning, places: &[Place]) -> Reading {
+    pub(super) fn assuming(effect: Effect, meaning: Meaning, locations: &[Location]) -> Reading {
         let mut reading = Reading::new(effect, "");
-        reading.assumed.endings = places.iter().map(|place| (*place, meaning)).collect();
+        reading.assumed.endings = locations
+            .iter()
+            .map(|location| (*location, meaning))
+            .collect();
         reading
     }
 }
@@ -108,24 +111,24 @@ pub(super) fn option(name: &str, value: &str) -> String {
 
 /// A guess of the reader.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(in crate::history) struct Doubt {
+pub(in crate::history) struct Guess {
     /// The guess, in a sentence.
-    guess: String,
+    description: String,
     readings: Vec<Reading>,
     /// Whether the guess needs a warning even if the verdict does not depend on it.
     pub(super) needs_warning: bool,
 }
 
-impl Doubt {
-    pub(super) fn new(guess: String, readings: Vec<Reading>) -> Doubt {
-        Doubt {
-            guess,
+impl Guess {
+    pub(super) fn new(description: String, readings: Vec<Reading>) -> Guess {
+        Guess {
+            description,
             readings,
             needs_warning: false,
         }
     }
 
-    pub(super) fn with_warning(mut self) -> Doubt {
+    pub(super) fn with_warning(mut self) -> Guess {
         self.needs_warning = true;
         self
     }
@@ -137,7 +140,7 @@ impl Doubt {
     }
 }
 
-impl fmt::Display for Doubt {
+impl fmt::Display for Guess {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let offers = self
             .readings
@@ -145,24 +148,24 @@ impl fmt::Display for Doubt {
             .filter(|reading| !reading.case.is_empty());
         let offers: Vec<String> = offers.map(Reading::to_string).collect();
         let add = if offers.is_empty() { "" } else { ". Add " };
-        write!(f, "{}{add}{}", self.guess, offers.join(", or "))
+        write!(f, "{}{add}{}", self.description, offers.join(", or "))
     }
 }
 
 /// Other readings of one or more guesses, to be tried together.
-type Trial<'a> = Vec<(&'a Doubt, &'a Reading)>;
+type Trial<'a> = Vec<(&'a Guess, &'a Reading)>;
 
 /// Returns an error if other readings overturn a verdict. `check` judges the log with other names.
 pub(in crate::history) fn overturned(
-    doubts: &[Doubt],
+    guesses: &[Guess],
     named: &Named,
     is_invalid: bool,
     check: impl Fn(&Named) -> Option<Validity>,
 ) -> Result<(), String> {
     let with = |effects: &[Effect]| -> Trial<'_> {
-        let all = doubts
+        let all = guesses
             .iter()
-            .flat_map(|doubt| doubt.readings.iter().map(move |reading| (doubt, reading)));
+            .flat_map(|guess| guess.readings.iter().map(move |reading| (guess, reading)));
         all.filter(|(_, reading)| effects.contains(&reading.effect))
             .collect()
     };
@@ -178,8 +181,12 @@ pub(in crate::history) fn overturned(
     } else {
         (with(&[Effect::Tightens]), with(&[Effect::Changes]))
     };
-    if monotone.len() + others.len() > SINGLES {
-        return Err(refusal("the log needs too many guesses", &monotone, doubts));
+    if monotone.len() + others.len() > MAX_SINGLES {
+        return Err(refusal(
+            "the log needs too many guesses",
+            &monotone,
+            guesses,
+        ));
     }
     for trial in trials(&monotone, &others, is_invalid) {
         let mut named = named.clone();
@@ -201,7 +208,7 @@ pub(in crate::history) fn overturned(
             validity => (validity == Validity::False) != is_invalid,
         };
         if check(&named).is_some_and(overturns) {
-            return Err(refusal("it depends on a guess", &trial, doubts));
+            return Err(refusal("it depends on a guess", &trial, guesses));
         }
     }
     Ok(())
@@ -223,7 +230,7 @@ fn trials<'a>(monotone: &Trial<'a>, others: &Trial<'a>, is_invalid: bool) -> Vec
         trials.push(monotone.iter().rev().copied().collect());
     }
     // A log with one unusual name often has another, and only both together may explain it.
-    let firsts = &others[..others.len().min(PAIRED)];
+    let firsts = &others[..others.len().min(MAX_PAIRED)];
     for (position, one) in firsts.iter().enumerate().filter(|_| is_invalid) {
         let partners = firsts[..position].iter().filter(|other| other.0 != one.0);
         trials.extend(partners.map(|other| [&[*other, *one], &monotone[..]].concat()));
@@ -232,18 +239,22 @@ fn trials<'a>(monotone: &Trial<'a>, others: &Trial<'a>, is_invalid: bool) -> Vec
 }
 
 /// Names all guesses, first those of a trial, so that one answer can settle them all.
-fn refusal(because: &str, trial: &Trial<'_>, doubts: &[Doubt]) -> String {
-    let mut tried: Vec<&Doubt> = trial.iter().map(|(doubt, _)| *doubt).take(SHOWN).collect();
+fn refusal(because: &str, trial: &Trial<'_>, guesses: &[Guess]) -> String {
+    let mut tried: Vec<&Guess> = trial
+        .iter()
+        .map(|(guess, _)| *guess)
+        .take(MAX_SHOWN)
+        .collect();
     tried.dedup();
-    let others = doubts.iter().filter(|doubt| !tried.contains(doubt));
+    let others = guesses.iter().filter(|guess| !tried.contains(guess));
     let mut text = format!("no verdict, because {because}:");
-    for (doubt, number) in tried.iter().copied().chain(others).zip(0..SHOWN) {
+    for (guess, number) in tried.iter().copied().chain(others).zip(0..MAX_SHOWN) {
         if number > 0 && number == tried.len() {
             text += "\nThese guesses may matter, too:";
         }
-        text += &format!("\n  {doubt}.");
+        text += &format!("\n  {guess}.");
     }
-    if let Some(more @ 1..) = doubts.len().checked_sub(SHOWN) {
+    if let Some(more @ 1..) = guesses.len().checked_sub(MAX_SHOWN) {
         text += &format!("\n  And {more} more.");
     }
     text
