@@ -19,7 +19,8 @@ pub fn read_lines(input: impl BufRead, mut each: impl FnMut(&mut Op)) -> io::Res
         if line.trim().is_empty() {
             continue;
         }
-        let damaged = |error| io::Error::other(format!("line {number} is cut or damaged: {error}"));
+        let damaged =
+            |error| io::Error::other(format!("line {number} is truncated or damaged: {error}"));
         let entry: Edn = Edn::parse(&line).map_err(damaged)?;
         entries
             .push(Location::Line(number), entry)

@@ -98,8 +98,9 @@ impl Recording {
         }
         if let Some(line) = lines.truncated {
             self.is_truncated = true;
-            self.warnings
-                .push(format!("left out line {line}, the last one, which is cut"));
+            self.warnings.push(format!(
+                "left out line {line}, the last one, which is truncated"
+            ));
         }
     }
 
@@ -226,7 +227,7 @@ impl Recording {
         if first == last {
             let ops = history.0.iter_mut().zip(0..);
             ops.for_each(|(op, position)| op.time = position * MILLISECOND);
-            let note = "The file has no times, so the time line has 1 ms for each start and end.";
+            let note = "The file has no times, so the timeline has 1 ms for each start and end.";
             return (history, Some(note.to_owned()));
         }
         let span = last.saturating_sub(first);
@@ -239,7 +240,8 @@ impl Recording {
         if is_short && !has_unit {
             history.0.iter_mut().for_each(|op| op.time *= MILLISECOND);
         }
-        let note = "The file does not show the unit of its times, so the unit of the time line is a guess.";
+        let note =
+            "The file does not show the unit of its times, so the unit of the timeline is a guess.";
         (history, (!has_unit).then(|| note.to_owned()))
     }
 

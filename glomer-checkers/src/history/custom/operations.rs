@@ -317,7 +317,7 @@ impl<'a> Operations<'a> {
                 return Err(message.to_owned());
             }
             (None, ..) => {
-                return Err("has no start. Each operation needs one, also if it is 0".to_owned());
+                return Err("has no start. Each operation needs one, even if it is 0".to_owned());
             }
         };
         match end {

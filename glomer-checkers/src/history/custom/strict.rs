@@ -128,7 +128,7 @@ fn validate(entry: &Edn) -> Result<(&'static str, OpType), String> {
     }
     let field = |name| entry.get(name).unwrap_or(&Edn::Nil);
     if !matches!(field("process"), Edn::Int(_) | Edn::String(_)) {
-        return Err(wrong("process", field("process"), "an integer or a text"));
+        return Err(wrong("process", field("process"), "an integer or a string"));
     }
     let row = FUNCTIONS
         .iter()
