@@ -6,7 +6,7 @@
 //! cargo bench -p glomer-checkers -- lin-kv 100000     # one checker, up to so many operations
 //! ```
 //!
-//! Each history is checked in a process of its own, which reports its processor time and its memory
+//! Each history is checked in a separate process, which reports its processor time and its memory
 //! growth. The last measurement is a search among 2,001 operations that no order explains.
 
 use std::env;
@@ -96,7 +96,7 @@ fn main() {
     }
 }
 
-/// Checks one history in a process of its own, and returns the output of the process.
+/// Checks one history in a separate process, and returns the output of the process.
 fn measured(object: &str, model: Option<&str>, size: usize) -> String {
     let size = size.to_string();
     let output = Command::new(env::current_exe().unwrap())

@@ -1,4 +1,4 @@
-//! Tests a data structure of your own: several threads use a stack at the same time, and the
+//! Tests a custom data structure: several threads use a stack at the same time, and the
 //! checker searches an order that explains all results.
 //!
 //! ```sh

@@ -29,7 +29,7 @@ pub(super) struct Collector {
     names: FxHashMap<String, u64>,
 }
 
-/// A history, the places of its entries in the file, and warnings.
+/// A history, the locations of its entries in the file, and warnings.
 pub(super) type Collected = (Vec<Op>, Origins, Vec<String>);
 
 impl Collector {
@@ -84,7 +84,6 @@ impl Collector {
         Ok(())
     }
 
-    /// Returns the last entry.
     pub(super) fn last_mut(&mut self) -> Option<&mut Op> {
         self.ops.last_mut()
     }
@@ -186,7 +185,7 @@ fn check_processes(ops: &[Op]) -> Result<(), HistoryError> {
     Ok(())
 }
 
-/// Assigns processes to entries that have none. Each operation in flight gets a process of its own.
+/// Assigns processes to entries that have none. Each operation in flight gets a separate process.
 fn find_processes(ops: &mut [Op]) -> Result<(), HistoryError> {
     let mut in_flight: FxHashSet<u64> = FxHashSet::default();
     let mut open: Vec<(u64, usize)> = Vec::new();

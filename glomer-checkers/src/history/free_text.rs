@@ -1,5 +1,5 @@
-//! Finds the operations, processes and times in a text without a phrase: a warning, an error, or a line of a
-//! user's checker. `Reason::because` and `Recording::cite` take such texts.
+//! Finds the operations, processes and times in a string without a phrase: a warning, an error, or a line of a
+//! user's checker. `Reason::because` and `Recording::cite` take such strings.
 
 use std::ops::Range;
 use std::time::Duration;
@@ -91,7 +91,7 @@ fn references(line: &str) -> Vec<(Range<usize>, Reference)> {
     found
 }
 
-/// Returns the reference at the start of a text, and its length.
+/// Returns the reference at the start of a string, and its length.
 fn reference(text: &str) -> Option<(usize, Reference)> {
     let digits = |text: &str| text.bytes().take_while(u8::is_ascii_digit).count();
     let (word, rest) = text.split_once(' ')?;

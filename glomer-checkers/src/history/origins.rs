@@ -8,7 +8,7 @@ use glomer_checkers_core::internal::{Form, Part, Phrase};
 use super::entry::{Op, Process};
 use super::free_text;
 
-/// The place of an entry in its file, from 1.
+/// The location of an entry in its file, from 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Location {
     Line(u32),
@@ -31,7 +31,7 @@ impl fmt::Display for Location {
     }
 }
 
-/// The places and times of starts and ends, numbered in the order of the file.
+/// The locations and times of starts and ends, numbered in the order of the file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Origins {
     locations: Vec<Location>,
@@ -128,7 +128,7 @@ impl<'a> Terms<'a> {
         }
     }
 
-    /// Writes a text of a checker anew: from its phrase, if it has one.
+    /// Rewrites a checker's message, from its phrase, if it has one.
     pub(super) fn rewrite(&self, text: &str, phrase: Option<&Phrase>) -> String {
         if self.origins.locations.is_empty() {
             return text.to_owned();
@@ -174,7 +174,7 @@ impl<'a> Terms<'a> {
         written
     }
 
-    /// Names an operation by its places, and by its client unless the words `before` it do.
+    /// Names an operation by its locations, and by its client unless the words `before` it do.
     fn operation(&self, index: usize, form: Form, before: &str) -> Option<String> {
         let [start, end] = self.entries(index)?;
         let (mut locations, number) = (

@@ -44,7 +44,7 @@ const LOG_HEAD: usize = 10_000;
 /// ```
 ///
 /// The [`Recording`] says what the reader understood in `mapping`, and tries the other readings in `confirm`. Its `cite` and
-/// `cite_reason` rewrite a text in the terms of the file. `History::open` and `str::parse` return only the most likely reading.
+/// `cite_reason` rewrite a string in the terms of the file. `History::open` and `str::parse` return only the most likely reading.
 ///
 /// # Forms that the reader guesses
 ///
@@ -64,7 +64,7 @@ const LOG_HEAD: usize = 10_000;
 /// - If no `read` or `dequeue` has a key, all keys share one counter, set or queue.
 /// - A fencing token is the result of an `acquire`. If it has a key of its own, name it: `--field result=token`.
 /// - A read of `1.0` or `"1"` from a register counts as the written `1`, with a warning.
-/// - If a read returned a value that no whole line wrote, a log with a cut last line gets no verdict.
+/// - If a read returned a value that no whole line wrote, a log with a truncated last line gets no verdict.
 ///
 /// # Times
 ///

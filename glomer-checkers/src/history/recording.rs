@@ -1,4 +1,11 @@
-//! A history from a file, with what the reader understood and what it had to guess.
+//! A history read from a file, with what is needed to relate a verdict back to that file.
+//!
+//! Checkers see only the [`History`]. A [`Recording`] adds two things:
+//!
+//! - Where each entry came from, so that [`Recording::cite_reason`] can replace "operation 4" with the
+//!   file's line numbers, client names and timestamps.
+//! - What the reader had to guess about a custom log, such as whether the status `shed` means failure.
+//!   [`Recording::confirm`] checks the alternatives, and rejects a verdict that depends on a guess.
 
 use std::cell::OnceCell;
 
@@ -24,6 +31,7 @@ pub struct Recording {
     /// What the reader assumed, in sentences.
     pub warnings: Vec<String>,
     format: Format,
+    /// Each entry's location and timestamp in the file.
     origins: Origins,
     is_truncated: bool,
 }
@@ -33,8 +41,9 @@ enum Format {
     /// The file has no entries.
     #[default]
     Empty,
-    /// The notation of the tool with this name.
+    /// The native format of the named tool: Jepsen or etcd.
     Tool(&'static str),
+    /// A custom log in the strict form, which needs no guesses.
     Strict(Log),
     /// Any other custom log. The reader inferred what its keys and words mean.
     Guessed {
@@ -111,7 +120,7 @@ impl Recording {
         }
     }
 
-    /// Returns whether the file has a notation of its own, and not that of Jepsen or etcd.
+    /// Returns whether the file is a custom log, rather than a Jepsen or etcd history.
     pub fn is_own_log(&self) -> bool {
         self.custom_log().is_some()
     }
@@ -122,7 +131,7 @@ impl Recording {
         self.custom_log()?.caveats.first().map(String::as_str)
     }
 
-    /// Returns whether the reader left out a last line that was cut.
+    /// Returns whether the reader skipped a truncated last line.
     pub fn is_cut(&self) -> bool {
         self.is_truncated
     }
@@ -162,8 +171,7 @@ impl Recording {
         lines
     }
 
-    /// Rewrites a reason of a checker in the terms of the file: its lines, the names of its clients, and
-    /// its own times.
+    /// Rewrites a checker's reason to cite the file's line numbers, client names and timestamps.
     pub fn cite_reason(&self, reason: &Reason) -> Reason {
         let terms = self.terms(false);
         (reason.clone()).rewritten(|text, phrase| terms.rewrite(text, phrase))
@@ -176,13 +184,13 @@ impl Recording {
         (reason.clone()).rewritten(|text, phrase| terms.rewrite(text, phrase))
     }
 
-    /// Rewrites a text of a checker, such as a warning, like [`cite_reason`](Self::cite_reason). Finds
+    /// Rewrites a checker's message, such as a warning, like [`cite_reason`](Self::cite_reason). Finds
     /// `operation 4`, `process 1` and `0.118 s` by their words.
     pub fn cite(&self, text: &str) -> String {
         self.terms(false).rewrite(text, None)
     }
 
-    /// Rewrites a text like [`cite`](Self::cite), but keeps the numbers of its operations.
+    /// Rewrites a message like [`cite`](Self::cite), but keeps the numbers of its operations.
     pub fn annotate(&self, text: &str) -> String {
         self.terms(true).rewrite(text, None)
     }
@@ -199,13 +207,13 @@ impl Recording {
         Terms::new(&self.origins, &self.history, style)
     }
 
-    /// Returns whether the reader took this value for the log's word for no value.
+    /// Returns whether the reader treated this value as null, as it does `"not found"`.
     pub fn means_no_value(&self, value: &Edn) -> bool {
         self.custom_log()
             .is_some_and(|log| log.nil_words.contains(value))
     }
 
-    /// Returns the history with times that a picture can show. If the file has no times, or does not
+    /// Returns the history with times that suit a timeline. If the file has no times, or does not
     /// show their unit, also returns a sentence that says what the times stand for.
     pub fn into_timed_history(self) -> (History, Option<String>) {
         const MILLISECOND: i64 = 1_000_000;
@@ -246,8 +254,9 @@ impl Recording {
     }
 
     /// Confirms that a verdict does not depend on a guess of the reader, such as the meaning of an
-    /// unknown outcome. `check` judges the history that each other reading of the file gives. That of
-    /// locks may have fencing tokens, so [`guess`](crate::objects::guess) its object again.
+    /// unknown outcome. `check` is called with the history from each alternative reading of the file.
+    /// A lock history may gain fencing tokens that way, so `check` should
+    /// [`guess`](crate::objects::guess) the object again.
     ///
     /// ```
     /// use glomer_checkers::history::{History, Reader};
@@ -266,7 +275,7 @@ impl Recording {
     ///
     /// # Errors
     /// Returns an error if another reading has another verdict. The message names the guess and the
-    /// options that settle it, and shows the way to the strict form.
+    /// options that settle it, and shows how to convert the log to the strict form.
     pub fn confirm(
         &self,
         validity: Validity,
@@ -290,7 +299,8 @@ impl Recording {
         .map_err(|refusal| refusal + &log.advice)
     }
 
-    /// Returns the lines with which a refusal ends: the unknown operations, and the way to the strict form.
+    /// Returns the advice for a log that gets no verdict: which operations are unknown, and how to
+    /// convert the log to the strict form.
     #[doc(hidden)]
     pub fn questions(&self) -> &str {
         self.custom_log().map_or("", |log| &log.advice)

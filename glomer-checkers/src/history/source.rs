@@ -1,4 +1,4 @@
-//! Splits a text into its entries, as often as a reader asks, without keeping them.
+//! Splits the input into its entries, as often as a reader asks, without keeping them.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -11,7 +11,7 @@ use serde_json::value::RawValue;
 use super::origins::Location;
 use super::table::Table;
 
-/// A text with entries.
+/// The content of a history file.
 pub(super) struct Source<'a> {
     /// The whole text of the file.
     original: &'a str,
@@ -20,7 +20,7 @@ pub(super) struct Source<'a> {
     /// The number of the line at which `text` begins.
     first_line: u32,
     format: Format,
-    /// Whether a cut line and a line of plain text are errors.
+    /// Whether a truncated line and a line of plain text are errors.
     is_whole: bool,
 }
 
@@ -42,7 +42,7 @@ pub(super) struct LeftOut {
 type Visit<'v> = dyn FnMut(Location, Edn) -> Result<(), HistoryError> + 'v;
 
 impl<'a> Source<'a> {
-    /// Finds the format of a text.
+    /// Finds the format of the input.
     pub(super) fn new(original: &'a str) -> Source<'a> {
         let (text, first_line) = without_frame(original);
         let start = text.trim_start();
@@ -103,7 +103,7 @@ impl<'a> Source<'a> {
         matches!(self.format, Format::Edn)
     }
 
-    /// Calls `visit` with each entry and its place.
+    /// Calls `visit` with each entry and its location.
     pub(super) fn each(&self, visit: &mut Visit<'_>) -> Result<LeftOut, HistoryError> {
         let mut cursor = Cursor {
             text: &self.text,
@@ -193,7 +193,7 @@ impl<'a> Source<'a> {
     }
 }
 
-/// Counts lines and entries while a reader moves forward through a text.
+/// Counts lines and entries while a reader moves forward through the input.
 struct Cursor<'a> {
     text: &'a str,
     at: usize,
@@ -211,7 +211,7 @@ impl Cursor<'_> {
         self.line
     }
 
-    /// Returns the place of the next entry.
+    /// Returns the location of the next entry.
     fn entry_at(&mut self, at: usize) -> Location {
         let line = self.line_at(at);
         self.entries += 1;
@@ -233,7 +233,7 @@ impl Cursor<'_> {
     }
 }
 
-/// Returns whether a line among lines of JSON is a remark, such as `killing n2`.
+/// Returns whether a line among lines of JSON is plain text, such as `killing n2`.
 fn is_plain_text(line: &str) -> bool {
     let is_list = line
         .strip_prefix('[')
@@ -244,7 +244,7 @@ fn is_plain_text(line: &str) -> bool {
         && !line.contains("\":")
 }
 
-/// Returns whether a text is one line with the beginning of an object.
+/// Returns whether a string is one line with the beginning of an object.
 fn is_truncated_line(text: &str) -> bool {
     let text = text.trim_end();
     let ends_early = || serde_json::from_str::<&RawValue>(text).is_err_and(|error| error.is_eof());
@@ -280,7 +280,7 @@ fn with_quoted_infinities(text: &str) -> Cow<'_, str> {
     }
 }
 
-/// Returns a text without comments above the entries, and without the fence of a code block, which
+/// Returns a string without comments above the entries, and without the fence of a code block, which
 /// copied text may have. Also returns the number of its first line.
 fn without_frame(text: &str) -> (&str, u32) {
     let is_frame = |line: &str| {
@@ -324,7 +324,7 @@ fn entries_within(value: &Edn) -> Option<&[Edn]> {
     lists.next().filter(|_| lists.next().is_none())
 }
 
-/// Like [`entries_within`], for JSON, whose entries keep their places in the text.
+/// Like [`entries_within`], for JSON, whose entries keep their locations in the text.
 fn raw_entries_within(value: &RawValue) -> Option<Vec<&RawValue>> {
     let fields =
         |value| serde_json::from_str::<BTreeMap<String, &RawValue>>(RawValue::get(value)).ok();

@@ -79,7 +79,7 @@ impl Table {
         (head.to_owned() + &body.replace(&spaced, &format!("{separator}\""))).into()
     }
 
-    /// Calls `visit` for each row. If `may_be_truncated` and the last row is cut, returns its position.
+    /// Calls `visit` for each row. If `may_be_truncated` and the last row is truncated, returns its position.
     pub(super) fn each(
         &self,
         text: &str,

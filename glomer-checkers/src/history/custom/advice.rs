@@ -1,4 +1,5 @@
-//! Writes the end of each refusal: the strict form, and a first filter of jq that leads to it.
+//! Writes the advice for a log that gets no verdict: the strict form, and a draft jq filter that
+//! converts the log to it.
 
 use std::collections::BTreeMap;
 
@@ -40,7 +41,7 @@ pub(super) fn advice(mapping: &Mapping<'_>) -> String {
         );
     }
     let filter = filter(mapping, &functions).replace('\'', r"'\''");
-    // jq skips a line on which a filter fails. `catch` prints a text instead, which the strict form refuses.
+    // jq skips a line on which a filter fails. `catch` prints a string instead, which the strict form refuses.
     text += &format!(
         "{FORM}\nBegin with this filter. Replace each {TODO} by a key such as .name, by a constant, or by null:\n  \
          jq -c 'try ({filter}) catch .' FILE | glomer check --strict -\n"

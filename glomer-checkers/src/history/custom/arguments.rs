@@ -64,7 +64,7 @@ pub(super) fn split_arguments(
     ))
 }
 
-/// Returns the arguments of an operation. A text needs no list around it.
+/// Returns the arguments of an operation. A string needs no list around it.
 fn arguments(start: &Op) -> Option<&[Edn]> {
     match &start.value {
         Edn::String(text) if !text.is_empty() => Some(std::slice::from_ref(&start.value)),

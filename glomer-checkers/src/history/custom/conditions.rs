@@ -151,7 +151,7 @@ impl Conditions {
         Ok(())
     }
 
-    /// Returns a doubt if writes that expect null or a zero may have a condition.
+    /// Returns a guess if writes that expect null or a zero may have a condition.
     pub(super) fn guess_about_empty(&self, mapping: &Mapping<'_>) -> Option<Guess> {
         // A key that is always null is not in use.
         let is_used = mapping.column(Field::Expected)?.count > 0;
@@ -167,7 +167,7 @@ impl Conditions {
         ))
     }
 
-    /// Returns a doubt if a write succeeded although nobody wrote the value that it expects.
+    /// Returns a guess if a write succeeded although nobody wrote the value that it expects.
     pub(super) fn guess_about_unwritten(
         &self,
         operations: &[Whole],
@@ -219,7 +219,7 @@ fn is_version(column: &Column) -> bool {
     words.iter().any(|word| among(word, "version revision rev"))
 }
 
-/// Returns a doubt if unread keys may have the versions that writes expect.
+/// Returns a guess if unread keys may have the versions that writes expect.
 pub(super) fn versions(mapping: &Mapping<'_>) -> Option<Guess> {
     let mut columns = mapping.unread();
     columns.retain(|column| is_version(column));

@@ -22,9 +22,9 @@ const MAX_PAIRED: usize = 6;
 pub(super) enum Effect {
     /// Nothing: the reader chose this reading, or the file speaks against it.
     None,
-    /// It promises less, so it can only make an invalid history valid.
+    /// It assumes less, so it can only make an invalid history valid.
     Relaxes,
-    /// It promises more, so it can only make a valid history invalid.
+    /// It assumes more, so it can only make a valid history invalid.
     Tightens,
     /// It is so unlikely that it only counts if it explains an invalid history.
     Explains,
@@ -76,7 +76,7 @@ impl Reading {
         self
     }
 
-    /// Creates the reading in which the operations that end at these places have one outcome.
+    /// Creates the reading in which the operations that end at these locations have one outcome.
     pub(super) fn assuming(effect: Effect, meaning: Meaning, locations: &[Location]) -> Reading {
         let mut reading = Reading::new(effect, "");
         reading.assumed.endings = locations
@@ -112,7 +112,6 @@ pub(super) fn option(name: &str, value: &str) -> String {
 /// A guess of the reader.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::history) struct Guess {
-    /// The guess, in a sentence.
     description: String,
     readings: Vec<Reading>,
     /// Whether the guess needs a warning even if the verdict does not depend on it.

@@ -46,7 +46,7 @@ pub(super) fn require_keys(
     Ok(())
 }
 
-/// Returns a doubt if the log has keys such as 7, 7.0 and `"7"`, which a store may keep apart or not.
+/// Returns a guess if the log has keys such as 7, 7.0 and `"7"`, which a store may keep apart or not.
 pub(super) fn spellings(operations: &[Whole]) -> Option<Guess> {
     let mut reading = Reading::new(Effect::Changes, "");
     let (mut firsts, mut example) = (FxHashMap::default(), None);
@@ -65,7 +65,7 @@ pub(super) fn spellings(operations: &[Whole]) -> Option<Guess> {
     Some(Guess::new(description, vec![reading]).with_warning())
 }
 
-/// Returns a doubt if only some writes have a key, because Go omits the key 0.
+/// Returns a guess if only some writes have a key, because Go omits the key 0.
 pub(super) fn omitted_zero(operations: &[Whole]) -> Option<Guess> {
     let starts = || operations.iter().map(|operation| &operation.invocation);
     let keyed = starts().find(|start| start.key().is_some())?;
@@ -80,7 +80,7 @@ pub(super) fn omitted_zero(operations: &[Whole]) -> Option<Guess> {
 fn with_numbers(key: &Edn) -> Edn {
     let number = match key {
         Edn::Vector(parts) => return Edn::vector(parts.iter().map(with_numbers)),
-        // A table keeps `7.0` as a text.
+        // A table keeps `7.0` as a string.
         Edn::String(text) => integer(&text.trim_end_matches(".0").into()),
         key => integer(key),
     };

@@ -1,6 +1,10 @@
-//! Reads people's own logs. [`Strict`] reads the strict form. For any other, the guesser finds a mapping
-//! from a survey of the whole file, and applies it to each entry. What the file leaves open becomes a
-//! doubt. The guesser is frozen: it learns no new word, and sends people to the strict form instead.
+//! Reads custom logs: those in neither Jepsen's nor etcd's format.
+//!
+//! [`Strict`] reads the strict form. For any other log, the guesser takes a [`Survey`] of the whole file,
+//! infers a [`Mapping`] from keys to fields, and applies it to each entry. Each ambiguity is recorded as
+//! a [`Guess`](guess::Guess), with its alternatives.
+//!
+//! The guesser is frozen: it learns no new words, and refers users to the strict form instead.
 
 mod accesses;
 mod advice;
@@ -99,7 +103,7 @@ pub(super) fn only_resembles_jepsens(ops: &[Op], is_edn: bool) -> bool {
         fields.iter().any(|field| field.rank(key).is_some())
             || Field::Time.rank(key).is_some() && !has_times()
     };
-    // The tests of Jepsen add keys of their own to the entries, with any name.
+    // Jepsen tests add custom keys to the entries, with any name.
     let is_plain_json =
         || !is_edn && !ops().any(|op| op.is_final) && ops().all(|op| words::is_known(&op.f));
     lacks_values(&|op| words::needs_argument(&op.f))

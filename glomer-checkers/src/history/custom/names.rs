@@ -1,4 +1,4 @@
-//! The fields of people's own logs, their usual names, and the names that the user gives.
+//! The fields of custom logs, their usual names, and the names that the user gives.
 
 use glomer_checkers_core::edn::Edn;
 use rustc_hash::FxHashMap;
@@ -224,7 +224,7 @@ pub(super) struct NamedField {
 /// The assumptions of a trial that no option states.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Assumed {
-    /// The outcomes of the operations that end at these places.
+    /// The outcomes of the operations that end at these locations.
     pub(super) endings: FxHashMap<Location, Meaning>,
     /// Keys, each with the key that it stands for. Null stands for a missing one.
     pub(super) keys: FxHashMap<Edn, Edn>,
@@ -357,7 +357,7 @@ impl Named {
         })
     }
 
-    /// Returns the meaning of a text in the field for errors.
+    /// Returns the meaning of a string in the field for errors.
     pub(super) fn error(&self, word: &str) -> Meaning {
         if let Some(given) = self.given_meaning(word) {
             return given;

@@ -41,7 +41,7 @@ pub(in crate::history) struct Log {
     pub(in crate::history) guesses: Vec<Guess>,
     /// The warnings that say why a valid history may still hide an anomaly.
     pub(in crate::history) caveats: Vec<String>,
-    /// The end of a refusal.
+    /// Appended to the error if the log gets no verdict.
     pub(in crate::history) advice: String,
 }
 
@@ -60,7 +60,7 @@ pub(super) struct Operations<'a> {
     clients: FxHashMap<Edn, u64>,
     /// Whether the first client has a number, which then is its process.
     has_numbers: Option<bool>,
-    /// The starts and ends that are entries of their own, each with its identifier.
+    /// The starts and ends that are separate entries, each with its identifier.
     halves: Vec<(Op, Edn)>,
     whole: Vec<Whole>,
     /// The number of entries that are not operations, and the first of them.

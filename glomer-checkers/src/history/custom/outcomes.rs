@@ -85,7 +85,7 @@ pub(super) struct Outcomes<'a> {
     successes: FxHashSet<String>,
     /// The functions that count as done at least once.
     done: FxHashSet<String>,
-    /// The texts that clients write, if the log has results.
+    /// The strings that clients write, if the log has results.
     written: FxHashSet<Edn>,
     /// The first deletion whose result counts as whether it found a value.
     first_deletion: Option<Location>,
@@ -389,7 +389,7 @@ impl<'a> Outcomes<'a> {
         }
     }
 
-    /// Returns the doubts about each `cas` that does not say whether it was refused.
+    /// Returns the guesses about each `cas` that does not say whether it was refused.
     fn guesses_about_refusals(&self) -> impl Iterator<Item = Guess> {
         // Go omits `false`.
         let has = |answer| self.answers.contains_key(&Some(answer));
@@ -531,7 +531,7 @@ impl<'a> Outcomes<'a> {
             .collect()
     }
 
-    /// Returns the doubt about a word, with each meaning that it can have.
+    /// Returns the guess about a word, with each meaning that it can have.
     fn guess(&self, signal: &Signal<'_>) -> Option<Guess> {
         let any = |test: &dyn Fn(&str) -> bool| signal.functions.iter().any(|f| test(f));
         let when = |holds: bool, effect: Effect| if holds { effect } else { Effect::None };
@@ -583,7 +583,7 @@ impl<'a> Outcomes<'a> {
         )
     }
 
-    /// Returns the doubt about results such as 1 and `true`, which may only mean success.
+    /// Returns the guess about results such as 1 and `true`, which may only mean success.
     fn guess_about_deletions(&self) -> Option<Guess> {
         let first = self
             .first_deletion

@@ -87,7 +87,7 @@ impl<'a> Unread<'a> {
         values.any(|read| is_of_reads || written.contains(&shown(read)))
     }
 
-    /// Returns the doubt about this key. `is_by_client` says that the log has the entries of one
+    /// Returns the guess about this key. `is_by_client` says that the log has the entries of one
     /// client after those of another.
     pub(super) fn guess(
         &self,

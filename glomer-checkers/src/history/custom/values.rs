@@ -105,7 +105,7 @@ fn first_without<'o>(
     firsts
 }
 
-/// Replaces the words for no value in results by null. Returns these words, and doubts about the
+/// Replaces the words for no value in results by null. Returns these words, and guesses about the
 /// first results that may be other such words, or errors.
 pub(super) fn find_nil(
     operations: &mut [Whole],
@@ -188,7 +188,7 @@ pub(super) fn find_nil(
     (words, guesses)
 }
 
-/// Returns a doubt if the values of increments may be their results.
+/// Returns a guess if the values of increments may be their results.
 pub(super) fn increments(operations: &[Whole], mapping: &Mapping<'_>) -> Option<Guess> {
     let starts = || operations.iter().map(|operation| &operation.invocation);
     let name = &mapping.column(Field::Value)?.name;
@@ -209,7 +209,7 @@ pub(super) fn increments(operations: &[Whole], mapping: &Mapping<'_>) -> Option<
 }
 
 /// Decides whether the pairs that a log without keys writes are values, or `[key value]` as in
-/// Jepsen's histories. Returns a doubt if the log does not show it.
+/// Jepsen's histories. Returns a guess if the log does not show it.
 pub(super) fn settle_pairs(operations: &mut [Whole], mapping: &Mapping<'_>) -> Option<Guess> {
     let is_pair = |value: &Edn| matches!(value.as_seq(), Some([_, _])) && !is_transaction(value);
     let writes = || {

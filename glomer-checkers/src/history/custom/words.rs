@@ -1,4 +1,4 @@
-//! The words of people's own logs: those for operations, and those for outcomes.
+//! The words of custom logs: those for operations, and those for outcomes.
 
 use std::borrow::Cow;
 
@@ -57,7 +57,7 @@ pub(super) fn text(value: &Edn) -> Option<Cow<'_, str>> {
     }
 }
 
-/// Returns whether a text may be a word or a sentence, and not a number or an identifier.
+/// Returns whether a string may be a word or a sentence, and not a number or an identifier.
 pub(super) fn is_phrase(text: &str) -> bool {
     text.contains(' ') || !text.contains(|c: char| c.is_ascii_digit())
 }
@@ -142,8 +142,8 @@ pub(super) fn is_error_flag(key: &str) -> bool {
     among(&plain(key), ERRORS)
 }
 
-/// Returns the meaning of an HTTP status, alone or with a known word that agrees. 202 only promises to
-/// try.
+/// Returns the meaning of an HTTP status, alone or with a known word that agrees. 202 (Accepted) does
+/// not guarantee an effect.
 pub(super) fn http_meaning(word: &str) -> Option<Meaning> {
     let (code, phrase) = word.split_once(' ').unwrap_or((word, ""));
     let meaning = match code.parse::<u16>().ok()? {
