@@ -80,6 +80,6 @@ where
     M: Message<Reply: DeserializeOwned>,
 {
     let body =
-        RawBody::of(body).map_err(|error| Error::crash(format!("malformed reply: {error}")))?;
+        RawBody::new(body).map_err(|error| Error::crash(format!("malformed reply: {error}")))?;
     decode_reply::<M>(&body)
 }

@@ -67,7 +67,11 @@ impl Context {
         let mock = Mock {
             context: Context::new(core),
             peers: RefCell::default(),
-            services: RefCell::new(services.map(|(name, it)| (name.to_owned(), it)).collect()),
+            services: RefCell::new(
+                services
+                    .map(|(name, service)| (name.to_owned(), service))
+                    .collect(),
+            ),
             seen: Cell::new(0),
         };
         mock.with_sender("c1")
@@ -234,9 +238,9 @@ impl Mock {
             if is_woken && let Poll::Ready(output) = future.as_mut().poll(&mut cx) {
                 return output;
             }
-            let goes_on = self.step() || woken.0.load(Ordering::Acquire);
+            let progressed = self.step() || woken.0.load(Ordering::Acquire);
             assert!(
-                goes_on || self.pass(Duration::MAX),
+                progressed || self.pass(Duration::MAX),
                 "the future waits for something other than replies and time"
             );
         }
@@ -322,7 +326,7 @@ impl Mock {
                 let answer = || {
                     let line = answer?;
                     let reply = read::read(line.as_bytes()).expect("the mock writes messages");
-                    Ok(read::KeptReply::of(&reply.body))
+                    Ok(read::KeptReply::new(&reply.body))
                 };
                 let core = &self.core;
                 did |= core
@@ -385,7 +389,7 @@ impl Sent {
     /// Returns the message as an `M`, or `None` if it has another type.
     pub fn decode<M: Message + DeserializeOwned>(&self) -> Option<M> {
         let text = self.body.to_string();
-        let body = RawBody::of(&text).ok()?;
+        let body = RawBody::new(&text).ok()?;
         let known = body.kind.as_deref() == Some(M::TYPE);
         known.then(|| decode(&body).ok())?
     }

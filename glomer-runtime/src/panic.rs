@@ -41,7 +41,7 @@ fn tracing<R>(work: impl FnOnce() -> R) -> R {
 /// A panic, as the hook sees it.
 struct Panic {
     message: String,
-    place: String,
+    location: String,
     backtrace: Option<Backtrace>,
 }
 
@@ -50,7 +50,7 @@ impl Panic {
         let backtrace = tracing(Backtrace::capture);
         Self {
             message: message(info.payload_as_str()),
-            place: info.location().map(ToString::to_string).unwrap_or_default(),
+            location: info.location().map(ToString::to_string).unwrap_or_default(),
             backtrace: (backtrace.status() == BacktraceStatus::Captured).then_some(backtrace),
         }
     }
@@ -58,7 +58,7 @@ impl Panic {
 
 impl fmt::Display for Panic {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "panicked at {}: {}", self.place, self.message)?;
+        write!(f, "panicked at {}: {}", self.location, self.message)?;
         match &self.backtrace {
             Some(backtrace) => tracing(|| write!(f, "\n{backtrace}")),
             None => Ok(()),
@@ -82,8 +82,8 @@ pub(crate) fn catch<R>(f: impl FnOnce() -> R) -> Result<R, String> {
 /// Calls `f`. If `f` panics, returns the message and the position of the panic.
 pub(crate) fn catch_parts<R>(f: impl FnOnce() -> R) -> Result<R, (String, String)> {
     catch_panic(f).map_err(|(message, panic)| {
-        let place = panic.map(|panic| panic.place);
-        (message, place.unwrap_or_default())
+        let location = panic.map(|panic| panic.location);
+        (message, location.unwrap_or_default())
     })
 }
 
@@ -117,7 +117,7 @@ pub(crate) fn has_caught() -> bool {
 pub(crate) fn take_caught() -> impl Iterator<Item = Record> {
     SEEN.take().into_iter().map(|panic| {
         let caught = CaughtPanic {
-            place: panic.place,
+            place: panic.location,
             message: panic.message,
         };
         let mut record = match panic.backtrace {
@@ -143,8 +143,8 @@ fn install_hook() {
         let previous = panic::take_hook();
         panic::set_hook(Box::new(move |info| {
             if !CATCHING.get() {
-                let place = info.location().map(ToString::to_string).unwrap_or_default();
-                let text = format!("{place}: {}", message(info.payload_as_str()));
+                let location = info.location().map(ToString::to_string).unwrap_or_default();
+                let text = format!("{location}: {}", message(info.payload_as_str()));
                 // The thread may be at its end.
                 let _ = UNCAUGHT.try_with(|uncaught| uncaught.set(Some(text)));
                 previous(info);
@@ -167,8 +167,8 @@ fn install_hook() {
 fn ends_process(info: &PanicHookInfo<'_>) -> bool {
     // Panics that must not unwind, such as one in a destructor after another panic, come from this
     // file. The standard library has no stable way to ask.
-    let place = info.location().map_or("", |place| place.file());
-    cfg!(panic = "abort") || place.ends_with("core/src/panicking.rs")
+    let location = info.location().map_or("", |location| location.file());
+    cfg!(panic = "abort") || location.ends_with("core/src/panicking.rs")
 }
 
 /// Writes what the log can no longer say. The hook must not panic, so it ignores errors.

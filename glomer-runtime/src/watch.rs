@@ -65,7 +65,7 @@ struct WatchedCall {
 }
 
 thread_local! {
-    static THREAD: Arc<WatchedThread> = WatchedThread::of_this_thread();
+    static THREAD: Arc<WatchedThread> = WatchedThread::for_current_thread();
 }
 
 fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -90,7 +90,7 @@ pub(crate) fn during<R>(watch: Watch, node: &str, line: &[u8], run: impl FnOnce(
 }
 
 impl WatchedThread {
-    fn of_this_thread() -> Arc<WatchedThread> {
+    fn for_current_thread() -> Arc<WatchedThread> {
         static ALL: Mutex<Vec<Weak<WatchedThread>>> = Mutex::new(Vec::new());
         static START: Once = Once::new();
 

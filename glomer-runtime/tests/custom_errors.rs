@@ -40,7 +40,13 @@ fn a_custom_error_stays_definite_across_nodes_and_is_not_retried() {
 #[test]
 fn only_the_reply_of_a_definite_custom_error_says_so() {
     let node = &mut start::<Shop>();
-    let mut reply = |it: bool| ask(node, "c1", json!({"type": "buy", "is_definite": it}));
+    let mut reply = |is_definite: bool| {
+        ask(
+            node,
+            "c1",
+            json!({"type": "buy", "is_definite": is_definite}),
+        )
+    };
     assert_eq!(reply(true)["definite"], true);
     assert_eq!(reply(false).get("definite"), None);
 }

@@ -88,7 +88,7 @@ fn the_messages_of_a_turn_come_after_all_its_writes() {
     let output = node.take_output();
     assert_eq!(actions(&output), expected);
     let kinds = output.messages().map(|message| message.kind);
-    assert!(kinds.eq(expected.into_iter().filter(|it| !it.starts_with('['))));
+    assert!(kinds.eq(expected.into_iter().filter(|kind| !kind.starts_with('['))));
 }
 
 #[test]
@@ -150,7 +150,7 @@ fn without_a_disk_a_write_is_an_error() {
         actions(&node.take_output()),
         ["init_ok", "early", "hint", "add_ok"]
     );
-    assert_eq!(node.disk(|it| it.range("journal")), Some(0..1));
+    assert_eq!(node.disk(|disk| disk.range("journal")), Some(0..1));
 }
 
 #[test]

@@ -65,12 +65,12 @@ fn an_error_inside_keeps_its_code_and_any_other_is_a_crash() {
         ("sendable", ""),
         ("borrowing", ""),
     ] {
-        let [fine, own, other] =
+        let [fine, custom, other] =
             ["0", "1", "x"].map(|count| ask(node, "c1", json!({"type": kind, "count": count})));
         assert_eq!(fine["type"], format!("{kind}_ok"));
-        assert_eq!(own["code"], 1001, "{kind}");
-        assert_eq!(own["definite"], true, "{kind}");
-        assert_eq!(own["text"], format!("{context}sold out"));
+        assert_eq!(custom["code"], 1001, "{kind}");
+        assert_eq!(custom["definite"], true, "{kind}");
+        assert_eq!(custom["text"], format!("{context}sold out"));
         assert_eq!(other["code"], 13, "{kind}");
         assert_eq!(
             other["text"],
@@ -83,7 +83,7 @@ fn an_error_inside_keeps_its_code_and_any_other_is_a_crash() {
 fn periodic_functions_can_return_them() {
     let node = &mut start::<Shop>();
     node.tick(secs(1));
-    let log: String = log(node);
+    let log = log(node);
     for part in [
         "error 13 in `restock`",
         "no supplier",

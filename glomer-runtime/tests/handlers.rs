@@ -932,11 +932,12 @@ fn a_program_may_use_newer_versions_of_the_dependencies_of_a_node() {
         .unwrap();
     let metadata: Value = serde_json::from_slice(&metadata.stdout).unwrap();
     let packages = metadata["packages"].as_array().unwrap().iter();
-    let nodes =
-        packages.filter(|it| it["name"] == "glomer-runtime" || it["name"] == "glomer-macros");
-    let dependencies = nodes.flat_map(|it| it["dependencies"].as_array().unwrap());
+    let nodes = packages.filter(|package| {
+        package["name"] == "glomer-runtime" || package["name"] == "glomer-macros"
+    });
+    let dependencies = nodes.flat_map(|package| package["dependencies"].as_array().unwrap());
     let mut seen = 0;
-    for dependency in dependencies.filter(|it| it["path"].is_null()) {
+    for dependency in dependencies.filter(|dependency| dependency["path"].is_null()) {
         let versions = dependency["req"].as_str().unwrap();
         let is_open = versions.starts_with('^') && !versions.contains(',');
         assert!(is_open, "{} {versions}", dependency["name"]);

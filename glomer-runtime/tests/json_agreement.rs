@@ -434,9 +434,9 @@ fn a_field_keeps_its_exact_text_in_every_spelling() {
     ];
     for value in numbers.into_iter().chain(others) {
         for name in [r#""a":"#, "\"a\":\t ", r#""a" : "#, r#""\u0061":"#] {
-            for (end, place) in [("", 0), ("", 1), (" ", 0), (" ", 1)] {
+            for (end, position) in [("", 0), ("", 1), (" ", 0), (" ", 1)] {
                 let field = [format!("{name}{value}{end}")];
-                let reply = ask(&mut node, "verbatim", &field, place);
+                let reply = ask(&mut node, "verbatim", &field, position);
                 assert_eq!(reply["text"], value, "{field:?}");
             }
         }

@@ -527,12 +527,16 @@ fn what_arrives_at_the_moment_of_a_timeout_is_in_time_with_every_driver() {
     let drives: [Drive; 3] = [
         |node, now, lines| {
             node.begin(now);
-            lines.iter().for_each(|it| node.receive(it));
+            lines.iter().for_each(|line| node.receive(line));
             node.end();
         },
-        |node, now, lines| node.turn(now, |node| lines.iter().for_each(|it| node.handle(now, it))),
         |node, now, lines| {
-            lines.iter().for_each(|it| node.handle(now, it));
+            node.turn(now, |node| {
+                lines.iter().for_each(|line| node.handle(now, line))
+            })
+        },
+        |node, now, lines| {
+            lines.iter().for_each(|line| node.handle(now, line));
             node.tick(now);
         },
     ];
@@ -622,7 +626,7 @@ fn kinds(node: &mut Node<Eager>) -> Vec<(String, String)> {
 
 #[test]
 fn messages_to_others_wait_until_all_nodes_have_started() {
-    let own = |texts: &[(&str, &str)]| -> Vec<(String, String)> {
+    let owned = |texts: &[(&str, &str)]| -> Vec<(String, String)> {
         let texts = texts.iter();
         texts
             .map(|(dest, from)| ((*dest).into(), (*from).into()))
@@ -645,14 +649,14 @@ fn messages_to_others_wait_until_all_nodes_have_started() {
         json!({"type": "error", "code": 20, "text": "", "in_reply_to": read["body"]["msg_id"]});
     let answer = json!({"src": "lin-kv", "dest": "n1", "body": body}).to_string();
     node.handle(ms(250), answer.as_bytes());
-    assert_eq!(kinds(&mut node), own(&[("c1", "init_ok")]));
+    assert_eq!(kinds(&mut node), owned(&[("c1", "init_ok")]));
     // Neither that reply nor another `init` shows that the other nodes have started. The same
     // applies to messages of the node to itself.
     node.handle(ms(250), &init(1));
     let own_hello = json!({"src": "n1", "dest": "n1", "body": {"type": "tick"}});
     node.handle(ms(250), own_hello.to_string().as_bytes());
     node.tick(secs(5));
-    assert_eq!(kinds(&mut node), own(&[("c1", "init_ok")]));
+    assert_eq!(kinds(&mut node), owned(&[("c1", "init_ok")]));
     // A request of a client shows it.
     node.handle(
         secs(5),
@@ -665,7 +669,7 @@ fn messages_to_others_wait_until_all_nodes_have_started() {
         ("n0", "handler"),
         ("c1", "hello_ok"),
     ];
-    assert_eq!(kinds(&mut node), own(&held));
+    assert_eq!(kinds(&mut node), owned(&held));
 }
 
 #[test]
@@ -726,7 +730,11 @@ fn one_driver_runs_nodes_of_several_state_types() {
         node.begin(Duration::ZERO);
         node.receive(init);
         node.end();
-        assert!(node.take_output().messages().any(|it| it.kind == "init_ok"));
+        assert!(
+            node.take_output()
+                .messages()
+                .any(|message| message.kind == "init_ok")
+        );
         node.any_state(&mut |state| are_followers.push(state.is::<Follower>()));
     }
     assert_eq!(are_followers, [true, false]);

@@ -639,17 +639,17 @@ fn first(_: &Twice) {}
 fn second(_: &Twice) {}
 
 #[test]
-fn two_handlers_for_one_type_are_reported_with_both_places() {
+fn two_handlers_for_one_type_are_reported_with_both_locations() {
     let error = Node::<Twice>::new(0)
         .expect_err("the node must not start")
         .to_string();
     assert!(error.contains("handle `same`"), "{error}");
-    let places: Vec<_> = error
+    let locations: Vec<_> = error
         .lines()
         .filter(|line| line.contains("lines.rs:"))
         .collect();
     assert!(
-        places[0].contains("`first` at") && places[1].contains("`second` at"),
+        locations[0].contains("`first` at") && locations[1].contains("`second` at"),
         "{error}"
     );
 }

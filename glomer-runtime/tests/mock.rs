@@ -291,7 +291,7 @@ fn every_request_is_sent_before_its_future_is_awaited() {
     let sent: Vec<String> = cx
         .sent()
         .iter()
-        .map(|it| it.body["type"].to_string())
+        .map(|sent| sent.body["type"].to_string())
         .collect();
     let kinds = ["write", "cas", "cas", "read", "read", "ts"];
     assert_eq!(sent, kinds.map(|kind| format!("\"{kind}\"")));

@@ -45,7 +45,9 @@ impl Register {
 
     async fn read_at(this: &Shared<Self>, cx: &Context, node: &str) -> Result<u64, Error> {
         // The service has a `write` of its own.
-        cx.lin_kv().write(this.read(|it| it.value), "asked").await?;
+        cx.lin_kv()
+            .write(this.read(|register| register.value), "asked")
+            .await?;
         cx.rpc(node, Read {}).await
     }
 
@@ -95,7 +97,7 @@ fn set(state: &Three, cx: &Context, values: [u64; 3]) {
 
 #[handler("fetch", reply = "values")]
 async fn fetch(state: &Shared<Three>, cx: &Context) -> Result<[u64; 2], Error> {
-    let left = state.part(|it| &it.left, |it| &mut it.left);
+    let left = state.part(|state| &state.left, |state| &mut state.left);
     let group: Shared<Group> = state.as_part();
     Ok([
         Register::read_at(&left, cx, "n1").await?,
@@ -110,7 +112,9 @@ fn each_prefix_has_its_own_messages_timers_rpcs_and_disk() {
     cluster.run_for(secs(2));
     for node in ["n0", "n1"] {
         cluster.restart(node);
-        let values = |it: &Three| [&it.left, &it.plain, &it.group.register].map(|it| it.value);
+        let values = |state: &Three| {
+            [&state.left, &state.plain, &state.group.register].map(|register| register.value)
+        };
         assert_eq!(cluster.state(node, values), [1, 2, 3], "{node}");
         for (prefix, value) in [("left.", "1"), ("", "2"), ("outer.inner.", "3")] {
             let disk = cluster.disk(node);
@@ -186,14 +190,14 @@ fn clear(owner: &mut Owner, cx: &Context) {
 }
 
 /// Returns the first place in this file with this code.
-fn place(code: &str) -> String {
+fn location(code: &str) -> String {
     let mut lines = include_str!("part_names.rs").lines();
     let line = 1 + lines.position(|line| line.contains(code)).unwrap();
     format!("{}:{line}", file!())
 }
 
 #[test]
-fn a_write_to_a_name_of_a_part_is_refused_with_both_places() {
+fn a_write_to_a_name_of_a_part_is_refused_with_both_locations() {
     let node = &mut start::<Owner>();
     ask(node, "c1", json!({"type": "write", "value": 7}));
     let clashes = [
@@ -208,11 +212,11 @@ fn a_write_to_a_name_of_a_part_is_refused_with_both_places() {
             ".append(&log",
         ),
     ];
-    for (request, of_part, of_owner) in clashes {
+    for (request, part_code, owner_code) in clashes {
         assert_eq!(ask(node, "c1", request)["code"], Error::CRASH);
         let log = log(node);
-        let part = format!("the part `register` writes it at {}", place(of_part));
-        let owner = format!("Owner` writes it at {}", place(of_owner));
+        let part = format!("the part `register` writes it at {}", location(part_code));
+        let owner = format!("Owner` writes it at {}", location(owner_code));
         assert!(log.contains(&part) && log.contains(&owner), "{log}");
     }
     node.disk(|disk| {
@@ -231,7 +235,7 @@ fn a_write_to_a_name_that_a_part_loaded_gets_a_warning() {
     let node = &mut start::<Owner>();
     ask(node, "c1", json!({"type": "put", "key": "value"}));
     let warning = log(node);
-    let part = format!("the part `register` reads it at {}", place(".load("));
+    let part = format!("the part `register` reads it at {}", location(".load("));
     assert!(warning.contains(&part), "{warning}");
     let reply = ask(node, "c1", json!({"type": "write", "value": 7}));
     assert_eq!(reply["code"], Error::CRASH);

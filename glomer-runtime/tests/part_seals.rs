@@ -44,7 +44,7 @@ fn succeeds(node: &mut Node<Bank>, steps: &[&str]) -> bool {
 }
 
 #[test]
-fn a_write_to_a_name_that_the_part_loaded_or_wrote_is_refused_with_both_places() {
+fn a_write_to_a_name_that_the_part_loaded_or_wrote_is_refused_with_both_locations() {
     let node = &mut start::<Bank>();
     for (step, verb) in [
         ("v.gold", "reads"),

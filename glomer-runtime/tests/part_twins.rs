@@ -52,7 +52,7 @@ fn only_the_back_bell_rings(has_slip: bool) {
     assert_eq!(rings, (0, u32::from(is_done)), "(front, back)");
     let has_remedy = cluster
         .log()
-        .any(|it| it.2.text.contains("`cx.of(self)` without `&`"));
+        .any(|entry| entry.2.text.contains("`cx.of(self)` without `&`"));
     assert_eq!((is_done, has_remedy), (!has_slip, has_slip));
 }
 
@@ -76,8 +76,8 @@ struct Tower {
 
 #[handler("count_both", reply = "counts")]
 async fn count_both(tower: &Shared<Tower>, cx: &Context) -> Result<[u64; 2], Error> {
-    let east = tower.part(|it| &it.east, |it| &mut it.east);
-    let west = tower.part(|it| &it.west, |it| &mut it.west);
+    let east = tower.part(|tower| &tower.east, |tower| &mut tower.east);
+    let west = tower.part(|tower| &tower.west, |tower| &mut tower.west);
     Ok([Bell::count(&east, cx).await?, Bell::count(&west, cx).await?])
 }
 
@@ -86,14 +86,14 @@ fn twins_do_not_share_a_key_of_a_service_silently() {
     let mut cluster = Cluster::<Tower>::new(1).seed(1).tolerate_panics().start();
     assert_eq!(cluster.call("n0", CountBoth {}), Ok([1, 2]));
     assert_eq!(cluster.call("n0", CountBoth {}), Ok([3, 4]));
-    let log: Vec<_> = cluster.log().map(|it| &it.2.text).collect();
+    let log: Vec<_> = cluster.log().map(|entry| &entry.2.text).collect();
     let warning = r#"the part `east` and the part `west` both write the key "count" of lin-kv"#;
     assert!(log.len() == 1 && log[0].contains(warning), "{log:?}");
 }
 
 #[handler("visit_shared")]
 async fn visit_shared(house: &Shared<House>, cx: &Context) {
-    let back = house.part(|it| &it.back, |it| &mut it.back);
+    let back = house.part(|house| &house.back, |house| &mut house.back);
     cx.of(&back).send("n0", Ring {});
 }
 

@@ -294,7 +294,7 @@ fn parts_start_in_order_before_their_owner_and_a_failed_init_resumes() {
         };
         assert_eq!(reply["in_reply_to"], id);
         let records = node.take_log().into_iter();
-        let texts: Vec<String> = records.map(|it| it.text.to_string()).collect();
+        let texts: Vec<String> = records.map(|record| record.text.to_string()).collect();
         (reply["type"].clone(), texts.join(", "))
     };
     assert_eq!(init(secs(0), 1), (json!("error"), "first, steps".into()));
@@ -341,7 +341,10 @@ fn the_owner_reacts_once_to_each_step_that_may_have_changed_a_part() {
     cluster.call("n0", Total {}).unwrap();
     cluster.call("n0", Double {}).unwrap();
     cluster.run_for(ms(500));
-    assert_eq!(cluster.state("n0", |it| it.seen.clone()), [(2, 0), (4, 0)]);
+    assert_eq!(
+        cluster.state("n0", |state| state.seen.clone()),
+        [(2, 0), (4, 0)]
+    );
     // The timer of the part causes a reaction, which wakes the handler.
     assert_eq!(cluster.call("n0", Noticed {}), Ok(()));
 }
@@ -432,14 +435,14 @@ struct Twice {
 }
 
 #[test]
-fn two_handlers_for_one_type_are_refused_with_both_places() {
+fn two_handlers_for_one_type_are_refused_with_both_locations() {
     let error = Node::<Twice>::new(0).unwrap_err().to_string();
     let mut lines = include_str!("parts.rs").lines();
     let line = 1 + lines
-        .position(|it| it.contains("handler(\"add\")"))
+        .position(|line| line.contains("handler(\"add\")"))
         .unwrap();
     for path in ["left", "right.0"] {
-        let place = format!("parts.rs:{line}, in the part `{path}`");
-        assert!(error.contains(&place), "{error}");
+        let location = format!("parts.rs:{line}, in the part `{path}`");
+        assert!(error.contains(&location), "{error}");
     }
 }

@@ -39,8 +39,8 @@ fn a_change_affects_one_message_of_a_link_alone() {
         ("delay:n0:n1:1:0.5", 0, (ms(510), blocked)),
     ] {
         let (mut arrived, unused) = arrivals(change);
-        let place = arrived.iter().position(|(found, ..)| *found == message);
-        let (_, due, fate) = arrived.remove(place.unwrap());
+        let index = arrived.iter().position(|(found, ..)| *found == message);
+        let (_, due, fate) = arrived.remove(index.unwrap());
         assert_eq!((due, fate), changed, "{change}");
         let others = usual.iter().filter(|(other, ..)| *other != message);
         assert!(others.eq(&arrived), "{change}");

@@ -258,7 +258,7 @@ fn a_client_ignores_a_reply_after_its_timeout() {
 }
 
 #[test]
-fn a_partition_cuts_both_directions_or_one() {
+fn a_partition_blocks_both_directions_or_one() {
     let mut cluster = probe(3).latency(Latency::constant(ms(10))).start();
     cluster.partition(["n0"], ["n1"]);
     assert!(!reaches(&mut cluster, "n0", "n1") && !reaches(&mut cluster, "n1", "n0"));

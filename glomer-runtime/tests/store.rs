@@ -157,7 +157,7 @@ impl Machine {
     fn rewrites(&self) -> usize {
         let recording = self.0.borrow();
         let operations = recording.operations.iter();
-        let is_move = |it: &&Operation| matches!(it, Operation::Name(Rename::Move(..)));
+        let is_move = |op: &&Operation| matches!(op, Operation::Name(Rename::Move(..)));
         operations.filter(is_move).count()
     }
 
@@ -288,8 +288,8 @@ fn every_way(synced: &[u8], unsynced: &[u8]) -> Vec<Vec<u8>> {
     );
     for mask in 0..1_u32 << sectors {
         let mut state = whole.clone();
-        for (place, byte) in state.iter_mut().enumerate().skip(synced.len()) {
-            if mask & 1 << (place / SECTOR - first) == 0 {
+        for (offset, byte) in state.iter_mut().enumerate().skip(synced.len()) {
+            if mask & 1 << (offset / SECTOR - first) == 0 {
                 *byte = 0;
             }
         }
@@ -342,13 +342,13 @@ fn crash_everywhere(
         for crashed in *start..=*end {
             for files in machine.crash(crashed, torn) {
                 states += 1;
-                let place = || format!("write {number}, operation {crashed}");
+                let crash_point = || format!("write {number}, operation {crashed}");
                 let machine = Machine::with(files);
                 let (store, found) = Store::open(machine.clone())
-                    .map_err(|error| format!("{}: refused: {error}", place()))?;
+                    .map_err(|error| format!("{}: refused: {error}", crash_point()))?;
                 let acknowledged = crashed == *end;
                 if found != *after && (acknowledged || found != *before) {
-                    return Err(format!("{}: {found:?}", place()));
+                    return Err(format!("{}: {found:?}", crash_point()));
                 }
                 drop(store);
                 // The store keeps the recovered data and accepts more writes.
@@ -360,9 +360,9 @@ fn crash_everywhere(
                 for files in machine.crash(operations, coarsely) {
                     let opened = Store::open(Machine::with(files));
                     let (_, found) =
-                        opened.map_err(|error| format!("{}: again: {error}", place()))?;
+                        opened.map_err(|error| format!("{}: again: {error}", crash_point()))?;
                     if found != writer.contents() {
-                        return Err(format!("{}: again: {found:?}", place()));
+                        return Err(format!("{}: again: {found:?}", crash_point()));
                     }
                 }
             }
@@ -435,22 +435,22 @@ fn open(bytes: Vec<u8>) -> io::Result<Contents> {
 fn every_damaged_byte_is_detected() {
     let (bytes, contents) = small();
     let mut refused = 0;
-    for place in 0..bytes.len() {
+    for offset in 0..bytes.len() {
         for change in 1..=255 {
             let mut bytes = bytes.clone();
-            bytes[place] ^= change;
-            let damaged = bytes[place];
+            bytes[offset] ^= change;
+            let damaged = bytes[offset];
             match open(bytes) {
-                Ok(found) => assert_eq!(found, contents, "byte {place} ^ {change}"),
+                Ok(found) => assert_eq!(found, contents, "byte {offset} ^ {change}"),
                 Err(error) => {
                     refused += 1;
                     let text = error.to_string();
-                    if place == "glomer disk ".len() && (b'2'..=b'9').contains(&damaged) {
+                    if offset == "glomer disk ".len() && (b'2'..=b'9').contains(&damaged) {
                         assert!(text.contains("written by a newer version"), "{text}");
                         continue;
                     }
-                    let place = text.strip_prefix("the machine's disk: damaged at byte ");
-                    assert!(place.is_some(), "{text}");
+                    let offset = text.strip_prefix("the machine's disk: damaged at byte ");
+                    assert!(offset.is_some(), "{text}");
                     assert!(text.contains("If you empty it"), "{text}");
                 }
             }

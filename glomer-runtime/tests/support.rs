@@ -31,7 +31,9 @@ pub(crate) fn ask<S>(node: &mut Node<S>, src: &str, mut body: Value) -> Value {
 /// Takes the bodies that the node sends.
 pub(crate) fn bodies<S>(node: &mut Node<S>) -> Vec<Value> {
     let output = node.take_output();
-    let lines = output.messages().map(|it| serde_json::from_slice(it.line));
+    let lines = output
+        .messages()
+        .map(|message| serde_json::from_slice(message.line));
     lines
         .map(|line: Result<Value, _>| line.unwrap()["body"].take())
         .collect()

@@ -62,7 +62,7 @@ fn the_sender_refuses_a_tag_without_which_the_handler_cannot_read_the_body() {
     let node = &mut start::<State>();
     for how in ["send", "rpc", "after", "flattened"] {
         assert!(feed(node, "c1", json!({"type": "go", "how": how})).is_empty());
-        let log: String = log(node);
+        let log = log(node);
         assert!(log.contains(concat!("panicked at ", file!())), "{log}");
         assert!(log.contains(r#"its `type` "gossip" would become"#), "{log}");
         assert!(log.contains(r#"#[serde(tag = "kind")]"#), "{log}");

@@ -235,7 +235,9 @@ fn a_sleeping_driver_is_woken_once() {
         results.push(RESULT.take().expect("the handler waits"));
     }
     assert_eq!(node.deadline(), None);
-    let threads = results.into_iter().map(|it| thread::spawn(|| it.send(7)));
+    let threads = results
+        .into_iter()
+        .map(|sender| thread::spawn(|| sender.send(7)));
     threads.for_each(|thread| thread.join().unwrap().unwrap());
     assert_eq!(bell.rings(), 1);
     node.tick(NOW);

@@ -175,17 +175,17 @@ where
             .holdings
             .gaps()
             .filter(|(_, gap)| gap.ask_at <= now)
-            .map(|(place, _)| place)
+            .map(|(index, _)| index)
             .collect();
-        for place in due {
-            let Some(gap) = self.holdings.gap_mut(place) else {
+        for index in due {
+            let Some(gap) = self.holdings.gap_mut(index) else {
                 continue;
             };
             if gap.asked >= GAP_QUESTIONS {
                 // No reachable node has the missing part. Other nodes may also lack the values
                 // after it, so put them into a stream again. Skip those that are in another stream,
                 // since the hub ignores them.
-                for value in self.holdings.give_up(place) {
+                for value in self.holdings.give_up(index) {
                     self.intake.push(value, now);
                 }
                 continue;
@@ -195,10 +195,10 @@ where
             gap.asked += 1;
             let timeout = self.timeout(source);
             let wait = (timeout * (1 << asked)).min(PROBE).max(timeout);
-            if let Some(gap) = self.holdings.gap_mut(place) {
+            if let Some(gap) = self.holdings.gap_mut(index) {
                 gap.ask_at = now + wait;
             }
-            let stream = &self.holdings.streams()[place];
+            let stream = &self.holdings.streams()[index];
             let want = fact(stream.id, stream.len());
             self.draft(source).want.push(want);
         }
@@ -290,7 +290,7 @@ where
         let asked = self.peer(rank, now).asked.take();
         let unanswered = asked.map_or(0, |asked| asked.unanswered + 1);
         if unanswered == MAX_UNANSWERED {
-            self.peer(rank, now).round_trip.is_late();
+            self.peer(rank, now).round_trip.back_off();
         }
         if unanswered >= MAX_UNANSWERED && self.out_of_reach.insert(rank) {
             self.peer(rank, now).joined = false;

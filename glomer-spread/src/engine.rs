@@ -238,7 +238,7 @@ where
         let peer = self.peer(from, now);
         peer.heard_at = now;
         peer.asked = None;
-        peer.round_trip.came();
+        peer.round_trip.reset_backoff();
         let was_away = self.out_of_reach.remove(&from);
         self.roles_changed |= was_away;
         if was_away && from < self.order.me() {
@@ -256,22 +256,22 @@ where
         let Some(end) = part.at.checked_add(part.values.len() as u64) else {
             return;
         };
-        let place = self.holdings.place(StreamId { owner, run });
-        self.peer(from, now).note(place, end);
-        let (old, new) = self.holdings.extend(place, part.at, part.values, now);
-        if let Some(end) = self.holdings.end_after_gap(place) {
+        let index = self.holdings.index_or_insert(StreamId { owner, run });
+        self.peer(from, now).note(index, end);
+        let (old, new) = self.holdings.extend(index, part.at, part.values, now);
+        if let Some(end) = self.holdings.end_after_gap(index) {
             let ask_at = now + self.grace(from);
-            self.holdings.note_source(place, end, from, ask_at);
+            self.holdings.note_source(index, end, from, ask_at);
         }
         if new > old {
-            self.storage.grew(place, old, now);
+            self.storage.grew(index, old, now);
             self.news_at = now;
-            for value in self.holdings.streams()[place].from(old) {
-                self.intake.is_in_stream(value, now);
+            for value in self.holdings.streams()[index].from(old) {
+                self.intake.acknowledge(value, now);
             }
-            self.changed(place, now);
+            self.changed(index, now);
             if !part.to_all {
-                self.forward(place, old, Some(from));
+                self.forward(index, old, Some(from));
             }
         } else if end <= old && !part.to_all && self.parent != Some(from) {
             // The sender feeds this node in vain.
@@ -283,9 +283,9 @@ where
         let ask_at = if all { now } else { now + self.grace(from) };
         for (owner, run, len) in facts.iter().copied() {
             if owner < self.order.len() {
-                let place = self.holdings.place(StreamId { owner, run });
-                self.peer(from, now).note(place, len);
-                self.holdings.note_source(place, len, from, ask_at);
+                let index = self.holdings.index_or_insert(StreamId { owner, run });
+                self.peer(from, now).note(index, len);
+                self.holdings.note_source(index, len, from, ask_at);
             }
         }
     }
@@ -315,24 +315,24 @@ where
 
     /// Appends values to the stream of this node.
     fn append(&mut self, values: Vec<T>, now: Duration) -> (usize, u64) {
-        let place = self.holdings.place(StreamId {
+        let index = self.holdings.index_or_insert(StreamId {
             owner: self.order.me(),
             run: self.run,
         });
         for value in &values {
-            self.intake.is_in_stream(value, now);
+            self.intake.acknowledge(value, now);
         }
-        let end = self.holdings.streams()[place].len();
-        let (old, _) = self.holdings.extend(place, end, values, now);
-        self.storage.grew(place, old, now);
-        self.changed(place, now);
-        (place, old)
+        let end = self.holdings.streams()[index].len();
+        let (old, _) = self.holdings.extend(index, end, values, now);
+        self.storage.grew(index, old, now);
+        self.changed(index, now);
+        (index, old)
     }
 
     /// Appends values to the stream of this node, and sends them to its children.
     pub(super) fn send_to_children(&mut self, values: Vec<T>, now: Duration) {
-        let (place, start) = self.append(values, now);
-        self.forward(place, start, None);
+        let (index, start) = self.append(values, now);
+        self.forward(index, start, None);
         if self.typical_round_trip.get().is_none() {
             for child in self.children.clone().into_iter().take(FIRST_PINGS) {
                 self.draft(child).ask = true;
@@ -342,10 +342,10 @@ where
 
     /// Appends values to the stream of this node, and sends them to all nodes.
     pub(super) fn send_to_all(&mut self, values: Vec<T>, now: Duration) {
-        let (place, start) = self.append(values, now);
+        let (index, start) = self.append(values, now);
         for rank in 0..self.order.len() {
             if rank != self.order.me() && !self.out_of_reach.contains(&rank) {
-                let parts = self.parts(place, start).map(|part| Part {
+                let parts = self.parts(index, start).map(|part| Part {
                     to_all: true,
                     ..part
                 });
@@ -356,32 +356,32 @@ where
     }
 
     /// Sends the new part of a stream to the children that lack it.
-    fn forward(&mut self, place: usize, start: u64, except: Option<u32>) {
-        let len = self.holdings.streams()[place].len();
+    fn forward(&mut self, index: usize, start: u64, except: Option<u32>) {
+        let len = self.holdings.streams()[index].len();
         let mut receivers = Vec::new();
         for child in &self.children {
-            let has = self.peers.get(child).map_or(0, |peer| peer.has(place));
+            let has = self.peers.get(child).map_or(0, |peer| peer.has(index));
             if has < len && Some(*child) != except && !self.out_of_reach.contains(child) {
                 receivers.push((*child, has.max(start)));
             }
         }
         for (child, start) in receivers {
-            let parts: Vec<_> = self.parts(place, start).collect();
+            let parts: Vec<_> = self.parts(index, start).collect();
             self.draft(child).parts.extend(parts);
         }
     }
 
-    fn parts(&self, place: usize, start: u64) -> impl Iterator<Item = Part<T>> {
-        let stream = &self.holdings.streams()[place];
-        let own = stream.id.owner == self.order.me() && stream.id.run == self.run;
-        let of = (!own).then_some(stream.id);
+    fn parts(&self, index: usize, start: u64) -> impl Iterator<Item = Part<T>> {
+        let stream = &self.holdings.streams()[index];
+        let is_local = stream.id.owner == self.order.me() && stream.id.run == self.run;
+        let of = (!is_local).then_some(stream.id);
         Part::pieces(of, start, stream.from(start))
     }
 
     fn answer_want(&mut self, from: u32, id: StreamId, start: u64) {
         if id.owner < self.order.len() {
-            let place = self.holdings.place(id);
-            let parts: Vec<_> = self.parts(place, start).take(WINDOW).collect();
+            let index = self.holdings.index_or_insert(id);
+            let parts: Vec<_> = self.parts(index, start).take(WINDOW).collect();
             if !parts.is_empty() {
                 self.draft(from).parts.extend(parts);
             }
@@ -413,14 +413,14 @@ where
 
     // State changes.
 
-    fn changed(&mut self, place: usize, now: Duration) {
+    fn changed(&mut self, index: usize, now: Duration) {
         self.changed_at = now;
         self.polls = 0;
         if self.parent.is_some() {
             if self.unreported.is_empty() {
                 self.unreported_since = now;
             }
-            self.unreported.insert(place);
+            self.unreported.insert(index);
         }
         for child in &self.children {
             if let Some(peer) = self.peers.get_mut(child) {
@@ -433,7 +433,7 @@ where
     pub(super) fn join(&mut self, now: Duration) {
         let streams = self.holdings.streams().iter().enumerate();
         let held = streams.filter(|(_, stream)| stream.len() > 0);
-        self.unreported = held.map(|(place, _)| place).collect();
+        self.unreported = held.map(|(index, _)| index).collect();
         self.hello_at = Some(now);
         self.polls = 0;
     }
@@ -494,7 +494,7 @@ where
                 let unreported = std::mem::take(&mut self.unreported);
                 if !news.all {
                     let streams = self.holdings.streams();
-                    let grown = unreported.into_iter().map(|place| &streams[place]);
+                    let grown = unreported.into_iter().map(|index| &streams[index]);
                     news.have
                         .extend(grown.map(|stream| fact(stream.id, stream.len())));
                 }

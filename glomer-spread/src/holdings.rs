@@ -55,7 +55,7 @@ impl<T> Stream<T> {
 pub(super) struct Holdings<T> {
     set: BTreeSet<T>,
     streams: Vec<Stream<T>>,
-    places: BTreeMap<StreamId, usize>,
+    indexes: BTreeMap<StreamId, usize>,
     digest: u64,
     gaps: BTreeSet<usize>,
 }
@@ -65,7 +65,7 @@ impl<T> Holdings<T> {
         Self {
             set: BTreeSet::new(),
             streams: Vec::new(),
-            places: BTreeMap::new(),
+            indexes: BTreeMap::new(),
             digest: 0,
             gaps: BTreeSet::new(),
         }
@@ -87,8 +87,8 @@ impl<T: Ord + Clone> Holdings<T> {
     }
 
     /// Returns the index of a stream, which never changes. Adds the stream if it is new.
-    pub(super) fn place(&mut self, id: StreamId) -> usize {
-        *self.places.entry(id).or_insert_with(|| {
+    pub(super) fn index_or_insert(&mut self, id: StreamId) -> usize {
+        *self.indexes.entry(id).or_insert_with(|| {
             self.streams.push(Stream {
                 id,
                 values: Vec::new(),
@@ -110,17 +110,17 @@ impl<T: Ord + Clone> Holdings<T> {
     /// when the gap is filled. Returns the old and the new length of the stream.
     pub(super) fn extend(
         &mut self,
-        place: usize,
+        index: usize,
         at: u64,
         values: Vec<T>,
         now: Duration,
     ) -> (u64, u64) {
         self.set.extend(values.iter().cloned());
         if values.is_empty() {
-            let len = self.streams[place].len();
+            let len = self.streams[index].len();
             return (len, len);
         }
-        let stream = &mut self.streams[place];
+        let stream = &mut self.streams[index];
         let old = stream.len();
         let known = stream.loose.entry(at).or_default();
         if known.len() < values.len() {
@@ -142,7 +142,7 @@ impl<T: Ord + Clone> Holdings<T> {
         match &mut stream.gap {
             Some(gap) if gap.goal <= new => {
                 stream.gap = None;
-                self.gaps.remove(&place);
+                self.gaps.remove(&index);
             }
             Some(gap) if new > old => gap.asked = 0,
             _ => {}
@@ -151,18 +151,18 @@ impl<T: Ord + Clone> Holdings<T> {
     }
 
     /// Returns the end of the part after a gap, if there is a gap.
-    pub(super) fn end_after_gap(&self, place: usize) -> Option<u64> {
-        let (at, part) = self.streams[place].loose.last_key_value()?;
+    pub(super) fn end_after_gap(&self, index: usize) -> Option<u64> {
+        let (at, part) = self.streams[index].loose.last_key_value()?;
         Some(at + part.len() as u64)
     }
 
     /// Notes that `source` has a stream up to `goal`, which may be more than this node has.
-    pub(super) fn note_source(&mut self, place: usize, goal: u64, source: u32, ask_at: Duration) {
-        let stream = &mut self.streams[place];
+    pub(super) fn note_source(&mut self, index: usize, goal: u64, source: u32, ask_at: Duration) {
+        let stream = &mut self.streams[index];
         if goal <= stream.len() {
             return;
         }
-        self.gaps.insert(place);
+        self.gaps.insert(index);
         let gap = stream.gap.get_or_insert(Gap {
             goal,
             source,
@@ -181,11 +181,11 @@ impl<T: Ord + Clone> Holdings<T> {
     /// Returns the streams with a known missing part.
     pub(super) fn gaps(&self) -> impl Iterator<Item = (usize, &Gap)> {
         let gaps = self.gaps.iter();
-        gaps.filter_map(|place| Some((*place, self.streams[*place].gap.as_ref()?)))
+        gaps.filter_map(|index| Some((*index, self.streams[*index].gap.as_ref()?)))
     }
 
-    pub(super) fn gap_mut(&mut self, place: usize) -> Option<&mut Gap> {
-        self.streams[place].gap.as_mut()
+    pub(super) fn gap_mut(&mut self, index: usize) -> Option<&mut Gap> {
+        self.streams[index].gap.as_mut()
     }
 
     pub(super) fn is_whole(&self) -> bool {
@@ -194,9 +194,9 @@ impl<T: Ord + Clone> Holdings<T> {
 
     /// Gives up the missing part of a stream. Returns the values after it that are in no stream
     /// now.
-    pub(super) fn give_up(&mut self, place: usize) -> BTreeSet<T> {
-        self.gaps.remove(&place);
-        let stream = &mut self.streams[place];
+    pub(super) fn give_up(&mut self, index: usize) -> BTreeSet<T> {
+        self.gaps.remove(&index);
+        let stream = &mut self.streams[index];
         stream.gap = None;
         let loose = std::mem::take(&mut stream.loose);
         let mut homeless: BTreeSet<T> = loose.into_values().flatten().collect();
@@ -237,13 +237,13 @@ mod tests {
         let mut digests = BTreeSet::new();
         for first in 0..4 {
             let mut holdings = Holdings::<u64>::new();
-            let place = holdings.place(stream(7));
+            let index = holdings.index_or_insert(stream(7));
             for n in 0..4 {
                 let (at, values) = parts[(first + n) % 4].clone();
-                holdings.extend(place, at, values, NOW);
+                holdings.extend(index, at, values, NOW);
             }
-            assert_eq!(holdings.streams()[place].from(0), [1, 2, 3, 4, 5]);
-            assert!(holdings.end_after_gap(place).is_none());
+            assert_eq!(holdings.streams()[index].from(0), [1, 2, 3, 4, 5]);
+            assert!(holdings.end_after_gap(index).is_none());
             digests.insert(holdings.digest());
         }
         assert_eq!(digests.len(), 1);
@@ -252,43 +252,51 @@ mod tests {
     #[test]
     fn what_lies_beyond_a_gap_is_read_but_not_held() {
         let mut holdings = Holdings::<u64>::new();
-        let place = holdings.place(stream(7));
-        assert_eq!(holdings.extend(place, 2, vec![30], NOW), (0, 0));
+        let index = holdings.index_or_insert(stream(7));
+        assert_eq!(holdings.extend(index, 2, vec![30], NOW), (0, 0));
         assert!(holdings.set().contains(&30));
         assert_eq!(holdings.digest(), Holdings::<u64>::new().digest());
-        assert_eq!(holdings.end_after_gap(place), Some(3));
+        assert_eq!(holdings.end_after_gap(index), Some(3));
 
-        assert_eq!(holdings.extend(place, 0, vec![10, 20], NOW), (0, 3));
-        assert_eq!(holdings.extend(place, 0, vec![10, 20], NOW), (3, 3));
-        assert_eq!(holdings.streams()[place].from(1), [20, 30]);
-        assert!(holdings.streams()[place].from(9).is_empty());
+        assert_eq!(holdings.extend(index, 0, vec![10, 20], NOW), (0, 3));
+        assert_eq!(holdings.extend(index, 0, vec![10, 20], NOW), (3, 3));
+        assert_eq!(holdings.streams()[index].from(1), [20, 30]);
+        assert!(holdings.streams()[index].from(9).is_empty());
     }
 
     #[test]
     fn a_gap_ends_when_it_is_filled_or_given_up() {
         let mut holdings = Holdings::<u64>::new();
-        let place = holdings.place(stream(7));
-        holdings.note_source(place, 0, 3, NOW);
+        let index = holdings.index_or_insert(stream(7));
+        holdings.note_source(index, 0, 3, NOW);
         assert!(holdings.is_whole(), "nothing is missing of nothing");
-        holdings.note_source(place, 2, 3, NOW);
-        holdings.note_source(place, 1, 4, NOW);
-        let gap = |it: &Holdings<u64>| it.gaps().map(|(_, gap)| (gap.goal, gap.source)).next();
+        holdings.note_source(index, 2, 3, NOW);
+        holdings.note_source(index, 1, 4, NOW);
+        let gap = |holdings: &Holdings<u64>| {
+            holdings
+                .gaps()
+                .map(|(_, gap)| (gap.goal, gap.source))
+                .next()
+        };
         assert_eq!(gap(&holdings), Some((2, 3)));
-        holdings.extend(place, 0, vec![1], NOW);
+        holdings.extend(index, 0, vec![1], NOW);
         assert_eq!(gap(&holdings), Some((2, 3)));
-        holdings.extend(place, 1, vec![2], NOW);
+        holdings.extend(index, 1, vec![2], NOW);
         assert_eq!(gap(&holdings), None);
 
-        holdings.note_source(place, 4, 3, NOW);
-        holdings.extend(place, 3, vec![4], NOW);
-        assert_eq!(holdings.give_up(place), BTreeSet::from([4]));
-        assert!(holdings.is_whole() && holdings.end_after_gap(place).is_none());
+        holdings.note_source(index, 4, 3, NOW);
+        holdings.extend(index, 3, vec![4], NOW);
+        assert_eq!(holdings.give_up(index), BTreeSet::from([4]));
+        assert!(holdings.is_whole() && holdings.end_after_gap(index).is_none());
     }
 
     #[test]
     fn what_is_in_another_stream_is_not_given_back() {
         let mut holdings = Holdings::<u64>::new();
-        let (one, other) = (holdings.place(stream(7)), holdings.place(stream(8)));
+        let (one, other) = (
+            holdings.index_or_insert(stream(7)),
+            holdings.index_or_insert(stream(8)),
+        );
         holdings.extend(one, 3, vec![10, 20, 30], NOW);
         holdings.extend(other, 0, vec![20], NOW);
         assert_eq!(holdings.give_up(one), BTreeSet::from([10, 30]));
@@ -300,8 +308,8 @@ mod tests {
         let mut digests = BTreeSet::new();
         for (run, len) in [(1, 0), (1, 1), (1, 2), (2, 1), (2, 2)] {
             let mut holdings = Holdings::<u64>::new();
-            let place = holdings.place(stream(run));
-            holdings.extend(place, 0, (0..len).collect(), NOW);
+            let index = holdings.index_or_insert(stream(run));
+            holdings.extend(index, 0, (0..len).collect(), NOW);
             assert!(digests.insert(holdings.digest()));
             assert!(holdings.digest() < 1 << 53);
         }

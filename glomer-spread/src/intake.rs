@@ -73,7 +73,7 @@ impl<T: Ord + Clone> Intake<T> {
     }
 
     /// Removes a value that is now part of a stream.
-    pub(super) fn is_in_stream(&mut self, value: &T, now: Duration) {
+    pub(super) fn acknowledge(&mut self, value: &T, now: Duration) {
         if let Some(Some(handed)) = self.waiting.remove(value) {
             self.turnaround.sample(now - handed);
         }
@@ -218,7 +218,7 @@ impl<T: Ord + Clone> Intake<T> {
             }
         }
         if late {
-            self.turnaround.is_late();
+            self.turnaround.back_off();
         }
         overdue
     }
@@ -242,7 +242,7 @@ mod tests {
         intake.push(2, ms(1199));
         intake.push(3, ms(1250));
         assert_eq!(intake.flush_at(ms(100)), Some(ms(1299)));
-        intake.is_in_stream(&2, ms(1260));
+        intake.acknowledge(&2, ms(1260));
         assert_eq!(intake.flush(ms(1299)), [3]);
         intake.push(4, ms(1499));
         assert_eq!(intake.flush_at(ms(100)), Some(ms(1499)));
@@ -269,7 +269,7 @@ mod tests {
             intake.push(value, ms(0));
         }
         intake.hand_over(ms(100), ms(0));
-        intake.is_in_stream(&1, ms(100));
+        intake.acknowledge(&1, ms(100));
         // A first sample of 100 ms leads to a timeout of 300 ms.
         assert_eq!(intake.overdue_at(), Some(ms(300)));
         assert!(intake.overdue(ms(0), true, ms(299)).again.is_empty());
@@ -281,7 +281,7 @@ mod tests {
         assert_eq!(intake.overdue_at(), Some(ms(1500)), "twice as patient");
         let overdue = intake.overdue(ms(901), true, ms(9000));
         assert_eq!(overdue.again, [(2, 2)], "the hub is there");
-        intake.is_in_stream(&2, ms(9001));
+        intake.acknowledge(&2, ms(9001));
         assert!(intake.is_empty());
     }
 
@@ -310,7 +310,7 @@ mod tests {
             intake.push(value, ms(0));
         }
         intake.hand_over(ms(100), ms(0));
-        intake.is_in_stream(&2, ms(10));
+        intake.acknowledge(&2, ms(10));
         intake.take_back(ms(20));
         assert_eq!(intake.overdue_at(), None);
         assert_eq!(intake.hand_over(ms(100), ms(20)), [1, 3]);

@@ -305,7 +305,7 @@ where
     pub fn contains(&self, value: &T) -> bool {
         let set = self.as_set();
         set.contains(value)
-            || (self.has_altered && Disk::reload(value).is_ok_and(|it| set.contains(&it)))
+            || (self.has_altered && Disk::reload(value).is_ok_and(|loaded| set.contains(&loaded)))
     }
 
     /// Returns the number of values on this node.

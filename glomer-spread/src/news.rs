@@ -96,12 +96,12 @@ pub(super) struct Part<T> {
 /// The owner and the run of a stream, and a position in it.
 pub(super) type Fact = (u32, u32, u64);
 
-pub(super) fn fact(id: StreamId, place: u64) -> Fact {
-    (id.owner, id.run, place)
+pub(super) fn fact(id: StreamId, position: u64) -> Fact {
+    (id.owner, id.run, position)
 }
 
-fn is_false(it: &bool) -> bool {
-    !it
+fn is_false(flag: &bool) -> bool {
+    !flag
 }
 
 impl<T> News<T> {
@@ -147,10 +147,10 @@ impl<T> News<T> {
             all.push(news);
         }
         self.have = have;
-        let most = MESSAGE_FACTS - self.have.len();
-        while self.want.len() > most {
+        let max_wants = MESSAGE_FACTS - self.have.len();
+        while self.want.len() > max_wants {
             let mut news = Self::new(run);
-            let start = self.want.len().saturating_sub(MESSAGE_FACTS).max(most);
+            let start = self.want.len().saturating_sub(MESSAGE_FACTS).max(max_wants);
             news.want = self.want.split_off(start);
             all.push(news);
         }
@@ -270,16 +270,19 @@ mod tests {
                 message.take.len()
             );
         }
-        let parts: Vec<_> = messages.iter().flat_map(|it| it.parts.clone()).collect();
+        let parts: Vec<_> = messages
+            .iter()
+            .flat_map(|news| news.parts.clone())
+            .collect();
         assert_eq!(parts, news.parts);
-        let again: Vec<_> = parts.iter().flat_map(|it| it.values.clone()).collect();
+        let again: Vec<_> = parts.iter().flat_map(|part| part.values.clone()).collect();
         assert_eq!(again[..5_000], values);
-        let take: Vec<_> = messages.iter().flat_map(|it| it.take.clone()).collect();
+        let take: Vec<_> = messages.iter().flat_map(|news| news.take.clone()).collect();
         assert_eq!(take, values);
-        let have: usize = messages.iter().map(|it| it.have.len()).sum();
-        let want: usize = messages.iter().map(|it| it.want.len()).sum();
+        let have: usize = messages.iter().map(|news| news.have.len()).sum();
+        let want: usize = messages.iter().map(|news| news.want.len()).sum();
         assert_eq!((have, want), (5_000, 5_000));
-        assert_eq!(messages.iter().filter(|it| it.all).count(), 1);
+        assert_eq!(messages.iter().filter(|news| news.all).count(), 1);
     }
 
     #[test]

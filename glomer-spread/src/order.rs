@@ -13,7 +13,7 @@ pub(super) const ONE_HUB: usize = 128;
 /// members of the groups.
 pub(super) struct Order {
     /// The indices in [`Context::node_ids`], by rank.
-    places: Vec<u32>,
+    indexes: Vec<u32>,
     me: u32,
     groups: u32,
 }
@@ -21,9 +21,9 @@ pub(super) struct Order {
 impl Order {
     pub(super) fn new(cx: &Context) -> Self {
         let ids = cx.node_ids();
-        let mut places: Vec<u32> = (0..ids.len() as u32).collect();
-        places.sort_by_cached_key(|place| {
-            let id = &ids[*place as usize];
+        let mut indexes: Vec<u32> = (0..ids.len() as u32).collect();
+        indexes.sort_by_cached_key(|index| {
+            let id = &ids[*index as usize];
             (hash(id.as_bytes()), id)
         });
         let groups = match ids.len() {
@@ -31,7 +31,7 @@ impl Order {
             many => many.isqrt() as u32,
         };
         let mut order = Self {
-            places,
+            indexes,
             me: 0,
             groups,
         };
@@ -45,7 +45,7 @@ impl Order {
     }
 
     pub(super) fn len(&self) -> u32 {
-        self.places.len() as u32
+        self.indexes.len() as u32
     }
 
     /// Returns whether one hub feeds all nodes.
@@ -54,14 +54,14 @@ impl Order {
     }
 
     pub(super) fn name<'a>(&self, cx: &'a Context, rank: u32) -> &'a str {
-        &cx.node_ids()[self.places[rank as usize] as usize]
+        &cx.node_ids()[self.indexes[rank as usize] as usize]
     }
 
     pub(super) fn rank(&self, cx: &Context, name: &str) -> Option<u32> {
         let ids = cx.node_ids();
         let wanted = (hash(name.as_bytes()), name);
-        let found = self.places.binary_search_by(|place| {
-            let id = ids[*place as usize].as_str();
+        let found = self.indexes.binary_search_by(|index| {
+            let id = ids[*index as usize].as_str();
             (hash(id.as_bytes()), id).cmp(&wanted)
         });
         found.ok().map(|rank| rank as u32)
@@ -150,11 +150,14 @@ mod tests {
     #[test]
     fn hubs_feed_hubs_in_a_large_one() {
         let orders = orders(1000);
-        let children: Vec<_> = orders.iter().map(|it| it.children(|_| false)).collect();
+        let children: Vec<_> = orders
+            .iter()
+            .map(|order| order.children(|_| false))
+            .collect();
         let mut fed = children.concat();
         fed.sort_unstable();
         assert_eq!(fed, (1..1000).collect::<Vec<_>>(), "each has one parent");
-        assert!(children.iter().all(|it| it.len() < 2 * 32 + 2));
+        assert!(children.iter().all(|ranks| ranks.len() < 2 * 32 + 2));
         for hub in 1..31 {
             assert!(children[0].contains(&hub), "the root feeds hub {hub}");
         }

@@ -83,16 +83,16 @@ impl Peer {
     }
 
     /// Notes that the peer has a stream up to this length.
-    pub(super) fn note(&mut self, place: usize, len: u64) {
-        if self.has.len() <= place {
-            self.has.resize(place + 1, 0);
+    pub(super) fn note(&mut self, index: usize, len: u64) {
+        if self.has.len() <= index {
+            self.has.resize(index + 1, 0);
         }
-        self.has[place] = self.has[place].max(len);
+        self.has[index] = self.has[index].max(len);
     }
 
     /// Returns the known length of a stream on the peer.
-    pub(super) fn has(&self, place: usize) -> u64 {
-        self.has.get(place).copied().unwrap_or_default()
+    pub(super) fn has(&self, index: usize) -> u64 {
+        self.has.get(index).copied().unwrap_or_default()
     }
 
     /// Returns the streams that the peer may not have completely.
@@ -100,8 +100,8 @@ impl Peer {
         &self,
         streams: &'a [Stream<T>],
     ) -> impl Iterator<Item = (usize, &'a Stream<T>)> {
-        let places = streams.iter().enumerate();
-        places.filter(|(place, stream)| self.has(*place) < stream.len())
+        let indexed = streams.iter().enumerate();
+        indexed.filter(|(index, stream)| self.has(*index) < stream.len())
     }
 
     /// Compares the peer's streams with those of this node.
@@ -148,8 +148,8 @@ impl Peer {
         now: Duration,
     ) -> Option<Duration> {
         // Use a ping only once, because messages may be duplicated.
-        let place = self.pings.iter().position(|(ping, _)| *ping == number)?;
-        let (_, sent) = self.pings.remove(place)?;
+        let index = self.pings.iter().position(|(ping, _)| *ping == number)?;
+        let (_, sent) = self.pings.remove(index)?;
         let sample = (now - sent).saturating_sub(Duration::from_micros(held));
         self.round_trip.sample(sample);
         Some(sample)

@@ -19,7 +19,7 @@ pub(super) const LOG: &str = "spread";
 const VERSION_KEY: &str = " version";
 const VERSION: u64 = 1;
 
-type Place = Option<(u32, u32, u64)>;
+type Position = Option<(u32, u32, u64)>;
 
 /// The log of a set, if it is stored, and the changes to store.
 #[derive(Default)]
@@ -52,11 +52,11 @@ impl Storage {
         }
         let mut holdings = Holdings::new();
         let mut loose = Vec::new();
-        for (_, (place, values)) in cx.disk().entries::<(Place, Vec<T>)>(log, ..)? {
-            match place {
+        for (_, (position, values)) in cx.disk().entries::<(Position, Vec<T>)>(log, ..)? {
+            match position {
                 Some((owner, run, at)) => {
-                    let place = holdings.place(StreamId { owner, run });
-                    holdings.extend(place, at, values, now);
+                    let index = holdings.index_or_insert(StreamId { owner, run });
+                    holdings.extend(index, at, values, now);
                 }
                 None => loose.extend(values),
             }
@@ -77,16 +77,16 @@ impl Storage {
     /// Stores a value of this node.
     pub(super) fn value<T: Serialize>(&mut self, cx: &Context, value: &T) {
         if let Some(log) = &self.log {
-            append(cx, log, &(Place::None, [value]));
+            append(cx, log, &(Position::None, [value]));
             // The messages of this step wait for the disk anyway, so store everything.
             self.due = Some(cx.now());
         }
     }
 
     /// Notes that a stream grew.
-    pub(super) fn grew(&mut self, place: usize, from: u64, now: Duration) {
+    pub(super) fn grew(&mut self, index: usize, from: u64, now: Duration) {
         if self.log.is_some() {
-            self.grown.entry(place).or_insert(from);
+            self.grown.entry(index).or_insert(from);
             self.due.get_or_insert(now + STORE_DELAY);
         }
     }
@@ -105,10 +105,10 @@ impl Storage {
         let Some(log) = self.log.as_ref().filter(|_| is_due) else {
             return;
         };
-        for (place, from) in std::mem::take(&mut self.grown) {
-            let stream = &holdings.streams()[place];
-            let place = Some((stream.id.owner, stream.id.run, from));
-            append(cx, log, &(place, stream.from(from)));
+        for (index, from) in std::mem::take(&mut self.grown) {
+            let stream = &holdings.streams()[index];
+            let position = Some((stream.id.owner, stream.id.run, from));
+            append(cx, log, &(position, stream.from(from)));
         }
     }
 }

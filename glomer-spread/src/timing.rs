@@ -102,12 +102,12 @@ impl Smoothed {
     }
 
     /// Notes a timeout, after which the next one is longer.
-    pub(super) fn is_late(&mut self) {
+    pub(super) fn back_off(&mut self) {
         self.late = (self.late + 1).min(DOUBLINGS);
     }
 
     /// Notes a sign of life without a sample.
-    pub(super) fn came(&mut self) {
+    pub(super) fn reset_backoff(&mut self) {
         self.late = 0;
     }
 }
@@ -152,9 +152,9 @@ mod tests {
         assert_eq!(time.timeout(), Some(ms(800 + 4 * 400)));
         time.sample(ms(1600));
         assert_eq!(time.timeout(), Some(ms(900 + 4 * 500)));
-        time.is_late();
+        time.back_off();
         assert_eq!(time.timeout(), Some(ms(2 * (900 + 4 * 500))));
-        time.came();
+        time.reset_backoff();
         assert_eq!(time.timeout(), Some(ms(900 + 4 * 500)));
         for _ in 0..100 {
             time.sample(ms(100));

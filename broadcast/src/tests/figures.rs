@@ -43,7 +43,7 @@ fn assert_figures(test: Test, right: fn(Figures) -> bool) {
         let history = &tested.run.history;
         let sent = tested.run.journal.servers().sent;
         let latencies = tested.figure("stable-latencies").and_then(Edn::as_map);
-        let quantile = |place: usize| latencies.unwrap()[place].1.as_int().unwrap();
+        let quantile = |index: usize| latencies.unwrap()[index].1.as_int().unwrap();
         let figures = Figures {
             messages: sent as f64 / history.pairs().len() as f64,
             median: quantile(1),
@@ -68,10 +68,10 @@ fn disagreement(history: &History) -> Duration {
     let mut longest = 0;
     for end in nemesis().filter(ends) {
         let next = nemesis().find(|op| op.time > end.time && !ends(op));
-        let calm = end.time..next.map_or(i64::MAX, |op| op.time);
+        let healed = end.time..next.map_or(i64::MAX, |op| op.time);
         let known = acknowledged.iter().filter(|(_, ok)| ok.time < end.time);
         let known: BTreeSet<&Edn> = known.map(|(_, ok)| &ok.value).collect();
-        for (began, read) in reads.iter().filter(|(began, _)| calm.contains(began)) {
+        for (began, read) in reads.iter().filter(|(began, _)| healed.contains(began)) {
             let values = read.value.as_seq().unwrap_or_default();
             if !known.is_subset(&values.iter().collect()) {
                 longest = longest.max(began - end.time);
@@ -83,14 +83,16 @@ fn disagreement(history: &History) -> Duration {
 
 #[test]
 fn five_nodes_without_latency() {
-    assert_figures(small(20), |it| it.messages <= 2.8 && it.max == 0);
+    assert_figures(small(20), |figures| {
+        figures.messages <= 2.8 && figures.max == 0
+    });
 }
 
 #[test]
 #[ignore = "slow: .ci/full searches"]
 fn slow_twenty_five_nodes_with_constant_latency() {
-    assert_figures(large(20), |it| {
-        it.messages <= 2.0 && it.median <= 260 && it.max <= 350
+    assert_figures(large(20), |figures| {
+        figures.messages <= 2.0 && figures.median <= 260 && figures.max <= 350
     });
 }
 
@@ -98,20 +100,26 @@ fn slow_twenty_five_nodes_with_constant_latency() {
 #[ignore = "slow: .ci/full searches"]
 fn slow_twenty_five_nodes_with_exponential_latency() {
     let test = large(20).latency(Latency::exponential(ms(100))).seeds(0..3);
-    assert_figures(test, |it| it.messages <= 4.0 && it.median <= 500);
+    assert_figures(test, |figures| {
+        figures.messages <= 4.0 && figures.median <= 500
+    });
 }
 
 #[test]
 fn five_nodes_with_partitions() {
     let test = small(40).nemesis(Partition);
-    assert_figures(test, |it| it.messages <= 6.0 && it.disagreed <= secs(2));
+    assert_figures(test, |figures| {
+        figures.messages <= 6.0 && figures.disagreed <= secs(2)
+    });
 }
 
 #[test]
 #[ignore = "slow: .ci/full searches"]
 fn slow_twenty_five_nodes_with_partitions() {
     let test = large(40).nemesis(Partition).seeds(0..3);
-    assert_figures(test, |it| it.messages <= 8.0 && it.disagreed <= secs(3));
+    assert_figures(test, |figures| {
+        figures.messages <= 8.0 && figures.disagreed <= secs(3)
+    });
 }
 
 #[test]
@@ -119,8 +127,10 @@ fn slow_twenty_five_nodes_with_partitions() {
 fn slow_twenty_five_nodes_with_every_other_fault() {
     // With seed 1, the nemesis never kills all nodes at once, which would lose all values.
     let (one, lossy) = (large(40).seeds([1]), large(40).seeds([1]).p_loss(0.1));
-    assert_figures(one.nemesis(Kill), |it| it.disagreed <= secs(3));
+    assert_figures(one.nemesis(Kill), |figures| figures.disagreed <= secs(3));
     for faults in [Faults::from(Pause), Loss.into(), Duplicate.into()] {
-        assert_figures(lossy.clone().nemesis(faults), |it| it.disagreed <= secs(3));
+        assert_figures(lossy.clone().nemesis(faults), |figures| {
+            figures.disagreed <= secs(3)
+        });
     }
 }

@@ -286,7 +286,7 @@ fn message_struct(handler: &Handler, message: &Message) -> TokenStream {
                     )]
                     #[serde(crate = #path)]
                 }
-            } else if own_types(fields).is_empty() {
+            } else if custom_types(fields).is_empty() {
                 quote!(#[derive(Clone, Debug)])
             } else {
                 TokenStream::new()
@@ -378,14 +378,14 @@ pub(crate) fn handler_fields(handler: &Handler, message: &Message) -> TokenStrea
         }
         (None, Body::Fields(_)) => quote!(#message_name),
         // A missing trait is one that the type of the body lacks.
-        (None, Body::Whole(ty)) => placed_at(ty, quote!(#message_name<#ty>)),
+        (None, Body::Whole(ty)) => spanned_like(ty, quote!(#message_name<#ty>)),
     };
     let types = match &handler.reply {
         ReplyType::Value(reply) => quote!(reply::<#message_type, #reply>),
         ReplyType::Result(reply, error) => quote!(result::<#message_type, #reply, #error, _>),
         ReplyType::Alias(ty) => {
             let [reply, error] = [quote!(Reply), quote!(Error)]
-                .map(|part| placed_at(ty, quote!(<#ty as __private::AnyResult>::#part)));
+                .map(|part| spanned_like(ty, quote!(<#ty as __private::AnyResult>::#part)));
             quote!(result::<#message_type, #reply, #error, _>)
         }
         ReplyType::Borrowed { .. } => quote!(borrowing::<#message_type>),
@@ -469,9 +469,12 @@ fn locals(callee: &Callee, needs_context: bool) -> [TokenStream; 3] {
     let takes = |wanted: fn(&Parameter) -> bool| callee.parameters.iter().any(wanted);
     [
         local(true, "call"),
-        local(takes(|it| matches!(it, Parameter::State)), "state"),
         local(
-            needs_context || takes(|it| matches!(it, Parameter::Context)),
+            takes(|parameter| matches!(parameter, Parameter::State)),
+            "state",
+        ),
+        local(
+            needs_context || takes(|parameter| matches!(parameter, Parameter::Context)),
             "cx",
         ),
     ]
@@ -491,7 +494,7 @@ fn uses_derives(fields: &[Field]) -> bool {
 }
 
 /// Returns the types of fields that may lack a trait that a message derives.
-fn own_types(fields: &[Field]) -> Vec<&Type> {
+fn custom_types(fields: &[Field]) -> Vec<&Type> {
     let types = fields.iter().map(|field| &field.ty);
     types.filter(|ty| !types::is_standard(ty)).collect()
 }
@@ -516,12 +519,12 @@ fn condition(types: &[&Type]) -> Option<TokenStream> {
 /// cause an error for each.
 fn standard_impls(message: &Message) -> TokenStream {
     let (name, fields) = match &message.body {
-        Body::Fields(fields) if !uses_derives(fields) && !own_types(fields).is_empty() => {
+        Body::Fields(fields) if !uses_derives(fields) && !custom_types(fields).is_empty() => {
             (&message.name, fields)
         }
         _ => return TokenStream::new(),
     };
-    let condition = condition(&own_types(fields));
+    let condition = condition(&custom_types(fields));
     let text = name.unraw().to_string();
     let names: Vec<&Ident> = fields.iter().map(|field| &field.name).collect();
     let texts = names.iter().map(|name| name.unraw().to_string());
@@ -554,7 +557,7 @@ fn serde_impls(message: &Message) -> TokenStream {
                 [] => (TokenStream::new(), quote!(())),
                 _ => (quote!(::<#(#types,)* _>), quote!((#(#names,)*))),
             };
-            let condition = condition(&own_types(fields));
+            let condition = condition(&custom_types(fields));
             quote! {
                 impl __private::Serialize for #name #condition {
                     fn serialize<Serializer: __private::Serializer>(
@@ -599,8 +602,8 @@ fn serde_impls(message: &Message) -> TokenStream {
 /// Returns tokens with the position of `place`, for errors of the compiler.
 ///
 /// The compiler takes an expression or a type to reach from its first token to its last.
-fn placed_at(place: &Type, tokens: TokenStream) -> TokenStream {
-    let spans: Vec<Span> = place
+fn spanned_like(source: &Type, tokens: TokenStream) -> TokenStream {
+    let spans: Vec<Span> = source
         .to_token_stream()
         .into_iter()
         .map(|token| token.span())

@@ -21,9 +21,9 @@ pub(crate) fn parameters(owner: &Owner, body: &Body, reply: &ReplyType) -> Optio
         .generics
         .where_clause
         .iter()
-        .flat_map(|it| &it.predicates);
+        .flat_map(|clause| &clause.predicates);
     let predicates: Vec<WherePredicate> = predicates
-        .map(|it| types::replace(it.to_token_stream(), "Self", &owner.ty))
+        .map(|predicate| types::replace(predicate.to_token_stream(), "Self", &owner.ty))
         .filter_map(|tokens| syn::parse2(tokens).ok())
         .collect();
     let mut needed = Generics::default();
@@ -34,12 +34,15 @@ pub(crate) fn parameters(owner: &Owner, body: &Body, reply: &ReplyType) -> Optio
         let text = quote!(#signature, #parameters #bounds);
         let all = owner.generics.params.iter();
         let mut next = Generics {
-            params: all.filter(|it| is_in(it, &text)).cloned().collect(),
+            params: all.filter(|param| is_in(param, &text)).cloned().collect(),
             ..Generics::default()
         };
         for predicate in &predicates {
             if let WherePredicate::Type(bound) = predicate
-                && next.params.iter().any(|it| is_in(it, &bound.bounded_ty))
+                && next
+                    .params
+                    .iter()
+                    .any(|param| is_in(param, &bound.bounded_ty))
             {
                 next.make_where_clause().predicates.push(predicate.clone());
             }
@@ -64,7 +67,9 @@ fn members(body: &Body) -> Vec<(Member, &Type)> {
     match body {
         Body::Fields(fields) => {
             let fields = fields.iter();
-            fields.map(|it| (it.name.clone().into(), &it.ty)).collect()
+            fields
+                .map(|field| (field.name.clone().into(), &field.ty))
+                .collect()
         }
         Body::Whole(ty) => vec![(0.into(), ty)],
     }
@@ -84,7 +89,7 @@ pub(crate) fn message(
     let (members, types): (Vec<Member>, Vec<&Type>) = members(body).into_iter().unzip();
     let (parameters, arguments, bounds) = generics.split_for_impl();
     // A struct must use each parameter, also one that only the reply has.
-    let unused = generics.type_params().map(|it| &it.ident);
+    let unused = generics.type_params().map(|param| &param.ident);
     let unused: Vec<&Ident> = unused
         .filter(|name| !uses(quote!(#(#types),*), &name.to_string()))
         .collect();
@@ -95,14 +100,14 @@ pub(crate) fn message(
     let marker_type = quote!(#runtime::__private::PhantomData<fn() -> (#(#unused,)*)>);
     let marker_value = marker
         .as_ref()
-        .map(|it| quote!(#it: __private::PhantomData));
+        .map(|marker| quote!(#marker: __private::PhantomData));
     let serde = quote!(#runtime::__private::serde);
     let serde_path = show(&serde);
     let definition = match body {
         Body::Fields(_) => {
             let marker = marker
                 .as_ref()
-                .map(|it| quote!(#[serde(skip)] #it: #marker_type));
+                .map(|marker| quote!(#[serde(skip)] #marker: #marker_type));
             quote! {
                 #[serde(crate = #serde_path, bound = "")]
                 #vis struct #name #parameters #bounds { #(#declarations,)* #marker }
@@ -122,15 +127,15 @@ pub(crate) fn message(
     };
     // With a lifetime, a bound may be false: the message then lacks the trait.
     let bounds_with = |bound: TokenStream| {
-        let own = bounds.iter().flat_map(|it| &it.predicates);
-        quote!(where #(#own,)* #(for<'any> #types: #bound,)*)
+        let declared = bounds.iter().flat_map(|clause| &clause.predicates);
+        quote!(where #(#declared,)* #(for<'any> #types: #bound,)*)
     };
     let (clone, debug) = (
         bounds_with(quote!(__private::Clone)),
         bounds_with(quote!(__private::Debug)),
     );
     let locals: Vec<Ident> = match body {
-        Body::Fields(fields) => fields.iter().map(|it| it.name.clone()).collect(),
+        Body::Fields(fields) => fields.iter().map(|field| field.name.clone()).collect(),
         Body::Whole(_) => vec![syn::parse_quote!(body)],
     };
     let new = marker.map(|_| {

@@ -9,7 +9,7 @@ use super::errors::Errors;
 use super::expand::{self, MessageItems};
 use super::model::{Callee, Every, Handler, Owner};
 use super::parse::{self, Arguments, Attribute};
-use super::{options, own_context, read, types};
+use super::{options, part_context, read, types};
 
 /// The generated code of the functions of an `impl`.
 #[derive(Default)]
@@ -102,7 +102,7 @@ pub(crate) fn handlers(arguments: TokenStream, item: TokenStream) -> TokenStream
     for item in &mut block.items {
         items.add(item, &owner, &mut errors);
         if let ImplItem::Fn(method) = item {
-            own_context::insert(method, &owner.runtime);
+            part_context::insert(method, &owner.runtime);
         }
     }
     let Items {
@@ -232,7 +232,7 @@ fn table(
 ) -> TokenStream {
     let ty = &owner.ty;
     let mut generics = owner.generics.clone();
-    for name in owner.generics.type_params().map(|it| &it.ident) {
+    for name in owner.generics.type_params().map(|param| &param.ident) {
         let bounds = &mut generics.make_where_clause().predicates;
         bounds.push(syn::parse_quote!(#name: 'static));
     }

@@ -288,13 +288,13 @@ pub(crate) fn runtime(name: &Ident, value: TokenStream, errors: &mut Errors) -> 
     if syn::parse2::<Path>(value.clone()).is_ok() {
         return value;
     }
-    let place = if value.is_empty() {
+    let tokens = if value.is_empty() {
         name.into_token_stream()
     } else {
         value
     };
     errors.at(
-        place,
+        tokens,
         "`crate` is the path of `glomer_runtime` in this crate: write `crate = glomer`",
     );
     quote!(::glomer_runtime)
@@ -307,7 +307,7 @@ pub(crate) fn message_name(
     function: &Function,
     errors: &mut Errors,
 ) -> Option<Ident> {
-    let (name, place) = match &options.message {
+    let (name, tokens) = match &options.message {
         Some(message) => (message.to_string(), message),
         None if options.wire_type == "init" => {
             return Some(Ident::new(HIDDEN, Span::call_site()));
@@ -324,10 +324,10 @@ pub(crate) fn message_name(
     } else if signature_types(function).any(|types| uses(types, &name)) {
         "is a type that the function itself uses"
     } else {
-        return Some(Ident::new(&name, place.span()));
+        return Some(Ident::new(&name, tokens.span()));
     };
     errors.at(
-        place,
+        tokens,
         format!(
             "the message struct would be named `{name}`, which {why}: choose another name, \
              `#[handler(\"{}\", message = {name}Message)]`",

@@ -276,7 +276,7 @@ impl Reader<'_> {
             self.incomplete = true;
         } else if self
             .owner
-            .is_some_and(|it| name != "Self" && name != show(it))
+            .is_some_and(|owner| name != "Self" && name != show(owner))
         {
             self.errors.at(
                 state,

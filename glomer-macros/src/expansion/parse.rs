@@ -182,7 +182,7 @@ pub(crate) fn ours(path: &Path, runtime: Option<&TokenStream>) -> Option<Attribu
     let path = text(path);
     let (module, name) = path.rsplit_once("::").unwrap_or(("", &path));
     let module = module.trim_end_matches("::prelude");
-    if !matches!(module, "" | "glomer_runtime") && runtime.is_none_or(|it| text(it) != module) {
+    if !matches!(module, "" | "glomer_runtime") && runtime.is_none_or(|path| text(path) != module) {
         return None;
     }
     match name {

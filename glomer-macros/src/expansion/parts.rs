@@ -37,12 +37,15 @@ pub(crate) fn parts(item: TokenStream) -> TokenStream {
         [None] => quote!(::glomer_runtime),
     };
     let parts = fields(&input, &mut errors);
-    let (types, rows) = (parts.iter().map(|it| it.ty), parts.iter().map(|it| &it.row));
+    let (types, rows) = (
+        parts.iter().map(|part| part.ty),
+        parts.iter().map(|part| &part.row),
+    );
     if !errors.is_empty() {
         return errors.into_tokens();
     }
     let name = &input.ident;
-    let (parameters, arguments, own_bounds) = input.generics.split_for_impl();
+    let (parameters, arguments, declared_bounds) = input.generics.split_for_impl();
     // The bounds are on the function. On the `impl`, unmet bounds would make the compiler choose
     // `NoParts` silently.
     let (bounds, registration) = if input.generics.params.is_empty() {
@@ -62,7 +65,7 @@ pub(crate) fn parts(item: TokenStream) -> TokenStream {
          }| {
             let index = proc_macro2::Literal::usize_unsuffixed(*index);
             quote! {
-                impl #parameters __private::HasPart<#ty, #index> for #name #arguments #own_bounds {
+                impl #parameters __private::HasPart<#ty, #index> for #name #arguments #declared_bounds {
                     fn get(&self) -> &#ty {
                         &self.#member
                     }
@@ -77,7 +80,7 @@ pub(crate) fn parts(item: TokenStream) -> TokenStream {
     quote! {
         const _: () = {
             use #runtime::__private;
-            impl #parameters #name #arguments #own_bounds {
+            impl #parameters #name #arguments #declared_bounds {
                 #[allow(private_bounds)]
                 pub(crate) fn __glomer_parts() -> __private::Vec<__private::PartField> #bounds {
                     __private::Vec::from([#(#rows),*])
@@ -101,12 +104,14 @@ fn fields<'a>(input: &'a DeriveInput, errors: &mut Errors) -> Vec<Part<'a>> {
     };
     let mut parts = Vec::new();
     for (index, (field, member)) in data.fields.iter().zip(data.fields.members()).enumerate() {
-        if !field.attrs.iter().any(|it| it.path().is_ident("part")) {
+        if !field.attrs.iter().any(|attr| attr.path().is_ident("part")) {
             continue;
         }
         let [prefix, on_change] = read_options(&field.attrs, ["prefix", "on_change"], errors);
         let prefix = prefix.map(|(name, prefix)| {
-            if !syn::parse2::<LitStr>(prefix.clone()).is_ok_and(|it| is_prefix(&it.value())) {
+            if !syn::parse2::<LitStr>(prefix.clone())
+                .is_ok_and(|literal| is_prefix(&literal.value()))
+            {
                 errors.at(name, PREFIX);
             }
             quote!(.prefix(#prefix))
@@ -119,7 +124,7 @@ fn fields<'a>(input: &'a DeriveInput, errors: &mut Errors) -> Vec<Part<'a>> {
         });
         let (name, ty) = (member.to_token_stream().to_string(), &field.ty);
         let row = quote! {
-            __private::PartField::new::<Self, #ty>(#name, |it| &it.#member, |it| &mut it.#member)
+            __private::PartField::new::<Self, #ty>(#name, |state| &state.#member, |state| &mut state.#member)
             #prefix
             #on_change
         };
@@ -140,7 +145,7 @@ fn fields<'a>(input: &'a DeriveInput, errors: &mut Errors) -> Vec<Part<'a>> {
 }
 
 fn is_prefix(text: &str) -> bool {
-    let is_allowed = |it: char| it.is_ascii_alphanumeric() || matches!(it, '_' | '-');
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-');
     !text.is_empty() && text.chars().all(is_allowed)
 }
 
@@ -151,7 +156,10 @@ fn read_options<const N: usize>(
     errors: &mut Errors,
 ) -> [Option<(Ident, TokenStream)>; N] {
     let mut found = [const { None }; N];
-    for attribute in attributes.iter().filter(|it| it.path().is_ident("part")) {
+    for attribute in attributes
+        .iter()
+        .filter(|attr| attr.path().is_ident("part"))
+    {
         let arguments = match &attribute.meta {
             Meta::Path(_) if !wanted.contains(&"crate") => continue,
             Meta::List(list) => Arguments::split(list.tokens.clone()),

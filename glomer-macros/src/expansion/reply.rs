@@ -17,7 +17,7 @@ pub(crate) fn read(
     let unit: Type = syn::parse_quote!(());
     let ty = &match output {
         ReturnType::Default => unit.clone(),
-        ReturnType::Type(_, ty) => types::outside(types::bare(ty), owner.map(|it| &it.ty)),
+        ReturnType::Type(_, ty) => types::outside(types::bare(ty), owner.map(|owner| &owner.ty)),
     };
     let (reply, output) = match types::named(ty) {
         Some((name, arguments)) if name == "Result" => match arguments[..] {

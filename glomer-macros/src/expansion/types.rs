@@ -108,7 +108,10 @@ pub(crate) fn owned_reply(ty: &Type) -> Type {
             };
         }
         Type::Array(array) => *array.elem = owned_reply(&array.elem),
-        Type::Tuple(tuple) => tuple.elems.iter_mut().for_each(|it| *it = owned_reply(it)),
+        Type::Tuple(tuple) => tuple
+            .elems
+            .iter_mut()
+            .for_each(|element| *element = owned_reply(element)),
         Type::Path(path) => {
             let lists = path.path.segments.iter_mut();
             let lists = lists.filter_map(|segment| match &mut segment.arguments {
@@ -118,7 +121,7 @@ pub(crate) fn owned_reply(ty: &Type) -> Type {
             for argument in lists.flatten() {
                 match argument {
                     GenericArgument::Type(ty) => *ty = owned_reply(ty),
-                    GenericArgument::Lifetime(it) => *it = syn::parse_quote!('static),
+                    GenericArgument::Lifetime(lifetime) => *lifetime = syn::parse_quote!('static),
                     _ => {}
                 }
             }

@@ -84,9 +84,9 @@ impl Context {
 
     /// Sets the place of the function that handles the current message.
     #[inline]
-    pub(crate) fn enter(&mut self, place: usize) {
-        self.actor = Actor::at(place);
-        self.request.place.set(place);
+    pub(crate) fn enter(&mut self, scope: usize) {
+        self.actor = Actor::at(scope);
+        self.request.scope.set(scope);
     }
 
     /// Sets the current message. Reuses the memory of the previous one unless a task still needs
@@ -194,7 +194,7 @@ impl Context {
     #[track_caller]
     pub fn send<M: Message + Serialize>(&self, dest: impl AsRef<str>, message: M) {
         let dest = dest.as_ref();
-        let kind = self.core.wire_type(self.actor.place, dest, M::TYPE);
+        let kind = self.core.wire_type(self.actor.scope, dest, M::TYPE);
         if let Err(error) = self.core.send(dest, &kind, &message, None) {
             panic!("the message `{}` cannot be sent: {error}", M::TYPE);
         }
@@ -265,7 +265,7 @@ impl Context {
     pub fn timer<M: Message + Serialize>(&self, delay: Duration, message: M) -> Timer {
         let kind = self
             .core
-            .wire_type(self.actor.place, self.node_id(), M::TYPE);
+            .wire_type(self.actor.scope, self.node_id(), M::TYPE);
         match self.core.send_later(delay, &kind, &message) {
             Ok(key) => Timer::new(self.core.timers.released.clone(), key),
             Err(error) => panic!("the message `{}` cannot be sent: {error}", M::TYPE),
@@ -369,7 +369,7 @@ impl Context {
     #[track_caller]
     pub fn rpc<M: Message + Serialize>(&self, dest: impl AsRef<str>, message: M) -> Rpc<M> {
         let dest = dest.as_ref();
-        let kind = self.core.wire_type(self.actor.place, dest, M::TYPE);
+        let kind = self.core.wire_type(self.actor.scope, dest, M::TYPE);
         match self.core.call(dest, &kind, &message, DEFAULT_TIMEOUT) {
             Ok(msg_id) => Rpc::new(self.core.clone(), msg_id, kind),
             Err(error) => panic!("the message `{}` cannot be sent: {error}", M::TYPE),
@@ -396,8 +396,8 @@ impl Context {
     /// ```
     #[track_caller]
     pub fn spawn(&self, future: impl Future<Output = ()> + 'static) {
-        let place = std::panic::Location::caller();
-        let what = format!("task spawned at {}:{}", place.file(), place.line());
+        let location = std::panic::Location::caller();
+        let what = format!("task spawned at {}:{}", location.file(), location.line());
         self.core.tasks.spawn(Task {
             future: Box::pin(future),
             request: None,

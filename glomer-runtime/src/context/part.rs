@@ -57,12 +57,12 @@ impl Context {
     #[inline]
     #[track_caller]
     pub fn of<P>(&self, part: &P) -> &Context {
-        let places = &self.core.places;
-        if !places.has_parts() {
+        let scopes = &self.core.scopes;
+        if !scopes.has_parts() {
             return self;
         }
         let address = std::ptr::from_ref(part).addr();
-        self.at(places.find(address, type_name::<P>(), self.actor))
+        self.at(scopes.find(address, type_name::<P>(), self.actor))
     }
 
     fn at(&self, actor: Actor) -> &Context {

@@ -40,7 +40,7 @@ impl Context {
             "the option `{name}` has no values; give at least one"
         );
         let chosen = self.core.choices.get().map_or(Ok(0), |choices| {
-            let texts: Vec<String> = values.iter().map(|it| format!("{it:?}")).collect();
+            let texts: Vec<String> = values.iter().map(|value| format!("{value:?}")).collect();
             choices.choose(name, &texts)
         });
         match chosen {

@@ -66,7 +66,7 @@ impl Choices {
             (None, None) => Ok(0),
         };
         // The driver recognises a refused value because the recorded one differs.
-        let index: usize = *found.as_ref().unwrap_or(&0);
+        let index = *found.as_ref().unwrap_or(&0);
         made.entry(name.to_owned()).or_insert_with(|| Chosen {
             value: values[index].clone(),
             is_first: index == 0,
@@ -82,6 +82,6 @@ impl Choices {
 
 /// Returns the index of a value. A string may lack its quotes, because a shell removes them.
 fn position(values: &[String], value: &str) -> Option<usize> {
-    let find = |text: &str| values.iter().position(|it| it == text);
+    let find = |text: &str| values.iter().position(|value| value == text);
     find(value).or_else(|| find(&format!("{value:?}")))
 }

@@ -6,7 +6,7 @@ use std::fmt;
 use std::panic::Location;
 
 use super::contents::Contents;
-use super::places::{Places, WHOLE};
+use super::scopes::{Scopes, WHOLE};
 
 /// The two kinds of names. A key and a log may have the same name.
 #[derive(Clone, Copy)]
@@ -28,7 +28,7 @@ impl fmt::Display for NameKind {
 #[derive(Clone, Copy)]
 pub(crate) struct Access {
     /// The place of the context.
-    pub(crate) place: usize,
+    pub(crate) scope: usize,
     /// See [`Actor`](super::Actor).
     pub(crate) copy_of: Option<usize>,
     pub(crate) call: &'static Location<'static>,
@@ -66,26 +66,26 @@ impl Claims {
     /// Notes a read during `init`, in a node with prefixes.
     pub(crate) fn note_load(
         &mut self,
-        places: &Places,
+        scopes: &Scopes,
         contents: &Contents,
         (kind, name): (NameKind, &str),
-        place: usize,
+        scope: usize,
     ) {
-        if place == WHOLE {
+        if scope == WHOLE {
             self.read_by_whole[kind as usize].insert(name.into());
-        } else if !places.prefix(place).is_empty() && !contents.has(kind, name) {
-            self.missing.push((place, kind, name.into()));
+        } else if !scopes.prefix(scope).is_empty() && !contents.has(kind, name) {
+            self.missing.push((scope, kind, name.into()));
         }
     }
 
     /// Returns a warning for each part whose data seems to be on the disk under another prefix.
-    pub(crate) fn end_init(&mut self, places: &Places, contents: &Contents) -> Vec<String> {
+    pub(crate) fn end_init(&mut self, scopes: &Scopes, contents: &Contents) -> Vec<String> {
         let mut warnings = BTreeMap::new();
         for (part, kind, name) in std::mem::take(&mut self.missing) {
-            let bare = &name[places.prefix(part).len()..];
+            let bare = &name[scopes.prefix(part).len()..];
             let is_lost = |other: &&str| {
                 let prefix = other.strip_suffix(bare);
-                prefix.is_some_and(|it| it.is_empty() || it.ends_with('.'))
+                prefix.is_some_and(|prefix| prefix.is_empty() || prefix.ends_with('.'))
                     && !self.is_used(kind, other)
             };
             if !warnings.contains_key(&part)
@@ -94,7 +94,7 @@ impl Claims {
                 let text = format!(
                     "{} finds no {kind} `{name}`, but the disk has `{other}`, which no `init` \
                      reads; if the part stored it, restore the prefix that the part had then",
-                    places.describe(part)
+                    scopes.describe(part)
                 );
                 warnings.insert(part, text);
             }
@@ -111,24 +111,24 @@ impl Claims {
     /// write may be code of that part with the context of its owner. A restart would lose the data.
     fn lacks_prefix(
         &self,
-        places: &Places,
+        scopes: &Scopes,
         (kind, name): (NameKind, &str),
         write: Access,
     ) -> Option<Clash> {
-        let Access { place, call, .. } = write;
-        if !places.has_prefixes() || self.is_used(kind, name) {
+        let Access { scope, call, .. } = write;
+        if !scopes.has_prefixes() || self.is_used(kind, name) {
             return None;
         }
-        let bare = &name[places.prefix(place).len()..];
-        let mut users = places.parts_of(place).filter_map(|part| {
-            let name = [places.prefix(part), bare].concat();
+        let bare = &name[scopes.prefix(scope).len()..];
+        let mut users = scopes.parts_of(scope).filter_map(|part| {
+            let name = [scopes.prefix(part), bare].concat();
             let claim = self.by_kind[kind as usize].get(&*name)?;
-            (claim.by.place == part).then_some((part, name))
+            (claim.by.scope == part).then_some((part, name))
         });
-        let copied = write.copy_of.map(|part| places.0[part].type_name);
+        let copied = write.copy_of.map(|part| scopes.0[part].type_name);
         let (part, prefixed) = users.find(|(part, _)| match copied {
-            Some(type_name) => places.0[*part].type_name == type_name,
-            None => places.may_act_as(*part, place, call),
+            Some(type_name) => scopes.0[*part].type_name == type_name,
+            None => scopes.may_act_as(*part, scope, call),
         })?;
         let text = format!(
             "the write at {}:{} uses the {kind} `{name}`, which no `init` reads, but {} uses \
@@ -136,27 +136,27 @@ impl Claims {
              begin it with `let cx = cx.of(self);`; otherwise, read the {kind} in the `init` of {}",
             call.file(),
             call.line(),
-            places.describe(part),
-            places.describe(place),
+            scopes.describe(part),
+            scopes.describe(scope),
         );
-        if places.0[part].is_sealed {
+        if scopes.0[part].is_sealed {
             return Some(Clash::Certain(text));
         }
         Some(Clash::Possible(format!(
             "{text}; {}",
-            places.advise_seal(part)
+            scopes.advise_seal(part)
         )))
     }
 
     /// Notes an access. Returns each certain clash, and the first possible one of a name.
     pub(crate) fn note(
         &mut self,
-        places: &Places,
+        scopes: &Scopes,
         (kind, name): (NameKind, &str),
         new: Access,
     ) -> Option<Clash> {
         let Some(claim) = self.by_kind[kind as usize].get_mut(name) else {
-            let check = || self.lacks_prefix(places, (kind, name), new);
+            let check = || self.lacks_prefix(scopes, (kind, name), new);
             let clash = new.is_write.then(check).flatten();
             if !matches!(clash, Some(Clash::Certain(_))) {
                 let claim = Claim {
@@ -169,23 +169,23 @@ impl Claims {
             return clash;
         };
         let old = claim.by;
-        let is_shared = old.place != new.place && (old.is_write || new.is_write);
+        let is_shared = old.scope != new.scope && (old.is_write || new.is_write);
         // A part comes after its owner.
-        let (outer, inner) = if old.place < new.place {
-            (old, new.place)
+        let (outer, inner) = if old.scope < new.scope {
+            (old, new.scope)
         } else {
-            (new, old.place)
+            (new, old.scope)
         };
-        let borrower = places
-            .may_act_as(inner, outer.place, outer.call)
+        let borrower = scopes
+            .may_act_as(inner, outer.scope, outer.call)
             .then_some(inner);
-        let explain = || explain(places, (kind, name), [old, new], borrower);
-        let takes_name = |access: Access| access.is_write || places.0[access.place].is_sealed;
+        let explain = || explain(scopes, (kind, name), [old, new], borrower);
+        let takes_name = |access: Access| access.is_write || scopes.0[access.scope].is_sealed;
         if is_shared && new.is_write && takes_name(old) && borrower.is_none() {
             return Some(Clash::Certain(explain()));
         }
         let is_first_owner = takes_name(new) && !takes_name(old);
-        if is_first_owner || (new.is_write && (!old.is_write || places.owns(old.place, new.place)))
+        if is_first_owner || (new.is_write && (!old.is_write || scopes.owns(old.scope, new.scope)))
         {
             claim.by = new;
         }
@@ -203,7 +203,7 @@ impl Claims {
 }
 
 fn explain(
-    places: &Places,
+    scopes: &Scopes,
     (kind, name): (NameKind, &str),
     accesses: [Access; 2],
     borrower: Option<usize>,
@@ -213,7 +213,7 @@ fn explain(
         let (file, line) = (access.call.file(), access.call.line());
         format!(
             "{} {verb} it at {file}:{line}",
-            places.describe(access.place)
+            scopes.describe(access.scope)
         )
     });
     let mut text = format!(
@@ -224,7 +224,7 @@ fn explain(
         text.push_str(
             "; if both are code of the part, move its method into the `impl` with `#[handlers]`; ",
         );
-        text.push_str(&places.advise_seal(part));
+        text.push_str(&scopes.advise_seal(part));
     }
     text
 }

@@ -224,10 +224,10 @@ impl Contents {
         let held = log.map_or(0..0, Log::range);
         let start = range.start.clamp(held.start, held.end);
         let end = range.end.clamp(start, held.end);
-        let places = (start - held.start) as usize..(end - held.start) as usize;
+        let indexes = (start - held.start) as usize..(end - held.start) as usize;
         let entries = log
             .into_iter()
-            .flat_map(move |log| log.entries.range(places.clone()));
+            .flat_map(move |log| log.entries.range(indexes.clone()));
         (start..).zip(entries.map(Box::as_ref))
     }
 

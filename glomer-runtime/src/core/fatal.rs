@@ -2,7 +2,7 @@
 
 use std::panic::Location;
 
-use super::places::{Actor, Places, WHOLE};
+use super::scopes::{Actor, Scopes, WHOLE};
 
 /// A call after which a panic would leave a part with memory that its disk lacks.
 #[derive(Clone, Copy)]
@@ -17,21 +17,21 @@ pub(crate) enum Fatal {
 
 impl Fatal {
     /// Returns `None` for a write that no part can have made.
-    pub(crate) fn of_write(
-        places: &Places,
+    pub(crate) fn from_write(
+        scopes: &Scopes,
         actor: Actor,
         call: &'static Location<'static>,
     ) -> Option<Self> {
         if actor != Actor::at(WHOLE) {
             return Some(Self::Write(call));
         }
-        let part = places
+        let part = scopes
             .parts_of(WHOLE)
-            .find(|part| places.may_act_as(*part, WHOLE, call))?;
+            .find(|part| scopes.may_act_as(*part, WHOLE, call))?;
         Some(Self::PossibleWrite(call, part))
     }
 
-    pub(super) fn explain(self, places: &Places) -> String {
+    pub(super) fn explain(self, scopes: &Scopes) -> String {
         let (Self::Asked(call) | Self::Write(call) | Self::PossibleWrite(call, _)) = self;
         let call = format!("{}:{}", call.file(), call.line());
         match self {
@@ -43,8 +43,8 @@ impl Fatal {
             }
             Self::PossibleWrite(_, part) => format!(
                 "the panic undid the write at {call}, which {} may have made; {}",
-                places.describe(part),
-                places.advise_seal(part)
+                scopes.describe(part),
+                scopes.advise_seal(part)
             ),
         }
     }

@@ -12,10 +12,10 @@ mod held;
 mod identity;
 mod life;
 mod output;
-mod places;
 mod records;
 mod request;
 mod rpcs;
+mod scopes;
 mod service_keys;
 mod storage;
 mod tasks;
@@ -40,10 +40,10 @@ use self::held::{HeldMessages, MAX_HELD_BYTES};
 pub(crate) use self::identity::Identity;
 use self::life::Life;
 pub use self::output::{Action, Batch, Outgoing, Output, Writes};
-pub(crate) use self::places::{Actor, Place, Places, WHOLE};
 use self::records::Records;
 pub(crate) use self::request::RequestHeader;
 use self::rpcs::Rpcs;
+pub(crate) use self::scopes::{Actor, Scope, Scopes, WHOLE};
 use self::service_keys::ServiceKeys;
 pub(crate) use self::storage::Storage;
 pub(crate) use self::tasks::{Task, Tasks};
@@ -76,7 +76,7 @@ pub(crate) struct Core {
     /// Whether `init_ok` says that the node would hold messages.
     pub(crate) tells_that_it_holds: Cell<bool>,
     pub(crate) life: Life,
-    pub(crate) places: Rc<Places>,
+    pub(crate) scopes: Rc<Scopes>,
     pub(crate) claims: RefCell<Claims>,
     pub(crate) service_keys: RefCell<ServiceKeys>,
     /// Set if a panic in the current step ends the node.
@@ -100,7 +100,7 @@ pub(crate) struct Core {
 }
 
 impl Core {
-    pub(crate) fn new(seed: u64, places: Rc<Places>) -> Rc<Self> {
+    pub(crate) fn new(seed: u64, scopes: Rc<Scopes>) -> Rc<Self> {
         let core = Rc::new(Self {
             identity: OnceCell::new(),
             called: OnceCell::new(),
@@ -111,7 +111,7 @@ impl Core {
             held: RefCell::default(),
             tells_that_it_holds: Cell::default(),
             life: Life::default(),
-            places,
+            scopes,
             claims: RefCell::default(),
             service_keys: RefCell::default(),
             fatal: Cell::default(),
@@ -209,11 +209,11 @@ impl Core {
     #[inline]
     pub(crate) fn wire_type(
         &self,
-        place: usize,
+        scope: usize,
         dest: &str,
         kind: &'static str,
     ) -> Cow<'static, str> {
-        let prefix = self.places.prefix(place);
+        let prefix = self.scopes.prefix(scope);
         if prefix.is_empty()
             || !self
                 .identity
@@ -329,7 +329,7 @@ impl Core {
     pub(crate) fn end_if_fatal(&self) {
         if let Some(fatal) = self.fatal.take() {
             self.life.is_over.set(true);
-            self.log(Level::Warn, || fatal.explain(&self.places));
+            self.log(Level::Warn, || fatal.explain(&self.scopes));
         }
     }
 
@@ -460,7 +460,7 @@ impl Core {
         self.life.is_ready.set(true);
         self.timers.resume();
         if let Some(contents) = self.storage.borrow().contents() {
-            let warnings = self.claims.borrow_mut().end_init(&self.places, contents);
+            let warnings = self.claims.borrow_mut().end_init(&self.scopes, contents);
             for warning in warnings {
                 self.log(Level::Warn, || warning);
             }

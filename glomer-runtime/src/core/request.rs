@@ -15,7 +15,7 @@ pub(crate) struct RequestHeader {
     /// The length of its line, in bytes.
     pub(crate) size: usize,
     /// The place of its handler, whose prefix the reply has.
-    pub(crate) place: Cell<usize>,
+    pub(crate) scope: Cell<usize>,
     /// The name and the position of the function that runs for it.
     pub(crate) function: Cell<Option<&'static dyn Display>>,
 }
@@ -23,12 +23,12 @@ pub(crate) struct RequestHeader {
 impl RequestHeader {
     /// Becomes the header of another request and reuses the memory.
     pub(crate) fn set(&mut self, src: &str, msg_id: Option<&str>, size: usize) {
-        for (own, text) in [
+        for (buffer, text) in [
             (&mut self.src, src),
             (&mut self.msg_id, msg_id.unwrap_or_default()),
         ] {
-            text.clone_into(own);
-            own.shrink_to(KEPT);
+            text.clone_into(buffer);
+            buffer.shrink_to(KEPT);
         }
         self.size = size;
         self.function.set(None);

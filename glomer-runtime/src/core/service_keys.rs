@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 
-use super::places::Places;
+use super::scopes::Scopes;
 
 /// The number of keys after which a node forgets their writers, to bound its memory.
 const MAX_KEYS: usize = 65_536;
@@ -21,8 +21,8 @@ impl ServiceKeys {
     /// Notes a write. Returns a warning for the first key that two places share.
     pub(crate) fn note(
         &mut self,
-        places: &Places,
-        place: usize,
+        scopes: &Scopes,
+        scope: usize,
         service: &str,
         key: &str,
     ) -> Option<String> {
@@ -30,14 +30,14 @@ impl ServiceKeys {
             self.writers.clear();
         }
         let hash = BuildHasherDefault::<DefaultHasher>::new().hash_one((service, key));
-        let other = self.writers.insert(hash, place)?;
-        let (first, second) = (place.min(other), place.max(other));
+        let other = self.writers.insert(hash, scope)?;
+        let (first, second) = (scope.min(other), scope.max(other));
         (first != second && self.reported.insert((first, second))).then(|| {
             format!(
                 "{} and {} both write the key {key} of {service}; a prefix does not apply to \
                  services, so give each its own key, unless they are meant to share it",
-                places.describe(first),
-                places.describe(second),
+                scopes.describe(first),
+                scopes.describe(second),
             )
         })
     }

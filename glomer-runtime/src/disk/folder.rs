@@ -102,7 +102,9 @@ fn make(path: &Path) -> io::Result<()> {
     if path.is_dir() {
         return Ok(());
     }
-    let parent = path.parent().filter(|it| !it.as_os_str().is_empty());
+    let parent = path
+        .parent()
+        .filter(|parent| !parent.as_os_str().is_empty());
     let parent = parent.unwrap_or(Path::new("."));
     make(parent)?;
     match fs::create_dir(path) {
@@ -152,6 +154,6 @@ impl Folder for Directory {
 }
 
 /// Adds the place of an error to its text.
-pub(super) fn at(place: impl Display, error: io::Error) -> io::Error {
-    io::Error::new(error.kind(), format!("{place}: {error}"))
+pub(super) fn at(location: impl Display, error: io::Error) -> io::Error {
+    io::Error::new(error.kind(), format!("{location}: {error}"))
 }

@@ -136,7 +136,7 @@ fn version(bytes: &[u8]) -> Option<(u64, usize)> {
 
 /// Reads a file. Returns where it ends, without an unfinished last record.
 pub(super) fn read(bytes: &[u8], contents: &mut Contents) -> io::Result<usize> {
-    let mut place = match version(bytes) {
+    let mut offset = match version(bytes) {
         Some((VERSION, len)) => len,
         Some((newer, _)) => {
             let text = format!(
@@ -151,23 +151,30 @@ pub(super) fn read(bytes: &[u8], contents: &mut Contents) -> io::Result<usize> {
             return Err(Damage { start: 0, what }.into());
         }
     };
-    while place < bytes.len() {
-        let rest = &bytes[place..];
+    while offset < bytes.len() {
+        let rest = &bytes[offset..];
         match record(rest) {
             Ok(json) => {
                 let changes = parse(&rest[json.clone()], contents);
-                changes.map_err(|what| Damage { start: place, what })?;
+                changes.map_err(|what| Damage {
+                    start: offset,
+                    what,
+                })?;
                 // Only the line feed may be missing.
-                place += (json.end + 1).min(rest.len());
+                offset += (json.end + 1).min(rest.len());
             }
-            Err(_) if is_unfinished(rest, place) => return Ok(place),
+            Err(_) if is_unfinished(rest, offset) => return Ok(offset),
             Err(what) => {
                 let what = what.to_owned();
-                return Err(Damage { start: place, what }.into());
+                return Err(Damage {
+                    start: offset,
+                    what,
+                }
+                .into());
             }
         }
     }
-    Ok(place)
+    Ok(offset)
 }
 
 /// Returns the length of the JSON of a record, if the numbers before it are intact.
@@ -198,8 +205,8 @@ fn record(bytes: &[u8]) -> Result<Range<usize>, &'static str> {
 }
 
 /// Returns whether the rest of the file is one record that a crash left unfinished.
-fn is_unfinished(bytes: &[u8], place: usize) -> bool {
-    let first = SECTOR - place % SECTOR;
+fn is_unfinished(bytes: &[u8], offset: usize) -> bool {
+    let first = SECTOR - offset % SECTOR;
     let (first, others) = bytes.split_at(first.min(bytes.len()));
     let mut sectors = [first].into_iter().chain(others.chunks(SECTOR));
     let never_came = |part: &[u8]| part.len() > 1 && part.iter().all(|byte| *byte == 0);
@@ -238,20 +245,20 @@ fn checksum(bytes: &[u8]) -> u32 {
     // The contribution of each of eight bytes to the sum, the last byte first.
     static TABLES: [[u32; 256]; 8] = {
         let mut tables = [[0; 256]; 8];
-        let mut place = 0;
-        while place < 8 {
+        let mut index = 0;
+        while index < 8 {
             let mut byte = 0;
             while byte < 256 {
                 let mut sum = byte as u32;
                 let mut bit = 0;
-                while bit < 8 * (place + 1) {
+                while bit < 8 * (index + 1) {
                     sum = (sum >> 1) ^ (0xedb8_8320 * (sum & 1));
                     bit += 1;
                 }
-                tables[place][byte] = sum;
+                tables[index][byte] = sum;
                 byte += 1;
             }
-            place += 1;
+            index += 1;
         }
         tables
     };

@@ -306,11 +306,11 @@ fn json<T: Serialize + ?Sized>(what: &str, name: &str, value: &T) -> String {
     }
 }
 
-fn read<T: DeserializeOwned>(json: &str, place: impl Fn() -> String) -> Result<T, Error> {
+fn read<T: DeserializeOwned>(json: &str, location: impl Fn() -> String) -> Result<T, Error> {
     serde_json::from_str(json).map_err(|error| {
         Error::crash(format!(
             "{} on the disk is not a `{}`: {error}",
-            place(),
+            location(),
             std::any::type_name::<T>()
         ))
     })

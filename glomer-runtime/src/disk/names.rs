@@ -10,7 +10,7 @@ use crate::log::Level;
 impl Disk<'_> {
     /// Returns the name with its prefix.
     pub(super) fn name<'n>(&self, name: &'n str) -> Cow<'n, str> {
-        match self.core.places.prefix(self.actor.place) {
+        match self.core.scopes.prefix(self.actor.scope) {
             "" => Cow::Borrowed(name),
             prefix => Cow::Owned([prefix, name].concat()),
         }
@@ -20,9 +20,9 @@ impl Disk<'_> {
     #[track_caller]
     pub(super) fn name_to_write<'n>(&self, kind: NameKind, name: &'n str) -> Cow<'n, str> {
         let name = self.name(name);
-        if self.core.places.has_parts() {
+        if self.core.scopes.has_parts() {
             // A refused write counts, too: the part may have changed its memory already.
-            let fatal = Fatal::of_write(&self.core.places, self.actor, Location::caller());
+            let fatal = Fatal::from_write(&self.core.scopes, self.actor, Location::caller());
             self.core.fatal.update(|earlier| earlier.or(fatal));
             self.claim(kind, &name, true);
         }
@@ -38,12 +38,12 @@ impl Disk<'_> {
         if core.life.is_ready.get() {
             return name;
         }
-        if self.actor.place != WHOLE {
+        if self.actor.scope != WHOLE {
             self.claim(kind, &name, false);
         }
-        if core.places.has_prefixes() {
+        if core.scopes.has_prefixes() {
             let (mut claims, contents) = (core.claims.borrow_mut(), core.disk_contents());
-            claims.note_load(&core.places, &contents, (kind, &name), self.actor.place);
+            claims.note_load(&core.scopes, &contents, (kind, &name), self.actor.scope);
         }
         name
     }
@@ -52,7 +52,7 @@ impl Disk<'_> {
     fn claim(&self, kind: NameKind, name: &str, is_write: bool) {
         let core = self.core;
         let access = Access {
-            place: self.actor.place,
+            scope: self.actor.scope,
             copy_of: self.actor.copy_of,
             call: Location::caller(),
             is_write,
@@ -61,7 +61,7 @@ impl Disk<'_> {
         let clash = core
             .claims
             .borrow_mut()
-            .note(&core.places, (kind, name), access);
+            .note(&core.scopes, (kind, name), access);
         match clash {
             Some(Clash::Certain(text)) => panic!("{text}"),
             Some(Clash::Possible(text)) => core.log(Level::Warn, || text),

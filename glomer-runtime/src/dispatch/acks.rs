@@ -18,7 +18,7 @@ pub(crate) fn take_reply(core: &Core, envelope: &Envelope<'_>) {
     let kind = body.kind.as_deref().unwrap_or("untyped");
     let reply = || match kind {
         "error" => Err(decode_error(body)),
-        _ => Ok(KeptReply::of(body)),
+        _ => Ok(KeptReply::new(body)),
     };
     let msg_id = body.in_reply_to.and_then(|digits| digits.parse().ok());
     let is_awaited =

@@ -46,7 +46,7 @@ impl Core {
                 let Some(msg_id) = request.msg_id() else {
                     return Ok(());
                 };
-                let kind = match self.places.prefix(request.place.get()) {
+                let kind = match self.scopes.prefix(request.scope.get()) {
                     prefix if prefix.is_empty() || M::TYPE == Init::TYPE => Cow::Borrowed(M::TYPE),
                     prefix => Cow::Owned([prefix, M::TYPE].concat()),
                 };

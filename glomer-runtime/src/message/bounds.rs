@@ -106,7 +106,7 @@ where
     E: Deref<Target = dyn StdError + Send + Sync> + AsRef<dyn StdError> + Into<Box<dyn StdError>>,
 {
     fn into_error(self) -> Error {
-        Error::of_chain(&*self)
+        Error::from_chain(&*self)
     }
 }
 

@@ -161,14 +161,14 @@ impl Error {
     }
 
     /// Joins the texts of an error and its sources. An `Error` among them gives the code. Default: `crash`.
-    pub(crate) fn of_chain(error: &(dyn std::error::Error + 'static)) -> Self {
+    pub(crate) fn from_chain(error: &(dyn std::error::Error + 'static)) -> Self {
         let mut coded = Self::crash("");
         let mut texts: Vec<String> = Vec::new();
         for link in std::iter::successors(Some(error), |link| link.source()) {
             match link.downcast_ref::<Self>() {
-                Some(own) => {
-                    coded = own.clone();
-                    texts.push(own.text().to_owned());
+                Some(inner) => {
+                    coded = inner.clone();
+                    texts.push(inner.text().to_owned());
                 }
                 None => texts.push(link.to_string()),
             }
@@ -254,14 +254,14 @@ crash_from! {
 /// Keeps the code of an [`Error`] in the box or among its sources. Any other error becomes `crash`.
 impl From<Box<dyn std::error::Error>> for Error {
     fn from(error: Box<dyn std::error::Error>) -> Self {
-        Self::of_chain(&*error)
+        Self::from_chain(&*error)
     }
 }
 
 /// Keeps the code of an [`Error`] in the box or among its sources. Any other error becomes `crash`.
 impl From<Box<dyn std::error::Error + Send + Sync>> for Error {
     fn from(error: Box<dyn std::error::Error + Send + Sync>) -> Self {
-        Self::of_chain(&*error)
+        Self::from_chain(&*error)
     }
 }
 

@@ -136,8 +136,8 @@ impl Visitor<'_> for Index<'_> {
     }
 
     fn visit_str<E: Error>(self, key: &str) -> Result<usize, E> {
-        let place = self.0.iter().position(|name| *name == key);
-        Ok(place.unwrap_or(usize::MAX))
+        let index = self.0.iter().position(|name| *name == key);
+        Ok(index.unwrap_or(usize::MAX))
     }
 }
 

@@ -287,7 +287,7 @@ fn integer<'a, E: de::Error>(text: Option<&'a str>, field: &str) -> Result<Optio
 
 impl<'a> RawBody<'a> {
     /// Reads the text of a body.
-    pub(crate) fn of(text: &'a str) -> serde_json::Result<Self> {
+    pub(crate) fn new(text: &'a str) -> serde_json::Result<Self> {
         let mut body = Self::default();
         whole(text, Fill(text, &mut body))?;
         Ok(body)
@@ -326,7 +326,7 @@ pub(crate) struct KeptReply {
 }
 
 impl KeptReply {
-    pub(crate) fn of(body: &RawBody<'_>) -> KeptReply {
+    pub(crate) fn new(body: &RawBody<'_>) -> KeptReply {
         let fields = body.fields(Shown::Nothing);
         let fields = fields.map(|field| (Box::from(&*field.name), Box::from(field.value)));
         KeptReply {

@@ -17,17 +17,17 @@ pub(crate) fn check<M: Message + Serialize>(message: &M, kind: &str) -> serde_js
     let Ok(mut body @ Value::Object(_)) = serde_json::to_value(message) else {
         return Ok(());
     };
-    let own = std::mem::replace(&mut body["type"], kind.into());
+    let original = std::mem::replace(&mut body["type"], kind.into());
     if reads(&body) {
         return Ok(());
     }
-    body["type"] = own.clone();
+    body["type"] = original.clone();
     // The message has another mistake, which its receiver reports.
     if !reads(&body) {
         return Ok(());
     }
     Err(serde_json::Error::custom(format_args!(
-        "its `type` {own} would become \"{kind}\", which the handler cannot read; give the enum another \
+        "its `type` {original} would become \"{kind}\", which the handler cannot read; give the enum another \
          tag, such as `#[serde(tag = \"kind\")]`, or write a handler for each variant"
     )))
 }

@@ -65,10 +65,10 @@ impl<S: 'static> Node<S> {
         envelope.line.clone_into(&mut self.init_line);
         loop {
             let init = &inits[last - life.later_inits.get()];
-            self.context.enter(init.place);
+            self.context.enter(init.scope);
             let context = &self.context;
             self.run_step(init.function, Some(&context.request), || {
-                let state = &*self.states[init.place];
+                let state = &*self.states[init.scope];
                 init.function.call(context, state, &envelope.body);
             });
             if !life.is_next_init_due.take() {

@@ -78,7 +78,7 @@ pub(crate) const OVER: &str = "the node ends, as `end_on_panic` or a part demand
 ///     node.swap_output(&mut output);
 ///     for action in output.actions() {
 ///         match action {
-///             Action::Send(batch) => sent.extend(batch.messages().map(|it| (it.dest.to_owned(), it.line.to_owned()))),
+///             Action::Send(batch) => sent.extend(batch.messages().map(|message| (message.dest.to_owned(), message.line.to_owned()))),
 ///             unknown => panic!("this driver cannot do {unknown:?}"),
 ///         }
 ///     }
@@ -134,15 +134,15 @@ impl AnyNode {
         seed: u64,
         make: impl FnMut(&Init) -> S + 'static,
     ) -> Result<Self, StartError> {
-        Self::of_type(seed, StateType::of::<S>(), None, erase(make))
+        Self::from_type(seed, StateType::of::<S>(), None, erase(make))
     }
 
     /// Like [`erased`](Self::erased), for a state type that may be generic.
-    pub(crate) fn of_part<S: Part>(
+    pub(crate) fn from_part<S: Part>(
         seed: u64,
         make: impl Fn(&Init) -> S + 'static,
     ) -> Result<Self, StartError> {
-        Self::of_type(seed, StateType::of::<S>(), Some(S::TABLE), erase(make))
+        Self::from_type(seed, StateType::of::<S>(), Some(S::TABLE), erase(make))
     }
 
     /// Passes the state to `look`, if the node has received `init`.
@@ -192,17 +192,17 @@ impl<S: 'static> Node<S> {
     /// If no handler uses the state type `S`, or two handlers of `S` handle the same type of
     /// message.
     pub fn with(seed: u64, make: impl FnMut(&Init) -> S + 'static) -> Result<Self, StartError> {
-        Self::of_type(seed, StateType::of::<S>(), None, erase(make))
+        Self::from_type(seed, StateType::of::<S>(), None, erase(make))
     }
 
-    fn of_type(
+    fn from_type(
         seed: u64,
         state: StateType,
         table: Option<Table>,
         make: MakeState,
     ) -> Result<Self, StartError> {
         let registry = Registry::collect(state, table)?;
-        let core = Core::new(seed, registry.places.clone());
+        let core = Core::new(seed, registry.scopes.clone());
         if let Some(warning) = registry.explain_generic() {
             core.log(Level::Warn, || warning);
         }
@@ -257,8 +257,8 @@ impl<S: 'static> Node<S> {
         let module = path.split('<').next().unwrap_or_default().rfind("::");
         let state = module.map_or(path, |end| &path[end + 2..]);
         let others = self.registry.others();
-        let others = others.filter(|it| !only_nearby || self.registry.is_nearby(it));
-        let stateless = others.filter_map(|it| it.without_state());
+        let others = others.filter(|function| !only_nearby || self.registry.is_nearby(function));
+        let stateless = others.filter_map(|function| function.without_state());
         let warning = |function| {
             format!(
                 "{function} never runs, because it has no state parameter; add the parameter \

@@ -53,7 +53,7 @@ impl<S: 'static> Node<S> {
 
     pub(super) fn run_every(&mut self, index: usize, due: Duration) {
         let Bound {
-            function, place, ..
+            function, scope, ..
         } = self.registry.every[index];
         if let Some(period) = function.fixed_period() {
             self.schedule(index, due, period);
@@ -62,10 +62,10 @@ impl<S: 'static> Node<S> {
             return;
         }
         self.context.set_request(self.core.node_id(), None, 0);
-        self.context.enter(place);
+        self.context.enter(scope);
         self.run_step(function, None, || {
             let last_run = &self.schedules[index].last_run;
-            function.call(&self.context, &*self.states[place], last_run);
+            function.call(&self.context, &*self.states[scope], last_run);
             self.registry.react(&self.context, &self.states);
         });
         // The run may have changed its period.
@@ -79,10 +79,10 @@ impl<S: 'static> Node<S> {
             return;
         }
         let Bound {
-            function, place, ..
+            function, scope, ..
         } = self.registry.every[index];
         self.core.begin_step();
-        let computed = self.core.catch(|| function.period(&*self.states[place]));
+        let computed = self.core.catch(|| function.period(&*self.states[scope]));
         let (mut period, jitter) = computed.unwrap_or_else(|report| {
             let what = format!("the period of {function}");
             self.panicked(&what, &report, None);

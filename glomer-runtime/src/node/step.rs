@@ -26,10 +26,10 @@ impl<S: 'static> Node<S> {
         match dispatch::target(&self.core, &self.registry, body) {
             Ok(Target::Init) => self.init(envelope),
             Ok(Target::Handler(handler)) => {
-                self.context.enter(handler.place);
+                self.context.enter(handler.scope);
                 let (context, function) = (&self.context, handler.function);
                 self.run_step(function, Some(&context.request), || {
-                    function.call(context, &*self.states[handler.place], body);
+                    function.call(context, &*self.states[handler.scope], body);
                     self.registry.react(context, &self.states);
                 });
             }
@@ -68,7 +68,7 @@ impl<S: 'static> Node<S> {
         self.core.undo_step();
         self.core.log(Level::Error, || format!("{what} {report}"));
         self.core.end_if_fatal();
-        if let Some(request) = request.filter(|it| it.msg_id().is_some()) {
+        if let Some(request) = request.filter(|request| request.msg_id().is_some()) {
             let error = Error::crash(format!("{what} panicked"));
             self.core.reply_with_error(request, &error);
         }

@@ -9,7 +9,7 @@ use std::rc::Rc;
 use super::erased::{AnyEvery, AnyHandler, AnyShared, StateType};
 use super::registration::{Function, GenericType, Project, React, Registration, Table};
 use crate::context::Context;
-use crate::core::{Place, Places, WHOLE};
+use crate::core::{Scope, Scopes, WHOLE};
 use crate::message::{Init, Message};
 
 /// Returns all registered functions in the order of the source code. The order of the linker
@@ -17,7 +17,7 @@ use crate::message::{Init, Message};
 fn registered() -> Vec<&'static Registration> {
     let methods = inventory::iter::<Table>().flat_map(|table| table.methods);
     let mut all: Vec<_> = inventory::iter::<Registration>().chain(methods).collect();
-    all.sort_by_key(|it| (it.location.file, it.location.line));
+    all.sort_by_key(|function| (function.location.file, function.location.line));
     all
 }
 
@@ -31,17 +31,17 @@ pub(crate) fn functions_for(message: Option<&str>) -> Vec<String> {
         tables.extend((table.parts)().iter().map(|field| field.table));
     }
     // The message may have the prefix of a part.
-    all.retain(|it| match (it.message, message) {
-        (Some(own), Some(message)) => {
-            let prefix = message.strip_suffix(own);
+    all.retain(|function| match (function.message, message) {
+        (Some(handled), Some(message)) => {
+            let prefix = message.strip_suffix(handled);
             prefix.is_some_and(|prefix| prefix.is_empty() || prefix.ends_with('.'))
         }
-        (own, message) => own == message,
+        (handled, message) => handled == message,
     });
-    all.sort_by_key(|it| (it.location.file, it.location.line));
+    all.sort_by_key(|function| (function.location.file, function.location.line));
     let mut names: Vec<String> = all
         .iter()
-        .map(|it| format!("`{}` at {}", it.name, it.location))
+        .map(|function| format!("`{}` at {}", function.name, function.location))
         .collect();
     names.dedup();
     names
@@ -51,7 +51,7 @@ pub(crate) fn functions_for(message: Option<&str>) -> Vec<String> {
 pub(crate) struct Bound<F: ?Sized + 'static> {
     pub(crate) function: &'static F,
     /// The index in [`Registry::split`]: 0 for the whole state, or that of a part.
-    pub(crate) place: usize,
+    pub(crate) scope: usize,
     registration: &'static Registration,
 }
 
@@ -60,7 +60,7 @@ pub(crate) struct Registry {
     pub(crate) state: StateType,
     /// The table of the state type, if it has methods or parts.
     table: Option<Table>,
-    pub(crate) places: Rc<Places>,
+    pub(crate) scopes: Rc<Scopes>,
     /// The type of each place.
     types: Vec<TypeId>,
     /// For each part, the place of its owner and the way from there.
@@ -83,7 +83,7 @@ impl Registry {
         let mut registry = Self {
             state,
             table,
-            places: Rc::default(),
+            scopes: Rc::default(),
             types: Vec::new(),
             projections: Vec::new(),
             handlers: BTreeMap::new(),
@@ -91,9 +91,9 @@ impl Registry {
             every: Vec::new(),
             reactions: Vec::new(),
         };
-        let mut places = vec![place(state, None, String::new(), String::new())];
-        registry.add_last_place(&mut places, state.id, table)?;
-        registry.places = Rc::new(Places(places));
+        let mut scopes = vec![new_scope(state, None, String::new(), String::new())];
+        registry.add_last_scope(&mut scopes, state.id, table)?;
+        registry.scopes = Rc::new(Scopes(scopes));
         if registry.handlers.is_empty() && registry.inits.is_empty() && registry.every.is_empty() {
             let generic = registry.explain_generic();
             let text = generic.unwrap_or_else(|| nothing_for(state.name, &registered()));
@@ -116,60 +116,60 @@ impl Registry {
     }
 
     /// Adds the functions of the last place: those of its parts, its methods, and free functions.
-    fn add_last_place(
+    fn add_last_scope(
         &mut self,
-        places: &mut Vec<Place>,
+        scopes: &mut Vec<Scope>,
         id: TypeId,
         table: Option<Table>,
     ) -> Result<(), StartError> {
-        let index = places.len() - 1;
+        let index = scopes.len() - 1;
         self.types.push(id);
         for field in table.iter().flat_map(|table| (table.parts)()) {
-            let (owner, state) = (&places[index], (field.table.state)());
+            let (owner, state) = (&scopes[index], (field.table.state)());
             let path = match index {
                 WHOLE => field.name.to_owned(),
                 _ => format!("{}.{}", owner.path, field.name),
             };
             let prefix = match field.prefix {
-                Some(own) => format!("{}{own}.", owner.prefix),
+                Some(segment) => format!("{}{segment}.", owner.prefix),
                 None => owner.prefix.clone(),
             };
-            places.push(Place {
+            scopes.push(Scope {
                 pointers: (field.table.pointers)(),
                 is_sealed: field.table.is_sealed,
-                ..place(state, Some(index), path, prefix)
+                ..new_scope(state, Some(index), path, prefix)
             });
             self.projections.push((index, field.project));
-            self.add_last_place(places, state.id, Some(field.table))?;
+            self.add_last_scope(scopes, state.id, Some(field.table))?;
             let reaction = field.on_change.map(|react| (index, react));
             self.reactions.extend(reaction);
         }
-        let free = inventory::iter::<Registration>().filter(|it| (it.state)().id == id);
+        let free = inventory::iter::<Registration>().filter(|function| (function.state)().id == id);
         let methods = table.iter().flat_map(|table| table.methods);
-        let mut own: Vec<_> = free.chain(methods).collect();
-        own.sort_by_key(|it| (it.location.file, it.location.line));
-        for function in own {
+        let mut functions: Vec<_> = free.chain(methods).collect();
+        functions.sort_by_key(|function| (function.location.file, function.location.line));
+        for function in functions {
             let lines = function.location.line..=function.last_line;
-            places[index]
+            scopes[index]
                 .functions
                 .push((function.location.file, lines));
-            self.add_function(places, function, index)?;
+            self.add_function(scopes, function, index)?;
         }
         Ok(())
     }
 
     fn add_function(
         &mut self,
-        places: &[Place],
+        scopes: &[Scope],
         registration: &'static Registration,
-        place: usize,
+        scope: usize,
     ) -> Result<(), StartError> {
         let function = match registration.function {
             Function::Handler(function) => function,
             Function::Every(function) => {
                 self.every.push(Bound {
                     function,
-                    place,
+                    scope,
                     registration,
                 });
                 return Ok(());
@@ -177,15 +177,15 @@ impl Registry {
         };
         let new = Bound {
             function,
-            place,
+            scope,
             registration,
         };
         let is_init = registration.message == Some(Init::TYPE);
         let (message, earlier) = if is_init {
-            let earlier = self.inits.last().filter(|init| init.place == place);
+            let earlier = self.inits.last().filter(|init| init.scope == scope);
             (Init::TYPE.to_owned(), earlier)
         } else {
-            let message = places[place].prefix.clone() + registration.message.unwrap_or_default();
+            let message = scopes[scope].prefix.clone() + registration.message.unwrap_or_default();
             let earlier = self.handlers.get(&message);
             (message, earlier)
         };
@@ -193,9 +193,9 @@ impl Registry {
             return Err(StartError(format!(
                 "two handlers with the state type `{}` handle `{message}`:\n  {}\n  {}\n{}",
                 self.state.name,
-                describe(places, earlier),
-                describe(places, &new),
-                way_out(places, earlier.place, place),
+                describe(scopes, earlier),
+                describe(scopes, &new),
+                way_out(scopes, earlier.scope, scope),
             )));
         }
         if is_init {
@@ -212,8 +212,8 @@ impl Registry {
         for (owner, project) in &self.projections {
             states.push(project(&*states[*owner]));
         }
-        for (place, state) in self.places.0.iter().zip(&states) {
-            place.address.set(state.address());
+        for (scope, state) in self.scopes.0.iter().zip(&states) {
+            scope.address.set(state.address());
         }
         states
     }
@@ -227,11 +227,11 @@ impl Registry {
         let is_ready = context.core.life.is_ready.get();
         if self.has_reactions() && is_ready && states[0].take_change() {
             // The step may be that of a task, so there is no current message.
-            let mut own = Context::new(context.core.clone());
-            own.set_request(context.node_id(), None, 0);
+            let mut owner_context = Context::new(context.core.clone());
+            owner_context.set_request(context.node_id(), None, 0);
             for (owner, react) in &self.reactions {
-                own.enter(*owner);
-                react(&*states[*owner], &own);
+                owner_context.enter(*owner);
+                react(&*states[*owner], &owner_context);
             }
         }
     }
@@ -248,14 +248,18 @@ impl Registry {
         // Without a table, there are no parts, so all functions have this state.
         let mut handlers = self.handlers.values().chain(&self.inits);
         let by_handler = handlers.find_map(|handler| handler.function.show(state));
-        by_handler.or_else(|| self.every.iter().find_map(|it| it.function.show(state)))
+        by_handler.or_else(|| {
+            self.every
+                .iter()
+                .find_map(|periodic| periodic.function.show(state))
+        })
     }
 
     /// Returns the functions of this program that belong neither to the state nor to a part.
     pub(crate) fn others(&self) -> impl Iterator<Item = &'static Registration> {
         let is_own = |id| self.types.contains(&id);
         let registered = registered().into_iter();
-        registered.filter(move |it| !is_own((it.state)().id))
+        registered.filter(move |function| !is_own((function.state)().id))
     }
 
     /// Returns the functions with another state type that are probably meant for this node.
@@ -264,23 +268,27 @@ impl Registry {
     /// this node's state type, counts as another node.
     pub(crate) fn strays(&self) -> impl Iterator<Item = &'static Registration> {
         let path = self.state.name.split('<').next().unwrap_or_default();
-        let module = path.trim_end_matches(|it| it != ':');
+        let module = path.trim_end_matches(|c| c != ':');
         let is_node = move |state: StateType| {
-            let mut handlers = self.others().filter(|it| it.message.is_some());
+            let mut handlers = self.others().filter(|function| function.message.is_some());
             state.name.contains("::")
                 && !state.name.starts_with(module)
-                && handlers.any(|it| (it.state)().id == state.id)
+                && handlers.any(|handler| (handler.state)().id == state.id)
         };
-        self.others().filter(move |it| !is_node((it.state)()))
+        self.others()
+            .filter(move |function| !is_node((function.state)()))
     }
 
     /// Returns whether a function is in the folder of one of this node's functions, or below it.
     pub(crate) fn is_nearby(&self, other: &Registration) -> bool {
-        let mut own = registered()
+        let mut functions = registered()
             .into_iter()
-            .filter(|it| (it.state)().id == self.state.id);
-        own.any(|it| {
-            let folder = it.location.file.trim_end_matches(|c| c != '/' && c != '\\');
+            .filter(|function| (function.state)().id == self.state.id);
+        functions.any(|function| {
+            let folder = function
+                .location
+                .file
+                .trim_end_matches(|c| c != '/' && c != '\\');
             other.location.file.starts_with(folder)
         })
     }
@@ -296,14 +304,18 @@ impl Registry {
             known.join(", ")
         );
         let mut handlers = self.handlers.values();
-        if let Some(handler) = handlers.find(|it| it.registration.message == Some(message)) {
-            let Place { path, prefix, .. } = &self.places.0[handler.place];
+        if let Some(handler) =
+            handlers.find(|handler| handler.registration.message == Some(message))
+        {
+            let Scope { path, prefix, .. } = &self.scopes.0[handler.scope];
             return format!(
                 "{text}; the part `{path}` handles it as `{prefix}{message}`, so a node sends it \
                  with the context of that part: `cx.of(part)`"
             );
         }
-        let others = self.others().filter(|it| it.message == Some(message));
+        let others = self
+            .others()
+            .filter(|function| function.message == Some(message));
         for other in others.take(SHOWN) {
             text.push_str(&format!("; {other}"));
         }
@@ -316,8 +328,8 @@ impl Registry {
     }
 }
 
-fn place(state: StateType, owner: Option<usize>, path: String, prefix: String) -> Place {
-    Place {
+fn new_scope(state: StateType, owner: Option<usize>, path: String, prefix: String) -> Scope {
+    Scope {
         path,
         owner,
         prefix,
@@ -329,19 +341,19 @@ fn place(state: StateType, owner: Option<usize>, path: String, prefix: String) -
     }
 }
 
-fn describe(places: &[Place], handler: &Bound<dyn AnyHandler>) -> String {
+fn describe(scopes: &[Scope], handler: &Bound<dyn AnyHandler>) -> String {
     let Registration { name, location, .. } = handler.registration;
-    match handler.place {
+    match handler.scope {
         WHOLE => format!("`{name}` at {location}"),
         part => format!(
             "`{name}` at {location}, in the part `{}`",
-            places[part].path
+            scopes[part].path
         ),
     }
 }
 
 /// Returns the remedy for two handlers of one type in these places.
-fn way_out(places: &[Place], first: usize, second: usize) -> String {
+fn way_out(scopes: &[Scope], first: usize, second: usize) -> String {
     if first == second {
         return "remove one, or give it another type".to_owned();
     }
@@ -349,7 +361,7 @@ fn way_out(places: &[Place], first: usize, second: usize) -> String {
     format!(
         "give the part `{}` a prefix of its own: write `#[part(prefix = \"…\")]` on its field, or on \
          a field that contains it",
-        places[first.max(second)].path
+        scopes[first.max(second)].path
     )
 }
 
@@ -359,7 +371,12 @@ const MARK_PART: &str = "write `#[part]` on it and `#[derive(Parts)]` on its str
 /// Returns the names of the types whose methods handle a message.
 fn parts_for(message: &str) -> BTreeSet<&'static str> {
     let concrete = inventory::iter::<Table>()
-        .filter(|table| table.methods.iter().any(|it| it.message == Some(message)))
+        .filter(|table| {
+            table
+                .methods
+                .iter()
+                .any(|method| method.message == Some(message))
+        })
         .map(|table| short_name((table.state)().name));
     let generic = inventory::iter::<GenericType>()
         .filter(|generic| generic.messages.contains(&message))
@@ -386,7 +403,9 @@ fn nothing_for(state: &str, registered: &[&Registration]) -> String {
         text.push_str(&format!("\nif a field has the handlers, {MARK_PART}"));
     }
     // Functions without a parameter for the state have the state type `()`.
-    let with_state = registered.iter().find(|it| (it.state)().name != "()");
+    let with_state = registered
+        .iter()
+        .find(|function| (function.state)().name != "()");
     text.push_str(&match with_state.or(registered.first()) {
         None => "\nwrite `#[handler(\"…\")]` on a function; if your handlers are in a library, \
                  link it with `use the_library as _;`"

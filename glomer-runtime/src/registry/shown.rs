@@ -60,7 +60,7 @@ pub(super) fn text(show: &dyn Fn(&mut dyn Write) -> io::Result<()>) -> String {
     let mut said = text.start();
     match shown {
         Ok(Ok(())) => {}
-        Ok(Err(_)) if text.is_cut => said.push('…'),
+        Ok(Err(_)) if text.is_truncated => said.push('…'),
         Ok(Err(error)) => said += &format!("… ({error})"),
         Err(report) => {
             let report = report.lines().next().unwrap_or_default();
@@ -74,7 +74,7 @@ pub(super) fn text(show: &dyn Fn(&mut dyn Write) -> io::Result<()>) -> String {
 #[derive(Default)]
 struct Text {
     bytes: Vec<u8>,
-    is_cut: bool,
+    is_truncated: bool,
 }
 
 impl Text {
@@ -92,7 +92,7 @@ impl Write for Text {
     fn write(&mut self, more: &[u8]) -> io::Result<usize> {
         let taken = more.len().min(LIMIT - self.bytes.len());
         self.bytes.extend_from_slice(&more[..taken]);
-        self.is_cut |= taken < more.len();
+        self.is_truncated |= taken < more.len();
         Ok(taken)
     }
 

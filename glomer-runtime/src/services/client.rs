@@ -161,12 +161,12 @@ impl Kv {
 
     /// Warns if another part of the node has written this key.
     fn note_write(&self, key: &impl Serialize) {
-        let (core, place) = (&self.context.core, self.context.actor.place);
-        if core.places.has_parts()
+        let (core, scope) = (&self.context.core, self.context.actor.scope);
+        if core.scopes.has_parts()
             && let Ok(key) = serde_json::to_string(key)
         {
             let mut keys = core.service_keys.borrow_mut();
-            if let Some(warning) = keys.note(&core.places, place, self.service, &key) {
+            if let Some(warning) = keys.note(&core.scopes, scope, self.service, &key) {
                 core.log(Level::Warn, || warning);
             }
         }

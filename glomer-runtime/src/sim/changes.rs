@@ -218,10 +218,9 @@ impl<T> Changes<T> {
                     "{change} has no effect, since {from} sent only {sent} {messages} to {to}"
                 ));
             }
-            let (first, _) = self
-                .all
-                .iter()
-                .find(|(it, _)| (&it.from, &it.to, &it.number) == (from, to, number))?;
+            let (first, _) = self.all.iter().find(|(change, _)| {
+                (&change.from, &change.to, &change.number) == (from, to, number)
+            })?;
             (first != change).then(|| {
                 format!(
                     "{change} has no effect, since the run already has {first}; remove one of them"

@@ -118,7 +118,7 @@ pub fn command_for(seed: u64) -> String {
         Err(_) => String::new(),
     };
     let program = program_to_name().map_or(String::new(), |name| format!("--test {name} "));
-    let runs_ignored = env::args_os().any(|it| it == "--ignored" || it == "--include-ignored");
+    let runs_ignored = env::args_os().any(|arg| arg == "--ignored" || arg == "--include-ignored");
     let ignored = if runs_ignored {
         " -- --include-ignored"
     } else {
@@ -135,7 +135,9 @@ fn program_to_name() -> Option<String> {
     let manifest = fs::read_to_string(manifest).ok()?.replace(' ', "");
     let program = env::current_exe().ok()?;
     let (this, _hash) = program.file_name()?.to_str()?.rsplit_once('-')?;
-    let tables = manifest.split("\n[").filter(|it| it.starts_with("[test]]"));
+    let tables = manifest
+        .split("\n[")
+        .filter(|table| table.starts_with("[test]]"));
     tables
         .filter(|table| table.contains("\ntest=false"))
         .filter_map(|table| table.split("\nname=\"").nth(1)?.split('"').next())

@@ -66,7 +66,7 @@ impl Crash {
         for action in output.actions() {
             if let Action::Write(writes) = action {
                 self.lost
-                    .extend(writes.iter().map(|it| it.name().to_owned()));
+                    .extend(writes.iter().map(|write| write.name().to_owned()));
             }
         }
     }
@@ -74,7 +74,7 @@ impl Crash {
     pub(super) fn lose_messages(&mut self, output: &Output) {
         let messages = output.messages();
         self.unsent
-            .extend(messages.map(|it| (it.kind.to_owned(), it.dest.to_owned())));
+            .extend(messages.map(|message| (message.kind.to_owned(), message.dest.to_owned())));
     }
 }
 
@@ -87,7 +87,7 @@ impl fmt::Display for Crash {
             CrashCause::Wipe => "had its disk erased",
         })?;
         if !self.lost.is_empty() {
-            let writes: &str = if self.lost.len() == 1 {
+            let writes = if self.lost.len() == 1 {
                 "write"
             } else {
                 "writes"

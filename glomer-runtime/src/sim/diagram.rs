@@ -21,7 +21,10 @@ impl Journal<'_> {
         let first = events.len().saturating_sub(last);
         let shown = || events.iter().skip(first);
         let parties: BTreeSet<Address> = shown().flat_map(|(_, event)| event.parties()).collect();
-        let names: Vec<&str> = parties.iter().map(|it| self.network.name(*it)).collect();
+        let names: Vec<&str> = parties
+            .iter()
+            .map(|party| self.network.name(*party))
+            .collect();
         let lanes = Lanes::within(ROOM, &names);
         let mut out = String::new();
         let before = self.recorder.forgotten + first as u64;

@@ -193,7 +193,7 @@ impl SimulatedDisk {
         self.used.crashes_after_lies += u64::from(!self.cached.is_empty());
         let mut written = std::mem::take(&mut self.cached);
         written.append(&mut self.held);
-        let kept: usize = match written.len() {
+        let kept = match written.len() {
             0 => 0,
             steps => self.rng.below(steps as u64 + 1) as usize,
         };

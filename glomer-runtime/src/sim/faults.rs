@@ -30,7 +30,7 @@ impl<S> Cluster<S> {
         self.simulation
             .watch("partition", Awaited::Drop(Dropped::Partition), true);
         self.simulation
-            .note_cut(OutageKind::Partition, [&groups[0], &groups[1]]);
+            .note_partition(OutageKind::Partition, [&groups[0], &groups[1]]);
         let [one, other] = groups.map(|group| self.simulation.names(&group));
         self.simulation.fault(format!("partition: {one} | {other}"));
     }
@@ -54,7 +54,8 @@ impl<S> Cluster<S> {
         }
         self.simulation
             .watch("partition_one_way", Awaited::Drop(Dropped::Partition), true);
-        self.simulation.note_cut(OutageKind::OneWay, [&from, &to]);
+        self.simulation
+            .note_partition(OutageKind::OneWay, [&from, &to]);
         let (from, to) = (self.simulation.names(&from), self.simulation.names(&to));
         self.simulation
             .fault(format!("partition, one way: {from} → {to}"));
@@ -120,7 +121,7 @@ impl<S> Cluster<S> {
             Awaited::MessageOn(src, dest),
             latency.is_some(),
         );
-        let latency = latency.map_or("that of all".to_owned(), |own| own.to_string());
+        let latency = latency.map_or("that of all".to_owned(), |latency| latency.to_string());
         self.simulation
             .fault(format!("latency {from} → {to}: {latency}"));
     }

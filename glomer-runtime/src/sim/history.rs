@@ -46,7 +46,7 @@ impl Operation {
 
     /// Returns the body of the request if it is an `M`.
     fn request_as<M: Message>(&self) -> Option<RawBody<'_>> {
-        let body = RawBody::of(&self.request).ok()?;
+        let body = RawBody::new(&self.request).ok()?;
         (body.kind.as_deref() == Some(M::TYPE)).then_some(body)
     }
 }
@@ -57,7 +57,7 @@ where
     M: Message<Reply: DeserializeOwned>,
 {
     let body = result.as_ref().map_err(Error::clone)?;
-    let body = RawBody::of(body).expect("the client has parsed this reply before");
+    let body = RawBody::new(body).expect("the client has parsed this reply before");
     decode_reply::<M>(&body)
 }
 

@@ -38,7 +38,7 @@ impl<M> Holds<M> {
     }
 
     /// Returns the messages of a link, if it holds them.
-    pub(super) fn of_link(&mut self, link: (Address, Address)) -> Option<&mut Waiting<M>> {
+    pub(super) fn queue_mut(&mut self, link: (Address, Address)) -> Option<&mut Waiting<M>> {
         self.links.get_mut(&link)
     }
 

@@ -476,7 +476,7 @@ impl Host {
         crash.cause = CrashCause::Wipe;
         crash
             .lost
-            .extend(erased.writes().map(|it| it.name().to_owned()));
+            .extend(erased.writes().map(|write| write.name().to_owned()));
     }
 
     /// Returns the durable contents of a node's disk.
@@ -731,8 +731,11 @@ impl HostExt for Host {
         for (node, state) in nodes.filter_map(excerpt) {
             states.push((node, state));
             if states.len() > NODES {
-                let is_repeated =
-                    |place: &usize| states[..*place].iter().any(|it| it.1 == states[*place].1);
+                let is_repeated = |index: &usize| {
+                    states[..*index]
+                        .iter()
+                        .any(|earlier| earlier.1 == states[*index].1)
+                };
                 states.remove((0..=NODES).rfind(is_repeated).unwrap_or(NODES));
             }
         }

@@ -31,12 +31,14 @@ pub(super) enum Awaited {
 impl Awaited {
     /// Returns how often the event has happened on disks.
     fn count(self, host: &Host) -> u64 {
-        let of = |node: usize| host.disk_use(node);
+        let disk_use = |node: usize| host.disk_use(node);
         match self {
-            Awaited::Sync(Some(node)) => of(node).syncs,
-            Awaited::Sync(None) => (0..host.names().len()).map(|node| of(node).syncs).sum(),
-            Awaited::FailedWrite(node) => of(node).failures,
-            Awaited::CrashAfterLie(node) => of(node).crashes_after_lies,
+            Awaited::Sync(Some(node)) => disk_use(node).syncs,
+            Awaited::Sync(None) => (0..host.names().len())
+                .map(|node| disk_use(node).syncs)
+                .sum(),
+            Awaited::FailedWrite(node) => disk_use(node).failures,
+            Awaited::CrashAfterLie(node) => disk_use(node).crashes_after_lies,
             _ => 0,
         }
     }
@@ -73,7 +75,7 @@ struct Pending {
 #[derive(Default)]
 pub(super) struct IdleFaults {
     pending: Vec<Pending>,
-    struck: BTreeSet<&'static str>,
+    effective: BTreeSet<&'static str>,
 }
 
 impl IdleFaults {
@@ -87,7 +89,7 @@ impl IdleFaults {
     ) {
         self.note_writes(host);
         self.pending
-            .retain(|it| (it.method, it.awaited) != (method, awaited));
+            .retain(|fault| (fault.method, fault.awaited) != (method, awaited));
         self.pending.push(Pending {
             method,
             awaited,
@@ -101,7 +103,9 @@ impl IdleFaults {
     pub(super) fn end(&mut self, method: &str, awaited: Awaited, host: &Host, now: Duration) {
         self.note_writes(host);
         let mut pending = self.pending.iter_mut();
-        if let Some(fault) = pending.find(|it| (it.method, it.awaited) == (method, awaited)) {
+        if let Some(fault) =
+            pending.find(|fault| (fault.method, fault.awaited) == (method, awaited))
+        {
             fault.until.get_or_insert(now);
         }
     }
@@ -111,7 +115,7 @@ impl IdleFaults {
         if self.pending.is_empty() {
             return;
         }
-        self.remove_struck(|fault| {
+        self.remove_effective(|fault| {
             let is_during =
                 fault.since <= passage.sent && fault.until.is_none_or(|end| passage.sent <= end);
             let is_met = is_during && passage.fate == Fate::Delivered;
@@ -129,12 +133,14 @@ impl IdleFaults {
     }
 
     fn note_writes(&mut self, host: &Host) {
-        self.remove_struck(|it| it.until.is_none() && it.awaited.count(host) > it.before);
+        self.remove_effective(|fault| {
+            fault.until.is_none() && fault.awaited.count(host) > fault.before
+        });
     }
 
-    fn remove_struck(&mut self, has_struck: impl Fn(&Pending) -> bool) {
-        for fault in self.pending.extract_if(.., |fault| has_struck(fault)) {
-            self.struck.insert(fault.method);
+    fn remove_effective(&mut self, took_effect: impl Fn(&Pending) -> bool) {
+        for fault in self.pending.extract_if(.., |fault| took_effect(fault)) {
+            self.effective.insert(fault.method);
         }
     }
 
@@ -143,20 +149,20 @@ impl IdleFaults {
     pub(super) fn finish(&mut self, host: &Host) {
         self.note_writes(host);
         let pending = self.pending.iter();
-        let idle = pending.map(|it| (it.method, it.awaited.warning(it.method)));
+        let idle = pending.map(|fault| (fault.method, fault.awaited.warning(fault.method)));
         if !searching() {
             return idle.for_each(|(_, warning)| warn(&warning));
         }
         let effects = Effects {
             idle: idle.collect(),
-            struck: std::mem::take(&mut self.struck),
+            effective: std::mem::take(&mut self.effective),
         };
-        OF_THIS_THREAD.with_borrow_mut(|all| all.add(effects));
+        THREAD_EFFECTS.with_borrow_mut(|all| all.add(effects));
     }
 }
 
 thread_local! {
-    static OF_THIS_THREAD: RefCell<Effects> = RefCell::default();
+    static THREAD_EFFECTS: RefCell<Effects> = RefCell::default();
 }
 
 /// The effects of the faults of several clusters, by the names of their methods.
@@ -164,24 +170,24 @@ thread_local! {
 pub(super) struct Effects {
     /// A warning for each method that had no effect in some cluster.
     idle: BTreeMap<&'static str, String>,
-    struck: BTreeSet<&'static str>,
+    effective: BTreeSet<&'static str>,
 }
 
 impl Effects {
     /// Takes the effects in the clusters that have ended on this thread of a search.
     pub(super) fn take() -> Effects {
-        OF_THIS_THREAD.take()
+        THREAD_EFFECTS.take()
     }
 
     pub(super) fn add(&mut self, other: Effects) {
         self.idle.extend(other.idle);
-        self.struck.extend(other.struck);
+        self.effective.extend(other.effective);
     }
 
     /// Warns of the methods that had an effect in no cluster.
     pub(super) fn warn(&self) {
         for (method, warning) in &self.idle {
-            if !self.struck.contains(method) {
+            if !self.effective.contains(method) {
                 warn(&format!("in all seeds, {warning}"));
             }
         }

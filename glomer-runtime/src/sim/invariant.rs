@@ -236,7 +236,7 @@ impl Host {
     pub fn check_eventually(&mut self, now: Duration) -> Result<(), Violation> {
         let taken = self
             .observer::<Invariants>()
-            .map(|it| std::mem::take(&mut it.all));
+            .map(|invariants| std::mem::take(&mut invariants.all));
         let mut all = taken.unwrap_or_default();
         let mut eventual = all.iter_mut().filter(|invariant| invariant.is_eventual);
         let checked = eventual.try_for_each(|invariant| invariant.check(self, now, 0));
@@ -298,7 +298,7 @@ impl HostInvariants for Host {
     fn check_invariants(&mut self, now: Duration, node: usize) -> Result<(), Violation> {
         self.show_turn(now, node);
         let invariants = self.observer::<Invariants>();
-        let violation = invariants.and_then(|it| it.violation.take());
+        let violation = invariants.and_then(|invariants| invariants.violation.take());
         violation.map_or(Ok(()), Err)
     }
 

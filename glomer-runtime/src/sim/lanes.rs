@@ -10,7 +10,7 @@ const CLIENTS: &str = "clients";
 #[derive(Debug)]
 pub struct Lanes<'a> {
     /// Each name with the place of its column.
-    places: Vec<(&'a str, usize)>,
+    columns: Vec<(&'a str, usize)>,
     width: usize,
 }
 
@@ -30,26 +30,26 @@ pub enum Mark<'a> {
 impl<'a> Lanes<'a> {
     /// Returns columns for these participants that take at most this room, or none.
     pub fn within(room: usize, names: &[&'a str]) -> Lanes<'a> {
-        let of_width = |(least, shares): (usize, bool)| {
+        let with_width = |(least, shares): (usize, bool)| {
             let shares = shares && names.iter().any(|name| is_client(name));
-            let own = names
+            let separate = names
                 .iter()
                 .copied()
                 .filter(|name| !shares || !is_client(name));
             let mut lanes = Lanes {
-                places: Vec::new(),
+                columns: Vec::new(),
                 width: 0,
             };
-            for name in own.chain(shares.then_some(CLIENTS)) {
-                lanes.places.push((name, lanes.width));
+            for name in separate.chain(shares.then_some(CLIENTS)) {
+                lanes.columns.push((name, lanes.width));
                 lanes.width += (name.chars().count() + 1).max(least);
             }
             lanes
         };
         let choices = [(4, false), (4, true), (0, true)];
-        let mut lanes = choices.into_iter().map(of_width);
+        let mut lanes = choices.into_iter().map(with_width);
         lanes.find(|lanes| lanes.width <= room).unwrap_or(Lanes {
-            places: Vec::new(),
+            columns: Vec::new(),
             width: 0,
         })
     }
@@ -59,9 +59,9 @@ impl<'a> Lanes<'a> {
         self.width
     }
 
-    fn place(&self, name: &str) -> Option<usize> {
-        let of = |name: &str| self.places.iter().find(|lane| lane.0 == name);
-        let lane = of(name).or_else(|| is_client(name).then(|| of(CLIENTS))?);
+    fn column(&self, name: &str) -> Option<usize> {
+        let find = |name: &str| self.columns.iter().find(|lane| lane.0 == name);
+        let lane = find(name).or_else(|| is_client(name).then(|| find(CLIENTS))?);
         lane.map(|lane| lane.1)
     }
 
@@ -69,9 +69,9 @@ impl<'a> Lanes<'a> {
     pub fn names(&self) -> String {
         let mut names = String::new();
         let mut at = 0;
-        for (name, place) in &self.places {
-            let _ = write!(names, "{:blank$}{name}", "", blank = place - at);
-            at = place + name.chars().count();
+        for (name, column) in &self.columns {
+            let _ = write!(names, "{:blank$}{name}", "", blank = column - at);
+            at = column + name.chars().count();
         }
         format!("{names:width$}", width = self.width)
     }
@@ -79,8 +79,8 @@ impl<'a> Lanes<'a> {
     /// Returns the columns of a line.
     pub fn row(&self, mark: Mark<'_>) -> String {
         let mut cells = vec![' '; self.width];
-        for (_, place) in &self.places {
-            cells[*place] = '│';
+        for (_, column) in &self.columns {
+            cells[*column] = '│';
         }
         let head = |from, to, arrives| match (from <= to, arrives) {
             (true, true) => '►',
@@ -90,7 +90,7 @@ impl<'a> Lanes<'a> {
         };
         match mark {
             Mark::Sent(from, to, arrives) => {
-                if let (Some(from), Some(to)) = (self.place(from), self.place(to)) {
+                if let (Some(from), Some(to)) = (self.column(from), self.column(to)) {
                     for cell in &mut cells[from.min(to)..from.max(to)] {
                         *cell = if *cell == '│' { '┼' } else { '─' };
                     }
@@ -99,13 +99,13 @@ impl<'a> Lanes<'a> {
                 }
             }
             Mark::Delivered(from, to) => {
-                if let (Some(from), Some(to)) = (self.place(from), self.place(to)) {
+                if let (Some(from), Some(to)) = (self.column(from), self.column(to)) {
                     cells[to] = head(from, to, true);
                 }
             }
             Mark::Sign(name, sign) => {
-                if let Some(place) = self.place(name) {
-                    cells[place] = sign;
+                if let Some(column) = self.column(name) {
+                    cells[column] = sign;
                 }
             }
             Mark::Nothing => {}

@@ -157,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn exponential_is_cut_off_to_whole_milliseconds() {
+    fn exponential_is_truncated_to_whole_milliseconds() {
         let drawn = samples(Latency::exponential(Duration::from_millis(100)), 1.0);
         assert!(drawn.iter().all(|n| n % MILLISECOND == 0));
         assert!((mean_ms(&drawn) - 99.5).abs() < 2.5);
@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mean_below_a_millisecond_is_not_cut_to_nothing() {
+    fn a_mean_below_a_millisecond_is_not_truncated_to_zero() {
         let drawn = samples(Latency::uniform(Duration::from_micros(500)), 1.0);
         assert!((mean_ms(&drawn) - 0.5).abs() < 0.02);
     }

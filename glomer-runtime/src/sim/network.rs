@@ -349,7 +349,7 @@ impl<T> Network<T> {
     /// Returns when the last message in flight is due. Held messages do not count.
     #[doc(hidden)]
     pub fn last_due(&self) -> Option<Duration> {
-        let waiting = self.endpoints.iter().flat_map(|it| &it.waiting);
+        let waiting = self.endpoints.iter().flat_map(|endpoint| &endpoint.waiting);
         let heaps = self.overtaking.iter().chain(waiting);
         let arrivals = heaps.map(|Reverse(arrival)| arrival).chain(&self.in_order);
         let dues = arrivals.map(|arrival| Duration::from_nanos(arrival.due));
@@ -384,7 +384,7 @@ impl<T> Network<T> {
     /// Describes the [arranged](Network::arrange) handlings that matched no message.
     pub(super) fn unused_handlings(&self) -> impl Iterator<Item = String> {
         let arranged = self.interceptions.iter();
-        let unused = arranged.filter(|it| it.message.is_none() && it.how != Handling::Usual);
+        let unused = arranged.filter(|rule| rule.message.is_none() && rule.how != Handling::Usual);
         unused.map(|Interception { link, kind, how, .. }| {
             let method = match how {
                 Handling::Drop => "drop_next",
@@ -414,7 +414,8 @@ impl<T> Network<T> {
     /// Returns whether an [arranged](Network::arrange) handling waits for a message of this type on a link.
     pub fn is_arranged(&self, src: Address, dest: Address, kind: &str) -> bool {
         let mut arranged = self.interceptions.iter();
-        arranged.any(|it| it.message.is_none() && it.link == (src, dest) && *it.kind == *kind)
+        arranged
+            .any(|rule| rule.message.is_none() && rule.link == (src, dest) && *rule.kind == *kind)
     }
 
     /// Delivers a [held](Handling::Hold) message at `now`. If the message has not been sent yet,
@@ -638,8 +639,8 @@ impl<T> Network<T> {
             for member in group.as_ref() {
                 let blocked = &mut self.endpoints[member.index()].blocked;
                 blocked.resize(words, 0);
-                for ((bits, all), own) in blocked.iter_mut().zip(&everyone).zip(mask) {
-                    *bits |= all & !own;
+                for ((bits, all), members) in blocked.iter_mut().zip(&everyone).zip(mask) {
+                    *bits |= all & !members;
                 }
             }
         }
@@ -765,7 +766,7 @@ impl<T> Network<T> {
         link.seed = link.seed.wrapping_add(1);
         let latency = match link.latency {
             None if client => Latency::default(),
-            own => own.unwrap_or(latency),
+            custom => custom.unwrap_or(latency),
         };
         let mut rng = Rng::seeded(link.seed);
         if loss == 0.0 && duplicate == 0.0 && !latency.is_random() {
@@ -790,7 +791,7 @@ impl<T> Network<T> {
         } = flight;
         let due = self
             .connection(src, dest)
-            .map_or(due, |it| it.in_order(src, dest, due));
+            .map_or(due, |connection| connection.in_order(src, dest, due));
         let is_lost = flight.dropped.is_some();
         let slot = match self.free.pop() {
             Some(slot) => {
@@ -830,10 +831,10 @@ impl<T> Network<T> {
         let Some(Reverse(mut arrival)) = next else {
             return;
         };
-        let place = arrival.slot as usize;
-        let taken = self.slots[place].as_ref();
+        let index = arrival.slot as usize;
+        let taken = self.slots[index].as_ref();
         let refused = taken.is_some_and(|flight| self.is_blocked(flight.src, dest));
-        if let Some(flight) = &mut self.slots[place] {
+        if let Some(flight) = &mut self.slots[index] {
             flight.taken = true;
             flight.dropped = refused.then_some(Dropped::Partition);
         }
@@ -860,11 +861,12 @@ impl<T: Clone> Network<T> {
         message: T,
     ) -> MessageId {
         let mut arranged = self.interceptions.iter();
-        let arranged = arranged
-            .position(|it| it.message.is_none() && it.link == (src, dest) && *it.kind == *kind);
-        let how = arranged.map_or(Handling::Usual, |place| {
-            self.interceptions[place].message = Some(self.next_id);
-            self.interceptions[place].how
+        let arranged = arranged.position(|rule| {
+            rule.message.is_none() && rule.link == (src, dest) && *rule.kind == *kind
+        });
+        let how = arranged.map_or(Handling::Usual, |index| {
+            self.interceptions[index].message = Some(self.next_id);
+            self.interceptions[index].how
         });
         let id = self.send_with_handling(now, src, dest, message, how);
         self.last.arranged = arranged.map(Held).filter(|_| how != Handling::Usual);
@@ -917,7 +919,7 @@ impl<T: Clone> Network<T> {
             self.holds.hold((src, dest));
         }
         // The copy of a held message would pass the hold, and arrive before the message.
-        let is_held = how == Handling::Hold || self.holds.of_link((src, dest)).is_some();
+        let is_held = how == Handling::Hold || self.holds.queue_mut((src, dest)).is_some();
         if !lost && !is_connected && !is_held && self.gets_late_copy(src, dest) {
             let copy = InFlight {
                 message: flight.message.clone(),
@@ -928,7 +930,7 @@ impl<T: Clone> Network<T> {
         }
         if how == Handling::Hold && !lost && !is_connected {
             self.held.insert(id, flight);
-        } else if let Some(held) = self.holds.of_link((src, dest)) {
+        } else if let Some(held) = self.holds.queue_mut((src, dest)) {
             held.push((late.saturating_add(latency), flight));
             self.last.is_held = true;
         } else if let Some(latency) = again.filter(|_| !lost && !is_connected) {

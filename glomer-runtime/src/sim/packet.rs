@@ -23,7 +23,7 @@ impl Packet {
     }
 
     /// Creates packets from the messages of one output.
-    pub(super) fn of(batch: Batch<'_>) -> impl Iterator<Item = Packet> {
+    pub(super) fn from_batch(batch: Batch<'_>) -> impl Iterator<Item = Packet> {
         let output: Rc<[u8]> = batch.lines().into();
         assert!(
             u32::try_from(output.len()).is_ok(),

@@ -63,13 +63,15 @@ pub trait ProgramExt {
 impl ProgramExt for Program {
     fn of_part<S: Part>(make: impl Fn(&Init) -> S + Clone + 'static) -> Program {
         Program {
-            make: Rc::new(move |seed| AnyNode::of_part(seed, make.clone())),
+            make: Rc::new(move |seed| AnyNode::from_part(seed, make.clone())),
             forgets: false,
         }
     }
 
     fn stateless_functions(programs: impl IntoIterator<Item = Program>) -> Vec<String> {
-        let nodes = programs.into_iter().filter_map(|it| (it.make)(0).ok());
+        let nodes = programs
+            .into_iter()
+            .filter_map(|program| (program.make)(0).ok());
         // A node without a state runs these functions, and has no warnings.
         let warnings = nodes.map(|node| node.stateless_functions(true));
         warnings.min_by_key(Vec::len).unwrap_or_default()

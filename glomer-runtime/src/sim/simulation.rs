@@ -257,7 +257,7 @@ impl Simulation {
     }
 
     fn known_names(&self) -> String {
-        let services = self.services.iter().map(|it| it.address);
+        let services = self.services.iter().map(|service| service.address);
         let services = self.names(&services.collect::<Vec<_>>());
         match self.members.len() {
             0 => format!("the cluster has no nodes, and the services {services}"),
@@ -329,9 +329,9 @@ impl Simulation {
             let Some(state) = self.host.state_text(index) else {
                 continue;
             };
-            let is_cut = state.char_indices().nth(LENGTH);
-            let shown = is_cut.map_or(&*state, |(end, _)| &state[..end]);
-            let end = if is_cut.is_some() { "…" } else { "" };
+            let overflow = state.char_indices().nth(LENGTH);
+            let shown = overflow.map_or(&*state, |(end, _)| &state[..end]);
+            let end = if overflow.is_some() { "…" } else { "" };
             text += &format!("{name}: {shown}{end}\n");
         }
         text
@@ -390,7 +390,7 @@ impl Simulation {
     }
 
     /// Notes the start of a partition between two groups.
-    pub(super) fn note_cut(
+    pub(super) fn note_partition(
         &mut self,
         kind: fn([Vec<String>; 2]) -> OutageKind,
         groups: [&[Address]; 2],
@@ -533,7 +533,7 @@ impl Simulation {
         for action in output.actions() {
             match action {
                 Action::Send(batch) => {
-                    for (message, packet) in batch.messages().zip(Packet::of(batch)) {
+                    for (message, packet) in batch.messages().zip(Packet::from_batch(batch)) {
                         self.route(src, message, packet);
                     }
                 }
@@ -744,7 +744,9 @@ impl Drop for Simulation {
             eprintln!("warning: {unused}");
         }
         if !std::thread::panicking() {
-            self.network.unused_handlings().for_each(|it| warn(&it));
+            self.network
+                .unused_handlings()
+                .for_each(|warning| warn(&warning));
             self.idle_faults.finish(&self.host);
         }
         if std::thread::panicking() && !search::searching() && self.recorder.count() > 0 {

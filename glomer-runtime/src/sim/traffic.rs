@@ -121,14 +121,14 @@ impl Counters {
             Some(tally) => *tally += bytes,
             None => *self.by_type.entry(kind.into()).or_default() += bytes,
         }
-        *of(&mut self.sent_by, src) += bytes;
+        *tally_mut(&mut self.sent_by, src) += bytes;
     }
 
     pub(super) fn ended(&mut self, dest: Address, fate: Fate, bytes: usize) {
         match fate {
             Fate::Delivered => {
                 self.delivered += 1;
-                *of(&mut self.received_by, dest) += bytes;
+                *tally_mut(&mut self.received_by, dest) += bytes;
             }
             Fate::Dropped(_) => self.dropped += 1,
         }
@@ -157,7 +157,7 @@ impl Counters {
     }
 }
 
-fn of(tallies: &mut Vec<Tally>, address: Address) -> &mut Tally {
+fn tally_mut(tallies: &mut Vec<Tally>, address: Address) -> &mut Tally {
     if tallies.len() <= address.index() {
         tallies.resize(address.index() + 1, Tally::default());
     }

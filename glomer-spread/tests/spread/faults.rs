@@ -83,9 +83,9 @@ impl FaultyCluster {
             3 => {
                 // A ring in which each node sees the majority next to it.
                 let majority = size / 2 + 1;
-                for (place, node) in nodes.iter().enumerate() {
+                for (index, node) in nodes.iter().enumerate() {
                     let distance = |other: usize| {
-                        let apart = place.abs_diff(other);
+                        let apart = index.abs_diff(other);
                         apart.min(size - apart)
                     };
                     let mut others: Vec<usize> = (0..size).collect();
@@ -139,15 +139,15 @@ impl FaultyCluster {
                         .set_link_latency(&node, &other, Latency::constant(ms(700)));
                 }
             }
-            10 | 11 => self.strike(Self::pause_or_resume),
-            12 | 13 => self.strike(Self::crash_or_restart),
-            _ => self.strike(Self::restart),
+            10 | 11 => self.inject(Self::pause_or_resume),
+            12 | 13 => self.inject(Self::crash_or_restart),
+            _ => self.inject(Self::restart),
         }
     }
 
-    fn strike(&mut self, stroke: fn(&mut Self, &str)) {
+    fn inject(&mut self, fault: fn(&mut Self, &str)) {
         for node in self.victims() {
-            stroke(self, &node);
+            fault(self, &node);
         }
     }
 
@@ -173,9 +173,9 @@ impl FaultyCluster {
     fn restart(&mut self, node: &str) {
         self.paused.remove(node);
         self.down.remove(node);
-        let place: usize = node[1..].parse().unwrap();
+        let index: usize = node[1..].parse().unwrap();
         self.cluster.restart(node);
-        self.started[place] = self.cluster.now();
+        self.started[index] = self.cluster.now();
     }
 
     fn cause_faults(&mut self) {
@@ -227,9 +227,9 @@ impl FaultyCluster {
                 continue;
             };
             let request: serde_json::Value = serde_json::from_str(&operation.request).unwrap();
-            let place: usize = operation.node[1..].parse().unwrap();
+            let index: usize = operation.node[1..].parse().unwrap();
             if let Some(value) = request["message"].as_u64()
-                && operation.completed.unwrap() >= self.started[place]
+                && operation.completed.unwrap() >= self.started[index]
             {
                 assert!(
                     all.contains(&value),
@@ -257,7 +257,7 @@ fn agree_after_faults(seed: u64, sizes: &[u64], ignored: Option<&'static str>) -
     let log: Vec<_> = faulty
         .cluster
         .log()
-        .filter(|(_, _, it)| it.level == Level::Error)
+        .filter(|(_, _, record)| record.level == Level::Error)
         .collect();
     assert!(log.is_empty(), "{log:#?}");
     silent_after

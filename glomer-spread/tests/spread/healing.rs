@@ -32,12 +32,12 @@ struct Healing {
     lost: Vec<(String, Duration)>,
     /// The first node in the order, which some faults affect.
     victim: String,
-    struck: Duration,
+    injected_at: Duration,
 }
 
 /// Runs ten seconds without faults, ten seconds with a fault, and ten seconds without faults again,
 /// under load.
-fn run(seed: u64, (nodes, rate, latency): Setting, strike: Fault, end: Fault) -> Healing {
+fn run(seed: u64, (nodes, rate, latency): Setting, inject: Fault, end: Fault) -> Healing {
     let mut cluster = Cluster::with(nodes, |_| State::timed())
         .seed(seed)
         .latency(latency)
@@ -47,8 +47,8 @@ fn run(seed: u64, (nodes, rate, latency): Setting, strike: Fault, end: Fault) ->
     let mut names: Vec<String> = cluster.nodes().map(str::to_owned).collect();
     rng.shuffle(&mut names);
     load.run(&mut cluster, secs(10));
-    let struck = cluster.now();
-    strike(&mut cluster, &names);
+    let injected_at = cluster.now();
+    inject(&mut cluster, &names);
     load.run(&mut cluster, secs(10));
     end(&mut cluster, &names);
     let ended = cluster.now();
@@ -68,7 +68,7 @@ fn run(seed: u64, (nodes, rate, latency): Setting, strike: Fault, end: Fault) ->
             .map(|(node, value)| (format!("n{node}"), load.broadcasts[value as usize]))
             .collect(),
         victim: names.swap_remove(0),
-        struck,
+        injected_at,
     };
     println!(
         "seed {seed}: {per_op:.2} messages per operation, agreed after {:?}, lost {:?}",
@@ -78,11 +78,11 @@ fn run(seed: u64, (nodes, rate, latency): Setting, strike: Fault, end: Fault) ->
 }
 
 /// Runs a fault with many seeds, and asserts that no value is lost.
-fn each(setting: Setting, strike: Fault, end: Fault, cost: f64, limit: Duration) {
+fn each(setting: Setting, inject: Fault, end: Fault, cost: f64, limit: Duration) {
     // One slow run takes as long as many fast ones.
     let seeds = if setting.0 > 10 { 4 } else { 30 };
     check(0..seeds, |seed| {
-        let healing = run(seed, setting, strike, end);
+        let healing = run(seed, setting, inject, end);
         assert!(healing.lost.is_empty(), "{:?} is lost", healing.lost);
         assert!(healing.per_op <= cost, "{} messages", healing.per_op);
         assert!(healing.agreed <= limit, "agreed after {:?}", healing.agreed);
@@ -100,9 +100,9 @@ fn halves(cluster: &mut Cluster<State>, nodes: &Nodes) {
 
 /// Each node hears a majority. No two nodes hear the same one.
 fn ring(cluster: &mut Cluster<State>, nodes: &Nodes) {
-    for (place, node) in nodes.iter().enumerate() {
+    for (index, node) in nodes.iter().enumerate() {
         for (other, name) in nodes.iter().enumerate() {
-            let apart = place.abs_diff(other);
+            let apart = index.abs_diff(other);
             if apart.min(nodes.len() - apart) > nodes.len() / 4 {
                 cluster.partition_one_way([name], [node]);
             }
@@ -173,7 +173,7 @@ fn kill_in(setting: Setting, seeds: u64) {
         );
         for (node, sent) in &healing.lost {
             assert_eq!(*node, healing.victim);
-            assert!(*sent + ms(400) > healing.struck, "sent at {sent:?}");
+            assert!(*sent + ms(400) > healing.injected_at, "sent at {sent:?}");
         }
         assert!(healing.per_op <= 4.0, "{} messages", healing.per_op);
         assert!(
@@ -214,8 +214,8 @@ fn slow_a_long_partition_is_repaired_in_few_messages_of_bounded_size() {
         halves(&mut cluster, &names);
         for message in 0..2 * VALUES {
             let side = message as usize % 2 * (NODES / 2);
-            let place = side + message as usize / 2 % (NODES / 2);
-            cluster.invoke(&names[place], Broadcast { message });
+            let index = side + message as usize / 2 % (NODES / 2);
+            cluster.invoke(&names[index], Broadcast { message });
             cluster.run_for(Duration::from_micros(250));
         }
         cluster.run_for(secs(10));

@@ -32,7 +32,7 @@ fn all_nodes_hold_the_loaded_value_once() {
     }
     let advice = cluster
         .log()
-        .filter(|it| it.2.text.contains("loads as another value"));
+        .filter(|entry| entry.2.text.contains("loads as another value"));
     assert_eq!(advice.count(), 1);
 }
 

@@ -50,7 +50,10 @@ fn an_acknowledged_value_is_durable<S: Default + 'static>(set: fn(&S) -> &Spread
 
     cluster.restart("n0");
     cluster.run_for(secs(1));
-    assert!(cluster.state("n0", |it| set(it).contains(&7)), "7 is lost");
+    assert!(
+        cluster.state("n0", |state| set(state).contains(&7)),
+        "7 is lost"
+    );
 }
 
 #[test]
@@ -73,7 +76,7 @@ fn add_in_memory(state: &mut InMemory, cx: &Context, value: u64, fails: bool) {
 }
 
 #[test]
-fn without_a_disk_the_node_goes_on_and_spreads_the_value() {
+fn without_a_disk_the_node_continues_and_spreads_the_value() {
     let mut cluster = Cluster::<InMemory>::new(3)
         .seed(1)
         .tolerate_panics()
@@ -92,7 +95,7 @@ fn without_a_disk_the_node_goes_on_and_spreads_the_value() {
         cluster.run_for(secs(10));
         for other in ["n0", "n1", "n2"] {
             assert!(
-                cluster.state(other, |it| it.0.contains(&value)),
+                cluster.state(other, |state| state.0.contains(&value)),
                 "{other} lacks {value}"
             );
         }

@@ -42,7 +42,12 @@ fn assert_sets_survive(mut cluster: Cluster<State>) {
     cluster.run_for(secs(5));
     for node in ["n0", "n1", "n2"] {
         cluster.restart(node);
-        let sets = |it: &State| format!("{:?}", (&it.numbers, &it.tags, &it.doubles, &it.squares));
+        let sets = |state: &State| {
+            format!(
+                "{:?}",
+                (&state.numbers, &state.tags, &state.doubles, &state.squares)
+            )
+        };
         assert_eq!(cluster.state(node, sets), r##"({7}, {"#7"}, {14}, {49})"##);
     }
 }
@@ -97,7 +102,11 @@ fn store_nests(nests: &mut Nests, cx: &Context) -> Result<(), Error> {
 fn a_value_that_is_too_deep_leaves_the_set_and_the_node_intact() {
     let mut cluster = Cluster::<Nests>::new(2).tolerate_panics().start();
     assert!(cluster.call("n0", AddNest { depth: 123 }).is_err());
-    assert!(cluster.log().any(|it| it.2.text.contains("more than 122")));
+    assert!(
+        cluster
+            .log()
+            .any(|entry| entry.2.text.contains("more than 122"))
+    );
     assert_eq!(cluster.call("n0", AddNest { depth: 122 }), Ok(()));
     cluster.run_for(secs(5));
     for node in ["n0", "n1"] {

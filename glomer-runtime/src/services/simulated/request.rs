@@ -69,10 +69,10 @@ impl KvRequest {
     ///
     /// Returns the body of an error reply if a field cannot be read.
     pub fn read(body: &str) -> Option<Result<KvRequest, String>> {
-        KvRequest::of(RawRequest::read(body)?).transpose()
+        KvRequest::from_raw(RawRequest::read(body)?).transpose()
     }
 
-    fn of(fields: RawRequest<'_>) -> Result<Option<KvRequest>, String> {
+    fn from_raw(fields: RawRequest<'_>) -> Result<Option<KvRequest>, String> {
         let json = |name: &str, value: Option<&RawValue>| {
             Json::read(value.map_or("null", RawValue::get)).map_err(|reason| {
                 let text = format!("its {name} cannot be read: {reason}");

@@ -8,7 +8,7 @@ use std::panic::Location;
 pub(crate) const WHOLE: usize = 0;
 
 /// The whole state of a node, or one of its parts.
-pub(crate) struct Place {
+pub(crate) struct Scope {
     /// The fields that lead to it, such as `store.raft`.
     pub(crate) path: String,
     /// `None` for the whole state.
@@ -32,35 +32,35 @@ pub(crate) struct Place {
 /// For whom a context sends and writes.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) struct Actor {
-    pub(crate) place: usize,
+    pub(crate) scope: usize,
     /// Set for a value that has the type of this part but is in no field with `#[part]`, such as a clone.
     pub(crate) copy_of: Option<usize>,
 }
 
 impl Actor {
-    pub(crate) fn at(place: usize) -> Self {
+    pub(crate) fn at(scope: usize) -> Self {
         let copy_of = None;
-        Self { place, copy_of }
+        Self { scope, copy_of }
     }
 }
 
 /// The places of a node. Each owner comes before its parts. Empty in a unit test.
 #[derive(Default)]
-pub(crate) struct Places(pub(crate) Vec<Place>);
+pub(crate) struct Scopes(pub(crate) Vec<Scope>);
 
-impl Places {
+impl Scopes {
     #[inline]
     pub(crate) fn has_parts(&self) -> bool {
         self.0.len() > 1
     }
 
     pub(crate) fn has_prefixes(&self) -> bool {
-        self.0.iter().any(|place| !place.prefix.is_empty())
+        self.0.iter().any(|scope| !scope.prefix.is_empty())
     }
 
     #[inline]
-    pub(crate) fn prefix(&self, place: usize) -> &str {
-        match place {
+    pub(crate) fn prefix(&self, scope: usize) -> &str {
+        match scope {
             WHOLE => "",
             part => &self.0[part].prefix,
         }
@@ -69,14 +69,19 @@ impl Places {
     /// Returns the actor for the value with this address and type.
     #[track_caller]
     pub(crate) fn find(&self, address: usize, type_name: &str, current: Actor) -> Actor {
-        let is_it = |place: &Place| place.address.get() == address && place.type_name == type_name;
-        if is_it(&self.0[current.place]) {
-            return Actor::at(current.place);
+        let matches =
+            |scope: &Scope| scope.address.get() == address && scope.type_name == type_name;
+        if matches(&self.0[current.scope]) {
+            return Actor::at(current.scope);
         }
-        let mut found = self.0.iter().enumerate().filter(|(_, place)| is_it(place));
+        let mut found = self
+            .0
+            .iter()
+            .enumerate()
+            .filter(|(_, scope)| matches(scope));
         let Some((index, first)) = found.next() else {
-            self.refuse_pointer(type_name, current.place);
-            let mut parts = self.parts_of(current.place);
+            self.refuse_pointer(type_name, current.scope);
+            let mut parts = self.parts_of(current.scope);
             let copy_of = parts
                 .find(|part| self.0[*part].type_name == type_name)
                 .or(current.copy_of);
@@ -96,9 +101,9 @@ impl Places {
     #[track_caller]
     fn refuse_pointer(&self, type_name: &str, current: usize) {
         let current = &self.0[current];
-        let is_meant = |place: &Place| place.pointers.contains(&type_name);
-        let differs = |place: &Place| place.is_sealed || place.prefix != current.prefix;
-        if !is_meant(current) && self.0.iter().any(|it| is_meant(it) && differs(it)) {
+        let is_meant = |scope: &Scope| scope.pointers.contains(&type_name);
+        let differs = |scope: &Scope| scope.is_sealed || scope.prefix != current.prefix;
+        if !is_meant(current) && self.0.iter().any(|scope| is_meant(scope) && differs(scope)) {
             panic!(
                 "`cx.of` needs a reference to the part itself, but got a `&{type_name}`; write \
                  `cx.of(self)` without `&`, or `this.read(|this| cx.of(this))` for a `Shared`"
@@ -108,7 +113,8 @@ impl Places {
 
     /// Returns whether `part` is a part of `owner`, at any depth.
     pub(super) fn owns(&self, owner: usize, part: usize) -> bool {
-        std::iter::successors(self.0[part].owner, |it| self.0[*it].owner).any(|it| it == owner)
+        std::iter::successors(self.0[part].owner, |index| self.0[*index].owner)
+            .any(|index| index == owner)
     }
 
     /// Returns the parts of `owner`, at any depth.
@@ -117,10 +123,10 @@ impl Places {
     }
 
     /// Returns whether a call with the context of `place` may be code of `part`.
-    pub(super) fn may_act_as(&self, part: usize, place: usize, call: &Location<'_>) -> bool {
-        let mut own = self.0[place].functions.iter();
+    pub(super) fn may_act_as(&self, part: usize, scope: usize, call: &Location<'_>) -> bool {
+        let mut own = self.0[scope].functions.iter();
         !self.0[part].is_sealed
-            && self.owns(place, part)
+            && self.owns(scope, part)
             && !own.any(|(file, lines)| *file == call.file() && lines.contains(&call.line()))
     }
 
@@ -133,8 +139,8 @@ impl Places {
     }
 
     /// Names a place for people.
-    pub(super) fn describe(&self, place: usize) -> String {
-        match place {
+    pub(super) fn describe(&self, scope: usize) -> String {
+        match scope {
             WHOLE => format!("the state `{}`", self.0[WHOLE].type_name),
             part => format!("the part `{}`", self.0[part].path),
         }
