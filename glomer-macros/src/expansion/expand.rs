@@ -49,12 +49,11 @@ pub(crate) fn message(handler: &Handler, message: &Message) -> MessageItems {
     } else {
         (definition, TokenStream::new())
     };
-    let warning = warning(message);
     MessageItems {
         public,
         hidden,
         message_impl: message_impl(handler, message),
-        other_impls: quote!(#impls #warning),
+        other_impls: impls,
     }
 }
 
@@ -97,17 +96,6 @@ pub(crate) fn handler(handler: &Handler, register: bool) -> TokenStream {
             #submit
         };
     }
-}
-
-/// Generates a warning. On stable Rust, a deprecated item is the only way for an attribute.
-fn warning(message: &Message) -> Option<TokenStream> {
-    let text = message.warning.as_ref()?;
-    let used = quote_spanned!(message.name.span()=> MessageName);
-    Some(quote! {
-        #[deprecated(note = #text)]
-        struct MessageName;
-        let _ = #used;
-    })
 }
 
 /// Registers a function or a table, without warnings that the macro of another crate may cause here.

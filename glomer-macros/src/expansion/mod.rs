@@ -11,7 +11,6 @@ mod duration;
 mod errors;
 mod expand;
 mod generic;
-mod hidden_trait;
 mod methods;
 mod model;
 mod options;

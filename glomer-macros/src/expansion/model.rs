@@ -90,8 +90,6 @@ pub(crate) struct Message {
     pub(crate) is_hidden: bool,
     /// The parameters of the `impl` that the message or its reply uses, if there are any.
     pub(crate) generics: Option<Generics>,
-    /// A warning about its name.
-    pub(crate) warning: Option<String>,
     pub(crate) docs: Vec<Attribute>,
     pub(crate) vis: Visibility,
     pub(crate) body: Body,

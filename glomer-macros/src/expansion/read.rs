@@ -5,7 +5,7 @@ use proc_macro2::TokenStream;
 use super::errors::Errors;
 use super::model::{Every, Handler, Message, Owner};
 use super::parse::{Attribute, Function};
-use super::{generic, hidden_trait, options, parameters, reply};
+use super::{generic, options, parameters, reply};
 
 /// Reads a function with `#[handler(arguments)]`. A method has an owner.
 pub(crate) fn handler(
@@ -20,7 +20,6 @@ pub(crate) fn handler(
     let name = options::message_name(&options, function, errors);
     let message = name.zip(parameters.body).map(|(name, body)| Message {
         is_hidden: name == options::HIDDEN,
-        warning: hidden_trait::warning(&name, &options.wire_type),
         generics: owner.and_then(|owner| generic::parameters(owner, &body, &reply)),
         name,
         docs: function.attributes("doc"),

@@ -9,7 +9,7 @@ fn send(_: &mut State, key: String) -> usize {
     key.len()
 }
 
-// No warning: this file does not use the trait.
+// No error: this file does not use the trait.
 #[handler("sync")]
 fn sync(_: &State, cx: &Context) {
     cx.send("n1", Sync {});
