@@ -20,6 +20,7 @@ mod service_keys;
 mod storage;
 mod tasks;
 mod timers;
+mod unsealed;
 
 use std::borrow::Cow;
 use std::cell::{Cell, OnceCell, Ref, RefCell};
@@ -48,6 +49,7 @@ use self::service_keys::ServiceKeys;
 pub(crate) use self::storage::Storage;
 pub(crate) use self::tasks::{Task, Tasks};
 pub(crate) use self::timers::{ReleasedTimers, TimerAction, TimerKey, Timers};
+pub(crate) use self::unsealed::FunctionLines;
 use crate::log::{Level, Record, UnhandledError};
 use crate::message::write::{self, Header, Src};
 use crate::message::{Error, Message, tag};

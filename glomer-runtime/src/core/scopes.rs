@@ -1,8 +1,8 @@
 //! The places of a state: the whole state, and each of its parts.
 
 use std::cell::Cell;
-use std::ops::RangeInclusive;
-use std::panic::Location;
+
+use super::unsealed::FunctionLines;
 
 /// The index of the whole state.
 pub(crate) const WHOLE: usize = 0;
@@ -24,9 +24,9 @@ pub(crate) struct Scope {
     pub(crate) pointers: Vec<&'static str>,
     /// Whether the part promises that all its code uses its own context.
     pub(crate) is_sealed: bool,
-    /// The extent of each of its annotated functions. Released programs, whose parts have no seal, rely on
-    /// the refusal of a write that stands there.
-    pub(crate) functions: Vec<(&'static str, RangeInclusive<u32>)>,
+    /// Kept for compatibility: a conflicting write within these lines panics even if the part is
+    /// unsealed.
+    pub(crate) functions: FunctionLines,
 }
 
 /// For whom a context sends and writes.
@@ -120,22 +120,6 @@ impl Scopes {
     /// Returns the parts of `owner`, at any depth.
     pub(super) fn parts_of(&self, owner: usize) -> impl Iterator<Item = usize> {
         (0..self.0.len()).filter(move |part| self.owns(owner, *part))
-    }
-
-    /// Returns whether a call with the context of `place` may be code of `part`.
-    pub(super) fn may_act_as(&self, part: usize, scope: usize, call: &Location<'_>) -> bool {
-        let mut own = self.0[scope].functions.iter();
-        !self.0[part].is_sealed
-            && self.owns(scope, part)
-            && !own.any(|(file, lines)| *file == call.file() && lines.contains(&call.line()))
-    }
-
-    /// Returns the advice for a part that may use the context of its owner.
-    pub(super) fn advise_seal(&self, part: usize) -> String {
-        format!(
-            "if all code of `{}` uses its own context, say so with `#[handlers(sealed)]`",
-            self.0[part].type_name
-        )
     }
 
     /// Names a place for people.

@@ -9,7 +9,7 @@ use std::rc::Rc;
 use super::erased::{AnyEvery, AnyHandler, AnyShared, StateType};
 use super::registration::{Function, GenericType, Project, React, Registration, Table};
 use crate::context::Context;
-use crate::core::{Scope, Scopes, WHOLE};
+use crate::core::{FunctionLines, Scope, Scopes, WHOLE};
 use crate::message::{Init, Message};
 
 /// Returns all registered functions in the order of the source code. The order of the linker
@@ -150,9 +150,7 @@ impl Registry {
         functions.sort_by_key(|function| (function.location.file, function.location.line));
         for function in functions {
             let lines = function.location.line..=function.last_line;
-            scopes[index]
-                .functions
-                .push((function.location.file, lines));
+            scopes[index].functions.add(function.location.file, lines);
             self.add_function(scopes, function, index)?;
         }
         Ok(())
@@ -337,7 +335,7 @@ fn new_scope(state: StateType, owner: Option<usize>, path: String, prefix: Strin
         address: Cell::default(),
         pointers: Vec::new(),
         is_sealed: false,
-        functions: Vec::new(),
+        functions: FunctionLines::default(),
     }
 }
 
