@@ -4,12 +4,12 @@
 //! [`receive`](crate::Node::receive) for each new line, and [`end`](crate::Node::end). Then it takes the
 //! [`Output`], and does its [`Action`]s in order. It also
 //! [takes](crate::Node::take_log) and shows the log. [`run`](crate::run()) is a
-//! driver for standard input and output, and [`sim::Host`](crate::sim::Host) is one for virtual
+//! driver for standard input and output, and [`sim::Cluster`](crate::sim::Cluster) is one for virtual
 //! time.
 //!
 //! ```
 //! use std::time::Duration;
-//! use glomer_runtime::driver::{Action, Contents, Output};
+//! use glomer_runtime::driver::{Action, Contents};
 //! use glomer_runtime::{Node, prelude::*};
 //!
 //! #[derive(Default)]
@@ -34,8 +34,7 @@
 //! node.end();
 //!
 //! let mut done = Vec::new();
-//! let mut output = Output::default();
-//! node.swap_output(&mut output);
+//! let output = node.take_output();
 //! for action in output.actions() {
 //!     match action {
 //!         Action::Send(batch) => done.extend(batch.messages().map(|message| message.kind)),

@@ -121,7 +121,9 @@ pub use crate::node::Node;
 pub use crate::registry::{Part, StartError};
 pub use crate::rng::Rng;
 pub use crate::services::{Kv, KvDone, KvValue, KvValueOr, Tso};
-pub use crate::stdio::{Stdio, run, run_with};
+#[doc(hidden)]
+pub use crate::stdio::run_with;
+pub use crate::stdio::{Stdio, run};
 // The former paths of what `driver` has.
 #[doc(hidden)]
 pub use crate::driver::{Action, Batch, Contents, Outgoing, Output, Write, Writes};

@@ -36,7 +36,7 @@
 //!
 //! As a [part](macro@glomer_runtime::Parts), the set starts with the node and handles the messages
 //! of the type `spread`. To store it, call [`start_on_disk`](Spread::start_on_disk) in the node's
-//! `init` handler.
+//! `init` handler. Without a disk, a restarted node gets its values from the other nodes again.
 //!
 //! The set needs no configuration. It measures the round trip times of the network, and adapts to
 //! them and to the load. The constant [`STRETCH`] limits how long it may delay a value to save
@@ -98,17 +98,10 @@ use glomer_runtime::{Body, Context, Disk, Error, Message, Timer, handlers};
 ///
 /// The [crate documentation](crate) shows how to use it, and lists its guarantees.
 ///
-/// # Ways to start
+/// # Starting
 ///
-/// Make the set a `#[part]`, and call [`start_on_disk`](Self::start_on_disk) in `init`. The other ways
-/// are for these cases:
-///
-/// | case | call in `init` | your handler that calls [`receive`](Self::receive) |
-/// | --- | --- | --- |
-/// | a part without a disk | none | none |
-/// | a set that cannot be a part, such as one in an `Option` | [`start`](Self::start), or `start_on_disk` | of `spread` |
-/// | a further such set | [`start_as`](Self::start_as) | of the message that you pass |
-/// | a further such set, on the disk | [`start_on_disk_as`](Self::start_on_disk_as) | of the message that you pass |
+/// Make the set a `#[part]`, and it starts with the node. To make it durable, also call
+/// [`start_on_disk`](Self::start_on_disk) in `init`.
 ///
 /// # Several sets in one node
 ///
@@ -172,16 +165,20 @@ where
         self.receive(cx, news);
     }
 
-    /// Starts the set. Call this function when the node starts, unless the set is a `#[part]`.
+    /// Starts a set that cannot be a `#[part]`, such as one in an `Option`. Call this or
+    /// `start_on_disk` in `init`, and [`receive`](Self::receive) in a handler of `spread`. Each
+    /// further such set needs [`start_as`](Self::start_as) or `start_on_disk_as`.
     ///
     /// A restarted node without a disk has lost its values. It announces itself, and the other
     /// nodes send the values again.
+    #[doc(hidden)]
     pub fn start(&mut self, cx: &Context) {
         self.started(cx);
     }
 
     /// Like [`start`](Self::start), with another type of message. Pass the message of the handler
     /// that calls [`receive`](Self::receive).
+    #[doc(hidden)]
     pub fn start_as<M>(&mut self, cx: &Context, message: fn(News<T>) -> M)
     where
         T: 'static,
@@ -190,7 +187,7 @@ where
         self.started(cx).set_wire(cx, Box::new(message));
     }
 
-    /// Like [`start`](Self::start), and stores the set on the node's [disk](Context::disk).
+    /// Starts the set, and stores it on the node's [disk](Context::disk). Call this in `init`.
     ///
     /// A restarted node has its values again. Once a client has the answer to its
     /// [`insert`](Self::insert), the value is durable on the disk of the node that got it first, and
@@ -213,6 +210,7 @@ where
     /// # Errors
     ///
     /// Returns an error if the log contains values of another type.
+    #[doc(hidden)]
     pub fn start_on_disk_as<M>(
         &mut self,
         cx: &Context,
@@ -269,6 +267,7 @@ where
 
     /// Handles news from another node. Unless the set is a `#[part]`, call this function in the
     /// handler of `spread`.
+    #[doc(hidden)]
     pub fn receive(&mut self, cx: &Context, news: News<T>) {
         self.change(cx, |engine| engine.receive(cx, news));
     }

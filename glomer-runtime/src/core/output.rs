@@ -8,7 +8,7 @@ use super::contents::Write;
 const KEPT: usize = 256 * 1024;
 
 /// The actions that a node asks of its driver, in order. See
-/// [`Node::swap_output`](crate::Node::swap_output).
+/// [`Node::take_output`](crate::Node::take_output).
 #[derive(Clone, Debug, Default)]
 pub struct Output {
     /// The lines of all messages, each with its line feed.
@@ -132,12 +132,14 @@ impl Output {
             })
     }
 
-    /// Returns the messages of all actions.
+    /// Returns the messages of all actions, for tests. A driver uses [`actions`](Self::actions),
+    /// so that no message overtakes a write.
     pub fn messages(&self) -> impl Iterator<Item = Outgoing<'_>> {
         self.batch().messages()
     }
 
     /// Returns the messages before the first write.
+    #[doc(hidden)]
     pub fn before_writes(&self) -> Batch<'_> {
         let first = self.steps.first();
         Batch {
@@ -148,6 +150,7 @@ impl Output {
 
     /// Returns the messages after the first write, for drivers that make all writes durable at
     /// once.
+    #[doc(hidden)]
     pub fn after_writes(&self) -> Batch<'_> {
         Batch {
             start: self.before_writes().end,

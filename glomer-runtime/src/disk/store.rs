@@ -73,12 +73,14 @@ pub enum Durability {
 /// let (mut store, contents) = Store::open(Directory::open(&path)?)?;
 /// let mut node = Node::<Register>::new(0).unwrap();
 /// node.set_disk(contents);
+/// node.begin(Duration::ZERO);
 /// for line in lines {
-///     node.handle(Duration::ZERO, line.as_bytes());
+///     node.receive(line.as_bytes());
 /// }
+/// node.end();
 ///
 /// let output = node.take_output();
-/// // The driver can send `output.before_writes()` now, and `output.after_writes()` after this:
+/// // Messages that follow a write in `output.actions()` must wait for this:
 /// let kept = node.disk(|contents| store.keep(&output, contents, Durability::Machine));
 /// kept.unwrap()?;
 /// # drop(store);

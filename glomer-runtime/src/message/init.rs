@@ -3,7 +3,7 @@
 use super::types::Message;
 
 /// The first message of a node: its name and those of all nodes. See
-/// [`run_with`](crate::run_with).
+/// [`Stdio::run_with`](crate::Stdio::run_with).
 #[derive(Clone, Debug, PartialEq, Eq, serde::Deserialize)]
 #[non_exhaustive]
 pub struct Init {

@@ -47,12 +47,20 @@ pub(crate) const OVER: &str = "the node ends, as `end_on_panic` or a part demand
 /// enough for a driver. The simulator also has private access, to check invariants within a turn, to
 /// describe timers, and for the options and cases of a search.
 ///
+/// A driver repeats these steps:
+///
+/// 1. Run a turn: [`begin`](Self::begin), [`receive`](Self::receive) for each new line, and
+///    [`end`](Self::end).
+/// 2. Perform the actions from [`take_output`](Self::take_output) in order, and show the records
+///    from [`take_log`](Self::take_log).
+/// 3. Wait for input, at most until the [`deadline`](Self::deadline).
+///
 /// A node is not `Send`: it stays on the thread that created it, with its state and its handlers.
 /// Any thread may wake the futures of its handlers.
 ///
 /// ```
 /// use std::time::Instant;
-/// use glomer_runtime::driver::{Action, Output};
+/// use glomer_runtime::driver::Action;
 /// use glomer_runtime::{Node, prelude::*};
 ///
 /// #[handler("add", reply = "sum")]
@@ -69,13 +77,12 @@ pub(crate) const OVER: &str = "the node ends, as `end_on_panic` or a part demand
 ///
 /// // A driver. Without input, it waits until `deadline` at most.
 /// let mut node = Node::<u64>::new(0).unwrap();
-/// let mut output = Output::default();
 /// let started = Instant::now();
 /// for line in input {
 ///     node.begin(started.elapsed());
 ///     node.receive(line.as_bytes());
 ///     node.end();
-///     node.swap_output(&mut output);
+///     let output = node.take_output();
 ///     for action in output.actions() {
 ///         match action {
 ///             Action::Send(batch) => sent.extend(batch.messages().map(|message| (message.dest.to_owned(), message.line.to_owned()))),
@@ -150,6 +157,7 @@ impl AnyNode {
     /// # Panics
     ///
     /// If the state is [borrowed](Shared::with).
+    #[doc(hidden)]
     pub fn any_state(&self, look: &mut dyn FnMut(&dyn Any)) {
         if let Some(state) = self.states.first() {
             state.look(look);
@@ -171,6 +179,7 @@ impl<S: 'static> fmt::Debug for Node<S> {
     }
 }
 
+/// # Creating and configuring a node
 impl<S: 'static> Node<S> {
     /// Creates a node that has not received `init` yet. Its random numbers depend only on `seed`.
     ///
@@ -225,16 +234,361 @@ impl<S: 'static> Node<S> {
         })
     }
 
+    /// Attaches a disk with these contents. Call this before the first line. From now on, the
+    /// [output](Self::take_output) contains the node's writes, and the driver must make them
+    /// durable.
+    ///
+    /// Without a disk, a handler that calls [`Context::disk`] panics. So a driver that does not
+    /// support disks loses no data silently.
+    pub fn set_disk(&mut self, contents: Contents) {
+        *self.core.storage.borrow_mut() = Storage::Durable(contents);
+    }
+
+    /// Lets the node use memory as its disk. The data is lost when the node ends.
+    pub fn use_memory_for_disk(&mut self) {
+        *self.core.storage.borrow_mut() = Storage::Memory(Contents::default());
+    }
+
+    /// Sets the log level. Default: [`Level::Warn`].
+    pub fn set_log_level(&mut self, level: Level) {
+        self.core.log_level.set(level);
+    }
+
+    /// Sets the waker of the driver. The node calls it when another thread wakes one of the node's
+    /// futures while the driver may be asleep. That is the case after a call of
+    /// [`deadline`](Self::deadline). The deadline is then now. The node calls the waker once until
+    /// the next call of `deadline`.
+    pub fn set_waker(&mut self, waker: Waker) {
+        self.core.tasks.set_waker(waker);
+    }
+
     /// Seeds the random numbers again, for drivers that learn the seed from the input.
     pub fn reseed(&mut self, seed: u64) {
         self.core.reseed(seed);
     }
 
+    /// Makes the node hold messages to other nodes until these can receive them.
+    ///
+    /// This is for drivers that do not know whether all nodes have started. Maelstrom registers its
+    /// nodes one by one, and stops reading the output of a node that sends to an unregistered one.
+    /// The node sends the held messages after the first message other than `init`, since no one
+    /// sends such a message earlier, or after [`release`](Self::release).
+    ///
+    /// The node also holds requests to Maelstrom's services, for 200 ms after `init`. The first
+    /// node does not, because Maelstrom starts the services before it.
+    ///
+    /// ```
+    /// use std::time::Duration;
+    /// use glomer_runtime::{Node, prelude::*};
+    ///
+    /// #[derive(Default)]
+    /// struct Polite;
+    ///
+    /// #[handler("greet")]
+    /// fn greet(_: &Polite) {}
+    ///
+    /// #[handler("init")]
+    /// fn init(_: &Polite, cx: &Context) {
+    ///     for peer in cx.peers() {
+    ///         cx.send(peer, Greet {});
+    ///     }
+    /// }
+    ///
+    /// let mut node = Node::<Polite>::new(0).unwrap();
+    /// node.hold_messages();
+    /// let init = br#"{"src":"c0","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1","n2"]}}"#;
+    /// node.begin(Duration::ZERO);
+    /// node.receive(init);
+    /// node.end();
+    /// let kinds = |node: &mut Node<Polite>| -> Vec<String> {
+    ///     node.take_output().messages().map(|message| message.kind.to_owned()).collect()
+    /// };
+    /// assert_eq!(kinds(&mut node), ["init_ok"]);
+    ///
+    /// node.release();
+    /// assert_eq!(kinds(&mut node), ["greet"]);
+    /// ```
+    pub fn hold_messages(&mut self) {
+        self.core.holds.set(true);
+    }
+}
+
+/// # Passing input and time
+impl<S: 'static> Node<S> {
+    /// Begins a turn (one iteration of the event loop). The driver then passes the new lines to
+    /// [`receive`](Self::receive), calls [`end`](Self::end), and takes the output.
+    ///
+    /// Every driver does the same steps in the same order, also after a pause:
+    ///
+    /// 1. Periodic functions and timers that are overdue run, and rpcs fail whose timeout has passed.
+    /// 2. The node handles the lines. A reply at the moment of its timeout is in time.
+    /// 3. Everything else runs that is due, such as handlers whose sleep is over.
+    ///
+    /// ```
+    /// use std::time::Duration;
+    /// use glomer_runtime::{Node, prelude::*};
+    ///
+    /// #[derive(Default)]
+    /// struct Echo;
+    ///
+    /// #[handler("echo", reply = "echo", message = Call)]
+    /// fn echo(_: &Echo, echo: String) -> String {
+    ///     echo
+    /// }
+    ///
+    /// let mut node = Node::<Echo>::new(0).unwrap();
+    /// let lines = [
+    ///     r#"{"src":"c1","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}}"#,
+    ///     r#"{"src":"c1","dest":"n1","body":{"type":"echo","msg_id":2,"echo":"hello"}}"#,
+    /// ];
+    /// node.begin(Duration::from_secs(5));
+    /// for line in lines {
+    ///     node.receive(line.as_bytes());
+    /// }
+    /// node.end();
+    /// assert_eq!(node.take_output().messages().count(), 2);
+    /// ```
+    pub fn begin(&mut self, now: Duration) {
+        self.turn = now;
+    }
+
+    /// Handles one line of the current [turn](Self::begin), without its line feed.
+    pub fn receive(&mut self, line: &[u8]) {
+        self.handle(self.turn, line);
+    }
+
+    /// Ends the current [turn](Self::begin), and runs everything that is due: periodic functions,
+    /// sleeps, RPC timeouts, and tasks that can continue.
+    ///
+    /// This takes a bounded time, even if handlers and tasks cause new work without end. New work
+    /// waits for the next turn, and the [deadline](Self::deadline) is then now.
+    pub fn end(&mut self) {
+        self.tick(self.turn);
+    }
+
+    /// Notes that the driver rejected a line, such as one that is too long. Logs the reason and the
+    /// beginning of the line.
+    pub fn refuse(&mut self, start: &[u8], why: impl fmt::Display) {
+        self.lines += 1;
+        let number = self.lines;
+        self.core.log(Level::Error, || {
+            format!("line {number} refused: {why}: {}", excerpt(start))
+        });
+    }
+
+    /// Makes the node send all [held messages](Self::hold_messages), and hold none from now on,
+    /// because all nodes have started.
+    pub fn release(&mut self) {
+        self.core.release();
+    }
+
+    /// Ends the input. All pending rpcs fail. Requests whose handlers still wait after that get
+    /// error 0, and their handlers are dropped.
+    pub fn finish(&mut self, now: Duration) {
+        if self.is_over() {
+            return;
+        }
+        self.advance(now);
+        self.core.release();
+        self.core.end();
+        // Enough polls for every task to see the error and reply.
+        let mut polls = MAX_POLLS + 4 * self.core.tasks.len();
+        while polls > 0 && self.core.tasks.begin_round() {
+            self.run_tasks(&mut polls);
+            if self.is_over() {
+                return;
+            }
+        }
+        for task in self.core.tasks.take_all() {
+            if let Some(request) = &task.request {
+                let error = Error::timeout("the input ended before the handler got its replies");
+                self.core.reply_with_error(request, &error);
+            }
+        }
+        let error = Error::timeout("the input ended before the node was ready");
+        self.core.init_ended(Some(error));
+    }
+
+    /// Handles one line of input, without its line feed.
+    ///
+    /// Overdue timers run first, as in a [turn](Self::begin).
+    #[doc(hidden)]
+    pub fn handle(&mut self, now: Duration, line: &[u8]) {
+        if let Some(overdue) = self.overdue_timers(now) {
+            self.run_timers(overdue);
+        }
+        self.core.tasks.begin_round();
+        if self.is_over() {
+            return;
+        }
+        self.lines += 1;
+        let mut envelope = self.room.enter();
+        match envelope.read(line) {
+            Ok(()) => {
+                if self.core.holds.get() && self.shows_that_all_started(&envelope) {
+                    self.core.release();
+                }
+                self.dispatch(&envelope);
+            }
+            Err(_) if line.trim_ascii().is_empty() => {}
+            Err(defect) => {
+                let number = self.lines;
+                self.core.log(Level::Warn, || {
+                    format!("line {number} ignored: {defect}: {}", excerpt(line))
+                });
+            }
+        }
+        self.room.leave(envelope);
+        let mut polls = MAX_POLLS;
+        self.run_tasks(&mut polls);
+    }
+
+    /// Like [`end`](Self::end), with an explicit time.
+    #[doc(hidden)]
+    pub fn tick(&mut self, now: Duration) {
+        if let Some(due) = self.due_timers(now) {
+            self.run_timers(due);
+        }
+    }
+
+    /// Runs a whole [turn](Self::begin). `feed` passes the new lines to [`handle`](Self::handle).
+    #[deprecated(note = "call `begin`, `receive` for each line, and `end`")]
+    #[doc(hidden)]
+    pub fn turn<R>(&mut self, now: Duration, feed: impl FnOnce(&mut Self) -> R) -> R {
+        self.begin(now);
+        let fed = feed(self);
+        self.end();
+        fed
+    }
+
+    fn advance(&mut self, now: Duration) {
+        self.core.now.set(self.core.now.get().max(now));
+    }
+}
+
+/// # Polling after a turn
+impl<S: 'static> Node<S> {
+    /// Takes the actions that the driver must do, such as sending messages.
+    #[must_use = "dropping the output loses messages and writes"]
+    pub fn take_output(&mut self) -> Output {
+        std::mem::take(&mut *self.core.output.borrow_mut())
+    }
+
+    /// Like [`take_output`](Self::take_output), but reuses the memory of `output`, whose old
+    /// contents it drops.
+    #[doc(hidden)]
+    pub fn swap_output(&mut self, output: &mut Output) {
+        output.clear();
+        std::mem::swap(&mut *self.core.output.borrow_mut(), output);
+    }
+
+    /// Returns the length of the waiting output, in bytes. A driver that passes many lines at once
+    /// should check it from time to time.
+    pub fn output_len(&self) -> usize {
+        self.core.output.borrow().len()
+    }
+
+    /// Takes the new log records. The node keeps up to 4 MiB of them, and drops the oldest beyond
+    /// that.
+    pub fn take_log(&mut self) -> Vec<Record> {
+        self.core.take_log()
+    }
+
+    /// Returns when to run the next [turn](Self::begin) if no input comes.
+    ///
+    /// Another thread may cause an earlier deadline; see [`set_waker`](Self::set_waker).
+    pub fn deadline(&self) -> Option<Duration> {
+        self.core.deadline().filter(|_| !self.is_over())
+    }
+
+    /// Returns whether the node has ended itself: a handler panicked after
+    /// [`Context::end_on_panic`] or [`Context::end_if_step_panics`], or the panic
+    /// undid a write of a [part](macro@crate::Parts). The driver
+    /// does what the output says, and ends the node.
+    pub fn is_over(&self) -> bool {
+        self.core.life.is_over.get()
+    }
+
+    /// Returns whether a handler used the disk of a node that has none. The driver should then stop
+    /// the node with an error.
+    pub fn lacks_disk(&self) -> bool {
+        self.core.lacks_disk.get()
+    }
+}
+
+/// # Inspecting a node
+impl<S: 'static> Node<S> {
+    /// Passes the state to `look`. Returns `None` before `init`.
+    ///
+    /// # Panics
+    ///
+    /// If the state is [borrowed](Shared::with).
+    pub fn state<R>(&self, look: impl FnOnce(&S) -> R) -> Option<R> {
+        let state: &dyn Any = &**self.states.first()?;
+        Some(state.downcast_ref::<Shared<S>>()?.read(look))
+    }
+
+    /// Returns the state as text. Returns `None` before `init`, and if the state type is neither
+    /// `Debug` nor `Serialize`.
+    ///
+    /// The text is that of `Debug` on one line, or else JSON. It ends with `…` after 16 KiB.
+    ///
+    /// ```
+    /// use std::time::Duration;
+    /// use glomer_runtime::{Node, prelude::*};
+    ///
+    /// #[derive(Debug, Default)]
+    /// struct Counter {
+    ///     total: u64,
+    /// }
+    ///
+    /// #[handler("count")]
+    /// fn count(counter: &mut Counter, by: u64) {
+    ///     counter.total += by;
+    /// }
+    ///
+    /// let mut node = Node::<Counter>::new(0).unwrap();
+    /// assert_eq!(node.state_text(), None);
+    /// node.begin(Duration::ZERO);
+    /// for line in [
+    ///     r#"{"src":"c1","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}}"#,
+    ///     r#"{"src":"c1","dest":"n1","body":{"type":"count","msg_id":2,"by":5}}"#,
+    /// ] {
+    ///     node.receive(line.as_bytes());
+    /// }
+    /// node.end();
+    /// assert_eq!(node.state_text().unwrap(), "Counter { total: 5 }");
+    /// ```
+    ///
+    /// # Panics
+    ///
+    /// If the state is [borrowed](Shared::with).
+    pub fn state_text(&self) -> Option<String> {
+        self.registry.show(&**self.states.first()?)
+    }
+
+    /// Passes the contents of the disk to `look`, including writes that are still in the output.
+    /// Returns `None` if the node has no disk.
+    pub fn disk<R>(&self, look: impl FnOnce(&Contents) -> R) -> Option<R> {
+        self.core.storage.borrow().contents().map(look)
+    }
+
+    /// Returns whether only periodic functions are pending: no handler waits, and no
+    /// [`after`](Context::after) is pending.
+    pub fn is_idle(&self) -> bool {
+        // After `init`, each periodic function has one timer.
+        self.core.tasks.len() == 0 && self.core.timers.len() <= self.registry.every.len()
+    }
+}
+
+// Plumbing for Glomer's drivers.
+impl<S: 'static> Node<S> {
     /// Warns of every function in this program that uses another state type, such as a handler
     /// without a state parameter. Leaves out nodes that the program has in other modules.
     ///
     /// This is for drivers that run the only node of a process. Tests may run nodes of several
     /// state types.
+    #[doc(hidden)]
     pub fn warn_of_other_states(&self) {
         let strays = self.registry.strays();
         for other in strays.filter(|other| other.without_state().is_none()) {
@@ -283,349 +637,28 @@ impl<S: 'static> Node<S> {
         self.core.output.borrow().has_writes()
     }
 
-    /// Makes the node hold messages to other nodes until these can receive them.
-    ///
-    /// This is for drivers that do not know whether all nodes have started. Maelstrom registers its
-    /// nodes one by one, and stops reading the output of a node that sends to an unregistered one.
-    /// The node sends the held messages after the first message other than `init`, since no one
-    /// sends such a message earlier, or after [`release`](Self::release).
-    ///
-    /// The node also holds requests to Maelstrom's services, for 200 ms after `init`. The first
-    /// node does not, because Maelstrom starts the services before it.
-    ///
-    /// ```
-    /// use std::time::Duration;
-    /// use glomer_runtime::{Node, prelude::*};
-    ///
-    /// #[derive(Default)]
-    /// struct Polite;
-    ///
-    /// #[handler("greet")]
-    /// fn greet(_: &Polite) {}
-    ///
-    /// #[handler("init")]
-    /// fn init(_: &Polite, cx: &Context) {
-    ///     for peer in cx.peers() {
-    ///         cx.send(peer, Greet {});
-    ///     }
-    /// }
-    ///
-    /// let mut node = Node::<Polite>::new(0).unwrap();
-    /// node.hold_messages();
-    /// let init = br#"{"src":"c0","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1","n2"]}}"#;
-    /// node.handle(Duration::ZERO, init);
-    /// let kinds = |node: &mut Node<Polite>| -> Vec<String> {
-    ///     node.take_output().messages().map(|message| message.kind.to_owned()).collect()
-    /// };
-    /// assert_eq!(kinds(&mut node), ["init_ok"]);
-    ///
-    /// node.release();
-    /// assert_eq!(kinds(&mut node), ["greet"]);
-    /// ```
-    pub fn hold_messages(&mut self) {
-        self.core.holds.set(true);
-    }
-
-    /// Makes the node send all [held messages](Self::hold_messages), and hold none from now on,
-    /// because all nodes have started.
-    pub fn release(&mut self) {
-        self.core.release();
-    }
-
     /// Makes the node add `"holds_messages": true` to its reply to `init`. This says that it would
     /// [hold messages](Self::hold_messages) where necessary, so `glomer test` does not warn of
     /// early messages.
+    #[doc(hidden)]
     pub fn tell_that_it_holds(&mut self) {
         self.core.tells_that_it_holds.set(true);
     }
 
-    /// Returns whether the node has ended itself: a handler panicked after
-    /// [`Context::end_on_panic`] or [`Context::end_if_step_panics`], or the panic
-    /// undid a write of a [part](macro@crate::Parts). The driver
-    /// does what the output says, and ends the node.
-    pub fn is_over(&self) -> bool {
-        self.core.life.is_over.get()
-    }
-
     /// Lets the node share the names of all nodes instead of copying them, if `init` has the same
     /// names. Thousands of nodes in one process would otherwise store millions of names.
+    #[doc(hidden)]
     pub fn share_names(&mut self, names: Rc<[String]>) {
         self.names = Some(names);
     }
 
-    /// Attaches a disk with these contents. Call this before the first line. From now on, the
-    /// [output](Self::take_output) contains the node's writes, and the driver must make them
-    /// durable.
-    ///
-    /// Without a disk, a handler that calls [`Context::disk`] panics. So a driver that does not
-    /// support disks loses no data silently.
-    pub fn set_disk(&mut self, contents: Contents) {
-        *self.core.storage.borrow_mut() = Storage::Durable(contents);
-    }
-
-    /// Lets the node use memory as its disk. The data is lost when the node ends.
-    pub fn use_memory_for_disk(&mut self) {
-        *self.core.storage.borrow_mut() = Storage::Memory(Contents::default());
-    }
-
-    /// Returns whether a handler used the disk of a node that has none. The driver should then stop
-    /// the node with an error.
-    pub fn lacks_disk(&self) -> bool {
-        self.core.lacks_disk.get()
-    }
-
-    /// Passes the contents of the disk to `look`, including writes that are still in the output.
-    /// Returns `None` if the node has no disk.
-    pub fn disk<R>(&self, look: impl FnOnce(&Contents) -> R) -> Option<R> {
-        self.core.storage.borrow().contents().map(look)
-    }
-
-    /// Handles one line of input, without its line feed.
-    ///
-    /// Overdue timers run first, as in a [turn](Self::begin).
-    pub fn handle(&mut self, now: Duration, line: &[u8]) {
-        if let Some(overdue) = self.overdue_timers(now) {
-            self.run_timers(overdue);
-        }
-        self.core.tasks.begin_round();
-        if self.is_over() {
-            return;
-        }
-        self.lines += 1;
-        let mut envelope = self.room.enter();
-        match envelope.read(line) {
-            Ok(()) => {
-                if self.core.holds.get() && self.shows_that_all_started(&envelope) {
-                    self.core.release();
-                }
-                self.dispatch(&envelope);
-            }
-            Err(_) if line.trim_ascii().is_empty() => {}
-            Err(defect) => {
-                let number = self.lines;
-                self.core.log(Level::Warn, || {
-                    format!("line {number} ignored: {defect}: {}", excerpt(line))
-                });
-            }
-        }
-        self.room.leave(envelope);
-        let mut polls = MAX_POLLS;
-        self.run_tasks(&mut polls);
-    }
-
-    /// Notes that the driver rejected a line, such as one that is too long. Logs the reason and the
-    /// beginning of the line.
-    pub fn refuse(&mut self, start: &[u8], why: impl fmt::Display) {
-        self.lines += 1;
-        let number = self.lines;
-        self.core.log(Level::Error, || {
-            format!("line {number} refused: {why}: {}", excerpt(start))
-        });
-    }
-
-    /// Runs everything that is due: periodic functions, sleeps, timeouts of rpcs, and tasks that
-    /// can continue.
-    ///
-    /// This takes a bounded time, even if handlers and tasks cause new work without end. New work
-    /// waits for the next tick, and the [deadline](Self::deadline) is then now.
-    pub fn tick(&mut self, now: Duration) {
-        if let Some(due) = self.due_timers(now) {
-            self.run_timers(due);
-        }
-    }
-
-    /// Begins a turn of the node. The driver then passes the new lines to [`receive`](Self::receive),
-    /// calls [`end`](Self::end), and takes the output.
-    ///
-    /// Every driver does the same steps in the same order, also after a pause:
-    ///
-    /// 1. Periodic functions and timers that are overdue run, and rpcs fail whose timeout has passed.
-    /// 2. The node handles the lines. A reply at the moment of its timeout is in time.
-    /// 3. Everything else runs that is due, such as handlers whose sleep is over.
-    ///
-    /// ```
-    /// use std::time::Duration;
-    /// use glomer_runtime::{Node, prelude::*};
-    ///
-    /// #[derive(Default)]
-    /// struct Echo;
-    ///
-    /// #[handler("echo", reply = "echo", message = Call)]
-    /// fn echo(_: &Echo, echo: String) -> String {
-    ///     echo
-    /// }
-    ///
-    /// let mut node = Node::<Echo>::new(0).unwrap();
-    /// let lines = [
-    ///     r#"{"src":"c1","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}}"#,
-    ///     r#"{"src":"c1","dest":"n1","body":{"type":"echo","msg_id":2,"echo":"hello"}}"#,
-    /// ];
-    /// node.begin(Duration::from_secs(5));
-    /// for line in lines {
-    ///     node.receive(line.as_bytes());
-    /// }
-    /// node.end();
-    /// assert_eq!(node.take_output().messages().count(), 2);
-    /// ```
-    pub fn begin(&mut self, now: Duration) {
-        self.turn = now;
-    }
-
-    /// Handles one line of the current [turn](Self::begin), without its line feed.
-    pub fn receive(&mut self, line: &[u8]) {
-        self.handle(self.turn, line);
-    }
-
-    /// Ends the current [turn](Self::begin), and runs everything that is due.
-    pub fn end(&mut self) {
-        self.tick(self.turn);
-    }
-
-    /// Runs a whole [turn](Self::begin). `feed` passes the new lines to [`handle`](Self::handle).
-    #[deprecated(note = "call `begin`, `receive` for each line, and `end`")]
-    pub fn turn<R>(&mut self, now: Duration, feed: impl FnOnce(&mut Self) -> R) -> R {
-        self.begin(now);
-        let fed = feed(self);
-        self.end();
-        fed
-    }
-
-    /// Sets the waker of the driver. The node calls it when another thread wakes one of the node's
-    /// futures while the driver may be asleep. That is the case after a call of
-    /// [`deadline`](Self::deadline). The deadline is then now. The node calls the waker once until
-    /// the next call of `deadline`.
-    pub fn set_waker(&mut self, waker: Waker) {
-        self.core.tasks.set_waker(waker);
-    }
-
-    /// Returns when to call [`tick`](Self::tick) next if no input comes.
-    ///
-    /// Another thread may cause an earlier deadline; see [`set_waker`](Self::set_waker).
-    pub fn deadline(&self) -> Option<Duration> {
-        self.core.deadline().filter(|_| !self.is_over())
-    }
-
-    /// Takes the actions that the driver must do, such as sending messages.
-    #[must_use = "dropping the output loses messages and writes"]
-    pub fn take_output(&mut self) -> Output {
-        std::mem::take(&mut *self.core.output.borrow_mut())
-    }
-
-    /// Like [`take_output`](Self::take_output), but reuses the memory of `output`, whose old
-    /// contents it drops.
-    pub fn swap_output(&mut self, output: &mut Output) {
-        output.clear();
-        std::mem::swap(&mut *self.core.output.borrow_mut(), output);
-    }
-
-    /// Returns the length of the waiting output, in bytes. A driver that passes many lines at once
-    /// should check it from time to time.
-    pub fn output_len(&self) -> usize {
-        self.core.output.borrow().len()
-    }
-
-    /// Passes the state to `look`. Returns `None` before `init`.
-    ///
-    /// # Panics
-    ///
-    /// If the state is [borrowed](Shared::with).
-    pub fn state<R>(&self, look: impl FnOnce(&S) -> R) -> Option<R> {
-        let state: &dyn Any = &**self.states.first()?;
-        Some(state.downcast_ref::<Shared<S>>()?.read(look))
-    }
-
-    /// Returns the state as text. Returns `None` before `init`, and if the state type is neither
-    /// `Debug` nor `Serialize`.
-    ///
-    /// The text is that of `Debug` on one line, or else JSON. It ends with `…` after 16 KiB.
-    ///
-    /// ```
-    /// use std::time::Duration;
-    /// use glomer_runtime::{Node, prelude::*};
-    ///
-    /// #[derive(Debug, Default)]
-    /// struct Counter {
-    ///     total: u64,
-    /// }
-    ///
-    /// #[handler("count")]
-    /// fn count(counter: &mut Counter, by: u64) {
-    ///     counter.total += by;
-    /// }
-    ///
-    /// let mut node = Node::<Counter>::new(0).unwrap();
-    /// assert_eq!(node.state_text(), None);
-    /// for line in [
-    ///     r#"{"src":"c1","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}}"#,
-    ///     r#"{"src":"c1","dest":"n1","body":{"type":"count","msg_id":2,"by":5}}"#,
-    /// ] {
-    ///     node.handle(Duration::ZERO, line.as_bytes());
-    /// }
-    /// assert_eq!(node.state_text().unwrap(), "Counter { total: 5 }");
-    /// ```
-    ///
-    /// # Panics
-    ///
-    /// If the state is [borrowed](Shared::with).
-    pub fn state_text(&self) -> Option<String> {
-        self.registry.show(&**self.states.first()?)
-    }
-
-    /// Takes the new log records. The node keeps up to 4 MiB of them, and drops the oldest beyond
-    /// that.
-    pub fn take_log(&mut self) -> Vec<Record> {
-        self.core.take_log()
-    }
-
-    /// Sets the log level. Default: [`Level::Warn`].
-    pub fn set_log_level(&mut self, level: Level) {
-        self.core.log_level.set(level);
-    }
-
-    /// Returns whether only periodic functions are pending: no handler waits, and no
-    /// [`after`](Context::after) is pending.
-    pub fn is_idle(&self) -> bool {
-        // After `init`, each periodic function has one timer.
-        self.core.tasks.len() == 0 && self.core.timers.len() <= self.registry.every.len()
-    }
-
     /// Returns the longest period of its periodic functions, or zero if it has none. Within this
     /// time, an [idle](Self::is_idle) node runs each of them.
+    #[doc(hidden)]
     pub fn longest_period(&self) -> Duration {
         let periods = self.schedules.iter().map(|schedule| schedule.longest);
         let periods = periods.filter(|period| *period < Duration::MAX);
         periods.max().unwrap_or_default()
-    }
-
-    /// Ends the input. All pending rpcs fail. Requests whose handlers still wait after that get
-    /// error 0, and their handlers are dropped.
-    pub fn finish(&mut self, now: Duration) {
-        if self.is_over() {
-            return;
-        }
-        self.advance(now);
-        self.core.release();
-        self.core.end();
-        // Enough polls for every task to see the error and reply.
-        let mut polls = MAX_POLLS + 4 * self.core.tasks.len();
-        while polls > 0 && self.core.tasks.begin_round() {
-            self.run_tasks(&mut polls);
-            if self.is_over() {
-                return;
-            }
-        }
-        for task in self.core.tasks.take_all() {
-            if let Some(request) = &task.request {
-                let error = Error::timeout("the input ended before the handler got its replies");
-                self.core.reply_with_error(request, &error);
-            }
-        }
-        let error = Error::timeout("the input ended before the node was ready");
-        self.core.init_ended(Some(error));
-    }
-
-    fn advance(&mut self, now: Duration) {
-        self.core.now.set(self.core.now.get().max(now));
     }
 }
 

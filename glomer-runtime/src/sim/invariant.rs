@@ -126,8 +126,8 @@ impl Invariant {
         }
     }
 
-    /// Creates a check of the nodes with the state type `S`, which runs once: in
-    /// [`Host::check_eventually`]. `check` gets the states of the running nodes by their names, and
+    /// Creates a check of the nodes with the state type `S`, which runs once, at
+    /// the end of a run. `check` gets the states of the running nodes by their names, and
     /// panics if something is wrong.
     pub fn eventually<S: 'static>(check: impl Fn(&BTreeMap<&str, &S>) + 'static) -> Invariant {
         let check = move |host: &Host, _: Duration, _: usize| {
@@ -152,6 +152,7 @@ impl Invariant {
     ///
     /// # Errors
     /// If the invariant does not hold.
+    #[doc(hidden)]
     pub fn check(&mut self, host: &Host, now: Duration, node: usize) -> Result<(), Violation> {
         let checked = crate::panic::catch_parts(|| (self.check)(host, now, node));
         self.checked += u64::from(checked != Ok(false));

@@ -250,12 +250,6 @@
 //!   differs in each run.
 //!
 //! [`check`] reports a failure that does not repeat.
-//!
-//! # Parts for other simulations
-//!
-//! [`Network`], [`Latency`] and the [`service`]s depend neither on nodes nor on virtual time. The
-//! workbench also uses them for real processes in real time. A [`Host`] runs nodes in virtual time,
-//! without a network. `Cluster` and `glomer_test::Test` combine it with one.
 
 mod builder;
 mod caller;
@@ -290,27 +284,38 @@ mod traffic;
 pub(crate) mod warning;
 pub(crate) mod world;
 
-pub use crate::core::{Chooser, Chosen};
+pub use crate::core::Chosen;
 pub use crate::services::simulated as service;
 pub use builder::Builder;
 pub use changes::{ChangedFate, MessageChange};
-pub use check::{catch_failure, check, command_for, find_seed};
+pub use check::{check, find_seed};
 pub use client::Client;
-pub use clock::Clock;
 pub use cluster::Cluster;
 pub use crash::{Crash, CrashCause};
-pub use disk::{DiskUse, Health};
+pub use disk::Health;
 pub use history::{Operation, Pending};
-pub use host::{Host, node_seed};
-pub use invariant::{Invariant, Turn, Violation};
+pub use invariant::{Invariant, Turn};
 pub use journal::{Entry, EntryKind, Journal};
 pub use latency::Latency;
-#[doc(hidden)]
-pub use network::Treatment;
-pub use network::{Delivery, Handling, Held, Network, Role};
-pub use passage::{Address, Dropped, Fate, MessageId, Passage};
+pub use network::{Delivery, Held};
+pub use passage::{Dropped, Fate, MessageId};
 pub use program::Program;
 pub use traffic::{Tally, Traffic};
+
+// Plumbing that `Cluster` shares with the workbench. `Network` depends neither on nodes nor on
+// virtual time, so it also serves real processes. `Host` runs nodes in virtual time, without a network.
+#[doc(hidden)]
+pub use self::{
+    check::{catch_failure, command_for},
+    clock::Clock,
+    disk::DiskUse,
+    host::{Host, node_seed},
+    invariant::Violation,
+    network::{Handling, Network, Role, Treatment},
+    passage::{Address, Passage},
+};
+#[doc(hidden)]
+pub use crate::core::Chooser;
 
 use std::time::Duration;
 

@@ -55,7 +55,8 @@ pub enum Handling {
     Hold,
 }
 
-/// A message for which [`Network::arrange`] has set the handling; see [`Network::release`].
+/// A message that [`Cluster::hold_next`](super::Cluster::hold_next) holds back until
+/// [`Cluster::release`](super::Cluster::release).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Held(usize);
 

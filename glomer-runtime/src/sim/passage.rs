@@ -23,13 +23,13 @@ pub type MessageId = u64;
 /// The reason why a message did not arrive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Dropped {
-    /// The link lost it ([`Network::set_loss`](super::Network::set_loss)). The network decides this when the message is sent.
-    /// A broken [connection](super::Network::use_connections) loses messages, too.
+    /// The link lost it ([`Cluster::set_loss`](super::Cluster::set_loss)). The network decides this when the message is sent.
+    /// A broken connection loses messages, too.
     Loss,
     /// The receiver did not accept messages from the sender when this one arrived
-    /// ([`Network::block`](super::Network::block), [`Network::partition`](super::Network::partition)).
+    /// ([`Cluster::partition`](super::Cluster::partition)).
     Partition,
-    /// The receiver was down when it arrived ([`Network::take_down`](super::Network::take_down)).
+    /// The receiver was down when it arrived ([`Cluster::crash`](super::Cluster::crash)).
     Down,
 }
 

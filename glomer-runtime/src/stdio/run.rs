@@ -26,7 +26,9 @@ const FLUSH_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// Runs the node with the state type `S` on standard input and output, until the input ends.
 ///
-/// Before it returns, it replies to all requests. It reads these environment variables:
+/// To set options, or to create the state from `init`, use [`Stdio`].
+///
+/// The node replies to all requests before `run` returns. It reads these environment variables:
 ///
 /// | variable | meaning | default |
 /// | --- | --- | --- |
@@ -59,19 +61,8 @@ pub fn run<S: Default + 'static>() -> ExitCode {
     Stdio::new().run::<S>()
 }
 
-/// Like [`run`], but creates the state from the `init` message.
-///
-/// ```no_run
-/// struct State {
-///     me: usize,
-/// }
-///
-/// fn main() -> std::process::ExitCode {
-///     glomer_runtime::run_with(|init| State {
-///         me: init.node_ids.iter().position(|id| *id == init.node_id).unwrap(),
-///     })
-/// }
-/// ```
+/// Shorthand for [`Stdio::run_with`] with the default options.
+#[doc(hidden)]
 pub fn run_with<S: 'static>(make: impl FnMut(&Init) -> S + 'static) -> ExitCode {
     Stdio::new().run_with(make)
 }
@@ -113,7 +104,19 @@ impl Stdio {
         self.run_with(|_| S::default())
     }
 
-    /// Runs the node, like [`run_with`].
+    /// Like [`run`](Self::run), but creates the state from the `init` message.
+    ///
+    /// ```no_run
+    /// struct State {
+    ///     me: usize,
+    /// }
+    ///
+    /// fn main() -> std::process::ExitCode {
+    ///     glomer_runtime::Stdio::new().run_with(|init| State {
+    ///         me: init.node_ids.iter().position(|id| *id == init.node_id).unwrap(),
+    ///     })
+    /// }
+    /// ```
     pub fn run_with<S: 'static>(self, make: impl FnMut(&Init) -> S + 'static) -> ExitCode {
         // `RandomState` is the standard library's only source of random numbers.
         self.run_node(AnyNode::erased(RandomState::new().hash_one(0), make))
