@@ -1,4 +1,22 @@
 //! The protocol state of one node, and its reactions to messages.
+//!
+//! The protocol is anti-entropy (Demers et al. 1987) along a tree that repairs itself. Every node
+//! computes the same order of the nodes, and derives its parent and children from that order and
+//! from the nodes that it can reach. A new value goes to a hub, which batches values, appends them
+//! to its *stream*, and pushes them down the tree. Neighbors compare version vectors (the length of
+//! each stream), and request what the push missed.
+//!
+//! It rests on three invariants:
+//!
+//! - A stream is append-only and has one writer, a single incarnation of a node. Its length counts
+//!   only the prefix without gaps, so two nodes with the same length hold the same prefix.
+//! - A new value stays in the `Intake`, and is retried, until the node sees it in a stream. A value
+//!   may end up in two streams, which is harmless in a set. So two hubs at once cost only messages,
+//!   and no election is needed.
+//! - A node goes silent only when its version vector has the digest that the root announced, and
+//!   the root announces only after its whole tree has caught up.
+//!
+//! `docs/explanation/spread.md` has the convergence argument and the costs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -338,8 +338,10 @@ impl Context {
     /// The future returns the reply of `M`'s handler or the [`Error`] that the
     /// receiver sent. Without a reply, it returns error 0 after a timeout. Default: 1 s; see
     /// [`Rpc::timeout`].
-    /// A malformed reply is error 13, and so is one with another type than `<type>_ok` or `error`.
-    /// For a peer that replies with other types, see [`Message::REPLY_TYPES`].
+    ///
+    /// A malformed reply is error 13. So is a reply whose type is not `<type>_ok`, `error` or one of
+    /// [`Message::REPLY_TYPES`], with one exception: if that list is empty and the body decodes as a
+    /// reply with contents (unlike `()`), the node accepts it and logs a warning.
     ///
     /// Dropping the future makes the runtime ignore the reply. The request is already sent, so it may
     /// still take effect.

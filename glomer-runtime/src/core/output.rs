@@ -1,4 +1,15 @@
 //! The output of a node: what its driver must do.
+//!
+//! The order of the actions implements *output commit* (Strom and Yemini, "Optimistic Recovery in
+//! Distributed Systems", 1985): a message leaves the node only once the state that it may reveal is
+//! durable. Handlers therefore never wait for the disk; their messages do.
+//!
+//! The unit is a step: one function call, or one poll of a task. The invariant is that every message
+//! comes after all writes of its own step and of earlier steps. A step's writes form one atomic
+//! action, which goes before the step's first message, even if the handler sent before it wrote.
+//! Messages of earlier steps cannot depend on these writes, and need not wait for them.
+//!
+//! Steps only append to the buffers, so undoing a step that panicked is a truncation.
 
 use std::ops::Range;
 

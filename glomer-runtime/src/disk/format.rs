@@ -1,4 +1,20 @@
 //! The format of a disk's file: records with checksums. [`store`](super::store) describes it.
+//!
+//! The file is a redo log: recovery replays its records in order, each completely or not at all.
+//! The hard part is to tell a torn write, which is safe to drop because no message has revealed it,
+//! from corruption of acknowledged data, which must stop the node.
+//!
+//! The store syncs each record before it appends the next, and never appends after a torn one. So
+//! only the last record can be torn. Recovery drops an invalid record only if both of these hold:
+//!
+//! - Bytes are missing: the file ends early, or ends in zeros, or the record's share of a sector
+//!   is all zeros. A record contains no zero byte, so zeros stand for data that was never written.
+//! - No valid record follows.
+//!
+//! The header has a separate checksum, so that a corrupt length cannot pass for an early end.
+//!
+//! Corruption that truncates or zeroes the end of the file looks like a torn write, so recovery
+//! drops the affected records without an error.
 
 use std::io::{self, ErrorKind};
 use std::ops::Range;
