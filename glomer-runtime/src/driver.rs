@@ -1,4 +1,4 @@
-//! The interface between a node and its driver, for drivers of your own.
+//! The interface between a node and its driver, for custom drivers.
 //!
 //! A [`Node`](crate::Node) does no I/O. Its driver calls [`begin`](crate::Node::begin),
 //! [`receive`](crate::Node::receive) for each new line, and [`end`](crate::Node::end). Then it takes the

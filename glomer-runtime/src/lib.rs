@@ -43,8 +43,7 @@
 //! - [`run`] runs the node on standard input and output, under Maelstrom or `glomer test`.
 //! - [`sim`] runs a whole cluster of the same nodes in virtual time, with faults, inside `cargo
 //!   test`.
-//! - [`Node`] is a node without I/O, which both of them drive. [`driver`] is for drivers of your
-//!   own.
+//! - [`Node`] is a node without I/O, which both of them drive. [`driver`] is for custom drivers.
 //! - [`guide`] lists the pages of the documentation.
 //!
 #![doc = include_str!("rules.md")]
@@ -55,7 +54,7 @@
 //! | --- | --- |
 //! | a request of a known type | Its handler runs and replies. `in_reply_to` is the `msg_id` of the request. |
 //! | a message without `msg_id` | Its handler runs. The runtime sends no reply, and [logs an error](log::UnhandledError) instead of sending it. |
-//! | the reply to a pending rpc | Completes the rpc. An `error` body becomes `Err`. For other types than `<type>_ok`, see [`Message::REPLY_TYPES`]. |
+//! | the reply to a pending RPC | Completes the RPC. An `error` body becomes `Err`. For other types than `<type>_ok`, see [`Message::REPLY_TYPES`]. |
 //! | any other reply: unknown, late or repeated | Ignored, and logged at level debug. |
 //! | an unknown type | Error 10 not-supported, with the type. |
 //! | a known type from a sender that `from = …` excludes | Error 10 not-supported, with the sender. |

@@ -73,7 +73,7 @@ pub struct Record {
 /// A panic that did not end its step, because a handler or its library caught it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CaughtPanic {
-    /// The place in the source.
+    /// The source location.
     pub place: String,
     /// The message of the panic.
     pub message: String,

@@ -33,7 +33,7 @@ impl Context {
     ///
     /// It keeps the messages of the handler for [`sent`](Mock::sent) and does not deliver them. Run
     /// an `async` handler with [`run`](Mock::run); [`answer`](Mock::answer) gives the replies to
-    /// its rpcs.
+    /// its RPCs.
     ///
     /// ```
     /// use glomer_runtime::prelude::*;
@@ -116,7 +116,7 @@ impl Context {
 /// cx.answer("n3", |_: Read| Err(Error::abort("not today")));
 /// assert_eq!(cx.run(sum(&state, &cx)), Err(Error::abort("not today")));
 ///
-/// // Nobody replies to this node: its rpcs time out after a second.
+/// // Nobody replies to this node: its RPCs time out after a second.
 /// let alone = Context::mock("n1", ["n1", "n4"]);
 /// assert_eq!(alone.run(sum(&state, &alone)).unwrap_err().code(), 0);
 /// assert_eq!(alone.now().as_secs(), 1);

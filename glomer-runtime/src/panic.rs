@@ -131,7 +131,7 @@ pub(crate) fn take_caught() -> impl Iterator<Item = Record> {
     })
 }
 
-/// Takes the place and the message of this thread's last panic outside of handlers.
+/// Takes the source location and the message of this thread's last panic outside of handlers.
 pub(crate) fn take_uncaught() -> Option<String> {
     UNCAUGHT.try_with(Cell::take).ok()?
 }

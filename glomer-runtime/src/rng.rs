@@ -1,7 +1,7 @@
 //! A small deterministic random number generator.
 //!
 //! All random choices of a node or a simulation come from an [`Rng`], and an `Rng` comes from a
-//! seed. So the same seed gives the same run.
+//! seed. So a seed reproduces its run.
 
 use std::cell::Cell;
 use std::ops::Range;

@@ -46,7 +46,6 @@ pub(crate) struct Watch {
     pub(crate) seed: Option<u64>,
 }
 
-/// A watched thread.
 struct WatchedThread {
     is_busy: AtomicBool,
     call: Mutex<WatchedCall>,

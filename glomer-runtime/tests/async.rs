@@ -1,4 +1,4 @@
-//! Async handlers: rpc, sleep, spawn, cancellation, and many requests at once.
+//! Async handlers: RPC, sleep, spawn, cancellation, and many requests at once.
 
 use std::time::Duration;
 
@@ -145,7 +145,7 @@ fn rpcs_are_sent_at_once_and_cancelled_when_dropped() {
     assert_eq!(
         node.deadline(),
         Some(ms(50)),
-        "the dropped rpc left no deadline"
+        "the dropped RPC left no deadline"
     );
     let reply =
         |n: usize| json!({"type": "ping_ok", "in_reply_to": sent[n]["body"]["msg_id"], "pong": 0});

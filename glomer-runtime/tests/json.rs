@@ -1,4 +1,4 @@
-//! Bodies of every type that serde supports: reading, writing, and rpcs that read the replies of
+//! Bodies of every type that serde supports: reading, writing, and RPCs that read the replies of
 //! handlers. `json_agreement.rs` compares the results with `serde_json`.
 
 use std::collections::BTreeMap;

@@ -1,5 +1,5 @@
 //! A handler accepts the same texts as plain `serde_json`, with the same values. `serde_json` and
-//! rpcs can read everything that a handler writes.
+//! RPCs can read everything that a handler writes.
 //!
 //! For each type, one handler returns the value that it got as text, and for most types, another
 //! one returns the value itself. `serde_json` gets the same fields. For types that accept any
@@ -236,7 +236,7 @@ macro_rules! kinds {
             $(agree::<$T>(node, $see, fields, at, tallies.entry($see).or_default());)*
         }
 
-        /// Sends a value of every type by rpc, and compares the reply.
+        /// Sends a value of every type by RPC, and compares the reply.
         fn all_come_back(cluster: &mut Cluster<State>, fields: &[String]) {
             $($module::back(cluster, fields);)*
         }

@@ -379,7 +379,7 @@ fn all_init_requests_get_the_result_of_a_waiting_init() {
     node.handle(ms(0), &init(2));
     node.finish(ms(10));
     let both = [(1.into(), 0.into()), (2.into(), 0.into())];
-    assert_eq!(answers(&mut node), both, "also when the input ends");
+    assert_eq!(answers(&mut node), both, "even when the input ends");
 }
 
 // Periodic functions.
@@ -497,7 +497,7 @@ fn overdue_timers_run_before_lines_with_every_driver() {
     }
 }
 
-/// Waits for a heartbeat for as long as an rpc waits for its reply.
+/// Waits for a heartbeat for as long as an RPC waits for its reply.
 #[derive(Default)]
 struct Follower {
     election: Option<Timer>,

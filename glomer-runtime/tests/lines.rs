@@ -430,7 +430,7 @@ fn a_panic_becomes_an_error_and_the_node_continues() {
     );
     assert!(
         report.matches("lines.rs:").count() >= 2,
-        "not the places of the handler and of the panic: {report}"
+        "not the locations of the handler and of the panic: {report}"
     );
     // Its changes before the panic stay.
     assert_eq!(

@@ -207,7 +207,7 @@ fn the_tasks_of_a_mock_end_with_it() {
     assert_eq!(dropped.get(), 4);
 }
 
-/// A text that writes to the log when it is written.
+/// A string that writes to the log when it is written.
 struct Chatty<'a>(&'a Context);
 
 impl fmt::Display for Chatty<'_> {

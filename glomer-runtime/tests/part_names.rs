@@ -189,7 +189,7 @@ fn clear(owner: &mut Owner, cx: &Context) {
     owner.register.clear(cx);
 }
 
-/// Returns the first place in this file with this code.
+/// Returns the first location in this file with this code.
 fn location(code: &str) -> String {
     let mut lines = include_str!("part_names.rs").lines();
     let line = 1 + lines.position(|line| line.contains(code)).unwrap();

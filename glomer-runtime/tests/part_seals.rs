@@ -1,4 +1,4 @@
-//! Parts that promise to use only their own context.
+//! Sealed parts, which use only their own context.
 
 use glomer_runtime::{Node, prelude::*};
 use serde_json::json;
@@ -33,7 +33,7 @@ fn act(bank: &Bank, cx: &Context, steps: Vec<String>) {
             "save a clone" => bank.0.clone().save(cx),
             "append" => _ = cx.disk().append("v.visits", &9),
             "ask" => cx.end_if_step_panics(),
-            "panic" => panic!("a mistake of the owner"),
+            "panic" => panic!("a bug in the owner"),
             key => cx.disk().put(key, &9),
         }
     }

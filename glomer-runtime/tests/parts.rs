@@ -401,7 +401,7 @@ fn a_reaction_that_panics_after_init_does_not_undo_init() {
     check::<InTask>();
 }
 
-// Mistakes.
+// Misuse.
 
 #[derive(Default)]
 struct Unmarked;

@@ -125,14 +125,14 @@ fn a_handler_refuses_the_senders_that_it_excludes() {
     assert_eq!(node.state(|state| state.numbers.len()), Some(1));
 }
 
-// Replies to rpcs.
+// Replies to RPCs.
 
 #[handler("relay")]
 async fn relay(_: &Shared<State>, cx: &Context) -> Result<(), Error> {
     cx.rpc("n2", Learn { word: "a".into() }).await
 }
 
-/// Returns the reply to a client after this reply to the node's rpc.
+/// Returns the reply to a client after this reply to the node's RPC.
 fn relayed(mut reply: Value) -> Value {
     let node = &mut start::<State>();
     reply["in_reply_to"] = ask(node, "c1", json!({"type": "relay"}))["msg_id"].take();

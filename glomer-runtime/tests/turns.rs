@@ -28,7 +28,7 @@ fn again(state: &mut State, cx: &Context) {
     cx.after(Duration::ZERO, Again {});
 }
 
-/// An rpc that does not wait for its reply, without end.
+/// An RPC that does not wait for its reply, without end.
 #[handler("hasty")]
 async fn hasty(state: &Shared<State>, cx: &Context) {
     loop {

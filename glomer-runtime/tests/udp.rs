@@ -182,7 +182,7 @@ impl Client {
 }
 
 impl Drop for Client {
-    /// Stops the nodes, also after a failed test.
+    /// Stops the nodes, even after a failed test.
     fn drop(&mut self) {
         for address in self.addresses.values() {
             let _ = self.socket.send_to(&[], address);

@@ -160,7 +160,6 @@ where
         engine
     }
 
-    /// Inserts a new value.
     pub(super) fn insert(&mut self, cx: &Context, value: T) -> bool {
         let now = cx.now();
         if !self.holdings.insert(value.clone()) {

@@ -63,7 +63,6 @@ impl<T: Ord + Clone> Intake<T> {
         self.waiting.is_empty()
     }
 
-    /// Adds a value.
     pub(super) fn push(&mut self, value: T, now: Duration) {
         if self.waiting.contains_key(&value) {
             return;

@@ -193,7 +193,7 @@ where
     /// [`insert`](Self::insert), the value is durable on the disk of the node that got it first, and
     /// about a second later on the others. So it survives any crash that leaves the disks intact.
     ///
-    /// A panic that undoes a write of the set ends the node, also if the set is not a `#[part]`.
+    /// A panic that undoes a write of the set ends the node, even if the set is not a `#[part]`.
     ///
     /// The set uses the disk's log `spread` and its key `spread version`, after the prefix of its part.
     ///
@@ -244,7 +244,7 @@ where
     /// node.
     ///
     /// Some values load changed from their JSON, such as `Some(None)` or one with a skipped field. Then all
-    /// nodes hold the loaded value, also this node, which logs the first such case.
+    /// nodes hold the loaded value, including this one, which logs the first such case.
     ///
     /// # Panics
     ///

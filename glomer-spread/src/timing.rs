@@ -94,7 +94,6 @@ impl Smoothed {
         self.estimate.map(|(_, deviation)| deviation * 4)
     }
 
-    /// Returns the timeout.
     pub(super) fn timeout(&self) -> Option<Duration> {
         let (mean, deviation) = self.estimate?;
         let timeout = (mean + (deviation * 4).max(SLACK)) * (1 << self.late);

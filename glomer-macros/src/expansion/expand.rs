@@ -57,7 +57,7 @@ pub(crate) fn message(handler: &Handler, message: &Message) -> MessageItems {
     }
 }
 
-/// Generates the items of a free function with `#[handler]`. Only a handler without mistakes is
+/// Generates the items of a free function with `#[handler]`. Only a handler without errors is
 /// registered.
 pub(crate) fn handler(handler: &Handler, register: bool) -> TokenStream {
     let Some(model) = &handler.message else {
@@ -587,7 +587,7 @@ fn serde_impls(message: &Message) -> TokenStream {
     }
 }
 
-/// Returns tokens with the position of `place`, for errors of the compiler.
+/// Returns tokens with the span of `source`, so that compiler errors point there.
 ///
 /// The compiler takes an expression or a type to reach from its first token to its last.
 fn spanned_like(source: &Type, tokens: TokenStream) -> TokenStream {

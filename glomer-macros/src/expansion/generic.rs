@@ -88,7 +88,7 @@ pub(crate) fn message(
     } = message;
     let (members, types): (Vec<Member>, Vec<&Type>) = members(body).into_iter().unzip();
     let (parameters, arguments, bounds) = generics.split_for_impl();
-    // A struct must use each parameter, also one that only the reply has.
+    // A struct must use each parameter, even one that only the reply has.
     let unused = generics.type_params().map(|param| &param.ident);
     let unused: Vec<&Ident> = unused
         .filter(|name| !uses(quote!(#(#types),*), &name.to_string()))

@@ -18,7 +18,6 @@ struct Items {
     public: TokenStream,
     /// The `impl`s of the messages.
     private: TokenStream,
-    /// The rows of the table.
     rows: Vec<TokenStream>,
     /// The types of the messages.
     messages: Vec<TokenStream>,
@@ -111,7 +110,7 @@ pub(crate) fn handlers(arguments: TokenStream, item: TokenStream) -> TokenStream
         rows,
         messages,
     } = items;
-    // After a mistake, the type is still a part, so that its owners cause no further errors.
+    // After an error, the type is still a part, so that its owners cause no further errors.
     let rows = if errors.is_empty() { &rows[..] } else { &[] };
     let table = can_be_part.then(|| table(&owner, rows, &messages, is_sealed));
     let (runtime, errors) = (&owner.runtime, errors.into_tokens());

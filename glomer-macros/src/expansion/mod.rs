@@ -4,8 +4,8 @@
 //! creates the `model` from that. `expand` generates the code, with `generic` for messages with type
 //! parameters. `methods` does all this for an `impl`, and `parts` is the derive.
 //!
-//! All mistakes are reported together. The function stays in place, and so does the message struct
-//! if possible, so that one mistake does not cause errors elsewhere.
+//! All errors are reported together. The function stays in place, and so does the message struct
+//! if possible, so that one error does not cause others elsewhere.
 
 mod duration;
 mod errors;

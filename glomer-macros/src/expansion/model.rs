@@ -22,7 +22,7 @@ pub(crate) struct Handler {
     pub(crate) wire_type: String,
     /// The variant of the runtime's `Senders`.
     pub(crate) from: &'static str,
-    /// `None` if a mistake leaves the struct unclear.
+    /// `None` if an error leaves the struct unclear.
     pub(crate) message: Option<Message>,
     /// The field of the reply, from `reply = "…"`.
     pub(crate) reply_field: Option<String>,
@@ -73,7 +73,6 @@ pub(crate) struct Callee {
     pub(crate) parameters: Vec<Parameter>,
 }
 
-/// A parameter of the function.
 pub(crate) enum Parameter {
     State,
     Context,
@@ -83,7 +82,6 @@ pub(crate) enum Parameter {
     Body,
 }
 
-/// The message struct to generate.
 pub(crate) struct Message {
     pub(crate) name: Ident,
     /// Whether only the runtime needs the struct: that of `init`, which nodes do not send.
@@ -102,7 +100,6 @@ pub(crate) enum Body {
     Whole(Box<Type>),
 }
 
-/// A field of a message.
 pub(crate) struct Field {
     pub(crate) name: Ident,
     pub(crate) ty: Type,

@@ -16,7 +16,7 @@ use super::types::{self, show};
 /// The result of reading the parameters.
 pub(crate) struct Parameters {
     pub(crate) callee: Callee,
-    /// `None` if a mistake leaves the message unclear.
+    /// `None` if an error leaves the message unclear.
     pub(crate) body: Option<Body>,
 }
 
@@ -93,7 +93,7 @@ struct Reader<'a> {
     context: bool,
     whole: Option<Type>,
     fields: Vec<Field>,
-    /// Whether a mistake hides a part of the message.
+    /// Whether an error hides a part of the message.
     incomplete: bool,
     parameters: Vec<Parameter>,
     /// The body of the function.

@@ -16,7 +16,7 @@ pub(crate) enum Attribute {
 
 /// The arguments of an attribute.
 ///
-/// Any tokens can be split into arguments. `options` checks each of them, so that one mistake does
+/// Any tokens can be split into arguments. `options` checks each of them, so that one error does
 /// not hide the next.
 pub(crate) struct Arguments {
     /// Arguments without a name, in order.
@@ -68,7 +68,6 @@ pub(crate) struct Function {
 }
 
 impl Function {
-    /// Returns the attributes with this name.
     pub(crate) fn attributes(&self, name: &str) -> Vec<syn::Attribute> {
         self.attrs
             .iter()

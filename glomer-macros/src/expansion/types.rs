@@ -50,7 +50,6 @@ pub(crate) fn is(ty: &Type, name: &str) -> bool {
     named(ty).is_some_and(|(ident, arguments)| ident == name && arguments.is_empty())
 }
 
-/// Returns whether this is `()`.
 pub(crate) fn is_unit(ty: &Type) -> bool {
     matches!(bare(ty), Type::Tuple(tuple) if tuple.elems.is_empty())
 }

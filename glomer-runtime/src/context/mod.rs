@@ -28,7 +28,6 @@ use crate::core::{Actor, Core, Fatal, RequestHeader, Task, WHOLE};
 use crate::message::{Error, Message};
 use crate::rng::Rng;
 
-/// The default timeout of an rpc.
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A handler's access to its node: names, messages, time, random numbers, disk and services.
@@ -43,7 +42,7 @@ pub struct Context {
     pub(crate) request: Rc<RequestHeader>,
     /// The whole state or the part for which the context sends and writes.
     pub(crate) actor: Actor,
-    /// The context of another place for the same message, which [`of`](Self::of) lends.
+    /// The context of another scope for the same message, which [`of`](Self::of) lends.
     other: OnceCell<Box<Context>>,
 }
 
@@ -82,7 +81,7 @@ impl Context {
         }
     }
 
-    /// Sets the place of the function that handles the current message.
+    /// Sets the scope of the function that handles the current message.
     #[inline]
     pub(crate) fn enter(&mut self, scope: usize) {
         self.actor = Actor::at(scope);
@@ -152,7 +151,7 @@ impl Context {
     /// Returns the time since an arbitrary moment before the start of this node. It never goes
     /// back while the node runs. In the simulator, it is virtual time.
     ///
-    /// **After a restart, the time begins anew**, also in the simulator. So do not store it on the disk, or
+    /// **After a restart, the clock starts over**, even in the simulator. So do not store it on the disk, or
     /// send it to another node. Store a duration, and start the wait again in `init`.
     pub fn now(&self) -> Duration {
         self.core.now.get()
@@ -272,7 +271,7 @@ impl Context {
         }
     }
 
-    /// Logs a text to the node's standard error. In a [simulated cluster](crate::sim), the text
+    /// Logs text to the node's standard error. In a [simulated cluster](crate::sim), the text
     /// also appears in the log and the trace, with its time.
     ///
     /// `GLOMER_LOG=off` turns this off.
@@ -438,7 +437,7 @@ impl Context {
     ///
     /// # Errors
     ///
-    /// Returns error 0 timeout when the time is over. Drops the future, which cancels its rpcs.
+    /// Returns error 0 timeout when the time is over. Drops the future, which cancels its RPCs.
     pub fn timeout<F: Future>(
         &self,
         duration: Duration,

@@ -5,7 +5,7 @@ use std::task::Poll;
 
 use crate::message::Error;
 
-/// Waits until `count` of several calls have succeeded. Drops the others, which cancels their rpcs.
+/// Waits until `count` of several calls have succeeded. Drops the others, which cancels their RPCs.
 ///
 /// Returns the replies in the order in which they came.
 ///

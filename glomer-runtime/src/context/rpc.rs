@@ -16,7 +16,7 @@ use crate::message::read::KeptReply;
 use crate::message::{Error, Message, ReadReply};
 
 /// The future of a reply; see [`Context::rpc`](crate::Context::rpc).
-#[must_use = "an rpc whose future is dropped is cancelled; use `send` if you need no reply"]
+#[must_use = "an RPC whose future is dropped is cancelled; use `send` if you need no reply"]
 pub struct Rpc<M> {
     core: Rc<Core>,
     /// `None` once the future has returned the reply.
@@ -63,7 +63,7 @@ impl<M> Rpc<M> {
         self
     }
 
-    /// Returns this rpc as that of another message with the same reply type.
+    /// Returns this RPC as that of another message with the same reply type.
     pub(crate) fn with_reply_of<N: Message<Reply = M::Reply>>(mut self) -> Rpc<N>
     where
         M: Message,
@@ -114,7 +114,7 @@ impl<M: Message<Reply: ReadReply>> Future for Rpc<M> {
     fn poll(mut self: Pin<&mut Self>, cx: &mut task::Context<'_>) -> Poll<Self::Output> {
         let msg_id = self
             .msg_id
-            .expect("an rpc is not polled after it completed");
+            .expect("an RPC is not polled after it completed");
         let reply = task::ready!(self.core.rpcs.poll(msg_id, cx.waker()));
         self.msg_id = None;
         Poll::Ready(reply.and_then(|reply| self.decode(&reply)))

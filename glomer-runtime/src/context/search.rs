@@ -8,7 +8,7 @@ impl Context {
     /// Returns the value of an option that each seed of a search draws. Outside of a search, returns the
     /// first value.
     ///
-    /// An option has one value for the whole cluster and run, also after restarts. A failure names the
+    /// An option has one value for the whole cluster and run, even across restarts. A failure names the
     /// values, as `Debug` prints them. The schedule keeps them, and shrinking tries the first value.
     ///
     /// ```
@@ -52,7 +52,7 @@ impl Context {
     /// Names a case that a search must reach at least once, and says whether this call reaches it.
     ///
     /// A `Test` and a search of `glomer test` in virtual time count the runs that reached each case.
-    /// They fail if no run reached it. Elsewhere, also in a `Cluster`, the call does nothing.
+    /// They fail if no run reached it. Elsewhere, including in a `Cluster`, the call does nothing.
     ///
     /// A search knows only the cases whose calls ran. If the call is in code that may never run, also
     /// call it with `false` in the `init` handler.
@@ -62,7 +62,7 @@ impl Context {
     ///
     /// #[handler("append")]
     /// fn append(log: &mut Vec<u64>, cx: &Context, after: usize, entry: u64) {
-    ///     cx.sometimes("a follower cut its log", after < log.len());
+    ///     cx.sometimes("a follower truncated its log", after < log.len());
     ///     log.truncate(after);
     ///     log.push(entry);
     /// }

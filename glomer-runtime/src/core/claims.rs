@@ -1,4 +1,4 @@
-//! Which place of a state uses each name on the disk, so that a node finds clashes, and data under a
+//! Which scope uses each name on the disk, so that a node finds clashes, and data under a
 //! wrong prefix.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -27,7 +27,6 @@ impl fmt::Display for NameKind {
 /// A read or a write of a name.
 #[derive(Clone, Copy)]
 pub(crate) struct Access {
-    /// The place of the context.
     pub(crate) scope: usize,
     /// See [`Actor`](super::Actor).
     pub(crate) copy_of: Option<usize>,
@@ -36,9 +35,9 @@ pub(crate) struct Access {
     pub(crate) is_during_init: bool,
 }
 
-/// Two places use one name, or a write lacks the prefix of its part. The text names both places.
+/// Two scopes use one name, or a write lacks the prefix of its part. The text names both scopes.
 pub(crate) enum Clash {
-    /// The name belongs to another place, or a copy of a sealed part writes it.
+    /// The name belongs to another scope, or a copy of a sealed part writes it.
     Certain(String),
     /// One only reads it, or the call of the owner may be that of a method of its part.
     Possible(String),

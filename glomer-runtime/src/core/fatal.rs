@@ -1,4 +1,4 @@
-//! Why a node cannot go on after a panic in the current step.
+//! Why a node cannot continue after a panic in the current step.
 
 use std::panic::Location;
 

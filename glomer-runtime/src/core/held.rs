@@ -55,12 +55,10 @@ impl HeldMessages {
         Some(&mut self.to_services)
     }
 
-    /// Takes the requests to services.
     pub(super) fn take_to_services(&mut self) -> Output {
         std::mem::take(&mut self.to_services)
     }
 
-    /// Takes the messages to other nodes.
     pub(super) fn take_to_nodes(&mut self) -> Output {
         std::mem::take(&mut self.to_nodes)
     }

@@ -18,7 +18,6 @@ pub(crate) struct Life {
     pub(crate) is_next_init_due: Cell<bool>,
     /// Further `init` requests, which came while the `init` handler waited.
     pub(crate) joined: RefCell<Vec<Rc<RequestHeader>>>,
-    /// Whether a panic ends the node.
     pub(crate) ends_on_panic: Cell<bool>,
     /// Whether the node has ended itself.
     pub(crate) is_over: Cell<bool>,

@@ -1,4 +1,4 @@
-//! The state of a node apart from that of its handlers: output, rpcs, timers, tasks, storage.
+//! The state of a node apart from that of its handlers: output, RPCs, timers, tasks, storage.
 //!
 //! [`Context`](crate::Context) gives handlers parts of it, and [`Node`](crate::Node) drives it.
 //! Nothing here does I/O or reads a clock.
@@ -206,7 +206,7 @@ impl Core {
 
     // Sending.
 
-    /// Returns the `type` with which a place sends a message. Only nodes know its prefix, so services
+    /// Returns the `type` with which a scope sends a message. Only nodes know its prefix, so services
     /// and clients get the type unchanged.
     #[inline]
     pub(crate) fn wire_type(
@@ -327,7 +327,7 @@ impl Core {
         }
     }
 
-    /// Ends the node if it cannot go on after the undone step.
+    /// Ends the node if it cannot continue after the undone step.
     pub(crate) fn end_if_fatal(&self) {
         if let Some(fatal) = self.fatal.take() {
             self.life.is_over.set(true);
@@ -469,7 +469,7 @@ impl Core {
         }
     }
 
-    /// Fails all rpcs, because the input has ended.
+    /// Fails all RPCs, because the input has ended.
     pub(crate) fn end(&self) {
         self.rpcs.end(&self.timers);
     }

@@ -230,7 +230,6 @@ impl Output {
         Ok(())
     }
 
-    /// Begins a new step.
     pub(crate) fn begin_step(&mut self) {
         self.step_start = self.messages.len();
         self.step_writes = false;
@@ -251,7 +250,7 @@ impl Output {
         }
     }
 
-    /// Adds a write of the current step. All messages of this step, also earlier ones, wait for all
+    /// Adds a write of the current step. All messages of this step, even earlier ones, wait for all
     /// its writes.
     pub(crate) fn write(&mut self, write: &Write<'_>) {
         let (kind, name, kept) = match write {
@@ -324,7 +323,7 @@ impl<'a> Batch<'a> {
     }
 
     /// Returns the lines of all messages in one piece, each with its line feed. This is for drivers
-    /// that write all messages to one place.
+    /// that write all messages to one stream.
     pub fn lines(self) -> &'a [u8] {
         let end = self.output.messages[..self.end].last();
         &self.output.lines[self.before().line..end.map_or(0, |end| end.line)]

@@ -14,7 +14,7 @@ pub(crate) struct RequestHeader {
     msg_id: String,
     /// The length of its line, in bytes.
     pub(crate) size: usize,
-    /// The place of its handler, whose prefix the reply has.
+    /// The scope of its handler, whose prefix the reply has.
     pub(crate) scope: Cell<usize>,
     /// The name and the position of the function that runs for it.
     pub(crate) function: Cell<Option<&'static dyn Display>>,

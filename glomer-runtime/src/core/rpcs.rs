@@ -9,7 +9,7 @@ use super::timers::{TimerAction, TimerKey, Timers};
 use crate::message::Error;
 use crate::message::read::KeptReply;
 
-/// The pending rpcs of a node, by their `msg_id`.
+/// The pending RPCs of a node, by their `msg_id`.
 #[derive(Default)]
 pub(crate) struct Rpcs {
     pending: RefCell<BTreeMap<u64, PendingRpc>>,
@@ -30,7 +30,6 @@ enum RpcState {
 }
 
 impl Rpcs {
-    /// Returns the `msg_id` of the next request.
     pub(super) fn next_msg_id(&self) -> u64 {
         self.next_msg_id.get()
     }
@@ -60,7 +59,7 @@ impl Rpcs {
         }
     }
 
-    /// Returns the reply once it is there, and forgets the rpc.
+    /// Returns the reply once it is there, and forgets the RPC.
     pub(crate) fn poll(&self, msg_id: u64, waker: &Waker) -> Poll<Result<KeptReply, Error>> {
         let mut pending = self.pending.borrow_mut();
         match pending.get_mut(&msg_id) {
@@ -75,7 +74,7 @@ impl Rpcs {
                 Some(RpcState::Done(reply)) => Poll::Ready(reply),
                 _ => Poll::Pending,
             },
-            None => panic!("an rpc was polled after it had completed"),
+            None => panic!("an RPC was polled after it had completed"),
         }
     }
 
@@ -86,7 +85,7 @@ impl Rpcs {
             .insert(request.to_owned())
     }
 
-    /// Forgets an rpc whose future was dropped.
+    /// Forgets an RPC whose future was dropped.
     pub(crate) fn cancel(&self, msg_id: u64, timers: &Timers) {
         let rpc = self.pending.borrow_mut().remove(&msg_id);
         if let Some(PendingRpc {
@@ -99,7 +98,7 @@ impl Rpcs {
         }
     }
 
-    /// Completes an rpc. Returns false if none with this `msg_id` waits for a reply of this node.
+    /// Completes an RPC. Returns false if none with this `msg_id` waits for a reply of this node.
     pub(crate) fn complete(
         &self,
         msg_id: u64,
@@ -127,7 +126,7 @@ impl Rpcs {
         true
     }
 
-    /// Fails an rpc whose timeout has passed.
+    /// Fails an RPC whose timeout has passed.
     pub(super) fn time_out(&self, msg_id: u64, timers: &Timers) {
         let pending = self.pending.borrow();
         let Some(dest) = pending.get(&msg_id).map(|rpc| rpc.dest.clone()) else {
@@ -138,7 +137,7 @@ impl Rpcs {
         self.complete(msg_id, None, || Err(error), timers);
     }
 
-    /// Fails all rpcs, because the input has ended.
+    /// Fails all RPCs, because the input has ended.
     pub(super) fn end(&self, timers: &Timers) {
         let pending: Vec<u64> = self.pending.borrow().keys().copied().collect();
         for msg_id in pending {

@@ -1,4 +1,4 @@
-//! The places of a state: the whole state, and each of its parts.
+//! The scopes of a state: the whole state, and each of its parts.
 
 use std::cell::Cell;
 
@@ -22,7 +22,7 @@ pub(crate) struct Scope {
     pub(crate) address: Cell<usize>,
     /// The names of the types that only point to a part of this type, such as its reference.
     pub(crate) pointers: Vec<&'static str>,
-    /// Whether the part promises that all its code uses its own context.
+    /// Whether the part declares that all its code uses its own context.
     pub(crate) is_sealed: bool,
     /// Kept for compatibility: a conflicting write within these lines panics even if the part is
     /// unsealed.
@@ -44,7 +44,7 @@ impl Actor {
     }
 }
 
-/// The places of a node. Each owner comes before its parts. Empty in a unit test.
+/// The scopes of a node. Each owner comes before its parts. Empty in a unit test.
 #[derive(Default)]
 pub(crate) struct Scopes(pub(crate) Vec<Scope>);
 
@@ -122,7 +122,7 @@ impl Scopes {
         (0..self.0.len()).filter(move |part| self.owns(owner, *part))
     }
 
-    /// Names a place for people.
+    /// Names a scope in a warning or a panic.
     pub(super) fn describe(&self, scope: usize) -> String {
         match scope {
             WHOLE => format!("the state `{}`", self.0[WHOLE].type_name),

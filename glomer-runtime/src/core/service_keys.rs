@@ -1,4 +1,4 @@
-//! Which place of a state writes each key of a service. A prefix does not keep these keys apart.
+//! Which scope writes each key of a service. A prefix does not keep these keys apart.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
@@ -13,12 +13,12 @@ const MAX_KEYS: usize = 65_536;
 pub(crate) struct ServiceKeys {
     /// The last writer, by the hash of the service and the key.
     writers: BTreeMap<u64, usize>,
-    /// The pairs of places that got a warning.
+    /// The pairs of scopes that got a warning.
     reported: BTreeSet<(usize, usize)>,
 }
 
 impl ServiceKeys {
-    /// Notes a write. Returns a warning for the first key that two places share.
+    /// Notes a write. Returns a warning for the first key that two scopes share.
     pub(crate) fn note(
         &mut self,
         scopes: &Scopes,

@@ -64,7 +64,6 @@ pub(crate) struct RunningTask {
 }
 
 impl RunningTask {
-    /// Returns the number of the task.
     pub(crate) fn number(&self) -> u64 {
         self.waker.task
     }

@@ -12,7 +12,7 @@ pub(crate) type TimerKey = (Duration, u64);
 
 /// What a node does when a timer is due.
 pub(crate) enum TimerAction {
-    /// Fails the rpc with this `msg_id`.
+    /// Fails the RPC with this `msg_id`.
     FailRpc(u64),
     /// Wakes a task that sleeps.
     Wake(Waker),
@@ -115,7 +115,6 @@ impl Timers {
         self.pending.borrow_mut().remove(&key)
     }
 
-    /// Returns the earliest deadline.
     pub(crate) fn next_deadline(&self) -> Option<Duration> {
         self.drop_cancelled();
         let pending = self.pending.borrow();

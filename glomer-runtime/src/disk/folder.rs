@@ -153,7 +153,7 @@ impl Folder for Directory {
     }
 }
 
-/// Adds the place of an error to its text.
+/// Prefixes an error's message with its location.
 pub(super) fn at(location: impl Display, error: io::Error) -> io::Error {
     io::Error::new(error.kind(), format!("{location}: {error}"))
 }

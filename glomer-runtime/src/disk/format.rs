@@ -122,7 +122,6 @@ enum Change<'a> {
     Cut(String, u64, u64),
 }
 
-/// The damage of a file.
 struct Damage {
     /// The start of the damaged record.
     start: usize,

@@ -197,7 +197,7 @@ impl Disk<'_> {
     /// Drops entries of a log: from a number on, before a number, or all. The other entries keep
     /// their numbers.
     ///
-    /// After a cut at the end, new entries reuse the numbers of the dropped ones. If you cut before
+    /// After truncating the end, new entries reuse the numbers of the dropped ones. If you cut before
     /// a number that the log has not reached, the next entry gets that number.
     ///
     /// ```

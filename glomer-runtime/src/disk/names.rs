@@ -16,7 +16,7 @@ impl Disk<'_> {
         }
     }
 
-    /// Returns the name with its prefix. Panics if it belongs to another place.
+    /// Returns the name with its prefix. Panics if it belongs to another scope.
     #[track_caller]
     pub(super) fn name_to_write<'n>(&self, kind: NameKind, name: &'n str) -> Cow<'n, str> {
         let name = self.name(name);

@@ -1,4 +1,4 @@
-//! Replies that a node receives: each completes its rpc, and the node ignores unknown ones.
+//! Replies that a node receives: each completes its RPC, and the node ignores unknown ones.
 
 use crate::core::Core;
 use crate::log::Level;
@@ -12,7 +12,7 @@ pub(crate) fn is_reply(body: &RawBody<'_>) -> bool {
     body.in_reply_to.is_some() || body.kind.as_deref().is_some_and(is_reply_type)
 }
 
-/// Completes the rpc that waits for this reply. Ignores a reply that is unknown, late or repeated.
+/// Completes the RPC that waits for this reply. Ignores a reply that is unknown, late or repeated.
 pub(crate) fn take_reply(core: &Core, envelope: &Envelope<'_>) {
     let Envelope { src, body, .. } = envelope;
     let kind = body.kind.as_deref().unwrap_or("untyped");
@@ -25,7 +25,7 @@ pub(crate) fn take_reply(core: &Core, envelope: &Envelope<'_>) {
         msg_id.is_some_and(|msg_id| core.rpcs.complete(msg_id, Some(src), reply, &core.timers));
     if !is_awaited {
         core.log(Level::Debug, || {
-            format!("ignored `{kind}` from {src}: no rpc waits for it")
+            format!("ignored `{kind}` from {src}: no RPC waits for it")
         });
     }
 }

@@ -4,7 +4,7 @@
 //! | --- | --- |
 //! | `by_type.rs` | finds the handler of a request by the `type` of its body |
 //! | `reply.rs` | replies with `<type>_ok` or `error` when the handler returns |
-//! | `acks.rs` | gives a reply to the rpc that waits for it, and ignores unknown acknowledgements |
+//! | `acks.rs` | gives a reply to the RPC that waits for it, and ignores unknown acknowledgements |
 
 mod acks;
 mod by_type;

@@ -76,7 +76,7 @@ impl Core {
         let Some(msg_id) = request.msg_id() else {
             return self.log_unhandled(request, Some(src), error);
         };
-        // Nodes expect their rpcs to fail now and then, so the sender would hide this mistake.
+        // Nodes expect their RPCs to fail now and then, so the sender would hide this bug.
         if error.code() == Error::MALFORMED_REQUEST
             && self.identity.get().is_some_and(|me| me.is_node(src))
         {

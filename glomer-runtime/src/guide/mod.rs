@@ -5,7 +5,7 @@
 //!
 //! | page | topic |
 //! | --- | --- |
-//! | `docs/tutorial` | from a node of five lines to Raft and to a protocol of your own |
+//! | `docs/tutorial` | from a node of five lines to Raft and to a custom protocol |
 //! | `docs/how-to` | port a Go node, ship a protocol, find a bug, troubleshooting |
 //! | `docs/reference` | options, faults, results |
 //! | [`clock`][] | the clock protocol, for authors of node libraries |

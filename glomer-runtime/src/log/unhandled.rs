@@ -8,7 +8,7 @@ const FUNCTION: &str = " in ";
 const SENDER: &str = " for a message from ";
 
 /// An error that no client sees: that of a periodic function, of a message that expects no reply, or of a
-/// malformed rpc between nodes.
+/// malformed RPC between nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct UnhandledError {

@@ -67,10 +67,10 @@ pub trait Reply: Serialize {}
 #[diagnostic::do_not_recommend]
 impl<T: Serialize> Reply for T {}
 
-/// The type of a reply that an rpc reads.
+/// The type of a reply that an RPC reads.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot be read from a reply",
-    label = "the reply to an rpc implements `serde::Deserialize`",
+    label = "the reply to an RPC implements `serde::Deserialize`",
     note = "add `#[derive(serde::Deserialize)]` to the type that the handler returns"
 )]
 pub trait ReadReply: DeserializeOwned {}
@@ -85,7 +85,7 @@ impl<T: DeserializeOwned> ReadReply for T {}
     note = "return `Result<_, Error>`, and choose a code where it fails, such as \
             `Err(Error::precondition_failed(text))` or `.or_crash()?`; \
             or return `anyhow::Result` or `Box<dyn std::error::Error>`, which give error 13; \
-            or return an error type of your own, and choose the code in `impl From<…> for Error`"
+            or return a custom error type, and choose the code in `impl From<…> for Error`"
 )]
 pub trait ErrorType<Way> {
     /// Converts the error.

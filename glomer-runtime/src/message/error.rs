@@ -6,12 +6,12 @@ use std::fmt;
 /// The protocol reserves all lower codes.
 const FIRST_CUSTOM_CODE: u32 = 1000;
 
-/// An error reply: a code of Maelstrom's table, and a text for people.
+/// An error reply: a code of Maelstrom's table, and a human-readable message.
 ///
 /// A handler that returns `Result<T, E>` with `E: Into<Error>` replies with an `error` body on
-/// `Err`. An rpc that gets an `error` body returns `Err(Error)`. Each name of the table in
+/// `Err`. An RPC that gets an `error` body returns `Err(Error)`. Each name of the table in
 /// Maelstrom's `doc/protocol.md` has a constructor and a constant; [`custom`](Self::custom) makes
-/// errors with codes of your own. [`OrError`] converts any other error.
+/// errors with custom codes. [`OrError`] converts any other error.
 ///
 /// ```
 /// use glomer_runtime::Error;
@@ -94,7 +94,7 @@ table! {
 }
 
 impl Error {
-    /// Creates an indefinite error with a code of your own. For a refusal, use
+    /// Creates an indefinite error with a custom code. For a refusal, use
     /// [`custom_definite`](Self::custom_definite).
     ///
     /// # Panics
@@ -115,7 +115,7 @@ impl Error {
         Self::received(code, text)
     }
 
-    /// Creates a [definite](Self::is_definite) error with a code of your own: the operation did not
+    /// Creates a [definite](Self::is_definite) error with a custom code: the operation did not
     /// happen, and never will.
     ///
     /// The reply has the field `"definite": true`. Rpcs, [`retry`](crate::Context::retry) and the
@@ -160,7 +160,7 @@ impl Error {
         }
     }
 
-    /// Joins the texts of an error and its sources. An `Error` among them gives the code. Default: `crash`.
+    /// Joins the messages of an error and its sources. An `Error` among them gives the code. Default: `crash`.
     pub(crate) fn from_chain(error: &(dyn std::error::Error + 'static)) -> Self {
         let mut coded = Self::crash("");
         let mut texts: Vec<String> = Vec::new();
@@ -265,7 +265,7 @@ impl From<Box<dyn std::error::Error + Send + Sync>> for Error {
     }
 }
 
-/// Converts any error that implements `Display`, such as a type of your own,
+/// Converts any error that implements `Display`, such as a custom type,
 /// into an [`Error`]. The prelude imports this trait.
 ///
 /// ```

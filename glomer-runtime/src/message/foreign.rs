@@ -23,7 +23,7 @@ use serde::{Deserialize, Serialize};
 /// ```
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Foreign<T> {
-    // These two come first, because the record of a run cuts off long bodies.
+    // These two come first, because the record of a run truncates long bodies.
     /// The kind of the message, such as the name of its variant.
     #[serde(rename = "foreign_kind")]
     pub kind: String,

@@ -42,7 +42,7 @@ const MAX_SHOWN: usize = 60;
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct NodeName(String);
 
-/// The reason why a text cannot be the name of a node.
+/// The reason why a string is not a valid node name.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeNameError {
     /// The text, or its start if it is long.

@@ -143,7 +143,7 @@ pub(super) fn cause(error: &serde_json::Error) -> String {
 #[derive(Deserialize)]
 struct Text<'a>(#[serde(borrow)] Cow<'a, str>);
 
-/// The whole text, and the place to read a value into. Returning the value from one function to the next
+/// The whole text, and the slot to read a value into. Returning the value from one function to the next
 /// would copy it several times.
 struct Fill<'de, 't, T>(&'de str, &'t mut T);
 
@@ -319,7 +319,7 @@ impl<'a> RawBody<'a> {
     }
 }
 
-/// The fields of a reply, until the future of its rpc reads them. Only the future knows their types.
+/// The fields of a reply, until the future of its RPC reads them. Only the future knows their types.
 pub(crate) struct KeptReply {
     pub(crate) kind: Box<str>,
     fields: Vec<(Box<str>, Box<str>)>,

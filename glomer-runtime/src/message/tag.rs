@@ -22,7 +22,7 @@ pub(crate) fn check<M: Message + Serialize>(message: &M, kind: &str) -> serde_js
         return Ok(());
     }
     body["type"] = original.clone();
-    // The message has another mistake, which its receiver reports.
+    // The message is malformed in another way, which its receiver reports.
     if !reads(&body) {
         return Ok(());
     }

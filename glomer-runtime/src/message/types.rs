@@ -47,13 +47,13 @@ pub trait Message {
 
     /// The types of a successful reply, for a peer that does not reply with `<type>_ok`.
     ///
-    /// | type of the reply | result of the [rpc](crate::Context::rpc) |
+    /// | type of the reply | result of the [RPC](crate::Context::rpc) |
     /// | --- | --- |
     /// | `<type>_ok`, or one of this list | `Ok` |
     /// | `error` | the error |
     /// | any other | error 13, because the reply may be a refusal |
     ///
-    /// Without a list, an rpc also accepts another type if it can read a [`Reply`](Self::Reply) with
+    /// Without a list, an RPC also accepts another type if it can read a [`Reply`](Self::Reply) with
     /// contents, unlike `()`. The node then logs a warning. The messages of handlers have a list.
     ///
     /// ```
@@ -73,7 +73,7 @@ pub trait Message {
     #[doc(hidden)]
     const READS: Reads = None;
 
-    /// The contents of a successful reply; `()` for none. The header is not part of it, so an rpc
+    /// The contents of a successful reply; `()` for none. The header is not part of it, so an RPC
     /// can read whatever type a handler can return.
     type Reply: 'static;
 }

@@ -281,7 +281,7 @@ fn taken(name: &str) -> serde_json::Error {
 struct WithoutHeader<'s, 'o, 'h> {
     json: &'s mut JsonWriter<'o>,
     omitted: &'s mut Omitted<'h>,
-    /// Whether `serde_json` got a text to write unchanged.
+    /// Whether `serde_json` got a string to write unchanged.
     is_raw: &'s mut bool,
 }
 

@@ -36,13 +36,14 @@ use crate::registry::{AnyShared, Part, Registry, StartError, StateType, Table};
 const MAX_POLLS: usize = 1024;
 
 /// The error of a driver that ends a node because it [is over](Node::is_over).
-pub(crate) const OVER: &str = "the node ends, as `end_on_panic` or a part demands: a handler \
-                               panicked, so the state may be inconsistent";
+pub(crate) const OVER: &str = "exiting: a handler panicked and may have left the state \
+                               inconsistent (required by `end_on_panic` or a `#[part]`)";
 
 /// A node with the state type `S`, without I/O.
 ///
 /// A driver passes lines and the time to the node, and does what the [`Output`] says. The node
-/// reads no clock, so the same calls give the same output. [`run`](crate::run) drives a node with
+/// reads no clock, so it is deterministic: the same calls give the same output.
+/// [`run`](crate::run) drives a node with
 /// standard input and output, and the simulator drives it in virtual time. This public API is
 /// enough for a driver. The simulator also has private access, to check invariants within a turn, to
 /// describe timers, and for the options and cases of a search.
@@ -120,7 +121,6 @@ pub struct Node<S: 'static> {
     recorded_timers: Option<Vec<String>>,
 }
 
-/// Creates the state of a node.
 type MakeState = Box<dyn FnMut(&Init) -> Box<dyn AnyShared>>;
 
 /// A node with any state type. A driver that uses it is compiled once, and can run nodes of several
@@ -318,9 +318,9 @@ impl<S: 'static> Node<S> {
     /// Begins a turn (one iteration of the event loop). The driver then passes the new lines to
     /// [`receive`](Self::receive), calls [`end`](Self::end), and takes the output.
     ///
-    /// Every driver does the same steps in the same order, also after a pause:
+    /// Every driver does the same steps in the same order, even after a pause:
     ///
-    /// 1. Periodic functions and timers that are overdue run, and rpcs fail whose timeout has passed.
+    /// 1. Periodic functions and timers that are overdue run, and RPCs fail whose timeout has passed.
     /// 2. The node handles the lines. A reply at the moment of its timeout is in time.
     /// 3. Everything else runs that is due, such as handlers whose sleep is over.
     ///
@@ -382,7 +382,7 @@ impl<S: 'static> Node<S> {
         self.core.release();
     }
 
-    /// Ends the input. All pending rpcs fail. Requests whose handlers still wait after that get
+    /// Ends the input. All pending RPCs fail. Requests whose handlers still wait after that get
     /// error 0, and their handlers are dropped.
     pub fn finish(&mut self, now: Duration) {
         if self.is_over() {
@@ -622,7 +622,6 @@ impl<S: 'static> Node<S> {
         stateless.map(warning).collect()
     }
 
-    /// Returns the type of the state.
     pub(crate) fn state_type(&self) -> StateType {
         self.registry.state
     }

@@ -10,7 +10,7 @@ use crate::message::read::Envelope;
 use crate::message::{Error, Init, Message};
 
 impl<S: 'static> Node<S> {
-    /// Passes a message to its handler or its rpc.
+    /// Passes a message to its handler or its RPC.
     pub(super) fn dispatch(&mut self, envelope: &Envelope<'_>) {
         let Envelope { line, src, body } = envelope;
         if self.core.identity.get().is_none()

@@ -25,7 +25,7 @@ pub(crate) enum Trigger {
     Timer(Vec<u8>),
     /// It ran the periodic function with this index.
     Every(usize),
-    /// It failed the rpc with this `msg_id`.
+    /// It failed the RPC with this `msg_id`.
     Timeout(u64),
     /// It continued a task after a sleep.
     Sleep,

@@ -47,7 +47,7 @@ pub(crate) fn functions_for(message: Option<&str>) -> Vec<String> {
     names
 }
 
-/// A function of a node, with the place of its state.
+/// A function of a node, with the scope of its state.
 pub(crate) struct Bound<F: ?Sized + 'static> {
     pub(crate) function: &'static F,
     /// The index in [`Registry::split`]: 0 for the whole state, or that of a part.
@@ -61,16 +61,16 @@ pub(crate) struct Registry {
     /// The table of the state type, if it has methods or parts.
     table: Option<Table>,
     pub(crate) scopes: Rc<Scopes>,
-    /// The type of each place.
+    /// The type of each scope.
     types: Vec<TypeId>,
-    /// For each part, the place of its owner and the way from there.
+    /// For each part, the scope of its owner and the way from there.
     projections: Vec<(usize, Project)>,
     /// The handlers by the `type` of their messages, with its prefix.
     handlers: BTreeMap<String, Bound<dyn AnyHandler>>,
     /// The `init` handlers. Each part comes before its owner.
     pub(crate) inits: Vec<Bound<dyn AnyHandler>>,
     pub(crate) every: Vec<Bound<dyn AnyEvery>>,
-    /// The `on_change` functions with the places of their owners, innermost first.
+    /// The `on_change` functions with the scopes of their owners, innermost first.
     reactions: Vec<(usize, React)>,
 }
 
@@ -115,7 +115,7 @@ impl Registry {
         })
     }
 
-    /// Adds the functions of the last place: those of its parts, its methods, and free functions.
+    /// Adds the functions of the last scope: those of its parts, its methods, and free functions.
     fn add_last_scope(
         &mut self,
         scopes: &mut Vec<Scope>,
@@ -204,7 +204,7 @@ impl Registry {
         Ok(())
     }
 
-    /// Returns the whole state and each of its parts, by their places. Notes their addresses.
+    /// Returns the whole state and each of its parts, by their scopes. Notes their addresses.
     pub(crate) fn split(&self, whole: Box<dyn AnyShared>) -> Vec<Box<dyn AnyShared>> {
         let mut states = vec![whole];
         for (owner, project) in &self.projections {
@@ -350,7 +350,7 @@ fn describe(scopes: &[Scope], handler: &Bound<dyn AnyHandler>) -> String {
     }
 }
 
-/// Returns the remedy for two handlers of one type in these places.
+/// Returns the remedy for two handlers of one type in these scopes.
 fn way_out(scopes: &[Scope], first: usize, second: usize) -> String {
     if first == second {
         return "remove one, or give it another type".to_owned();

@@ -153,7 +153,7 @@ impl Table {
         }
     }
 
-    /// Notes the promise that all code of the type uses its own context.
+    /// Declares that all code of the type uses its own context.
     #[must_use]
     pub const fn sealed(mut self) -> Self {
         self.is_sealed = true;

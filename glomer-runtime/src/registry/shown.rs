@@ -70,7 +70,7 @@ pub(super) fn text(show: &dyn Fn(&mut dyn Write) -> io::Result<()>) -> String {
     said
 }
 
-/// The beginning of a text. It accepts no more than that, so that a large state takes no longer.
+/// The beginning of a string. It accepts no more than that, so that a large state takes no longer.
 #[derive(Default)]
 struct Text {
     bytes: Vec<u8>,

@@ -146,7 +146,7 @@ impl<S> Builder<S> {
         self
     }
 
-    /// Attaches a service of your own. It replaces one of Maelstrom's four services if it has the
+    /// Attaches a custom service. It replaces one of Maelstrom's four services if it has the
     /// same name.
     pub fn service(mut self, name: &str, service: impl Service + 'static) -> Self {
         self.options

@@ -83,7 +83,7 @@ where
 /// Runs an assertion without printing its panic, for searches in which many runs may fail.
 ///
 /// # Errors
-/// If the assertion panics: its message, and its place in the source.
+/// If the assertion panics: its message, and its source location.
 pub fn catch_failure(assertion: impl FnOnce()) -> Result<(), (String, String)> {
     panic::catch_parts(assertion)
 }
@@ -145,7 +145,7 @@ fn program_to_name() -> Option<String> {
         .map(str::to_owned)
 }
 
-/// Returns a text as one word of a shell, unless the text is empty.
+/// Quotes a string as one shell word, unless the string is empty.
 pub fn quoted(text: &str) -> String {
     let is_plain = |c: char| c.is_alphanumeric() || "_-.,:/@+".contains(c);
     if text.chars().all(is_plain) {

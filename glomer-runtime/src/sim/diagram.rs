@@ -90,7 +90,7 @@ impl RecordedEvent {
     }
 }
 
-/// Shortens a text and puts it on one line.
+/// Shortens a string and puts it on one line.
 fn shortened(text: &str) -> String {
     const LIMIT: usize = 120;
     let mut short = String::new();

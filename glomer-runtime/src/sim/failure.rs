@@ -33,7 +33,7 @@ pub struct FailedCluster<'a> {
     pub crashes: Vec<(Duration, usize, Crash)>,
     /// The invariant that broke, if one did.
     pub violation: Option<&'a Violation>,
-    /// The message of the panic with its place, unless the test has replaced the panic hook.
+    /// The panic message with its source location, unless the test has replaced the panic hook.
     pub panic: Option<String>,
 }
 

@@ -214,7 +214,7 @@ impl<S> Cluster<S> {
     }
 
     /// Resumes a paused node. Overdue timers run first, and then the node handles the waiting
-    /// messages in order. An rpc fails if its timeout passed during the pause, as in a stopped
+    /// messages in order. An RPC fails if its timeout passed during the pause, as in a stopped
     /// process.
     #[track_caller]
     pub fn resume(&mut self, node: &str) {

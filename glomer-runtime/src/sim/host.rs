@@ -139,7 +139,7 @@ struct Member {
 }
 
 impl Member {
-    /// Returns the time that the node sees. As in a process, it begins anew with each incarnation.
+    /// Returns the time that the node sees. As in a process, it starts over with each incarnation.
     fn time_at(&mut self, now: Duration) -> Duration {
         let shown = self.clock.at(now);
         shown.saturating_sub(*self.origin.get_or_insert(shown))
@@ -302,7 +302,7 @@ impl Host {
     }
 
     /// Resumes a paused node. Overdue timers run first, and then the node handles the waiting lines
-    /// in order. An rpc fails if its timeout passed during the pause, as in a stopped process.
+    /// in order. An RPC fails if its timeout passed during the pause, as in a stopped process.
     pub fn resume(&mut self, now: Duration, node: usize) {
         let member = &mut self.members[node];
         member.paused = false;
@@ -687,7 +687,7 @@ pub trait HostExt {
     /// Takes the descriptions of the timers that a node has run, if the host follows states.
     fn take_timers(&mut self, node: usize) -> Vec<String>;
 
-    /// Returns the states of up to five nodes as text, each cut after 16,384 characters, with their names. The
+    /// Returns the states of up to five nodes as text, each truncated to 16,384 characters, with their names. The
     /// state of `first` comes first. Of more nodes, those with different states take precedence.
     fn state_excerpts(&self, first: usize) -> Vec<(String, String)>;
 }

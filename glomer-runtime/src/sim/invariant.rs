@@ -83,7 +83,7 @@ impl fmt::Debug for Invariant {
 pub struct Violation {
     /// The message of the assertion.
     pub message: String,
-    /// The place of the assertion in the source.
+    /// The source location of the assertion.
     pub place: String,
     /// The name of the node that had the turn.
     pub node: String,
@@ -197,7 +197,6 @@ fn with_states<S: 'static>(
     }
 }
 
-/// The invariants of a host.
 struct Invariants {
     all: Vec<Invariant>,
     /// The first violation.

@@ -12,7 +12,7 @@ use std::time::Duration;
 
 /// The events of a cluster, oldest first; see [`Cluster::journal`](super::Cluster::journal).
 ///
-/// It displays as one line of JSON for each event. Equal runs have equal texts:
+/// It displays as one line of JSON for each event. Equal runs display the same:
 ///
 /// ```
 /// # use glomer_runtime::sim::{Cluster, secs};

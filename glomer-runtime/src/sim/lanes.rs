@@ -9,7 +9,7 @@ const CLIENTS: &str = "clients";
 /// The columns of a diagram.
 #[derive(Debug)]
 pub struct Lanes<'a> {
-    /// Each name with the place of its column.
+    /// Each name with the offset of its column.
     columns: Vec<(&'a str, usize)>,
     width: usize,
 }

@@ -84,7 +84,6 @@ impl Latency {
         }
     }
 
-    /// Returns whether latencies are random.
     pub(super) fn is_random(&self) -> bool {
         self.shape != Shape::Constant
     }

@@ -5,7 +5,8 @@
 //! with [`run`](crate::run), and read and write the same lines.
 //!
 //! Time is virtual: a simulated minute takes as long as the nodes need to handle its messages,
-//! about a microsecond each. All randomness comes from a seed, so a failing run fails again.
+//! about a microsecond each. Runs are deterministic: all randomness comes from a seed, so the
+//! seed reproduces a failure.
 //!
 //! # A first test
 //!
@@ -130,7 +131,7 @@
 //! | a node's disk is slow, full, or lies | [`set_disk_latency`](Cluster::set_disk_latency), [`set_disk_health`](Cluster::set_disk_health) | the same with no latency, or [`Health::Well`] |
 //!
 //! Faults do not affect the messages of clients. A fault that does nothing, such as a `drop_next` that
-//! matches no message, prints a warning, also if the test passes.
+//! matches no message, prints a warning, even if the test passes.
 //!
 //! # Many seeds
 //!
@@ -174,8 +175,8 @@
 //!
 //! # Invariants
 //!
-//! An invariant must hold after every message and every timer of every node, not only when a client
-//! looks. It has a memory for the whole run:
+//! An invariant is a safety property. It must hold after every message and every timer of every
+//! node, not only when a client looks. It has a memory for the whole run:
 //!
 //! ```
 //! use glomer_runtime::prelude::*;
@@ -239,7 +240,7 @@
 //! [`traffic`](Cluster::traffic) counts messages and bytes between nodes, with services and with
 //! clients, by type and by node. Use it to test the cost of a protocol.
 //!
-//! # Repeatable runs
+//! # Deterministic runs
 //!
 //! Runs with the same seed are equal to the byte if the handlers are deterministic:
 //!
@@ -249,7 +250,7 @@
 //! - Use `BTreeMap` and `BTreeSet` where the order of iteration matters. That of a `HashMap`
 //!   differs in each run.
 //!
-//! [`check`] reports a failure that does not repeat.
+//! [`check`] reports a failure that its seed does not reproduce.
 
 mod builder;
 mod caller;

@@ -440,7 +440,7 @@ impl<T> Network<T> {
     /// their latencies vary.
     ///
     /// The connection breaks when it drops a message, or when one of its ends goes down. Then it loses all
-    /// messages in both directions, also those in flight, until [`reconnect`](Network::reconnect).
+    /// messages in both directions, including those in flight, until [`reconnect`](Network::reconnect).
     pub fn use_connections(&mut self) {
         self.connections.get_or_insert_default();
     }

@@ -55,7 +55,6 @@ impl Packet {
         read::read(self.line()).expect("nodes write messages only")
     }
 
-    /// Returns the text of the body.
     pub(super) fn body_text(&self) -> &str {
         let line = str::from_utf8(self.line()).expect("nodes write UTF-8");
         body_text(line).expect("nodes write messages only")

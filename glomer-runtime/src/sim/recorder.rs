@@ -86,7 +86,6 @@ impl RecordedEvent {
         }
     }
 
-    /// Returns the participants.
     pub(super) fn parties(&self) -> impl Iterator<Item = Address> + use<> {
         let (first, second) = match self {
             RecordedEvent::Sent { src, dest, .. } | RecordedEvent::Arrived { src, dest, .. } => {

@@ -79,7 +79,7 @@ pub(super) struct Simulation {
     pub(super) node_ids: String,
     pub(super) log_level: Level,
     pub(super) tolerate_panics: bool,
-    /// The places of the panics that handlers have caught. Each gets one warning.
+    /// The source locations of the panics that handlers have caught. Each gets one warning.
     caught_panics: BTreeSet<String>,
     pub(super) timeout: Duration,
     pub(super) now: Duration,
@@ -504,7 +504,6 @@ impl Simulation {
         self.crashes.push_back((self.now, index, crash));
     }
 
-    /// Notes that a node is down.
     fn note_down(&mut self, index: usize) {
         self.record_crash(index);
         self.network.take_down(self.members[index]);

@@ -11,7 +11,7 @@ use rustix::io::Errno;
 use super::poll::wait;
 use crate::log::Level;
 
-/// The limit of waiting texts, in bytes. A single text may be longer.
+/// The limit of waiting lines, in bytes. A single line may be longer.
 const LIMIT: usize = 64 * 1024;
 
 /// The number of bytes that a writable pipe accepts without blocking: the minimum that POSIX
@@ -26,16 +26,16 @@ pub(super) struct Stderr {
     waiting: VecDeque<String>,
     /// The written part of the first waiting text, in bytes.
     written: usize,
-    /// The total length of the waiting texts, in bytes.
+    /// The total length of the waiting lines, in bytes.
     size: usize,
-    /// The number of dropped texts since the last message about them.
+    /// The number of dropped lines since the last message about them.
     lost: u64,
     /// Whether the last attempt to write failed.
     failed: bool,
 }
 
 impl Stderr {
-    /// Writes a text as a line, as soon as there is room.
+    /// Writes a line, as soon as there is room.
     pub(super) fn log(&mut self, text: impl Display) {
         let line = format!("{text}\n");
         self.failed = false;
@@ -47,7 +47,6 @@ impl Stderr {
         self.waiting.push_back(line);
     }
 
-    /// Returns whether a text waits for room.
     pub(super) fn waits_for_room(&self) -> bool {
         !self.failed && (self.lost > 0 || !self.waiting.is_empty())
     }

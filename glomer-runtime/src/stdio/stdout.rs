@@ -78,7 +78,6 @@ impl Stdout {
         Ok(())
     }
 
-    /// Writes the collected lines.
     pub(super) fn write_gathered(&mut self, lines: &mut Vec<u8>) -> io::Result<()> {
         write_all(&self.file, lines)?;
         lines.clear();
@@ -100,7 +99,7 @@ impl Stdout {
     }
 }
 
-/// Writes all bytes, also to a file that another process has made non-blocking.
+/// Writes all bytes, even to a file that another process has made non-blocking.
 fn write_all(mut file: &File, mut bytes: &[u8]) -> io::Result<()> {
     while !bytes.is_empty() {
         match file.write(bytes) {

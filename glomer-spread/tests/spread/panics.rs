@@ -20,7 +20,7 @@ fn hear(state: &mut Plain, cx: &Context, Body(news): Body<News<u64>>) {
 #[handler("add")]
 fn add(state: &mut Plain, cx: &Context, value: u64, fails: bool) {
     state.0.insert(cx, value);
-    assert!(!fails, "a mistake of the application");
+    assert!(!fails, "a bug in the application");
 }
 
 #[derive(Debug, Default, Parts)]
@@ -34,7 +34,7 @@ fn init_with_part(state: &mut WithPart, cx: &Context) -> Result<(), Error> {
 #[handler("add", message = AddToPart)]
 fn add_to_part(state: &mut WithPart, cx: &Context, value: u64, fails: bool) {
     state.0.insert(cx, value);
-    assert!(!fails, "a mistake of the application");
+    assert!(!fails, "a bug in the application");
 }
 
 /// The client repeats a request that ended with a panic. The node may end, and is then restarted.
@@ -72,7 +72,7 @@ struct InMemory(#[part] Spread<u64>);
 #[handler("add", message = AddInMemory)]
 fn add_in_memory(state: &mut InMemory, cx: &Context, value: u64, fails: bool) {
     state.0.insert(cx, value);
-    assert!(!fails, "a mistake of the application");
+    assert!(!fails, "a bug in the application");
 }
 
 #[test]

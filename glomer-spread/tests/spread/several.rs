@@ -34,7 +34,7 @@ fn add(state: &mut State, cx: &Context, value: u64, panics: bool) {
     state.tags.insert(cx, format!("#{value}"));
     state.doubles.insert(cx, 2 * value);
     state.squares.insert(cx, value * value);
-    assert!(!panics, "a mistake of the owner");
+    assert!(!panics, "a bug in the owner");
 }
 
 /// Restarts all nodes at once, and asserts that each set has its own value for 7.

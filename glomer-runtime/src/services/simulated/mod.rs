@@ -1,7 +1,7 @@
 //! Simulations of Maelstrom's services: `seq-kv`, `lin-kv`, `lww-kv` and `lin-tso`, with their
 //! deliberate weaknesses.
 //!
-//! They follow Maelstrom's `service.clj` in requests, replies, error codes and texts, with one
+//! They follow Maelstrom's `service.clj` in requests, replies, error codes and messages, with one
 //! difference. Maelstrom keeps the last 32 states of `seq-kv`, and may answer a client that is
 //! further behind from a state older than one that the client has seen. This simulation does not.
 

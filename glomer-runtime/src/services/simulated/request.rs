@@ -164,7 +164,7 @@ pub enum Flavour {
 #[derive(Clone, Debug)]
 pub struct Json {
     text: Box<str>,
-    /// The value as Clojure prints it, for the texts of errors. Equal values have the same text.
+    /// The value as Clojure prints it, for error messages. Equal values have the same text.
     edn: Box<str>,
 }
 
