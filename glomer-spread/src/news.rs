@@ -20,8 +20,7 @@ const FACT_BYTES: usize = 45;
 /// The maximum number of messages with parts of a stream that answer one request.
 pub(super) const WINDOW: usize = 8;
 
-/// A message between the [`Spread`](super::Spread)s of two nodes, of the type `spread`. Pass it to
-/// [`Spread::receive`](super::Spread::receive).
+/// A message between the [`Spread`](super::Spread)s of two nodes, of the type `spread`.
 ///
 /// JSON omits every empty field except `run`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
