@@ -178,7 +178,8 @@ impl Program {
         self.0.close_input();
     }
 
-    /// Returns why the same seed may give another run. `None` if everything so far repeats.
+    /// Returns why the same seed may not reproduce this run, or `None` if the run has been
+    /// deterministic so far.
     pub fn unrepeatable(&self) -> Option<&str> {
         self.0.unrepeatable()
     }

@@ -1,5 +1,5 @@
-//! The runs behind the `glomer` command and its `Test`: what clients ask, which faults strike, and
-//! how nodes, services and clients meet on a simulated network.
+//! The runs behind the `glomer` command and its `Test`: what clients ask, which faults are
+//! injected, and how nodes, services and clients meet on a simulated network.
 //!
 //! Use [`glomer-test`](https://docs.rs/glomer-test), which offers the [`workloads`] and the
 //! [`faults`](mod@faults) under its own name. All other public items serve Glomer's own commands and

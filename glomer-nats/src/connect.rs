@@ -192,7 +192,6 @@ impl ServerArgs {
         })
     }
 
-    /// Returns whether a server is given.
     pub(crate) fn is_given(&self) -> bool {
         !self.server.is_empty()
     }
@@ -207,7 +206,6 @@ impl ServerArgs {
             || self.server.iter().any(|it| it.username().is_some())
     }
 
-    /// Sets the server.
     pub(crate) fn use_server(&mut self, server: ServerAddr) {
         self.server = vec![server];
     }
@@ -301,7 +299,6 @@ fn percent_decoded(text: &str) -> String {
     decoded.decode_utf8_lossy().into_owned()
 }
 
-/// Parses the prefix of inboxes.
 fn inbox_prefix(text: &str) -> Result<String, String> {
     let wrong = |c: char| c.is_whitespace() || c.is_control() || matches!(c, '*' | '>');
     if text.split('.').any(|part| part.is_empty()) || text.contains(wrong) {

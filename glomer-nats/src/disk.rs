@@ -4,7 +4,6 @@ use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::PathBuf;
 
-/// The disk of a node.
 pub(crate) struct Disk {
     pub(crate) folder: PathBuf,
     /// Whether `glomer-nats up` has created the folder. No command deletes a folder of the user.

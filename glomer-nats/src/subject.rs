@@ -19,7 +19,7 @@ const LONGEST: usize = 128;
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Name(String);
 
-/// The reason why a text is not a valid [`Name`].
+/// The reason why a string is not a valid [`Name`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BadName {
     text: String,
@@ -39,8 +39,8 @@ impl Name {
         &self.0
     }
 
-    /// Checks whether a text can be a name. It must not contain separators, wildcards or line ends
-    /// of the NATS protocol.
+    /// Checks whether a string can be a name. It must not contain separators, wildcards or line
+    /// ends of the NATS protocol.
     pub(crate) fn check(text: &str) -> Result<(), BadName> {
         let wrong = |c: &char| c.is_whitespace() || c.is_control() || matches!(c, '.' | '*' | '>');
         let why = if text.is_empty() {

@@ -20,7 +20,8 @@ use super::{Tracer, effort, filter, ignore_killed, image, memory, vdso};
 /// The computing time after which a thread is preempted if others could run.
 const PREEMPT_AFTER: Duration = Duration::from_millis(200);
 
-/// The same while the run still repeats. On a slow machine, a thread of .NET computes for longer than 200 ms.
+/// Replaces [`PREEMPT_AFTER`] while the run is still deterministic. On a slow machine, a .NET
+/// thread computes for longer than 200 ms.
 const FIRST_PREEMPT_AFTER: Duration = Duration::from_secs(1);
 
 impl Tracer {

@@ -13,7 +13,6 @@ use super::arch::Registers;
 /// The computing time after which the tracer first looks whether a thread waits in a loop.
 pub(super) const LOOK_AFTER: Duration = Duration::from_millis(20);
 
-/// A process of the program.
 pub(super) struct Process {
     pub(super) pid: Pid,
     /// A handle to duplicate the files of the process, and to send signals to it. `None` after

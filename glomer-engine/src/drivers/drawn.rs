@@ -1,6 +1,6 @@
 //! What a run draws from its seed, unless the user sets it.
 //!
-//! With the same settings each time, some mistakes could never show.
+//! With the same settings each time, some bugs could never appear.
 
 use std::time::Duration;
 
@@ -43,8 +43,9 @@ const FEW: f64 = 40.0;
 
 /// The settings that each seed of a search draws.
 ///
-/// With frequent faults, and latencies near the timeouts of a protocol, most mistakes show within fewer
-/// runs. Some show only with one kind of fault and few operations, so a quarter of the seeds has those.
+/// With frequent faults, and latencies near the timeouts of a protocol, most bugs show within fewer
+/// runs. Some show only with one kind of fault and few operations, so a quarter of the seeds has
+/// those.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct SearchSettings {
     /// Mean of the latency in ms, which is exponentially distributed. An eighth of the seeds has none.
@@ -55,9 +56,9 @@ pub struct SearchSettings {
     pub rate: f64,
     /// Clients of each node, with a workload of this crate.
     clients: usize,
-    /// Whether faults of nodes strike a minority at most.
+    /// Whether node faults target at most a minority.
     pub keeps_majority: bool,
-    /// Whether the run begins calm, and its faults share their time.
+    /// Whether the run begins fault-free, and its faults share their time.
     pub faults_share_time: bool,
     /// Maximum number of kinds of faults.
     kinds: usize,
@@ -107,8 +108,9 @@ impl SearchSettings {
         }
     }
 
-    /// Returns those of the faults that strike. With many at once, hardly an operation would succeed, and
-    /// one fault would undo the work of another (Groce et al., Swarm Testing, 2012).
+    /// Returns the subset of the faults that this run injects. With many at once, hardly an
+    /// operation would succeed, and one fault would undo the work of another (Groce et al., Swarm
+    /// Testing, 2012).
     pub fn faults(&self, faults: &Faults) -> Faults {
         let mut places: Vec<usize> = (0..faults.iter().count()).collect();
         if let Some(first) = self.seed.checked_rem(places.len() as u64) {

@@ -45,7 +45,8 @@ pub struct NodeErrors {
     pub others: Vec<OtherLines>,
     /// The warnings of nodes about functions that never run, each once.
     pub unused_functions: Vec<String>,
-    /// The first panic of each place that a handler or its library caught, with the name of its node.
+    /// For each source location, the first panic that a handler or its library caught, with the
+    /// node's name.
     pub caught_panics: Vec<(String, CaughtPanic)>,
     /// The nodes in this process that ended after a panic, as `end_on_panic` or a write of a part demands. A
     /// process that ends so ends its run.
@@ -66,7 +67,7 @@ pub struct Cause {
 }
 
 impl Cause {
-    /// Returns the handler and its location, if the errors name a place in the source.
+    /// Returns the handler and its location, if the errors name a source location.
     pub fn place(&self) -> Option<&str> {
         let last = self.cause.rsplit(' ').next()?;
         is_place(last).then_some(&self.cause)
@@ -127,7 +128,7 @@ impl NodeErrors {
         self.note(node, line.trim_end());
     }
 
-    /// Adds a panic that a handler caught, unless its place is known.
+    /// Adds a panic that a handler caught, unless its source location is already listed.
     #[doc(hidden)]
     pub fn add_caught(&mut self, node: &str, panic: &CaughtPanic) {
         let known = &mut self.caught_panics;

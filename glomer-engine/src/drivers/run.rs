@@ -22,13 +22,13 @@ use crate::faults::schedule::Schedule;
 pub struct Run {
     /// Operations of clients and of the nemesis, up to the final reads.
     pub history: History,
-    /// The repeated final reads and the probes, and what they show.
+    /// The retried final reads and the probes, with their results.
     pub epilogue: Epilogue,
     /// Messages on the network.
     pub journal: Journal,
     /// Problems that did not end the run.
     pub warnings: Vec<String>,
-    /// What the driver saw that looks wrong, and breaks no promise.
+    /// Caveats: what the driver saw that looks wrong but violates no guarantee.
     pub doubts: Vec<String>,
     /// Errors that nodes reported.
     pub node_errors: NodeErrors,
@@ -42,9 +42,9 @@ pub struct Run {
     pub timing: Timing,
     /// Time from the start of the run until the first operation was due.
     pub startup: Duration,
-    /// What the faults struck.
+    /// What the faults affected.
     pub hits: Hits,
-    /// Which faults struck.
+    /// Which faults took effect.
     #[doc(hidden)]
     pub impact: Impact,
     /// Operations and faults of the run, for a replay.
@@ -99,7 +99,7 @@ pub struct Incident {
 pub struct Unsettled {
     /// The message of the assertion.
     pub message: String,
-    /// The place of the assertion in the source.
+    /// The assertion's source location.
     pub place: String,
     /// Names of nodes, with the start of their states as text.
     pub states: Vec<(String, String)>,
@@ -117,8 +117,9 @@ impl fmt::Debug for Run {
 }
 
 impl Run {
-    /// Returns whether the message of a failed check says all that led to the failure, so that the messages of
-    /// nodes add nothing. Such a check of `eventually` has neither a place nor states.
+    /// Returns whether the message of a failed check says all that led to the failure, so that the
+    /// messages of nodes add nothing. Such a check of `eventually` has neither a source location
+    /// nor states.
     #[doc(hidden)]
     pub fn explains_itself(&self) -> bool {
         let is_bare = |check: &Unsettled| check.place.is_empty() && check.states.is_empty();
@@ -133,12 +134,12 @@ impl Run {
         operation.max(violation).max(self.journal.last())
     }
 
-    /// Returns the entries of the history, and then those after the cut.
+    /// Returns the history's entries, followed by the epilogue's.
     pub fn entries(&self) -> impl DoubleEndedIterator<Item = &Op> + Clone {
         self.history.0.iter().chain(&self.epilogue.history.0)
     }
 
-    /// Returns the operations of clients with their completions, also those after the cut.
+    /// Returns the client operations with their completions, including those of the epilogue.
     pub fn pairs(&self) -> Vec<(&Op, Option<&Op>)> {
         let mut pairs = self.history.pairs();
         pairs.extend(self.epilogue.history.pairs());
@@ -278,7 +279,7 @@ pub enum Timing {
         turn_latency: Duration,
         /// Number of turns that the nodes had.
         turns: u64,
-        /// The reason why the run cannot be repeated, if the driver noticed one.
+        /// Why the run is not deterministic, if the driver noticed a reason.
         unrepeatable: Option<String>,
     },
 }
@@ -292,7 +293,7 @@ impl Timing {
         }
     }
 
-    /// Returns the reason why the run cannot be repeated, if the driver noticed one.
+    /// Returns why the run is not deterministic, if the driver noticed a reason.
     pub fn unrepeatable(&self) -> Option<&str> {
         match self {
             Timing::Real { .. } | Timing::Elsewhere => None,

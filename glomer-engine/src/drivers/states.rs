@@ -117,7 +117,8 @@ impl StateRecorder {
     }
 }
 
-/// Returns the approximate length of a text in JSON, where most control characters take six bytes.
+/// Returns the approximate length of a string in JSON, where most control characters take six
+/// bytes.
 pub fn json_length(text: &str) -> usize {
     let escaped = text.bytes().filter(|byte| *byte < b' ' && *byte != b'\n');
     text.len() + 5 * escaped.count()
@@ -127,7 +128,8 @@ fn json(value: &impl Serialize) -> io::Result<String> {
     Ok(serde_json::to_string(value)?)
 }
 
-/// Returns the part of a text that differs from another text, between their equal starts and ends.
+/// Returns the part of a string that differs from another string, between their common prefix and
+/// suffix.
 fn difference(before: &str, now: &str) -> (usize, usize) {
     let pairs = before.bytes().zip(now.bytes());
     let mut from = pairs.take_while(|(one, other)| one == other).count();

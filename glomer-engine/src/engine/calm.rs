@@ -1,4 +1,4 @@
-//! The calm network at the end of a run.
+//! Heals the network at the end of a run.
 
 use std::time::Duration;
 
@@ -6,12 +6,12 @@ use glomer_runtime::sim::Latency;
 
 use super::{Engine, Phase};
 
-/// Maximum latency of a calm network.
+/// Maximum latency of a healed network.
 pub const CALM_LATENCY: Duration = Duration::from_millis(5);
 
 impl Engine {
-    /// Ends the loss, the copies and the long latencies that last the whole run. Returns when the network is
-    /// calm: after its last slow message.
+    /// Ends the loss, duplication and long latencies that otherwise last the whole run. Returns the
+    /// time at which the network is healed, which is after its last slow message.
     pub(super) fn calm_down(&mut self, now: Duration) -> Duration {
         let latency = self.plan.latency.mean().min(CALM_LATENCY);
         self.network.set_latency(Latency::constant(latency));
@@ -21,7 +21,8 @@ impl Engine {
         last.filter(|due| *due > now + CALM_LATENCY).unwrap_or(now)
     }
 
-    /// Makes a run that calms down wait at the end of the recovery time, until the driver has looked at the nodes.
+    /// If the run heals its network before the final phase, makes it wait at the end of the
+    /// recovery time until the driver has inspected the nodes.
     pub fn wait_after_recovery(&mut self) {
         self.waits_after_recovery = self.plan.setting.calms_down;
     }

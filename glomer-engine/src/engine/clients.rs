@@ -34,7 +34,6 @@ struct OpenClient {
     mismatch: Option<Mismatch>,
 }
 
-/// A request in flight.
 struct PendingRequest {
     /// Number that the owner gave the request.
     number: u64,
@@ -83,7 +82,7 @@ pub struct Clients {
     opened: u64,
     open: FxHashMap<Address, OpenClient>,
     deadlines: BTreeSet<(Duration, Address, u64)>,
-    /// The requests that timed out before the cut. A node may still work on them.
+    /// The requests that timed out before the epilogue. A node may still work on them.
     backlog: FxHashSet<(Address, u64)>,
     pub(super) is_after_cut: bool,
 }
@@ -263,7 +262,8 @@ impl Clients {
         Some((address, client.owner))
     }
 
-    /// Returns whether a message is the first reply to a request that timed out before the cut.
+    /// Returns whether a message is the first reply to a request that timed out before the
+    /// epilogue.
     pub(super) fn shortens_backlog(&mut self, address: Address, body: &str) -> bool {
         let id = || {
             Edn::from_json(body)

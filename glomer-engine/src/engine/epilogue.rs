@@ -1,18 +1,19 @@
-//! The record of the experiment that ends a run.
+//! The record of the liveness check that ends a run.
 
 use glomer_checkers_core::history::History;
 use glomer_checkers_core::verdict::Verdict;
 use serde::{Deserialize, Serialize};
 
-/// What happened after the *cut*, at which a run's history and figures end. On a calm network, clients
-/// repeat the final reads that lack something, and then probe each node.
+/// What happened after the main phase and its final reads, where a run's history and figures end.
+/// On a healed network, clients retry the incomplete final reads, and then probe each node.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
 pub struct Epilogue {
-    /// Time of the cut in ns, on the scale of the history. `None` if the run ended there, or earlier.
+    /// When the main phase and its final reads ended, in ns on the history's clock. `None` if the
+    /// run ended there or earlier.
     pub cut: Option<i64>,
-    /// The entries after the cut. Their indices continue those of the run's history.
+    /// The epilogue's entries. Their indices continue those of the run's history.
     #[serde(skip)]
     pub history: History,
     /// Whether the run got as far as its probes.
@@ -21,23 +22,24 @@ pub struct Epilogue {
     pub stuck: Vec<Stuck>,
     /// The node whose final read lacked something for the longest time, and then returned it.
     pub late: Option<Late>,
-    /// The checker's warnings, if it accepts the history only with the repeated final reads.
+    /// The checker's warnings, if it accepts the history only with the retried final reads.
     #[doc(hidden)]
     pub accepted: Option<Vec<String>>,
-    /// The checker's verdict, if operations after the cut show a broken promise.
+    /// The checker's verdict, if the epilogue's operations show a safety violation.
     #[serde(skip)]
     #[doc(hidden)]
     pub refuted: Option<Verdict>,
-    /// Number of nodes that never showed a write of another node, which the workload does not promise.
+    /// Number of nodes that never returned another node's write, where the workload does not
+    /// guarantee that they do.
     #[doc(hidden)]
     pub isolated: usize,
-    /// The doubts about progress, if a version without this experiment stored the run.
+    /// The liveness caveats, if the run was stored by a version without an epilogue.
     #[serde(skip)]
     #[doc(hidden)]
     pub former_doubts: Option<Vec<String>>,
 }
 
-/// A node that did not serve an operation on a calm network.
+/// A node that did not serve an operation on a healed network.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Stuck {
@@ -49,7 +51,7 @@ pub struct Stuck {
     pub lacks: Option<String>,
 }
 
-/// A final read that was complete only when it was repeated.
+/// A final read that was complete only when it was retried.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Late {

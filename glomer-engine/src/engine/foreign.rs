@@ -1,5 +1,5 @@
-//! Reads the kind and the description of a [foreign message](glomer_runtime::Foreign) from a body, which
-//! may be cut off.
+//! Reads the kind and the description of a [foreign message](glomer_runtime::Foreign) from a body,
+//! which may be truncated.
 
 use std::borrow::Cow;
 

@@ -13,14 +13,14 @@ use crate::faults::grudge::Grudge;
 use crate::faults::plan::Plan;
 use crate::faults::{Duplicate, Effect, Fault, Loss};
 
-/// What the faults of a run struck.
+/// What a run's faults affected.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Impact {
     /// The faults that the user asked for.
     pub faults: Vec<FaultUse>,
     /// Whether a node sent a message to another node. Services and clients do not count.
     pub nodes_talked: bool,
-    /// The effects that wait for something to strike, and those that did so earlier.
+    /// The active traps. They move to `past` when their effect ends.
     #[serde(skip)]
     set: Vec<Trap>,
     #[serde(skip)]
@@ -45,7 +45,7 @@ pub struct FaultUse {
     pub awaits: Option<Awaited>,
 }
 
-/// What an effect needs in order to strike.
+/// What a fault needs in order to take effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Awaited {
@@ -84,18 +84,19 @@ impl FaultUse {
         self.awaits = self.awaits.max(other.awaits);
     }
 
-    /// Returns whether the fault struck a message, a disk or a process. A wrong clock strikes none of these.
+    /// Returns whether the fault affected a message, a disk or a process. Clock skew affects none
+    /// of these.
     pub fn disturbs(&self) -> bool {
         self.struck && self.awaits.is_some()
     }
 
-    /// Returns whether the fault can strike only messages.
+    /// Returns whether the fault can affect only messages.
     pub fn awaits_messages(&self) -> bool {
         use Awaited::{Copy, Delay, Drop, OneMessage};
         matches!(self.awaits, Some(Drop | Copy | Delay | OneMessage))
     }
 
-    /// Returns why a fault that began did not strike.
+    /// Returns why a fault that began had no effect.
     pub fn why_idle(&self) -> &'static str {
         match self.awaits {
             _ if self.is_aimed && self.awaits_messages() => {
@@ -115,10 +116,10 @@ impl FaultUse {
     }
 }
 
-/// An effect that strikes later than it begins, if at all.
+/// An effect that matters only if a message or a disk operation runs into it.
 #[derive(Clone, Debug)]
 struct Trap {
-    /// The place of its fault in [`Impact::faults`].
+    /// The index of its fault in [`Impact::faults`].
     fault: usize,
     kind: TrapKind,
     /// Its start and end on the scale of the history, in ns.
@@ -185,7 +186,7 @@ impl Impact {
         impact
     }
 
-    /// Returns the place of a fault that begins or ends, and counts its begin.
+    /// Returns the index of a fault that begins or ends, and counts it if it begins.
     pub(super) fn note(&mut self, fault: &dyn Fault, begins: bool, effects: &[Effect]) -> usize {
         let known = self.faults.iter().position(|it| it.name == fault.name());
         let place = known.unwrap_or_else(|| {
@@ -215,7 +216,7 @@ impl Impact {
         self.past.extend(ended.map(|trap| Trap { until, ..trap }));
     }
 
-    /// Credits the faults of the effects that struck now. Returns whether there are any.
+    /// Credits the faults of the active traps that match. Returns whether there are any.
     fn credit(&mut self, strikes: impl Fn(&TrapKind) -> bool) -> bool {
         let mut has_struck = false;
         for trap in self.set.iter().filter(|trap| strikes(&trap.kind)) {
@@ -224,7 +225,7 @@ impl Impact {
         has_struck
     }
 
-    /// Credits the faults of the effects that struck at some time. Returns whether there are any.
+    /// Like [`credit`](Self::credit), but includes the traps that have ended.
     fn credit_later(&mut self, strikes: impl Fn(&Trap) -> bool) -> bool {
         let mut has_struck = false;
         for trap in self.past.iter().chain(&self.set).filter(|it| strikes(it)) {
@@ -257,8 +258,8 @@ impl Impact {
 }
 
 impl Engine {
-    /// Credits an effect of a fault that has just been applied, or waits for what it strikes. `before` has
-    /// the hits before the effect.
+    /// Credits a fault for an effect that has just been applied, or sets a trap for the effect.
+    /// `before` has the hits before the effect.
     pub(super) fn count_effect(
         &mut self,
         now: Duration,
@@ -320,7 +321,7 @@ impl Engine {
         }
     }
 
-    /// Credits the faults that struck a message which has just been sent, or dropped.
+    /// Credits the faults that affected a message which has just been sent, or dropped.
     pub(super) fn count_message(&mut self, kind: EventKind, src: Address, dest: Address) {
         let roles = [src, dest].map(|end| self.network.role(end));
         // Nodes were the first on the network, in their order.
@@ -360,8 +361,8 @@ impl Engine {
 }
 
 impl Run {
-    /// Credits the faults that struck messages on a network other than the engine's. No client is among
-    /// the ends of these events.
+    /// Credits the faults that affected messages on a network other than the engine's. No client is
+    /// among the ends of these events.
     pub fn count_observed(&mut self, events: &[NetEvent]) {
         let node = |name: &str| self.schedule.nodes.iter().position(|it| it == name);
         let mut arrived: HashSet<u64> = HashSet::new();

@@ -42,7 +42,7 @@ pub struct NetEvent {
     pub src: Arc<str>,
     /// Name of the receiver.
     pub dest: Arc<str>,
-    /// The body as raw JSON. A long one may be cut off, with its length at the end:
+    /// The body as raw JSON. A long one may be truncated, with its length at the end:
     /// `{"type":"read_ok","messages":[1,2… (70123 bytes)`.
     pub body: Arc<str>,
 }
@@ -80,7 +80,7 @@ pub struct Counts {
     pub received: u64,
 }
 
-/// The numbers of the events up to the cut.
+/// The event counts, excluding the epilogue.
 #[derive(Clone, Copy, Debug, Default)]
 struct Figures {
     clients: Counts,
@@ -127,7 +127,7 @@ pub trait StoredEvents: Debug + Send + Sync + UnwindSafe + RefUnwindSafe {
     fn since(&self, time: i64) -> Box<dyn Iterator<Item = io::Result<NetEvent>> + '_>;
 }
 
-/// The events of a run, up to a limit, and their numbers. The numbers of messages end at the cut, before
+/// A run's events, up to a limit, and their counts. The message counts exclude the epilogue, and so
 /// the probes.
 #[derive(Debug, Default)]
 pub struct Journal {
@@ -169,7 +169,7 @@ impl Journal {
     /// Maximum total size of the long bodies that are whole. Each event counts its own body, so a
     /// message that is sent and received counts twice.
     pub const WHOLE_BYTES: usize = 32 << 20;
-    /// Length to which further long bodies are cut. A body up to this length is always whole.
+    /// Length to which further long bodies are truncated. A body up to this length is always whole.
     pub const EXCERPT_BYTES: usize = 512;
     /// Maximum number of timers. Later ones are left out.
     pub const MOST_TIMERS: usize = 50_000;
@@ -409,7 +409,7 @@ impl Journal {
         }
     }
 
-    /// Adds an event. `body` is the whole body; the journal cuts it if necessary.
+    /// Adds an event. `body` is the whole body; the journal truncates it if necessary.
     #[doc(hidden)]
     pub fn record(
         &mut self,

@@ -37,7 +37,6 @@ pub(super) struct Allowance {
 }
 
 impl Allowance {
-    /// Counts a request of a client.
     pub(super) fn add_request(&mut self, body: &str) {
         self.requests += 1;
         self.request_bytes += parsed_size(body);
@@ -60,7 +59,7 @@ impl Allowance {
     /// Returns the problem if services that store so many bytes have no room for a request.
     pub(super) fn check_services(&self, node: &str, stored: usize, body: &str) -> Option<Problem> {
         let limit = SERVICES + SERVICES_PER_REQUEST * self.requests;
-        // A service keeps two texts of each value.
+        // A service keeps two strings for each value.
         (stored + body.len() + parsed_size(body) > limit).then(|| {
             let headline = format!(
                 "{node} sent a service a request of {} bytes, and the data of services now exceeds its \

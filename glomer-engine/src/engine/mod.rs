@@ -85,9 +85,9 @@ enum Phase {
     Recovering(Duration),
     /// Threads perform their final operations.
     Final(FinalPhase),
-    /// The history and the figures are complete, and the run goes on at this time.
+    /// The history and the figures are complete, and the run continues at this time.
     Cut(Duration),
-    /// Threads find out whether the nodes work on a calm network.
+    /// The liveness check: threads find out whether the nodes work on a healed network.
     Probing(Probing),
     /// The run is over.
     Over,
@@ -114,7 +114,7 @@ pub fn bytes(value: &Edn) -> usize {
     size_of::<Edn>() + within
 }
 
-/// Cuts off a long result.
+/// Truncates a long result.
 pub fn shorten(op: &mut Op) {
     if op.kind != glomer_checkers_core::history::OpType::Invoke && bytes(&op.value) > EXCERPT_BYTES
     {
@@ -185,8 +185,8 @@ pub struct Engine {
     waits_after_recovery: bool,
 
     nemesis: Nemesis,
-    /// The completion of the nemesis's operation, while it waits for nodes to start, and the place of the
-    /// period that it ends.
+    /// The completion of the nemesis's operation, while it waits for nodes to start, and the index
+    /// of the period that it ends.
     nemesis_completion: Option<(Op, Option<usize>)>,
     /// Time of the nemesis's last operation in the main phase.
     last_strike: Duration,
@@ -404,7 +404,7 @@ impl Engine {
         self.history_bytes > self.plan.history_limits.memory
     }
 
-    /// Cuts off long results in the history, from this entry on. The schedule needs the values of
+    /// Truncates long results in the history, from this entry on. The schedule needs the values of
     /// invocations.
     pub fn shorten_values(&mut self, from: usize) {
         self.history.0[from..].iter_mut().for_each(shorten);
@@ -458,17 +458,17 @@ impl Engine {
         (self.history, self.journal, self.problem)
     }
 
-    /// Takes what happened after the cut, after the run.
+    /// Takes the epilogue. Call this after the run.
     pub(crate) fn take_epilogue(&mut self) -> Epilogue {
         std::mem::take(&mut self.epilogue)
     }
 
-    /// Counts what the faults struck.
+    /// Counts what the faults affected.
     pub fn hits(&self) -> Hits {
         self.hits
     }
 
-    /// Takes what each fault struck, after the run.
+    /// Takes what each fault affected. Call this after the run.
     pub(crate) fn take_impact(&mut self) -> Impact {
         std::mem::take(&mut self.impact)
     }

@@ -16,9 +16,7 @@ pub enum Action {
     Deliver {
         /// The receiver.
         node: usize,
-        /// Number of the message.
         id: u64,
-        /// Name of the sender.
         src: Arc<str>,
         /// Body in JSON.
         body: Arc<str>,
@@ -50,7 +48,7 @@ pub enum Action {
     Warn(String),
 }
 
-/// The number of things that the faults struck. A run in which they struck nothing proves little.
+/// Counts what the faults affected. A run in which they affected nothing proves little.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Hits {
     /// Messages to nodes and services that were sent but not delivered.

@@ -75,7 +75,7 @@ impl Engine {
         true
     }
 
-    /// Returns whether the faults end before the cut.
+    /// Returns whether the faults end before the epilogue.
     fn recovers(&self) -> bool {
         self.workload.has_final_phase() || self.plan.setting.calms_down
     }
@@ -101,7 +101,7 @@ impl Engine {
             && pace.next() <= passed
             && pace.next() < self.plan.time_limit
         {
-            // An operation takes place when it is due, unless it has to wait for a free thread.
+            // An operation starts when it is due, unless it has to wait for a free thread.
             let at = match self.op_seed {
                 None => pace.next(),
                 Some(_) => passed,

@@ -22,15 +22,15 @@ const PATIENCE: Duration = Duration::from_secs(30);
 /// The range of the mean pause before a retry. The pause doubles with each try.
 const PAUSE: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(1));
 
-/// Time between two operations of a client, and after the cut. So an event's time says on which side of the
-/// cut it is, and virtual time advances even without any latency.
+/// Time between two operations of a client, and before the epilogue. The gap lets an event's time
+/// tell whether it belongs to the epilogue, and advances virtual time even without any latency.
 const TICK: Duration = Duration::from_millis(1);
 
 /// The steps, in their order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Step {
-    /// Clients repeat the final reads that failed or lack something. This comes first, because a write may
-    /// repair what the run lost.
+    /// Clients retry the final reads that failed or lack something. This comes first, because a
+    /// write may repair what the run lost.
     Reread,
     /// One client of each node performs the probes.
     Probe,
@@ -38,7 +38,6 @@ pub(super) enum Step {
     ReadBack,
 }
 
-/// The state of a step.
 pub(super) struct Probing {
     pub(super) step: Step,
     deadline: Duration,
@@ -80,7 +79,8 @@ impl Engine {
         self.epilogue.cut.is_none() || self.plan.setting.requires_progress
     }
 
-    /// Checks the history, and returns the next phase. The run goes on if the nodes have something to show.
+    /// Checks the history, and returns the next phase. The run continues only if there are reads to
+    /// retry or nodes to probe.
     pub(super) fn cut(&mut self, now: Duration) -> Phase {
         if self.plan.setting.asks == Asks::Nothing || self.lacks_a_function() {
             return Phase::Over;
@@ -114,7 +114,8 @@ impl Engine {
         self.journal.verdict().map(|it| it.validity())
     }
 
-    /// Returns whether a promise is broken. A checker may also reject a history only because nothing succeeded.
+    /// Returns whether a safety property is violated. A rejection alone does not prove that,
+    /// because a checker may also reject a history in which nothing succeeded.
     fn is_refuted(&self) -> bool {
         let is_rejected = self.validity_at_cut() == Some(Validity::False) && self.status.ok > 0;
         self.epilogue.refuted.is_some() || is_rejected && self.epilogue.accepted.is_none()
@@ -128,7 +129,8 @@ impl Engine {
         PATIENCE + self.plan.given_recovery_time().unwrap_or_default()
     }
 
-    /// Begins the deadline anew if a message shows that a node works off the requests of the run.
+    /// Renews the deadline if a message shows that a node is still working through main-phase
+    /// requests.
     pub(super) fn wait_for_backlog(&mut self, now: Duration, dest: Address, body: &str) {
         if self.epilogue.cut.is_some()
             && self.network.role(dest) == Role::Client
@@ -219,7 +221,7 @@ impl Engine {
         true
     }
 
-    /// Decides how a thread goes on after the operation with this index.
+    /// Decides how a thread continues after the operation with this index.
     pub(super) fn probe_ended(
         &mut self,
         now: Duration,
@@ -320,7 +322,7 @@ impl Engine {
         }
     }
 
-    /// Returns whether the last reads lack a write from before the cut.
+    /// Returns whether the last reads lack a write from before the epilogue.
     fn has_lost_old_write(&self, verdict: &Verdict) -> bool {
         let mut writes = verdict
             .reasons()
@@ -330,7 +332,7 @@ impl Engine {
         writes.any(|index| *index < self.history.0.len()) || unseen.any(|it| it.has_old_write)
     }
 
-    /// Checks the history again, if the repeated reads may change its verdict.
+    /// Checks the history again, if the retried reads may change its verdict.
     fn check_repeated_reads(&mut self, has_advanced: bool) {
         let at_cut = self.validity_at_cut();
         let still_lacks = self.epilogue.stuck.iter().any(|it| it.lacks.is_some());

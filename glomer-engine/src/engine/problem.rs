@@ -133,12 +133,13 @@ pub enum ProblemKind {
     Invariant {
         /// The message of the assertion.
         message: String,
-        /// The place of the assertion in the source.
+        /// The assertion's source location.
         place: String,
     },
     /// The user pressed Ctrl-C.
     Interrupted,
-    /// A problem of which only the texts are known: one of a stored run, or one without a variant.
+    /// A problem of which only the name and the headline are known: one of a stored run, or one
+    /// without a variant.
     Stored {
         /// The short name.
         name: String,
@@ -164,7 +165,7 @@ pub enum FirstTurnFailure {
         /// The line, shortened if it is long.
         line: String,
     },
-    /// The process ended, also when it received `init`.
+    /// The process ended, including when it received `init`.
     Ended {
         /// Exit code or signal.
         status: String,
@@ -352,7 +353,7 @@ impl Problem {
         self.kind.name()
     }
 
-    /// Returns the place in the source of the invariant, or of the panic that ended the node.
+    /// Returns the source location of the invariant, or of the panic that ended the node.
     pub fn place(&self) -> Option<&str> {
         if let ProblemKind::Invariant { place, .. } = &self.kind {
             return Some(place);
@@ -535,7 +536,6 @@ impl ProblemKind {
         ProblemKind::Stored { name, headline }
     }
 
-    /// Returns a short name.
     fn name(&self) -> &str {
         match self {
             ProblemKind::Stored { name, .. } => name,

@@ -66,7 +66,6 @@ impl MessageCount {
         }
     }
 
-    /// Counts a request of a client.
     pub(super) fn add_request(&mut self, now: Duration) {
         self.advance(now);
         self.requests += 1;

@@ -4,8 +4,8 @@
 //! reading the output of that node. Names come and go: Maelstrom registers nodes one by one while
 //! others already run, and removes clients after a timeout.
 //!
-//! The workbench warns, and goes on reading, because otherwise it would blame the node for what it ignored.
-//! Nothing is late where messages arrive on time after a latency, as in searches.
+//! The workbench warns and continues to read, because otherwise it would blame the node for what it
+//! ignored. Nothing is late where messages arrive on time after a latency, as in searches.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -46,7 +46,7 @@ impl Engine {
 
     /// Checks whether Maelstrom would stop reading a node after a message to `dest`.
     pub(super) fn check_dest(&mut self, node: usize, dest: Address, body: &str) {
-        // Maelstrom's run would have ended at the cut.
+        // Maelstrom's run would have ended before the epilogue.
         let Some(warn) = self
             .unread_nodes
             .warn

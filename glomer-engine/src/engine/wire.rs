@@ -119,7 +119,7 @@ fn usual(line: &str) -> Option<WrittenMessage<'_>> {
     })
 }
 
-/// Splits a text before its first byte that ends a string of JSON or needs a closer look.
+/// Splits `text` before the first byte that ends a JSON string or needs a closer look.
 fn plain_name(text: &str) -> Option<(&str, &str)> {
     let end = text
         .bytes()
@@ -255,8 +255,8 @@ pub(crate) fn may_have_half_pairs(line: &[u8]) -> bool {
     escapes.any(|place| matches!(line[place..], [_, b'u', b'd' | b'D', ..]))
 }
 
-/// Replaces each half of a surrogate pair by a character of its own from a private plane, so that
-/// different texts stay different. Returns `None` without such a half.
+/// Replaces each unpaired surrogate with a distinct private-use character, so that different
+/// strings stay different. Returns `None` if there is no unpaired surrogate.
 fn replace_half_pairs(text: &str) -> Option<String> {
     let code = |place: usize| {
         let digits = text.get(place..place + 6)?.strip_prefix("\\u")?;

@@ -11,10 +11,11 @@ use super::plan::Plan;
 use super::schedule::HOLD_ONE;
 use super::{Effect, Fault, Hold, Kill, Needs, Partition, Pause, Strike};
 
-/// A fault that strikes a node because of its state, such as the leader. It needs a `Test`.
+/// A fault that targets a node because of its state, such as the leader. It needs a `Test`.
 ///
-/// Each time, the fault draws one of the running nodes that meet its condition. If no node does, it has
-/// no effect that time. A schedule names the node, so a replay strikes it whatever its state.
+/// Each time, the fault draws one of the running nodes that meet its condition. If no node does, it
+/// has no effect that time. A schedule names the node, so a replay targets that node whatever its
+/// state.
 ///
 /// ```
 /// use glomer_test::faults::{Aimed, Fault};
@@ -61,7 +62,8 @@ impl Aimed {
         Aimed::new(format!("pause-{role}"), Harm::Pause, has_role)
     }
 
-    /// Returns the fault `isolate-ROLE`, which cuts off a node that has the role from all other nodes.
+    /// Returns the fault `isolate-ROLE`, which partitions a node that has the role from all other
+    /// nodes.
     pub fn isolate<S: 'static>(
         role: &str,
         has_role: impl Fn(&S) -> bool + Send + Sync + 'static,
@@ -103,7 +105,7 @@ impl Fault for Aimed {
     }
 
     fn about(&self) -> &str {
-        "a node is killed, paused or cut off because of its state"
+        "a node is killed, paused or isolated because of its state"
     }
 
     fn needs(&self) -> Needs {

@@ -7,7 +7,7 @@ use glomer_runtime::sim::{Health, Latency};
 
 use super::grudge::{self, Grudge};
 
-/// The nodes that a fault can strike. Each variant includes the ones before it.
+/// The nodes that a fault can target. Each variant includes the ones before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Needs {
     /// Any nodes.
@@ -70,7 +70,7 @@ pub enum Effect {
 }
 
 impl Effect {
-    /// Returns which nodes the effect can strike.
+    /// Returns which nodes the effect can target.
     pub fn needs(&self) -> Needs {
         match self {
             Effect::Rate(..) | Effect::Leap(..) | Effect::Hold(_) | Effect::LateCopy(_) => {

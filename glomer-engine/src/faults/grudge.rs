@@ -14,7 +14,7 @@ pub type Grudge = BTreeMap<usize, BTreeSet<usize>>;
 pub enum Split {
     /// One node is alone.
     One,
-    /// The largest number of nodes below a third is cut off.
+    /// The largest number of nodes below a third is partitioned from the rest.
     MinorityThird,
     /// The nodes split into a majority and a minority.
     Majority,

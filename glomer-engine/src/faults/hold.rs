@@ -6,8 +6,8 @@ use super::{Effect, Fault, Needs, OneWayPartition, Partition, Strike};
 
 /// Holds the messages between some nodes, and delivers them when the fault ends.
 ///
-/// The links are those that a [`Partition`] or a [`OneWayPartition`] would cut. So old messages arrive
-/// after the cluster has moved on.
+/// The links are those that a [`Partition`] or a [`OneWayPartition`] would block. So old messages
+/// arrive after the cluster has moved on.
 #[derive(Clone, Copy, Debug)]
 pub struct Hold;
 

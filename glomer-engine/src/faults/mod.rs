@@ -2,8 +2,9 @@
 //!
 //! [`network`] and [`all`] return the usual sets of faults.
 //!
-//! Each [`Fault`] of `--nemesis` has a file here and a line in `groups` or `later`. A fault of your own needs
-//! only the trait. A fault draws its targets and returns [`Effect`]s, which the engine applies.
+//! Each [`Fault`] of `--nemesis` has a file here and a line in `groups` or `later`. A custom fault
+//! needs only the trait. A fault draws its targets and returns [`Effect`]s, which the engine
+//! applies.
 
 mod aimed;
 mod choices;
@@ -80,7 +81,8 @@ fn groups() -> [Faults; 8] {
     ]
 }
 
-/// Returns the other faults that `--nemesis` offers. Each has a timer of its own, like a fault of a user.
+/// Returns the other faults that `--nemesis` offers. Like a custom fault, each has a separate
+/// timer.
 fn later() -> Faults {
     (Hold, LateCopy).into()
 }

@@ -40,7 +40,7 @@ struct FaultGroup {
     faults: Vec<(Arc<dyn Fault>, bool)>,
     pace: Pace,
     rng: Rng,
-    /// The nodes that the fault may strike now, if it is aimed.
+    /// The nodes that the fault may target now, if it is aimed.
     targets: Vec<usize>,
 }
 
@@ -50,8 +50,8 @@ struct FaultGroup {
 /// around `--nemesis-interval`. Faults have timers of their own and may overlap, except that `kill`
 /// and `pause` share a timer. All times follow from the seed alone.
 ///
-/// If the faults [share their time](crate::workloads::Setting::faults_share_time), the run begins calm.
-/// Each fault has a timer of its own and begins as often as otherwise, but ends sooner.
+/// If the faults [share their time](crate::workloads::Setting::faults_share_time), the run begins
+/// fault-free. Each fault has a separate timer and begins as often as otherwise, but ends sooner.
 ///
 /// If the plan has a [`Schedule`](super::schedule::Schedule), the nemesis follows that instead.
 pub struct Nemesis {
@@ -153,7 +153,7 @@ impl Nemesis {
         self.groups.iter().map(|group| group.pace.next()).min()
     }
 
-    /// Returns the next operation, which takes place at time `at`.
+    /// Returns the next operation, which happens at time `at`.
     ///
     /// # Panics
     /// If no operation is due any more.

@@ -7,7 +7,7 @@ use super::grudge::Grudge;
 use super::plan::Plan;
 use super::{Effect, Fault, Strike, Target};
 
-/// Cuts off some nodes in one direction: they do not receive the messages of the others, or the
+/// Partitions some nodes in one direction: they do not receive the messages of the others, or the
 /// others do not receive theirs. The other direction works, so that the two sides disagree about
 /// which nodes are alive.
 #[derive(Clone, Copy, Debug)]
@@ -31,7 +31,7 @@ impl Fault for OneWayPartition {
         let deaf = rng.below(2) == 0;
         let mut target = Target::any_of(nodes.len(), rng);
         let mut chosen: BTreeSet<usize> = target.draw(nodes.len(), rng).into_iter().collect();
-        // All nodes have nobody to be cut off from.
+        // If all nodes were targeted, there would be no other side.
         if chosen.len() == nodes.len() {
             target = Target::One;
             chosen = target.draw(nodes.len(), rng).into_iter().collect();

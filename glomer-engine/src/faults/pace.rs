@@ -32,7 +32,7 @@ impl Pace {
         self.next
     }
 
-    /// Notes the time at which the operation took place, and draws the time of the next.
+    /// Notes the time at which the operation started, and draws the time of the next.
     pub fn took_place(&mut self, at: Duration) {
         self.wait(at, 1.0);
     }

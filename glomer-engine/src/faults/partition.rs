@@ -7,8 +7,8 @@ use super::grudge::Split;
 use super::plan::Plan;
 use super::{Effect, Fault, Strike};
 
-/// Partitions the network: one node is alone, a minority is cut off, or each node reaches a
-/// majority of its own.
+/// Partitions the network: isolates one node or a minority, or lets each node reach a different
+/// majority.
 #[derive(Clone, Copy, Debug)]
 pub struct Partition;
 
@@ -29,7 +29,7 @@ impl Fault for Partition {
         let nodes = plan.setting.nodes.len();
         let mut split = Split::ALL[rng.below(Split::ALL.len() as u64) as usize];
         let mut grudge = split.grudge(nodes, rng);
-        // In a small cluster, some kinds cut nothing.
+        // In a small cluster, some kinds block no link.
         if grudge.values().all(BTreeSet::is_empty) {
             split = Split::One;
             grudge = split.grudge(nodes, rng);

@@ -151,7 +151,7 @@ impl FaultPeriod {
     }
 }
 
-/// Ends the active period of the fault with this name, if it has one. Returns the place of that period.
+/// Ends the active period of the fault with this name, if it has one. Returns that period's index.
 pub fn stop_active(periods: &mut [FaultPeriod], kind: &str, time: i64) -> Option<usize> {
     let place = periods.iter().rposition(|period| period.kind == kind);
     let place = place.filter(|place| periods[*place].stop.is_none())?;

@@ -41,8 +41,8 @@ pub struct Plan {
     pub faults: Faults,
     /// Mean time between two operations of the nemesis; at least 1 ms.
     pub nemesis_interval: Duration,
-    /// Whether faults of nodes strike a minority at most, so that the others can go on. With fewer than
-    /// three nodes, this has no effect.
+    /// Whether node faults target at most a minority, so that the other nodes can make progress.
+    /// With fewer than three nodes, this has no effect.
     #[doc(hidden)]
     pub keeps_majority: bool,
     /// Probability that a message gets lost: during the whole run, or during [`Loss`](super::Loss)
@@ -227,7 +227,7 @@ pub trait Fault: fmt::Debug + Send + Sync {
         )
     }
 
-    /// Returns which nodes the fault can strike. Default: any nodes.
+    /// Returns which nodes the fault can target. Default: any nodes.
     fn needs(&self) -> Needs {
         Needs::Nothing
     }
@@ -245,7 +245,7 @@ pub trait Fault: fmt::Debug + Send + Sync {
         false
     }
 
-    /// Returns the nodes that an aimed fault may strike now.
+    /// Returns the nodes that an aimed fault may target now.
     fn targets(&self, _: &Host) -> Vec<usize> {
         Vec::new()
     }
@@ -255,7 +255,7 @@ pub trait Fault: fmt::Debug + Send + Sync {
         self.begin(plan, rng)
     }
 
-    /// Returns whether the fault strikes the same nodes whether or not a run must keep a majority.
+    /// Returns whether the fault targets the same nodes whether or not a run must keep a majority.
     #[doc(hidden)]
     fn ignores_targets(&self) -> bool {
         false
@@ -280,7 +280,7 @@ pub struct Strike {
 }
 
 impl Strike {
-    /// Returns a strike with the same effect on each node that is drawn for a target.
+    /// Returns a `Strike` with the same effect on each node that is drawn for a target.
     pub fn of_nodes(
         target: Target,
         plan: &Plan,
@@ -301,7 +301,7 @@ impl Strike {
         }
     }
 
-    /// Returns a strike with the same effect on all nodes.
+    /// Returns a `Strike` with the same effect on all nodes.
     pub fn of_all_nodes(plan: &Plan, effect: impl Fn(usize) -> Effect) -> Strike {
         Strike {
             value: Target::All.value(),
@@ -310,7 +310,7 @@ impl Strike {
         }
     }
 
-    /// Returns a strike that ends a fault of the network.
+    /// Returns a `Strike` that ends a network fault.
     pub fn network_healed(effects: impl Into<Vec<Effect>>) -> Strike {
         Strike {
             value: Edn::Nil,

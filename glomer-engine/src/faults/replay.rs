@@ -33,7 +33,6 @@ impl Schedule {
         schedule
     }
 
-    /// Adds a fault that begins.
     pub(crate) fn begin_fault(&mut self, fault: &str, at: Duration, strike: &Strike) {
         let effects = strike.effects.iter();
         self.faults.push(PlannedFault {
@@ -87,7 +86,7 @@ impl Schedule {
     }
 }
 
-/// The begin or end of a fault: its time, the fault, and the strike if it begins.
+/// The start or end of a fault: its time, the fault, and the [`Strike`] if it starts.
 pub(crate) type TimedStrike = (Duration, Arc<dyn Fault>, Option<Strike>);
 
 /// Returns the fault of this name for the replay of a schedule: one of [`named`](super::named), or a
@@ -102,7 +101,7 @@ pub fn replayed(name: &str) -> Result<Arc<dyn Fault>, String> {
     }
 }
 
-/// The strikes of a [`Schedule`], which are not part of its API.
+/// Lists when a [`Schedule`]'s faults start and end. This is not part of its API.
 pub trait ScheduleStrikes {
     /// Returns the begins and ends of all faults, ordered by time.
     ///
@@ -126,7 +125,7 @@ impl ScheduleStrikes for Schedule {
                 Some(fault) => fault.clone(),
                 None => replayed(name).map_err(|error| {
                     invalid(format!(
-                        "fault {name:?} {error}; pass an aimed fault, or one of your own, to `Test::nemesis`"
+                        "fault {name:?} {error}; pass an aimed or custom fault to `Test::nemesis`"
                     ))
                 })?,
             };

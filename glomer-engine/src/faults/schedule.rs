@@ -401,7 +401,6 @@ impl Schedule {
         }));
     }
 
-    /// Ends a fault.
     pub(crate) fn end_fault(&mut self, fault: &str, at: Duration) {
         let mut planned = self.faults.iter_mut().rev();
         if let Some(active) = planned.find(|it| it.fault == fault && it.end.is_none()) {
@@ -646,7 +645,7 @@ mod edn {
     }
 }
 
-/// Named values as EDN texts.
+/// Named values as EDN strings.
 mod named_edn {
     use std::collections::BTreeMap;
 

@@ -15,7 +15,7 @@ use super::{
 /// Returns all faults of the network, as `--nemesis network` does: [`Partition`], [`OneWayPartition`],
 /// [`Loss`], [`Duplicate`], [`Slow`], [`Hold`] and [`LateCopy`].
 ///
-/// A set fits any cluster, so a test does not warn if some of its faults find nothing to strike. A tuple
+/// A set fits any cluster, so a test does not warn if some of its faults have no effect. A tuple
 /// adds further faults: `(faults::network(), Pause)`.
 pub fn network() -> Faults {
     let faults = (

@@ -6,7 +6,6 @@ use glomer_runtime::sim::Latency;
 use super::plan::Plan;
 use super::{Effect, Fault, Needs, Strike, Target};
 
-/// Latency of a slow disk.
 const LATENCY: Latency = Latency::exponential(Duration::from_millis(200));
 
 /// Makes disks take 200 ms on average to make writes durable, and sometimes many times that.

@@ -1,4 +1,4 @@
-//! The number of nodes that a fault strikes.
+//! The number of nodes that a fault targets.
 
 use glomer_checkers_core::edn::Edn;
 use glomer_runtime::Rng;

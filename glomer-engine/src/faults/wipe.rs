@@ -8,8 +8,8 @@ use super::{Effect, Fault, Strike, Target};
 /// Kills a minority of the nodes, erases their disks, and restarts the nodes later.
 ///
 /// The fault never erases the disks of a majority at once, since no protocol can recover data that
-/// every disk has lost. But it strikes again and again: until the next time, nodes have to recover
-/// their data from the others.
+/// every disk has lost. But the fault recurs, so a wiped node must recover its data from the others
+/// before the next wipe.
 #[derive(Clone, Copy, Debug)]
 pub struct Wipe;
 

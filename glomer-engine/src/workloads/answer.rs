@@ -3,7 +3,7 @@
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{Op, OpType};
 
-/// The key of a completion that has the name of its error, if `:error` is only a text.
+/// The key of a completion that has the name of its error, if `:error` is only a string.
 pub(super) const ERROR_NAME: &str = "error-name";
 
 /// The key of a completion that says that the client sent no request.

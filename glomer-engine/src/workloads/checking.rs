@@ -1,4 +1,5 @@
-//! Keeps the operations of a run for its checker, which gives a verdict at the cut, and again after it.
+//! Keeps a run's operations for its checker, which gives a verdict after the final reads, and again
+//! in the epilogue.
 
 use glomer_checkers_core::checker::Onlooker;
 use glomer_checkers_core::history::typed::{Moment, Operation, TypedHistory};
@@ -60,13 +61,13 @@ impl<W: Workload> Checking<W> {
         self.ended.push(operation);
     }
 
-    /// Notes that the final reads of these processes are not their last ones, after the cut.
+    /// Notes that reads in the epilogue supersede the final reads of these processes.
     pub(super) fn supersede(&mut self, is_meant: impl Fn(u64) -> bool) {
         let (Some(main), Some(cut)) = (self.main, self.cut) else {
             return;
         };
         let is_superseded = |it: &mut Ended<W>| it.is_final && is_meant(it.process);
-        // An onlooker stands for large results, and a thread may repeat its read dozens of times.
+        // An onlooker stands for large results, and a thread may retry its read dozens of times.
         if !self.onlookers.is_empty() {
             self.ended.extract_if(cut.., is_superseded).for_each(drop);
         }

@@ -144,7 +144,7 @@ impl Client {
     }
 
     /// Crashes the client. Its operation ends with an unknown outcome, and a new client with a new
-    /// session takes its place. Once polled, dropping the future does not take the crash back.
+    /// session replaces it. Once polled, dropping the future does not take the crash back.
     pub async fn crash<T>(&self) -> T {
         self.mailbox.borrow_mut().abort = Some(Abort::Crash);
         pending().await

@@ -14,7 +14,8 @@ const ECHO_OK: ReplyForm = ReplyForm {
     fields: &[("echo", Shape::Any)],
 };
 
-/// Sends `Please echo N`, with N below 128, and sometimes a text that is easily changed on the way.
+/// Sends `Please echo N`, with N below 128, and sometimes a string that is easily mangled in
+/// transit.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Echo;
 
@@ -96,7 +97,7 @@ impl Workload for Echo {
                 let EchoOp(sent) = &operation.op;
                 let received = match &operation.outcome {
                     Outcome::Ok(received) => received,
-                    // A probe is repeated until its deadline.
+                    // A probe is retried until its deadline.
                     Outcome::Fail if operation.is_final => return None,
                     Outcome::Fail => sent,
                     Outcome::Info => return None,

@@ -92,7 +92,6 @@ impl AnyWorkload {
         self.0.can_run(setting)
     }
 
-    /// Returns whether the workload has probes.
     pub(crate) fn has_probes(&self, setting: &Setting) -> bool {
         self.0.has_probes(setting)
     }

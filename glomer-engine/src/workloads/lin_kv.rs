@@ -215,7 +215,7 @@ impl Workload for LinKv {
         Ok(KeyedOutput { key, value })
     }
 
-    /// The first `cas` keeps the value, so it must succeed also when it is repeated.
+    /// The first `cas` keeps the value, so it must succeed even if it is retried.
     fn probe(&mut self, node: usize, done: usize) -> Option<Op> {
         let first = [Access::Write, Access::Cas, Access::Cas, Access::Read];
         let (key, access) = self.probes.next(node, done, &first)?;

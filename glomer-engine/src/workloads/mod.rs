@@ -234,9 +234,10 @@ pub trait Workload: Clone + Send + Sync + Sized + 'static {
     /// Returns the next *probe* of a node, or `None` if the node has passed all. `done` is the number of those
     /// that have passed. Default: none, so runs do not examine progress.
     ///
-    /// Probes come last in a run, on a calm network. After a failure, the run calls this function again. A node
-    /// is *stuck* if no probe passes for 30 s. So probe each kind of operation, in a way that can succeed after
-    /// any history. A replay does not call [`next`](Workload::next).
+    /// Probes check liveness at the end of a run, on a healed network. After a failure, the run
+    /// calls this function again. A node is *stuck* if no probe passes for 30 s. So probe each kind
+    /// of operation, in a way that can succeed after any history. A replay does not call
+    /// [`next`](Workload::next).
     ///
     /// [`check`](Workload::check) gets the history without the probes. If the test requires progress and the
     /// workload has no final phase, a second call also gets the probes, marked as final.
@@ -244,7 +245,7 @@ pub trait Workload: Clone + Send + Sync + Sized + 'static {
         None
     }
 
-    /// Returns what repeats the final reads, and reads what the probes wrote.
+    /// Returns what retries the final reads, and reads what the probes wrote.
     #[doc(hidden)]
     fn readback(_: &Setting) -> Option<Box<dyn Readback<Self::Op, Self::Output>>> {
         None
@@ -320,7 +321,7 @@ pub trait Workload: Clone + Send + Sync + Sized + 'static {
     /// | entry | meaning |
     /// | --- | --- |
     /// | `"gossip.values"` | messages of the type `gossip` hold values in the field `values`, at any depth |
-    /// | `"poll_ok.msgs.*.*.1"` | `*` stands for any key or element, a number for a place in an array |
+    /// | `"poll_ok.msgs.*.*.1"` | `*` stands for any key or element, a number for an array index |
     /// | `"ping"` | messages of the type `ping` hold no values |
     ///
     /// In messages of types without an entry, Glomer infers the fields: each one in which nodes
@@ -359,18 +360,19 @@ pub struct Setting {
     pub consistency_models: Vec<ConsistencyModel>,
     /// What the links between nodes guarantee.
     pub links: LinkKind,
-    /// Whether the run ends all faults and lets the nodes recover on a calm network, also if the workload
-    /// has no final phase.
+    /// Whether the run ends all faults and lets the nodes recover on a healed network, even if the
+    /// workload has no final phase.
     pub calms_down: bool,
     /// Whether a node that fails its [probes](Workload::probe) makes the run invalid.
     pub requires_progress: bool,
-    /// What the run asks the nodes after the cut.
+    /// What the run asks the nodes after the main phase and its final reads.
     #[doc(hidden)]
     pub asks: Asks,
     /// Whether the user set the recovery time, even if to its default.
     #[doc(hidden)]
     pub limits_recovery: bool,
-    /// Whether each node reads what the probes wrote at the others, also where the workload does not promise it.
+    /// Whether each node reads what the probes wrote at the others, even if the workload does not
+    /// guarantee that these writes become visible.
     #[doc(hidden)]
     pub examines_replication: bool,
     /// Timeout for the reply to `init`.

@@ -1,4 +1,4 @@
-//! The reads after the cut, which go on until each node shows the acknowledged writes.
+//! The epilogue's reads, which continue until each node returns the acknowledged writes.
 
 mod counters;
 mod sets;
@@ -7,12 +7,12 @@ pub(super) use self::counters::CounterReads;
 pub(super) use self::sets::SetReads;
 use glomer_checkers_core::history::typed::Operation;
 
-/// What a run asks the nodes after the cut.
+/// What a run asks the nodes after the main phase and its final reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Asks {
-    /// The run ends at the cut.
+    /// The run has no epilogue.
     Nothing,
-    /// The run repeats final reads, which distinguishes a late value from a lost one.
+    /// The run retries final reads, which distinguishes a late value from a lost one.
     Reads,
     /// The run also performs the probes.
     Probes,
@@ -21,9 +21,9 @@ pub enum Asks {
 /// The part of a run that an operation belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stage {
-    /// The time in which faults strike.
+    /// The phase in which faults are injected.
     Main,
-    /// The final phase, or a read after the cut.
+    /// The final phase, or a read in the epilogue.
     Final,
     /// The probes.
     Probe,
@@ -45,7 +45,7 @@ pub struct Unseen {
     pub(crate) count: u64,
     /// One of them, such as `value 5`. `None` if no read of the thread has succeeded.
     pub(crate) example: Option<String>,
-    /// Whether the workload promises that the thread's node shows them.
+    /// Whether the workload guarantees that the thread's node shows them.
     pub(crate) is_promised: bool,
     /// Whether one of them is older than the probes, for a checker whose reasons cannot name the lost write.
     pub(crate) has_old_write: bool,

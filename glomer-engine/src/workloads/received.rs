@@ -9,7 +9,6 @@ use super::request_error::RequestError;
 /// A malformed reply.
 #[derive(Clone, Debug)]
 pub(crate) struct MalformedReply {
-    /// Name of the sender.
     pub(crate) from: Arc<str>,
     /// The difference from the required form.
     pub(crate) problem: String,
@@ -20,7 +19,6 @@ pub(crate) struct MalformedReply {
 /// A reply, as text and parsed.
 #[derive(Clone, Debug)]
 pub(crate) struct ReceivedReply {
-    /// Name of the sender.
     pub(crate) from: Arc<str>,
     pub(crate) text: Arc<str>,
     pub(crate) body: Edn,

@@ -37,7 +37,7 @@ pub enum RequestError {
         /// Error text.
         text: Option<String>,
     },
-    /// The reply was an `error` body with a code of the node's own and `"definite": true`.
+    /// The reply was an `error` body with a custom code and `"definite": true`.
     CustomDefinite(Error),
     /// The reply does not have the required form.
     Malformed(String),

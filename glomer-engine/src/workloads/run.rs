@@ -47,7 +47,6 @@ pub(crate) enum FinalChoice {
     Done,
 }
 
-/// The next action of a client.
 pub(crate) enum ClientAction {
     /// The client sends these requests and waits for replies.
     Send(Vec<ClientRequest>),

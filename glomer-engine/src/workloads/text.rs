@@ -1,4 +1,4 @@
-//! Shortens lines and messages for texts.
+//! Truncates lines and messages for display.
 
 use glomer_checkers_core::edn::Edn;
 

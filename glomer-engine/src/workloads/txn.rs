@@ -84,8 +84,8 @@ impl Generator {
 
     /// Draws an index of the pool: index i with a probability proportional to 2^i.
     fn place(&self, rng: &Rng) -> usize {
-        // Halve from the end: the last place gets half of the probability, the one before it half
-        // of the rest. What remains after the first place (one of 2^count) is drawn again.
+        // Halve from the end: the last index gets half of the probability, the one before it half
+        // of the rest. What remains after the first index (one of 2^count) is drawn again.
         loop {
             let halves = rng.next_u64().leading_zeros() as usize;
             if halves < self.pool.len() {

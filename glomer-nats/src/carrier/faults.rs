@@ -38,7 +38,7 @@ impl fmt::Display for LinkFaults {
         write!(f, "broken for {for_ms} ms")?;
         if !cut.is_empty() {
             let names: Vec<&str> = cut.iter().map(String::as_str).collect();
-            write!(f, ", cut off from {}", names.join(", "))?;
+            write!(f, ", partitioned from {}", names.join(", "))?;
         }
         write!(
             f,

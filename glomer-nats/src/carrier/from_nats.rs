@@ -144,7 +144,6 @@ impl Carrier {
         self.reading + self.unread.len() + self.delayed_bytes + more > UNREAD
     }
 
-    /// Passes a message to the node.
     pub(super) fn deliver(&mut self, now: Duration, line: &[u8], sent: Option<u64>) {
         // A run loses no message only because one node starts later than another. The message waits behind `init`.
         let accepts = match (self.life, &self.run) {

@@ -101,7 +101,6 @@ impl Carrier {
         });
     }
 
-    /// Handles the reply to `init`.
     fn handle_init_reply(&mut self, now: Duration, reply: &Envelope<'_>) {
         match reply.kind().as_deref() {
             Some("init_ok") if self.life == Life::Starting => {

@@ -28,7 +28,6 @@ pub(crate) struct Envelope<'a> {
 }
 
 impl<'a> Envelope<'a> {
-    /// Parses a line.
     pub(crate) fn read(line: &'a [u8]) -> Result<Self, serde_json::Error> {
         serde_json::from_slice(line)
     }
@@ -67,7 +66,6 @@ pub(super) struct ClientRequest<'a> {
 }
 
 impl<'a> ClientRequest<'a> {
-    /// Parses a body.
     pub(super) fn read(body: &'a [u8]) -> Result<Self, Error> {
         serde_json::from_slice(body).map_err(|error| {
             Error::malformed_request(format!(
@@ -138,5 +136,5 @@ pub(super) fn error_body(msg_id: Option<&RawValue>, error: &Error) -> Vec<u8> {
         code: error.code(),
         text: error.text(),
     };
-    serde_json::to_vec(&body).expect("numbers and texts are JSON")
+    serde_json::to_vec(&body).expect("numbers and strings are JSON")
 }

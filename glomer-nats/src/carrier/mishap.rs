@@ -26,14 +26,14 @@ pub(super) struct TestRun {
     /// Whether the carrier has lost its connection to NATS in this run.
     pub(super) was_disconnected: bool,
     pub(super) service_calls: ServiceCalls,
-    /// The first mishap.
+    /// The first failure.
     pub(super) mishap: Option<Mishap>,
     /// The subject on which the test waits for it.
     pub(super) watcher: Option<Subject>,
 }
 
 impl Carrier {
-    /// Sends the first mishap of the run to this subject, now or when it happens.
+    /// Sends the run's first failure to this subject, now or when it happens.
     pub(super) fn watch(&mut self, subject: Subject) {
         let Some(run) = &mut self.run else { return };
         match run.mishap.clone() {

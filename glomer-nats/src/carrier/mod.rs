@@ -69,7 +69,6 @@ pub(crate) enum Order {
     Start,
 }
 
-/// The carrier of a node.
 pub(crate) struct Carrier {
     identity: Identity,
     presence: Presence,
@@ -213,7 +212,7 @@ impl Carrier {
     }
 
     fn presence_to(&self, subject: Subject) -> OutboundMessage {
-        let payload = serde_json::to_vec(&self.presence).expect("texts are JSON");
+        let payload = serde_json::to_vec(&self.presence).expect("strings are JSON");
         outbound(subject, payload)
     }
 

@@ -13,7 +13,6 @@ pub(crate) struct Presence {
     pub(crate) incarnation: String,
     /// Whether the carrier has started to carry.
     pub(crate) is_settled: bool,
-    /// The name of its machine.
     pub(crate) host: String,
     pub(crate) pid: u32,
 }

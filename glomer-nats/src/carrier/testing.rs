@@ -86,7 +86,7 @@ pub(crate) struct Remarks {
     pub(crate) dropped: Vec<String>,
 }
 
-/// The remarks, shared with the task that reads standard error.
+/// The output, shared with the task that reads standard error.
 #[derive(Clone, Default)]
 pub(crate) struct SharedRemarks(Arc<Mutex<Remarks>>);
 

@@ -108,7 +108,6 @@ struct Node {
     failures: u32,
 }
 
-/// An event in the main loop.
 enum LoopEvent {
     Order(Option<Order>),
     ProcessEvent(ProcessEvent),

@@ -36,7 +36,6 @@ pub(super) struct Process {
     written: usize,
 }
 
-/// An event of a process.
 pub(super) enum ProcessEvent {
     /// The process may have written lines.
     Wrote,

@@ -40,7 +40,6 @@ pub(super) enum Read {
     AnyReplica,
 }
 
-/// A log in a stream.
 pub(super) struct JetStreamLog {
     nats: Nats,
     stream: Stream<()>,

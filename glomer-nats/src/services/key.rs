@@ -23,8 +23,8 @@ pub(super) fn key_subject(key: &Json) -> Result<String, String> {
     Ok(subject)
 }
 
-/// Escapes a text for a subject or the name of a stream. `%` and two hex digits replace each byte
-/// with a special meaning.
+/// Escapes a string for a subject or a stream name. `%` and two hex digits replace each byte with a
+/// special meaning.
 pub(super) fn escaped(text: &str) -> String {
     use std::fmt::Write;
     let mut escaped = String::with_capacity(text.len());

@@ -54,7 +54,6 @@ pub(super) enum LoadError {
 }
 
 impl LoadError {
-    /// Returns the reason as text.
     pub(super) fn reason(&self) -> &str {
         match self {
             LoadError::Unavailable(why) | LoadError::Unreadable(why) => why,

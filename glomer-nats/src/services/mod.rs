@@ -1,11 +1,11 @@
 //! `glomer-nats services`: Maelstrom's services for the nodes of a cluster, stored in JetStream.
 //!
 //! `seq-kv`, `lin-kv`, `lww-kv` and `lin-tso` take the same requests as Maelstrom's services, and
-//! send the same replies and error codes. Each service of a cluster has a stream of
-//! JetStream, and keeps nothing else. So any number of instances may run at once, on any machines:
-//! they are one queue group, and each request goes to one of them. An instance that is killed loses
-//! the requests that it had taken. An instance that gets SIGTERM answers them first. The
-//! [deployment](crate::deployment) page says what a rolling restart promises.
+//! send the same replies and error codes. Each service of a cluster has a stream of JetStream, and
+//! keeps nothing else. So any number of instances may run at once, on any machines: they are one
+//! queue group, and each request goes to one of them. An instance that is killed loses the requests
+//! that it had taken. An instance that gets SIGTERM answers them first. The
+//! [deployment](crate::deployment) page says what a rolling restart guarantees.
 //!
 //! ```sh
 //! glomer-nats services --server nats://10.0.0.1,nats://10.0.0.2,nats://10.0.0.3 --cluster shop
@@ -14,10 +14,10 @@
 //!
 //! # Consistency
 //!
-//! | service | promise | how |
+//! | service | guarantee | how |
 //! | --- | --- | --- |
 //! | `lin-kv` | linearizable | Every request, reads included, appends to the stream on condition that the key's latest record is still the one that the answer was computed from. |
-//! | `seq-kv` | linearizable, which is more than sequentially consistent | The same: an instance without state cannot know what a client has seen, so it shows nothing old. |
+//! | `seq-kv` | linearizable, which is more than sequentially consistent | The same: an instance without state cannot know what a client has seen, so it never returns a stale value. |
 //! | `lww-kv` | The last writer wins. Reads may return old values, and concurrent `cas` may both succeed. | Any replica of the stream answers a read. A write appends without a condition, and so does a `cas` after its read. |
 //! | `lin-tso` | linearizable: a timestamp is greater than all those returned before the request. Some are never returned. | The timestamp is the sequence number of an empty record. |
 //!
@@ -39,7 +39,7 @@
 //! | error 0 | Unknown: the append was sent, and no acknowledgement came in time. It may be done, or be done later, or never. |
 //! | error 13 | Unknown: the service failed while it handled the request. |
 //!
-//! The service repeats an append that was not acknowledged, under the same condition. Only one of
+//! The service retries an append that was not acknowledged, under the same condition. Only one of
 //! the two can be accepted, and the stream shows which. Error 0 remains for what this does not
 //! settle within `--timeout`.
 //!
@@ -53,7 +53,7 @@
 //! | before 2.11.0 | In a cluster, the replicas of a stream may disagree on two conditional appends that follow each other quickly. `lin-kv` is not linearizable then, so the services do not start, except with `--replicas 1`. |
 //! | before 2.10.23 | It loses whole streams when its process crashes. No command of `glomer-nats` connects. |
 //!
-//! # What JetStream does not promise
+//! # What JetStream does not guarantee
 //!
 //! - By default, JetStream acknowledges a write before it is on disk, and syncs every two minutes.
 //!   When several servers lose power together, or one does while another is slow, acknowledged

@@ -17,7 +17,7 @@ fn is_at_least(client: &Client, (major, minor, patch): (i64, i64, i64)) -> bool 
     client.is_server_compatible(major, minor, patch)
 }
 
-/// Refuses a server that breaks a promise of the services, and warns of one that may lose data.
+/// Refuses a server that violates the services' guarantees, and warns of one that may lose data.
 pub(super) fn check(client: &Client, options: &Options) -> Result<()> {
     let server = client.server_info();
     let (version, is_alone) = (&server.version, server.cluster.is_none());

@@ -32,7 +32,7 @@ const SMALL_BYTES: usize = 1 << 10;
 /// The time between two checks whether a node is ready.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// Maximum time for which a run goes on without its server or a carrier, as during a failover.
+/// Maximum time for which a run continues without its server or a carrier, as during a failover.
 pub(super) const OUTAGE: Duration = Duration::from_secs(10);
 
 /// The error of a test without its server.
@@ -79,7 +79,6 @@ impl Carriers {
         }
     }
 
-    /// Returns the nodes of the cluster.
     pub(super) async fn nodes(&self) -> Result<Vec<String>> {
         let answer = self.request(self.cluster.presence(), Ask::new()).await?;
         let answer = answer.map_err(|error| {
@@ -159,7 +158,7 @@ impl Carriers {
         self.step(node, step, LEASE).await
     }
 
-    /// Asks the carrier of a node to send the first mishap of the run to the subject `reply`.
+    /// Asks a node's carrier to send the run's first failure to the subject `reply`.
     async fn watch(&self, node: &Name, reply: String) -> Result<()> {
         let request = TestRequest {
             test: self.test.clone(),
@@ -254,7 +253,7 @@ pub(super) enum Order {
     Ask(Request),
     /// Extend the reservation.
     Reserve,
-    /// Let the carrier send the first mishap of the run to this subject.
+    /// Let the carrier send the run's first failure to this subject.
     Watch(String),
     /// Make sure that the node runs, and report it to this client as the answer to `msg_id`.
     Start {

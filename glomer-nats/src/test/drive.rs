@@ -194,7 +194,7 @@ impl LiveCluster {
             problem = self.disturbance(interrupt) => driver.engine.stop(problem),
             () = watch_server => {}
         }
-        // Nodes may go on writing to clients.
+        // Nodes may continue to write to clients.
         drop(answers);
         let after = join_all(names.iter().map(|name| carriers.reserve(name))).await;
         let origin = driver.engine.origin().unwrap_or_default();
@@ -436,7 +436,8 @@ impl LiveDriver {
         }
     }
 
-    /// Asks all carriers for mishaps. They arrive among the replies to clients, so the run ends before their effects.
+    /// Asks all carriers to report failures. The reports arrive among the replies to clients, so
+    /// the run ends before clients see a failure's effects.
     fn watch(&self) {
         for node in 0..self.orders.len() {
             self.order(
@@ -480,7 +481,7 @@ impl LiveDriver {
         }
     }
 
-    /// Handles a message to a client, or the mishap of a carrier.
+    /// Handles a message to a client, or a carrier's failure report.
     fn handle_reply(&mut self, answer: &Message) {
         let mut names = answer.subject.rsplit('.');
         let (client, node) = (names.next(), names.next());

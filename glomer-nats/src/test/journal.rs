@@ -82,7 +82,7 @@ impl Exchanges {
             if !involves_client(&event.src, &event.dest) {
                 continue;
             }
-            // The journal of the engine cuts the bodies of long messages.
+            // The engine's journal truncates long message bodies.
             let Ok(ids) = serde_json::from_str::<Ids>(&event.body) else {
                 continue;
             };
@@ -140,7 +140,6 @@ impl Exchanges {
     }
 }
 
-/// The events merged so far.
 struct MergedJournal {
     names: HashMap<String, Arc<str>>,
     /// The number of each sent message, and its time.

@@ -25,10 +25,12 @@
 //!
 //! # The verdict
 //!
-//! Errors that nodes log, lines that are not messages, and crashes count as under `glomer test`. A node that SIGKILL,
-//! SIGTERM, SIGINT or SIGHUP ends is only a doubt, and restarts. After a [drop](crate#delivery) that no fault asked for, or
-//! 10 s without a server, the run is not completed. A shorter outage is a doubt if the run is valid; any other run then
-//! counts as not completed. The same holds if the server stalls for 2 s, or a service leaves a request unanswered for 5 s.
+//! Errors that nodes log, lines that are not messages, and crashes count as under `glomer test`. A
+//! node that is ended by SIGKILL, SIGTERM, SIGINT or SIGHUP restarts, and only adds a caveat. After
+//! a [drop](crate#delivery) that no fault asked for, or 10 s without a server, the run is not
+//! completed. After a shorter outage, a passing run ends with "Valid, but …". Any other run counts
+//! as not completed, since the outage may be the cause. The same holds if the server stalls for 2
+//! s, or a service leaves a request unanswered for 5 s.
 //!
 //! `init` comes from `carrier` instead of a client such as `c0`, so a node may send to that name. A node without `GLOMER_DISK`
 //! has no disk. `seq-kv` is [never stale](crate::services#consistency), so only `glomer test` finds a node that relies on that.
@@ -180,7 +182,7 @@ async fn tested(args: Args, workloads: Workloads) -> Result<ExitCode> {
         None => given.nodes = nodes,
     }
     if !fresh {
-        // The command that repeats a run finds the data of that run.
+        // The command that reruns a test finds the earlier run's data.
         options.given.others.push("--fresh".to_owned());
     }
     let live = LiveCluster {

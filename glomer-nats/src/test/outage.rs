@@ -1,4 +1,4 @@
-//! A loss or a delay of messages that no fault asked for, and after which the run went on.
+//! A loss or a delay of messages that no fault asked for, and after which the run continued.
 
 use std::time::{Duration, Instant};
 
@@ -57,7 +57,7 @@ impl Outage {
         let began = Instant::now();
         loop {
             let waited = began.elapsed();
-            // The run has its own doubt about a carrier that does not reply.
+            // A carrier that does not reply gets a separate caveat.
             let (service, age) = carriers.reserve(node).await.ok()?.open_call?;
             if age >= OVERDUE {
                 return Some(Outage {
@@ -71,8 +71,8 @@ impl Outage {
         }
     }
 
-    /// Records a doubt if the nodes coped with the loss. Otherwise the run is not completed, because the loss may
-    /// have caused its failure.
+    /// Records a caveat if the nodes coped with the loss. Otherwise the run is not completed,
+    /// because the loss may have caused its failure.
     pub(super) fn add_to(self, run: Run, case: &Case, plan: Plan) -> Run {
         let undisturbed = Tested::of(case.clone(), plan, run);
         let has_coped = undisturbed.validity() == Validity::True;

@@ -19,10 +19,8 @@ use crate::guard::Guarded;
 /// The ports to try: the default port of NATS, then any free port.
 const PORTS: [&str; 2] = ["4222", "-1"];
 
-/// The log file.
 const LOG: &str = "nats-server.log";
 
-/// The time limit for the start.
 const START_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The time between two checks whether the server has started.

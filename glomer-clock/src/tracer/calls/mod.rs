@@ -60,7 +60,6 @@ enum Answer {
 struct Call {
     tid: Pid,
     pid: Pid,
-    /// The number of the call.
     number: i64,
     arguments: [u64; 6],
 }

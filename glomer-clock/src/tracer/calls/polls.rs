@@ -41,7 +41,6 @@ pub(in crate::tracer) enum Finish {
 }
 
 impl Tracer {
-    /// Waits for files.
     fn wait_for_files(
         &mut self,
         call: &Call,
@@ -260,7 +259,6 @@ fn finish_select(pid: Pid, files: &Files, arguments: [u64; 6]) -> io::Result<i64
     Ok(ready)
 }
 
-/// Returns the events of files.
 fn ready_events(files: &Files) -> io::Result<Vec<u16>> {
     let files = files.files.iter();
     let mut files: Vec<PollFd<'_>> = files
@@ -276,7 +274,7 @@ fn read(pid: Pid, at: u64, count: u64) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// Returns the entries of `poll`: a file, its events, and the place for the result.
+/// Returns the entries of `poll`: a file, its events, and the address for the result.
 fn entries(bytes: &mut [u8]) -> impl Iterator<Item = (i32, PollFlags, &mut [u8])> {
     bytes.chunks_exact_mut(8).map(|entry| {
         let (about, result) = entry.split_at_mut(6);

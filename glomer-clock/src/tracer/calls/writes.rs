@@ -19,7 +19,7 @@ impl Tracer {
     /// Handles the start of a write. The thread runs on, so the size of a write does not change the order of
     /// threads.
     pub(super) fn write(&mut self, tid: Pid, pid: Pid, mut registers: Registers) -> io::Result<()> {
-        // A few large writes take long, and can fill a log that the caller must cut.
+        // A few large writes take long, and can fill a log that the caller must truncate.
         self.is_slow = true;
         let file = self.file(pid, registers.arguments()[0]);
         if let Some(file) = file
