@@ -1,7 +1,26 @@
-//! The time of a program.
+//! A program's virtual time.
 //!
-//! A program's time is that of its turn, or a little later: clocks advance while the program looks
-//! at them, and a sleep ends after its deadline.
+//! This is a discrete-event simulation. The caller starts a turn at a time of its choice, and the
+//! threads run until all of them wait. The tracer holds their timeouts instead of the kernel, and
+//! [reports](Tracer::next) the earliest deadline, so the caller can jump straight to it. Deadlines
+//! are rounded to [`GRID`], which lets many short sleeps share a turn.
+//!
+//! Time cannot stand still within a turn, because programs spin until their clock changes. So each
+//! clock read advances the time a little, and sleeps that end within one [`GRID`] of the turn's
+//! start are skipped. A thread that keeps reading the clock once it is [`LEAD`] ahead must wait for
+//! the next turn.
+//!
+//! Most reads never stop in the tracer: the patched [`vdso`] serves them from a clock page in each
+//! process, and counts them there. The tracer adds these reads to its time before it lets another
+//! process run, or answers a system call for the time.
+//!
+//! # Invariants
+//!
+//! - Time never goes backwards, even from one process to another, or if the program has run ahead
+//!   of the next turn.
+//! - The program's time is never earlier than its turn's.
+//! - Time depends on the turns and on what the program does, and not on the machine's clock. It is
+//!   therefore deterministic whenever the thread order is.
 
 use std::time::Duration;
 

@@ -1,4 +1,26 @@
-//! Counts what each fault struck. Effects decide, so this works for a fault of any name.
+//! Finds out which faults took effect.
+//!
+//! A fault that began may have tested nothing: a partition of links that carry no message, or a
+//! failing disk that no node writes to. A passing run then says nothing about that fault, and the
+//! user must be told.
+//!
+//! Effects on processes and clocks are credited as they are applied, if they change the [`Hits`].
+//! Effects on the network and on disks set a [`Trap`], and their fault is credited once something
+//! runs into it:
+//!
+//! - A message on the engine's network is matched against the active traps when it is sent or
+//!   dropped.
+//! - A message on another network, such as NATS, is known only after the run, so traps keep their
+//!   start and end times.
+//! - Disks report only totals, after the run. A disk trap is therefore matched by node and kind,
+//!   and not by time.
+//!
+//! # Invariants
+//!
+//! - The active traps mirror the effects in force. For example, the network has one loss rate, so
+//!   an effect that sets it ends the previous loss trap, whichever fault set that one.
+//! - Credit depends on a fault's [`Effect`]s and not on its name, so it works for custom faults.
+//! - Every matching trap is credited, and credit is never withdrawn.
 
 use std::collections::HashSet;
 use std::time::Duration;

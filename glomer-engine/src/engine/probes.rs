@@ -1,7 +1,26 @@
-//! The experiment after the cut, which asks the nodes whether they work.
+//! The liveness check at the end of a run: the *epilogue*.
 //!
-//! Gossip never ends, so no moment shows that nodes have settled. Instead, each step retries until a deadline,
-//! which begins anew after each success.
+//! A silent node violates no safety property, and while faults are active it has an excuse. So
+//! after the main phase and its final reads, the engine ends all faults, heals the network, and
+//! asks the nodes to work, much like the liveness mode of TigerBeetle's simulator. There are three
+//! [steps](Step):
+//!
+//! 1. Retry the final reads that failed or were incomplete, to tell a late value from a lost one.
+//! 2. Perform the workload's probes on each node that has a client.
+//! 3. Read until the probes' writes are visible.
+//!
+//! Gossip never ends, so the engine cannot wait for a quiet network. Instead, each step retries
+//! with randomized backoff until a deadline, which progress renews. A node is *stuck* if even an
+//! attempt that began after the deadline makes no progress, unless it only lacks writes whose
+//! visibility the workload does not guarantee. A stuck node ends the run after the current step.
+//!
+//! # Invariants
+//!
+//! - The run's history and figures are closed first. Later operations go to the epilogue's history,
+//!   although the checker sees both and may still find a safety violation.
+//! - No probe writes before step 1 is over, because a write may repair what the run lost.
+//! - A node cannot renew the deadline forever. Progress is a probe that passes, a read that lacks
+//!   less than any earlier attempt, or the first reply to a main-phase request that had timed out.
 
 use std::time::Duration;
 

@@ -1,16 +1,31 @@
 //! A linearizable key-value store on a log: `lin-kv` and `seq-kv`.
 //!
-//! While a request for a key is in progress, further requests for the same key wait, and then form
-//! a *round*. The store applies them in order to the known value, in memory. Then it appends the
-//! result, on condition that the latest record of the key is still the expected one. If the log
-//! accepts the record, all requests of the round took effect at that moment, one after the other.
-//! This includes reads, so an outdated value does no harm: the condition detects it. A round that
-//! changes nothing appends the same value again, only for this check.
+//! A JetStream read may be stale, and several instances of the service may run at once. So the
+//! store uses optimistic concurrency control, and trusts only the conditional append, which is a
+//! compare-and-set on a key's latest sequence number.
 //!
-//! If the outcome of an append is unknown, the store repeats it with the same condition, so the log
-//! accepts at most one of the two. If another record exists by then, its change shows whether the
-//! lost append was the last one. If not, the outcome remains unknown. Then requests that would have
-//! changed something get an error that says so, and the others are tried again.
+//! Requests that arrive while their key is busy wait, and then form a *round*. The store applies
+//! them in order to the last known value, in memory. Then it appends the result, on condition that
+//! the key's latest record is still the expected one. After a conflict, it applies the requests
+//! again to the newer record.
+//!
+//! # Invariant
+//!
+//! A result is sent only after the log has accepted its round's record directly on top of the
+//! record that the result was computed from. That append lies between each request and its reply,
+//! so it is the linearization point of the round's requests, in their order. This includes reads: a
+//! round that changes nothing appends the same value again, only to prove that it was not stale.
+//!
+//! Keys need no coordination, because linearizability is local (Herlihy and Wing, "Linearizability:
+//! A Correctness Condition for Concurrent Objects", 1990).
+//!
+//! # Lost acknowledgements
+//!
+//! If an append's outcome is unknown, the store retries it with the same condition, so the log
+//! accepts at most one attempt. Each change has a unique name. If the retry conflicts with a record
+//! that has this name, an earlier attempt succeeded. Otherwise the outcome stays unknown, because
+//! the record may have been accepted and then overwritten. Requests that would have changed the
+//! value then get an indefinite error, since applying them twice is unsafe. The others are retried.
 
 use super::key::key_subject;
 use super::log::{Appended, LoadError, Log, Record};
