@@ -199,11 +199,11 @@ impl ServerArgs {
     /// Returns whether a client needs more than the [`urls`](Self::urls) to connect in the same way.
     pub(crate) fn has_access_options(&self) -> bool {
         let files = [&self.creds, &self.nkey, &self.tls_ca, &self.tls_cert];
-        files.iter().any(|it| it.is_some())
+        files.iter().any(|file| file.is_some())
             || self.user.is_some()
             || self.tls_first
             || self.inbox_prefix != "_INBOX"
-            || self.server.iter().any(|it| it.username().is_some())
+            || self.server.iter().any(|server| server.username().is_some())
     }
 
     pub(crate) fn use_server(&mut self, server: ServerAddr) {

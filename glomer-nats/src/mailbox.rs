@@ -68,12 +68,18 @@ impl Mailbox {
     ///
     /// Dropping the future loses no message.
     pub(crate) async fn next(&mut self) -> Option<Message> {
-        self.messages.recv().await.inspect(|it| self.release(it))
+        self.messages
+            .recv()
+            .await
+            .inspect(|message| self.release(message))
     }
 
     /// Returns the next message if it has arrived.
     pub(crate) fn arrived(&mut self) -> Option<Message> {
-        self.messages.try_recv().ok().inspect(|it| self.release(it))
+        self.messages
+            .try_recv()
+            .ok()
+            .inspect(|message| self.release(message))
     }
 
     fn release(&self, message: &Message) {

@@ -52,7 +52,7 @@ impl Metrics {
     pub(crate) fn count_dropped(&self, why: Drop) -> u64 {
         self.dropped
             .get(&[("why", why.name())])
-            .map_or(0, |it| it.get())
+            .map_or(0, |counter| counter.get())
     }
 
     /// Serves the metrics of the node `id` at `http://address/metrics`.

@@ -31,7 +31,7 @@ impl Tracer {
             Some(Stop::Signal(libc::SIGSTOP)) => return self.block(tid, false),
             // The filter stops a large write again when it restarts.
             Some(Stop::Event(libc::PTRACE_EVENT_SECCOMP))
-                if Registers::of(tid).is_ok_and(|it| WRITES.contains(&it.call())) =>
+                if Registers::of(tid).is_ok_and(|registers| WRITES.contains(&registers.call())) =>
             {
                 return self.block(tid, true);
             }

@@ -52,7 +52,7 @@ pub(super) fn of_this_thread() -> Duration {
 /// Returns the processor time that a thread has used.
 pub(super) fn of_thread(tid: Pid) -> Duration {
     let times = fs::read_to_string(format!("/proc/{tid}/schedstat")).unwrap_or_default();
-    let nanos = times.split(' ').next().and_then(|it| it.parse().ok());
+    let nanos = times.split(' ').next().and_then(|nanos| nanos.parse().ok());
     Duration::from_nanos(nanos.unwrap_or(0))
 }
 

@@ -63,8 +63,8 @@ impl Tracer {
             };
             let handle = pidfd_open(pid, PidfdFlags::empty())?;
             let parent = self.process(process);
-            let stops_at_stat = parent.as_ref().is_some_and(|it| it.stops_at_stat);
-            let (page, shown) = parent.map_or((0, None), |it| (it.page, it.shown));
+            let stops_at_stat = parent.as_ref().is_some_and(|parent| parent.stops_at_stat);
+            let (page, shown) = parent.map_or((0, None), |parent| (parent.page, parent.shown));
             self.forget_reaped();
             // A process that ended long ago may have had the same number.
             self.processes.retain(|process| process.pid != tid);

@@ -219,7 +219,11 @@ impl Tracer {
     /// Waits until a thread stops or ends, and handles the event.
     fn event(&mut self) -> io::Result<()> {
         // A blocked thread may have stopped to end before the tracer knew about its end.
-        let runs = |late: &(Pid, Stop)| self.tasks.iter().any(|it| it.tid == late.0 && it.runs());
+        let runs = |late: &(Pid, Stop)| {
+            self.tasks
+                .iter()
+                .any(|task| task.tid == late.0 && task.runs())
+        };
         if let Some(index) = self.late.iter().position(runs) {
             let (tid, stop) = self.late.remove(index);
             return self.handle_stop(tid, stop);

@@ -92,7 +92,9 @@ impl Tracer {
 
     /// Leaves a thread at the start of the handler. The thread blocks the signals of `blocked` now.
     fn call_handler(&mut self, pid: Pid, tid: Pid, mut blocked: u64) -> io::Result<()> {
-        let free = self.process(pid).map_or(0, |it| it.page + vdso::FREE);
+        let free = self
+            .process(pid)
+            .map_or(0, |process| process.page + vdso::FREE);
         let Some(task) = self.task(tid) else {
             return Ok(());
         };

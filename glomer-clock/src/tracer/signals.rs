@@ -42,7 +42,8 @@ impl Tracer {
                 continue;
             };
             let tid = task.tid;
-            let effect = Signals::of(task.process, tid).map_or(Effect::None, |it| it.effect(wait));
+            let effect =
+                Signals::of(task.process, tid).map_or(Effect::None, |signals| signals.effect(wait));
             match effect {
                 // A thread that was killed stops once more before it ends.
                 Effect::None => match stops::now(tid) {

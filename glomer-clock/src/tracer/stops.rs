@@ -91,7 +91,10 @@ pub(super) fn now(tid: Pid) -> Option<Stop> {
 /// Returns whether a thread in the kernel sleeps there.
 pub(super) fn is_asleep(tid: Pid) -> bool {
     let state = fs::read_to_string(format!("/proc/{tid}/stat"));
-    let state = state.as_deref().ok().and_then(|it| it.rsplit_once(") "));
+    let state = state
+        .as_deref()
+        .ok()
+        .and_then(|stat| stat.rsplit_once(") "));
     state.is_none_or(|(_, rest)| rest.starts_with('S'))
 }
 
@@ -102,7 +105,10 @@ pub(super) fn kill_all(processes: &[Process]) {
         .filter_map(|process| getpgid(Some(process.pid)).ok())
         .map(Pid::as_raw)
         .collect();
-    for handle in processes.iter().filter_map(|it| it.handle.as_ref()) {
+    for handle in processes
+        .iter()
+        .filter_map(|process| process.handle.as_ref())
+    {
         // A handle stays that of its process, when another process gets the number.
         let _ = pidfd_send_signal(handle, Signal::KILL);
     }

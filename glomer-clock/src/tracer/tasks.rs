@@ -224,7 +224,7 @@ impl Task {
         let index = self
             .raised_again
             .iter()
-            .position(|it| it.si_signo == signal)?;
+            .position(|info| info.si_signo == signal)?;
         Some(self.raised_again.remove(index))
     }
 

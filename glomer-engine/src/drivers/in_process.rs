@@ -153,14 +153,14 @@ impl VirtualNodes for InProcess<'_> {
     fn kill(&mut self, node: usize) {
         self.host.kill(node);
         self.killed
-            .extend(self.host.take_crash(node).map(|it| (node, it)));
+            .extend(self.host.take_crash(node).map(|crash| (node, crash)));
         self.turns.retain(|(other, _)| *other != node);
     }
 
     fn wipe(&mut self, node: usize) -> Result<(), ProblemKind> {
         self.host.wipe(node);
         self.killed
-            .extend(self.host.take_crash(node).map(|it| (node, it)));
+            .extend(self.host.take_crash(node).map(|crash| (node, crash)));
         Ok(())
     }
 
@@ -298,7 +298,7 @@ impl InProcess<'_> {
         if was_running && !self.host.is_running(node) {
             self.stopped.push(node);
             self.crashes
-                .extend(self.host.take_crash(node).map(|it| (now, node, it)));
+                .extend(self.host.take_crash(node).map(|crash| (now, node, crash)));
             let name = &self.host.names()[node];
             if self.host.ended_after_panic(node) && !self.panics.ended.contains(name) {
                 self.panics.ended.push(name.clone());

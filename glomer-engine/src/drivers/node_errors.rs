@@ -110,7 +110,7 @@ impl NodeErrors {
             self.add_line(node, &String::from_utf8_lossy(&line));
             skipped += skip_plain_lines(&mut stderr, TAIL_LINES).0;
         }
-        if let Some(lines) = self.others.iter_mut().find(|it| it.node == node) {
+        if let Some(lines) = self.others.iter_mut().find(|lines| lines.node == node) {
             lines.count += skipped;
         }
         Ok(())
@@ -132,7 +132,7 @@ impl NodeErrors {
     #[doc(hidden)]
     pub fn add_caught(&mut self, node: &str, panic: &CaughtPanic) {
         let known = &mut self.caught_panics;
-        if known.len() < MAX_CAUSES && known.iter().all(|(_, it)| it.place != panic.place) {
+        if known.len() < MAX_CAUSES && known.iter().all(|(_, seen)| seen.place != panic.place) {
             known.push((node.to_owned(), panic.clone()));
         }
     }
@@ -141,7 +141,7 @@ impl NodeErrors {
     #[doc(hidden)]
     pub fn note(&mut self, node: &str, line: &str) {
         let [mark, words] = UNUSED;
-        if let Some(warning) = line.strip_prefix(mark).filter(|it| it.contains(words))
+        if let Some(warning) = line.strip_prefix(mark).filter(|text| text.contains(words))
             && self.unused_functions.len() < MAX_CAUSES
             && !self.unused_functions.iter().any(|known| known == warning)
         {

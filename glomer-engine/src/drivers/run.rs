@@ -123,14 +123,19 @@ impl Run {
     #[doc(hidden)]
     pub fn explains_itself(&self) -> bool {
         let is_bare = |check: &Unsettled| check.place.is_empty() && check.states.is_empty();
-        self.violation.as_ref().is_some_and(|it| it.explains_itself)
+        self.violation
+            .as_ref()
+            .is_some_and(|violation| violation.explains_itself)
             || self.unsettled.as_ref().is_some_and(is_bare)
     }
 
     /// Returns the time of the last operation, message or broken invariant, in ns.
     pub fn end(&self) -> i64 {
         let operation = self.entries().next_back().map_or(0, |op| op.time);
-        let violation = self.violation.as_ref().map_or(0, |it| it.time);
+        let violation = self
+            .violation
+            .as_ref()
+            .map_or(0, |violation| violation.time);
         operation.max(violation).max(self.journal.last())
     }
 

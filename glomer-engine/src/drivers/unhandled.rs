@@ -50,8 +50,8 @@ impl UnhandledErrors {
     /// Adds an error, unless the node has many like it.
     pub fn add(&mut self, now: Option<Duration>, node: &str, mut error: UnhandledError) {
         let known = self.0.entry(node.to_owned()).or_default();
-        let alike =
-            (known.iter()).filter(|(_, it)| it.code == error.code && it.function == error.function);
+        let alike = (known.iter())
+            .filter(|(_, seen)| seen.code == error.code && seen.function == error.function);
         if known.len() == MAX_PER_NODE || alike.count() == MAX_ALIKE {
             return;
         }

@@ -100,13 +100,13 @@ impl Engine {
         }
         let conditions = conditions
             .iter()
-            .map(|(node, it)| (&*self.names[*node], it));
+            .map(|(node, condition)| (&*self.names[*node], condition));
         changes.extend(
             conditions
                 .clone()
-                .filter_map(|(node, it)| it.change_of(node)),
+                .filter_map(|(node, condition)| condition.change_of(node)),
         );
-        let noted = conditions.map(|(node, it)| (node.into(), Edn::kw(it.name())));
+        let noted = conditions.map(|(node, condition)| (node.into(), Edn::kw(condition.name())));
         let value = done.unwrap_or_else(|| Edn::Map(noted.collect()));
 
         let time = nanos(now.saturating_sub(self.origin.unwrap_or_default()));
@@ -120,7 +120,7 @@ impl Engine {
                 kind: name,
                 start: time,
                 changes,
-                detail: Some(value.clone()).filter(|it| !it.is_nil()),
+                detail: Some(value.clone()).filter(|detail| !detail.is_nil()),
                 ..FaultPeriod::default()
             });
         }

@@ -186,7 +186,7 @@ impl Impact {
     /// Returns the impact at the start of a run.
     pub(super) fn of(plan: &Plan) -> Impact {
         let faults = plan.faults.iter();
-        let faults = faults.map(|it| FaultUse::new(it.name(), Some(0), it.is_aimed()));
+        let faults = faults.map(|fault| FaultUse::new(fault.name(), Some(0), fault.is_aimed()));
         let mut impact = Impact {
             faults: faults.collect(),
             ..Impact::default()
@@ -210,7 +210,10 @@ impl Impact {
 
     /// Returns the index of a fault that begins or ends, and counts it if it begins.
     pub(super) fn note(&mut self, fault: &dyn Fault, begins: bool, effects: &[Effect]) -> usize {
-        let known = self.faults.iter().position(|it| it.name == fault.name());
+        let known = self
+            .faults
+            .iter()
+            .position(|used| used.name == fault.name());
         let place = known.unwrap_or_else(|| {
             let used = FaultUse::new(fault.name(), Some(0), fault.is_aimed());
             self.faults.push(used);
@@ -250,7 +253,12 @@ impl Impact {
     /// Like [`credit`](Self::credit), but includes the traps that have ended.
     fn credit_later(&mut self, strikes: impl Fn(&Trap) -> bool) -> bool {
         let mut has_struck = false;
-        for trap in self.past.iter().chain(&self.set).filter(|it| strikes(it)) {
+        for trap in self
+            .past
+            .iter()
+            .chain(&self.set)
+            .filter(|trap| strikes(trap))
+        {
             (self.faults[trap.fault].struck, has_struck) = (true, true);
         }
         has_struck
@@ -295,7 +303,7 @@ impl Engine {
         // The network has one value for each of these, which the last effect sets.
         let mut replace = |kind: TrapKind, is_harmful: bool| {
             let same = std::mem::discriminant(&kind);
-            impact.end(time, |it| std::mem::discriminant(&it.kind) == same);
+            impact.end(time, |trap| std::mem::discriminant(&trap.kind) == same);
             is_harmful.then_some(kind)
         };
         let trap = match effect {
@@ -310,21 +318,26 @@ impl Engine {
             }
             Effect::Partition(links) => Some(TrapKind::Cut(links)),
             Effect::Heal => {
-                let is_own = |it: &Trap| it.fault == fault && matches!(it.kind, TrapKind::Cut(_));
+                let is_own =
+                    |trap: &Trap| trap.fault == fault && matches!(trap.kind, TrapKind::Cut(_));
                 return impact.end(time, is_own);
             }
-            Effect::DropNext(..) => last.map(|it| TrapKind::One(it, false)),
-            Effect::DelayNext(..) | Effect::HoldNext(..) => last.map(|it| TrapKind::One(it, true)),
-            Effect::Release => return impact.end(time, |it| matches!(it.kind, TrapKind::One(..))),
+            Effect::DropNext(..) => last.map(|held| TrapKind::One(held, false)),
+            Effect::DelayNext(..) | Effect::HoldNext(..) => {
+                last.map(|held| TrapKind::One(held, true))
+            }
+            Effect::Release => {
+                return impact.end(time, |trap| matches!(trap.kind, TrapKind::One(..)));
+            }
             Effect::DiskHealth(node, health) => {
                 impact.end(
                     time,
-                    |it| matches!(it.kind, TrapKind::Disk(of, _) if of == node),
+                    |trap| matches!(trap.kind, TrapKind::Disk(of, _) if of == node),
                 );
                 (health != Health::Well).then_some(TrapKind::Disk(node, health))
             }
             Effect::DiskLatency(node, latency) => {
-                impact.end(time, |it| it.kind == TrapKind::SlowDisk(node));
+                impact.end(time, |trap| trap.kind == TrapKind::SlowDisk(node));
                 (latency != plan.disk_latency).then_some(TrapKind::SlowDisk(node))
             }
             Effect::Kill(_) | Effect::Wipe(_) | Effect::Pause(_) => {
@@ -373,8 +386,9 @@ impl Engine {
             EventKind::Drop(why) if roles[1] != Role::Client => {
                 hits.dropped += 1;
                 if why == Dropped::Partition {
-                    impact
-                        .credit(|it| matches!(it, TrapKind::Cut(cut) if has_link(cut, src, dest)));
+                    impact.credit(
+                        |trap| matches!(trap, TrapKind::Cut(cut) if has_link(cut, src, dest)),
+                    );
                 }
             }
             _ => {}
@@ -386,7 +400,7 @@ impl Run {
     /// Credits the faults that affected messages on a network other than the engine's. No client is
     /// among the ends of these events.
     pub fn count_observed(&mut self, events: &[NetEvent]) {
-        let node = |name: &str| self.schedule.nodes.iter().position(|it| it == name);
+        let node = |name: &str| self.schedule.nodes.iter().position(|node| node == name);
         let mut arrived: HashSet<u64> = HashSet::new();
         for event in events {
             let link = node(&event.src).zip(node(&event.dest));
@@ -446,7 +460,7 @@ mod tests {
                 body,
             };
             run.count_observed(&vec![event; count]);
-            Vec::from_iter(run.impact.faults.iter().map(|it| it.struck))
+            Vec::from_iter(run.impact.faults.iter().map(|fault| fault.struck))
         };
         let cut = EventKind::Drop(Dropped::Partition);
         assert_eq!(observe(25, EventKind::Send, 1, 1), [false; 3]);

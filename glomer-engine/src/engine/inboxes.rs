@@ -118,7 +118,12 @@ impl Engine {
 
     /// Draws when the delay of a message ends. The messages of a link keep their order.
     fn end_of_delay(&mut self, now: Duration, src: Address, node: usize) -> Duration {
-        let Some(delay) = self.inboxes.delay.as_mut().filter(|it| !it.most.is_zero()) else {
+        let Some(delay) = self
+            .inboxes
+            .delay
+            .as_mut()
+            .filter(|delay| !delay.most.is_zero())
+        else {
             return now;
         };
         let sender = match self.clients.owner(src) {
@@ -130,7 +135,9 @@ impl Engine {
             // These names stay the same when shrinking removes other parts of the run.
             let (names, count) = (&self.names, self.nodes.len());
             let name = match sender {
-                Sender::Thread(it) => format!("client {} of {}", it / count, names[it % count]),
+                Sender::Thread(thread) => {
+                    format!("client {} of {}", thread / count, names[thread % count])
+                }
                 Sender::SetUp => "init".to_owned(),
                 Sender::Other(src) => names[src.index()].to_string(),
             };

@@ -200,7 +200,10 @@ impl Journal {
     /// Returns the events of [`all`](Journal::all) from this time on.
     pub fn since(&self, time: i64) -> impl Iterator<Item = Cow<'_, NetEvent>> {
         let first = self.events.partition_point(|event| event.time < time);
-        let stored = self.stored.iter().flat_map(move |it| it.since(time));
+        let stored = self
+            .stored
+            .iter()
+            .flat_map(move |stored| stored.since(time));
         let stored = stored.map_while(|event| match event {
             Ok(event) => Some(Cow::Owned(event)),
             Err(error) => {

@@ -39,7 +39,9 @@ impl Engine {
                         }
                         self.check_dest(node, dest, message.body);
                         let count = self.message_count.as_mut();
-                        if let Some(storm) = count.and_then(|it| it.add(now, line, message.body)) {
+                        if let Some(storm) =
+                            count.and_then(|count| count.add(now, line, message.body))
+                        {
                             return self.stop(Problem::without_node(storm));
                         }
                         if self.admits(node, message.body) {

@@ -144,7 +144,8 @@ impl Engine {
             self.network.send(now, src, dest, body.clone())
         } else {
             let kind = wire::Header::of(&body).kind;
-            let foreign = foreign_kind(&body).filter(|it| self.network.is_arranged(src, dest, it));
+            let foreign =
+                foreign_kind(&body).filter(|kind| self.network.is_arranged(src, dest, kind));
             let kind = foreign.as_deref().or(kind.as_deref()).unwrap_or_default();
             self.network.send_as(now, src, dest, kind, body.clone())
         };
@@ -232,7 +233,11 @@ impl Engine {
                 self.record_end(now, EventKind::Recv, &passage);
                 let body = passage.message;
                 let name = self.names[src.index()].clone();
-                let stored: usize = self.services.values().map(|it| it.stored_bytes()).sum();
+                let stored: usize = self
+                    .services
+                    .values()
+                    .map(|service| service.stored_bytes())
+                    .sum();
                 if let Some(problem) = self.allowance.check_services(&name, stored, &body) {
                     return self.stop(problem);
                 }

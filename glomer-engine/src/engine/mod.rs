@@ -260,7 +260,10 @@ impl Engine {
             network.set_duplicate(plan.p_duplicate.unwrap_or(0.0));
         }
         // `Schedule::plan` refuses invalid changes.
-        let changes = plan.schedule.as_ref().and_then(|it| it.messages().ok());
+        let changes = plan
+            .schedule
+            .as_ref()
+            .and_then(|schedule| schedule.messages().ok());
         for change in changes.into_iter().flatten() {
             network.change(change);
         }
@@ -665,7 +668,9 @@ impl Engine {
             Phase::Healing(_) => ("healing", None),
             Phase::Recovering(until) => ("recovering", Some(until.saturating_sub(now))),
             Phase::Final(_) => ("final operations", None),
-            Phase::Probing(it) if it.step == Step::Reread => ("repeating final reads", None),
+            Phase::Probing(probing) if probing.step == Step::Reread => {
+                ("repeating final reads", None)
+            }
             Phase::Cut(_) | Phase::Probing(_) => ("probing", None),
             Phase::Over => ("over", None),
         };

@@ -88,7 +88,7 @@ struct Prober {
 impl Probing {
     /// Returns when the next operation starts.
     pub(super) fn next_due(&self) -> Option<Duration> {
-        self.threads.iter().filter_map(|it| it.due).min()
+        self.threads.iter().filter_map(|prober| prober.due).min()
     }
 }
 
@@ -107,7 +107,7 @@ impl Engine {
         let verdict = self.workload.check(Vec::new());
         self.journal.judge(verdict);
         let mut threads = 0..self.threads.count();
-        if !threads.any(|it| self.workload.unseen(it).is_some()) && !self.needs_probes() {
+        if !threads.any(|thread| self.workload.unseen(thread).is_some()) && !self.needs_probes() {
             return Phase::Over;
         }
         for warning in self.unused_changes() {
@@ -130,7 +130,7 @@ impl Engine {
     }
 
     fn validity_at_cut(&self) -> Option<Validity> {
-        self.journal.verdict().map(|it| it.validity())
+        self.journal.verdict().map(|verdict| verdict.validity())
     }
 
     /// Returns whether a safety property is violated. A rejection alone does not prove that,
@@ -175,7 +175,7 @@ impl Engine {
                 && (step == Step::Probe
                     || (thread..count)
                         .step_by(nodes)
-                        .any(|it| self.workload.unseen(it).is_some())))
+                        .any(|thread| self.workload.unseen(thread).is_some())))
             .then_some(now + wait),
             ..Prober::default()
         };
@@ -212,7 +212,7 @@ impl Engine {
                 self.phase = self.end_step(now, step, has_advanced);
                 if self.is_refuted() {
                     // The checker's reason says what these nodes lack.
-                    self.epilogue.stuck.retain(|it| it.lacks.is_none());
+                    self.epilogue.stuck.retain(|stuck| stuck.lacks.is_none());
                 }
             }
             return is_idle;
@@ -231,7 +231,7 @@ impl Engine {
             // The threads of a node take turns, because their retries together could overload it.
             Ok(None) => {
                 let next = probing.threads.get_mut(thread + self.nodes.len());
-                if let Some(next) = next.filter(|it| !it.has_given_up) {
+                if let Some(next) = next.filter(|next| !next.has_given_up) {
                     next.due = Some(now);
                 }
             }
@@ -263,7 +263,7 @@ impl Engine {
             Some(before) => {
                 let least = before.count.min(prober.least.unwrap_or(u64::MAX));
                 prober.least = unseen.as_ref().map(|_| least);
-                unseen.as_ref().is_none_or(|it| it.count < least)
+                unseen.as_ref().is_none_or(|unseen| unseen.count < least)
             }
             None => answer.is_result() || answer == Answer::NotAsked,
         };
@@ -273,7 +273,9 @@ impl Engine {
             prober.tries.clear();
             probing.has_advanced = true;
             probing.deadline = probing.deadline.max(now + patience);
-            if let (Step::Reread, Some(lacked)) = (probing.step, before.and_then(|it| it.example)) {
+            if let (Step::Reread, Some(lacked)) =
+                (probing.step, before.and_then(|before| before.example))
+            {
                 let (node, time) = (node.clone(), nanos(now - self.origin.unwrap_or_default()));
                 epilogue.late = Some(Late { node, lacked, time });
             }
@@ -289,18 +291,18 @@ impl Engine {
                 prober.passed += 1;
                 match unseen.filter(|_| answer.is_result()) {
                     Some(unseen) if !unseen.is_promised => epilogue.isolated += 1,
-                    _ if epilogue.stuck.iter().any(|it| it.node == *node) => {}
+                    _ if epilogue.stuck.iter().any(|stuck| stuck.node == *node) => {}
                     unseen => epilogue.stuck.push(Stuck {
                         node: node.clone(),
                         tries: std::mem::take(&mut prober.tries),
-                        lacks: unseen.and_then(|it| it.example),
+                        lacks: unseen.and_then(|unseen| unseen.example),
                     }),
                 }
                 if !answer.is_result() {
                     let of_node = probing.threads[thread..]
                         .iter_mut()
                         .step_by(self.nodes.len());
-                    of_node.for_each(|it| it.has_given_up = true);
+                    of_node.for_each(|prober| prober.has_given_up = true);
                 }
             }
         }
@@ -333,8 +335,8 @@ impl Engine {
                     let counts = !is_stuck
                         || !self.workload.has_final_phase()
                         || self.has_lost_old_write(&verdict);
-                    self.epilogue.refuted =
-                        Some(verdict).filter(|it| counts && it.validity() == Validity::False);
+                    self.epilogue.refuted = Some(verdict)
+                        .filter(|verdict| counts && verdict.validity() == Validity::False);
                 }
                 Phase::Over
             }
@@ -346,15 +348,21 @@ impl Engine {
         let mut writes = verdict
             .reasons()
             .iter()
-            .filter_map(|it| it.operations().first());
-        let mut unseen = (0..self.threads.count()).filter_map(|it| self.workload.unseen(it));
-        writes.any(|index| *index < self.history.0.len()) || unseen.any(|it| it.has_old_write)
+            .filter_map(|reason| reason.operations().first());
+        let mut unseen =
+            (0..self.threads.count()).filter_map(|thread| self.workload.unseen(thread));
+        writes.any(|index| *index < self.history.0.len())
+            || unseen.any(|unseen| unseen.has_old_write)
     }
 
     /// Checks the history again, if the retried reads may change its verdict.
     fn check_repeated_reads(&mut self, has_advanced: bool) {
         let at_cut = self.validity_at_cut();
-        let still_lacks = self.epilogue.stuck.iter().any(|it| it.lacks.is_some());
+        let still_lacks = self
+            .epilogue
+            .stuck
+            .iter()
+            .any(|stuck| stuck.lacks.is_some());
         if has_advanced && at_cut != Some(Validity::True)
             || still_lacks && at_cut != Some(Validity::False)
         {

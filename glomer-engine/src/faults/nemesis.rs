@@ -215,7 +215,11 @@ impl Nemesis {
 
 /// Returns whether some node gets no messages of some other node, not even through the rest.
 pub fn separates(grudge: &super::grudge::Grudge, nodes: usize) -> bool {
-    let drops = |dest: usize, src: usize| grudge.get(&dest).is_some_and(|it| it.contains(&src));
+    let drops = |dest: usize, src: usize| {
+        grudge
+            .get(&dest)
+            .is_some_and(|senders| senders.contains(&src))
+    };
     (0..nodes).any(|origin| {
         let (mut reached, mut next) = (BTreeSet::from([origin]), vec![origin]);
         while let Some(src) = next.pop() {
@@ -358,7 +362,10 @@ mod tests {
 
     #[test]
     fn each_drawn_fault_has_an_effect_in_a_small_cluster() {
-        for (fault, nodes) in Faults::built_in().iter().flat_map(|it| [(it, 2), (it, 3)]) {
+        for (fault, nodes) in Faults::built_in()
+            .iter()
+            .flat_map(|fault| [(fault, 2), (fault, 3)])
+        {
             for seed in 0..50 {
                 let strike = fault.begin(&plan(Faults::none(), nodes), &Rng::seeded(seed));
                 let has_effect = strike.effects.iter().any(|effect| match effect {

@@ -126,7 +126,9 @@ impl FaultPeriod {
     /// Returns whether the fault made the node `dest` drop messages from `src`.
     pub fn cuts(&self, src: &str, dest: &str) -> bool {
         self.changes.iter().any(|change| match change {
-            Change::Cut(node, senders) => node == dest && senders.iter().any(|it| it == src),
+            Change::Cut(node, senders) => {
+                node == dest && senders.iter().any(|sender| sender == src)
+            }
             _ => false,
         })
     }

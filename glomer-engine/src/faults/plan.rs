@@ -140,7 +140,8 @@ impl Plan {
     /// Returns the recovery time if the user set it. A value that arrives later then fails the run.
     #[doc(hidden)]
     pub fn given_recovery_time(&self) -> Option<Duration> {
-        Some(self.recovery_time).filter(|it| self.setting.limits_recovery || *it != RECOVERY_TIME)
+        Some(self.recovery_time)
+            .filter(|time| self.setting.limits_recovery || *time != RECOVERY_TIME)
     }
 
     /// Returns whether the run ends with probes, unless it fails earlier.
@@ -348,11 +349,11 @@ impl Faults {
         for fault in all {
             let shown = format!("{fault:?}");
             // `Debug` does not show the condition of an aimed fault.
-            let is_same = |it: &Arc<dyn Fault>| {
+            let is_same = |other: &Arc<dyn Fault>| {
                 if fault.is_aimed() {
-                    Arc::ptr_eq(it, fault)
+                    Arc::ptr_eq(other, fault)
                 } else {
-                    format!("{it:?}") == shown
+                    format!("{other:?}") == shown
                 }
             };
             if !fault.is_of_set() && !chosen.0.iter().any(is_same) {
@@ -371,7 +372,11 @@ impl FromIterator<Arc<dyn Fault>> for Faults {
     fn from_iter<I: IntoIterator<Item = Arc<dyn Fault>>>(faults: I) -> Faults {
         let mut chosen = Faults::none();
         for fault in faults {
-            match chosen.0.iter_mut().find(|it| it.name() == fault.name()) {
+            match chosen
+                .0
+                .iter_mut()
+                .find(|other| other.name() == fault.name())
+            {
                 None => chosen.0.push(fault),
                 Some(earlier) if earlier.is_of_set() => *earlier = fault,
                 Some(_) => {}

@@ -327,7 +327,7 @@ impl NamedEffect {
             NamedEffect::Partition(grudge) => {
                 let renamed = grudge.iter().filter_map(|(node, others)| {
                     let others: BTreeSet<String> =
-                        others.iter().filter_map(|it| name(it)).collect();
+                        others.iter().filter_map(|other| name(other)).collect();
                     Some((name(node)?, others)).filter(|(_, others)| !others.is_empty())
                 });
                 *grudge = renamed.collect();
@@ -403,7 +403,9 @@ impl Schedule {
 
     pub(crate) fn end_fault(&mut self, fault: &str, at: Duration) {
         let mut planned = self.faults.iter_mut().rev();
-        if let Some(active) = planned.find(|it| it.fault == fault && it.end.is_none()) {
+        if let Some(active) =
+            planned.find(|planned| planned.fault == fault && planned.end.is_none())
+        {
             active.end = Some(at);
         }
     }
@@ -430,7 +432,10 @@ impl Schedule {
             "{}, {}",
             counted(self.operations.len(), "operation"),
             counted(
-                self.faults.iter().filter(|it| it.is_fault()).count(),
+                self.faults
+                    .iter()
+                    .filter(|planned| planned.is_fault())
+                    .count(),
                 "fault"
             )
         );

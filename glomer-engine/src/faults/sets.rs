@@ -46,14 +46,17 @@ impl Faults {
     #[doc(hidden)]
     pub fn words(&self) -> Vec<&str> {
         let is_whole = |set: &Faults| {
-            let mut members = self.iter().filter(|it| it.is_of_set());
-            members.all(|it| set.named(it.name()).is_some())
-                && set.iter().all(|it| self.named(it.name()).is_some())
+            let mut members = self.iter().filter(|fault| fault.is_of_set());
+            members.all(|fault| set.named(fault.name()).is_some())
+                && set.iter().all(|fault| self.named(fault.name()).is_some())
         };
         static SETS: LazyLock<[(&str, Faults); 2]> = LazyLock::new(by_name);
         let set = SETS.iter().find(|(_, set)| is_whole(set));
         let mut words: Vec<&str> = Vec::new();
-        for fault in self.iter().filter(|it| super::named(it.name()).is_ok()) {
+        for fault in self
+            .iter()
+            .filter(|fault| super::named(fault.name()).is_ok())
+        {
             match set.filter(|_| fault.is_of_set()) {
                 Some((name, _)) if words.contains(name) => {}
                 Some((name, _)) => words.push(name),

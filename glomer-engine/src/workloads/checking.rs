@@ -45,7 +45,9 @@ impl<W: Workload> Checking<W> {
 
     pub(super) fn begins(&mut self, op: &W::Op, at: Moment, is_main: bool) {
         if is_main {
-            self.onlookers.iter_mut().for_each(|it| it.begins(op, at));
+            self.onlookers
+                .iter_mut()
+                .for_each(|onlooker| onlooker.begins(op, at));
         } else {
             self.main.get_or_insert(self.ended.len());
         }
@@ -55,7 +57,7 @@ impl<W: Workload> Checking<W> {
         if let (None, [first, others @ ..]) = (self.main, &mut self.onlookers[..]) {
             others
                 .iter_mut()
-                .for_each(|it| it.ends(&mut operation.clone()));
+                .for_each(|onlooker| onlooker.ends(&mut operation.clone()));
             first.ends(&mut operation);
         }
         self.ended.push(operation);
@@ -66,7 +68,7 @@ impl<W: Workload> Checking<W> {
         let (Some(main), Some(cut)) = (self.main, self.cut) else {
             return;
         };
-        let is_superseded = |it: &mut Ended<W>| it.is_final && is_meant(it.process);
+        let is_superseded = |op: &mut Ended<W>| op.is_final && is_meant(op.process);
         // An onlooker stands for large results, and a thread may retry its read dozens of times.
         if !self.onlookers.is_empty() {
             self.ended.extract_if(cut.., is_superseded).for_each(drop);
@@ -84,7 +86,10 @@ impl<W: Workload> Checking<W> {
         self.cut.get_or_insert(operations.len());
         let main = *self.main.get_or_insert(operations.len());
         let history = TypedHistory::of(operations).with_cast(self.cast.clone());
-        let copy = self.onlookers.last().and_then(|it| it.boxed_copy());
+        let copy = self
+            .onlookers
+            .last()
+            .and_then(|onlooker| onlooker.boxed_copy());
         let verdict = match copy.or_else(|| self.onlookers.pop()) {
             Some(mut onlooker) => {
                 show(&history.operations()[main..], &mut *onlooker);
@@ -102,8 +107,8 @@ fn show<Op: Clone, Output: Clone>(
     operations: &[Operation<Op, Output>],
     onlooker: &mut dyn Onlooker<Op, Output>,
 ) {
-    let starts = operations.iter().map(|it| (it.invoked, it));
-    let ends = operations.iter().filter_map(|it| Some((it.completed?, it)));
+    let starts = operations.iter().map(|op| (op.invoked, op));
+    let ends = operations.iter().filter_map(|op| Some((op.completed?, op)));
     let mut events: Vec<(Moment, &Operation<Op, Output>)> = starts.chain(ends).collect();
     events.sort_by_key(|(at, _)| *at);
     for (at, operation) in events {

@@ -307,8 +307,8 @@ impl<W: Workload, A: Workload> Workload for Extended<W, A> {
     fn check(&self, history: &TypedHistory<Self::Op, Self::Output>) -> Verdict {
         let base = self
             .base
-            .check(&self.history_of(history, |it| part(it, Either::base, Either::base)));
-        let of_added = self.history_of(history, |it| part(it, Either::added, Either::added));
+            .check(&self.history_of(history, |op| part(op, Either::base, Either::base)));
+        let of_added = self.history_of(history, |op| part(op, Either::added, Either::added));
         let mut added = self.added.check(&of_added);
         // A failure needs no such warning, and shrinking removes operations on purpose.
         if base.validity() == Validity::True && of_added.iter().next().is_none() {

@@ -63,6 +63,8 @@ impl AnyWorkload {
 
     /// Returns whether this is a user's workload. Its name may still be one of Maelstrom's.
     pub fn is_own(&self) -> bool {
-        !Workloads::default().iter().any(|it| it.has_type_of(self))
+        !Workloads::default()
+            .iter()
+            .any(|built_in| built_in.has_type_of(self))
     }
 }

@@ -165,13 +165,13 @@ impl Workload for LinKv {
         } = operation;
         let code = error.as_ref().and_then(lacking_data);
         let has_result =
-            operation.output().is_some() || code.is_some_and(|it| Self::examines_error(op, it));
+            operation.output().is_some() || code.is_some_and(|code| Self::examines_error(op, code));
         let access = match op.f {
             Function::Write(_) => Access::Write,
             Function::Cas(..) => Access::Cas,
             _ => Access::Read,
         };
-        if let Some(key) = op.key.as_int().and_then(|it| u64::try_from(it).ok()) {
+        if let Some(key) = op.key.as_int().and_then(|key| u64::try_from(key).ok()) {
             self.probes.note(*process, (key, access), None, has_result);
         }
         let Some(output) = operation.output() else {

@@ -49,7 +49,7 @@ impl<F: Copy + Ord> ProbeKeys<F> {
         has_result: bool,
     ) {
         let thread = (process as usize).checked_rem(self.threads);
-        let node = thread.and_then(|it| it.checked_rem(self.failed.len()));
+        let node = thread.and_then(|thread| thread.checked_rem(self.failed.len()));
         if let Some(node) = node.filter(|_| !self.is_probing) {
             self.new = self.new.max(access.0.wrapping_add(1));
             self.values.note(value);

@@ -64,7 +64,7 @@ impl<W: Workload> Recheck for TypedRecheck<W> {
         let invoked = std::mem::take(&mut self.invoked);
         let unfinished = invoked
             .values()
-            .filter_map(|it| self.read(it, None))
+            .filter_map(|invocation| self.read(invocation, None))
             .collect();
         match self.error {
             Some(error) => Verdict::unknown(error),

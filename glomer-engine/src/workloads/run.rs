@@ -391,7 +391,10 @@ impl<W: Workload> WorkloadRun for TypedRun<W> {
     }
 
     fn read_unseen(&mut self, thread: usize) -> Result<Option<Invocation>, String> {
-        let read = self.readback.as_ref().and_then(|it| it.unseen(thread));
+        let read = self
+            .readback
+            .as_ref()
+            .and_then(|readback| readback.unseen(thread));
         read.map(|(op, _)| self.choose(thread, op, Stage::Final))
             .transpose()
     }

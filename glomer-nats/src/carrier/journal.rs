@@ -26,7 +26,7 @@ pub(crate) fn fitted(message: &RawValue, max_payload: usize) -> Box<RawValue> {
     if line.len() + PAGE > max_payload
         && let Ok(whole) = Envelope::read(line)
     {
-        let kind: Option<String> = whole.kind().map(|it| it.chars().take(TYPE).collect());
+        let kind: Option<String> = whole.kind().map(|kind| kind.chars().take(TYPE).collect());
         let body = json!({"type": kind, "omitted_bytes": whole.body.get().len()});
         let short = json!({"src": whole.src, "dest": whole.dest, "body": body});
         return to_raw_value(&short).expect("values are JSON");

@@ -172,7 +172,7 @@ impl Carrier {
     /// Returns the folder for the next start of the node.
     pub(crate) fn disk(&self) -> Option<&Path> {
         let spare = self.spare_disk.as_ref().map(TempDir::path);
-        spare.or(self.disk.as_ref().map(|it| &*it.folder))
+        spare.or(self.disk.as_ref().map(|disk| &*disk.folder))
     }
 
     pub(crate) fn remarks(&self) -> &SharedRemarks {

@@ -24,7 +24,7 @@ struct Ids {
 
 impl ServiceCalls {
     pub(super) fn sent(&mut self, now: Duration, message: &Envelope<'_>) {
-        if let Some(key) = key(&message.dest, message, |it| it.msg_id)
+        if let Some(key) = key(&message.dest, message, |ids| ids.msg_id)
             && self.0.len() < MAX_CALLS
         {
             self.0.insert(key, now);
@@ -33,7 +33,7 @@ impl ServiceCalls {
 
     /// Notes a message before a fault drops or delays it.
     pub(super) fn arrived(&mut self, message: &Envelope<'_>) {
-        if let Some(key) = key(&message.src, message, |it| it.in_reply_to) {
+        if let Some(key) = key(&message.src, message, |ids| ids.in_reply_to) {
             self.0.remove(&key);
         }
     }
@@ -50,6 +50,6 @@ fn key(
     message: &Envelope<'_>,
     id: fn(Ids) -> Option<u64>,
 ) -> Option<(&'static str, u64)> {
-    let service = SERVICES.into_iter().find(|it| *it == name)?;
+    let service = SERVICES.into_iter().find(|service| *service == name)?;
     Some((service, id(serde_json::from_str(message.body.get()).ok()?)?))
 }

@@ -102,8 +102,8 @@ impl SharedRemarks {
             return;
         };
         let (logged, mut line) = (&mut self.lock().logged, shortened(line));
-        let others = logged.iter().filter(|(it, _)| it.starts_with(mark));
-        if others.clone().count() >= MAX_LINES && others.clone().all(|(it, _)| *it != line) {
+        let others = logged.iter().filter(|(seen, _)| seen.starts_with(mark));
+        if others.clone().count() >= MAX_LINES && others.clone().all(|(seen, _)| *seen != line) {
             line = format!("{mark}further ones, which only the log of the carrier has");
         }
         match logged.iter_mut().find(|(known, _)| *known == line) {
@@ -180,13 +180,13 @@ impl Carrier {
             has_temporary_disk: self.disk.as_ref().is_some_and(|disk| disk.is_temporary),
             restarts: self.metrics.restarts.get(),
             remarks: self.remarks.lock().clone(),
-            mishap: self.run.as_ref().and_then(|it| it.mishap.clone()),
-            was_disconnected: self.run.as_ref().is_some_and(|it| it.was_disconnected),
+            mishap: self.run.as_ref().and_then(|run| run.mishap.clone()),
+            was_disconnected: self.run.as_ref().is_some_and(|run| run.was_disconnected),
             lacks_disk: self.disk.is_none(),
             open_call: self
                 .run
                 .as_ref()
-                .and_then(|it| it.service_calls.oldest(now)),
+                .and_then(|run| run.service_calls.oldest(now)),
         })
     }
 }

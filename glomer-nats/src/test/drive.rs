@@ -113,7 +113,7 @@ impl LiveCluster {
         let streams = services::streams_with_data(&self.nats, &self.cluster).await;
         let streams: Vec<&str> = streams
             .iter()
-            .map(|it| &*it.cached_info().config.name)
+            .map(|stream| &*stream.cached_info().config.name)
             .collect();
         leftovers::check(names, &records, &streams, self.may_delete)
     }
@@ -174,7 +174,7 @@ impl LiveCluster {
             reports,
             has_lost_messages: false,
         };
-        if kills && let Some(node) = before.iter().position(|it| it.lacks_disk) {
+        if kills && let Some(node) = before.iter().position(|record| record.lacks_disk) {
             driver.engine.warn(format!(
                 "{} has no disk, unlike under `glomer test`, so a kill loses all its data; \
                  set GLOMER_DISK for each carrier",
@@ -492,7 +492,7 @@ impl LiveDriver {
             && answer
                 .headers
                 .as_ref()
-                .is_none_or(|it| it.get(BY_CARRIER).is_none());
+                .is_none_or(|headers| headers.get(BY_CARRIER).is_none());
         if let (Some(client), Some(node), true) = (client, node, is_answer) {
             if client != CARRIER {
                 self.line(node, client, &String::from_utf8_lossy(&answer.payload));

@@ -12,11 +12,12 @@ pub(super) fn check(
 ) -> Result<()> {
     // Until a node has a client or starts with old data, all data comes from the start of the nodes, and is harmless.
     // After that, the data of every node counts, because nodes pass values on to each other.
-    let is_used = records.iter().any(|it| !it.is_new);
+    let is_used = records.iter().any(|record| !record.is_new);
     let with_data = |is_temporary: bool| -> Vec<String> {
         let nodes = names.iter().zip(records);
-        let nodes =
-            nodes.filter(|(_, it)| is_used && it.has_data && it.has_temporary_disk == is_temporary);
+        let nodes = nodes.filter(|(_, record)| {
+            is_used && record.has_data && record.has_temporary_disk == is_temporary
+        });
         nodes
             .map(|(name, _)| format!("the disk of {name}"))
             .collect()
@@ -27,7 +28,7 @@ pub(super) fn check(
     );
     if places.is_empty() && !may_delete {
         places = with_data(true);
-        if is_used || !records.iter().all(|it| it.services_are_new) {
+        if is_used || !records.iter().all(|record| record.services_are_new) {
             places.extend(streams.iter().map(|name| format!("the stream {name}")));
         }
         advice = "Add --fresh to delete the data";

@@ -164,7 +164,7 @@ async fn tested(args: Args, workloads: Workloads) -> Result<ExitCode> {
     }
     if let Some(file) = &options.given.case.schedule {
         let recorded: Vec<String> = StoredSchedule::open(file)?.schedule.nodes;
-        if recorded.len() != nodes.len() || recorded.iter().any(|it| !nodes.contains(it)) {
+        if recorded.len() != nodes.len() || recorded.iter().any(|node| !nodes.contains(node)) {
             return Err(format!("{} has the nodes {}, but the cluster {} has {}: start a cluster with the nodes of the schedule", file.display(), recorded.join(","), cluster.name(), nodes.join(",")).into());
         }
     }
@@ -172,7 +172,7 @@ async fn tested(args: Args, workloads: Workloads) -> Result<ExitCode> {
         .map_err(|(_, error)| format!("a node of the cluster {}: {error}", cluster.name()))?;
     let names: Vec<Name> = nodes
         .iter()
-        .map(|it| it.parse())
+        .map(|node| node.parse())
         .collect::<Result<_, _>>()?;
     let given = &mut options.given.case;
     (given.node_count, given.nodes_file, given.node) = (None, None, Vec::new());
@@ -205,7 +205,7 @@ async fn tested(args: Args, workloads: Workloads) -> Result<ExitCode> {
         && records
             .iter()
             .flatten()
-            .any(|it| it.has_data && !it.has_temporary_disk)
+            .any(|record| record.has_data && !record.has_temporary_disk)
     {
         eprintln!(
             "Before the next test, end the nodes, and start them with empty folders in GLOMER_DISK."

@@ -37,18 +37,21 @@ impl KnownNames {
         let foreign = journals
             .iter()
             .flatten()
-            .filter(|it| it.event == Event::Received { sent: None });
-        let senders = foreign
-            .filter_map(|it| wire::read(it.message.get().as_bytes(), |it| it.src.into_owned()));
+            .filter(|entry| entry.event == Event::Received { sent: None });
+        let senders = foreign.filter_map(|entry| {
+            wire::read(entry.message.get().as_bytes(), |message| {
+                message.src.into_owned()
+            })
+        });
         KnownNames(names.chain(senders).collect())
     }
 
     /// Returns the problem of a line of a node that breaks the protocol, if the node wrote one.
     pub(super) fn violation(&self, remarks: &Remarks, journal: &[Entry]) -> Option<ProblemKind> {
-        let sent = journal.iter().filter(|it| it.event == Event::Sent);
+        let sent = journal.iter().filter(|entry| entry.event == Event::Sent);
         let dropped = remarks.dropped.iter().map(String::as_str);
         let mut lines = dropped
-            .chain(sent.map(|it| it.message.get()))
+            .chain(sent.map(|entry| entry.message.get()))
             .map(str::as_bytes);
         lines.find_map(|line| {
             wire::read(line, |message| self.stranger(line, &message)).unwrap_or_else(|| {

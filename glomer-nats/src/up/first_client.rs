@@ -26,10 +26,10 @@ pub(super) async fn watch(
     let is_new = Arc::new(AtomicBool::new(is_empty));
     let shared = is_new.clone();
     tokio::spawn(async move {
-        let is_node = |name: &str| nodes.iter().any(|it| it.as_str() == name);
+        let is_node = |name: &str| nodes.iter().any(|node| node.as_str() == name);
         while is_empty && let Some(message) = messages.next().await {
             if message.reply.is_some()
-                || !Envelope::read(&message.payload).is_ok_and(|it| is_node(&it.src))
+                || !Envelope::read(&message.payload).is_ok_and(|envelope| is_node(&envelope.src))
             {
                 break;
             }

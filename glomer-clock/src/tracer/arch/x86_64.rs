@@ -57,8 +57,8 @@ impl Registers {
 
     /// Returns the arguments of the current system call, at its start.
     pub(in crate::tracer) fn arguments(&self) -> [u64; 6] {
-        let it = &self.0;
-        [it.rdi, it.rsi, it.rdx, it.r10, it.r8, it.r9]
+        let regs = &self.0;
+        [regs.rdi, regs.rsi, regs.rdx, regs.r10, regs.r8, regs.r9]
     }
 
     /// Returns the result of the current system call, at its end.
@@ -189,10 +189,25 @@ impl Registers {
     /// Returns whether two states of a thread are the same, apart from registers for floating-point
     /// numbers.
     pub(in crate::tracer) fn equals(&self, other: &Registers) -> bool {
-        let words = |it: &user_regs_struct| {
+        let words = |regs: &user_regs_struct| {
             [
-                it.rax, it.rbx, it.rcx, it.rdx, it.rsi, it.rdi, it.rbp, it.rsp, it.r8, it.r9,
-                it.r10, it.r11, it.r12, it.r13, it.r14, it.r15, it.eflags,
+                regs.rax,
+                regs.rbx,
+                regs.rcx,
+                regs.rdx,
+                regs.rsi,
+                regs.rdi,
+                regs.rbp,
+                regs.rsp,
+                regs.r8,
+                regs.r9,
+                regs.r10,
+                regs.r11,
+                regs.r12,
+                regs.r13,
+                regs.r14,
+                regs.r15,
+                regs.eflags,
             ]
         };
         self.0.rip == other.0.rip && words(&self.0) == words(&other.0)

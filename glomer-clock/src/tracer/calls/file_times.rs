@@ -172,7 +172,10 @@ impl Tracer {
     }
 
     fn needs_filter(&mut self, pid: Pid) -> bool {
-        !self.written.0.is_empty() && self.process(pid).is_some_and(|it| !it.stops_at_stat)
+        !self.written.0.is_empty()
+            && self
+                .process(pid)
+                .is_some_and(|process| !process.stops_at_stat)
     }
 
     /// Handles a thread at the end of `open`.

@@ -86,7 +86,8 @@ impl Tracer {
     fn unlock(&mut self, call: &Call, at: u64) -> io::Result<Answer> {
         let waiters = self.tasks.iter().enumerate().filter(|(_, task)| {
             let wait = task.wait().map(|wait| &wait.what);
-            task.process == call.pid && matches!(wait, Some(For::Lock { at: it }) if *it == at)
+            task.process == call.pid
+                && matches!(wait, Some(For::Lock { at: address }) if *address == at)
         });
         let mut waiters = waiters.map(|(index, task)| (index, task.tid));
         let next = waiters.next();

@@ -125,7 +125,7 @@ impl Tracer {
             }))
         };
         let state = match answer {
-            Answer::Call | Answer::CallToExit if restarts.is_some_and(|it| it.slept) => {
+            Answer::Call | Answer::CallToExit if restarts.is_some_and(|restart| restart.slept) => {
                 if let Some(task) = self.task(tid) {
                     task.begun = Some(registers);
                 }

@@ -153,8 +153,8 @@ impl Tracer {
         let task = self.tasks.iter_mut().find(|task| {
             let wait = task.wait().map(|wait| &wait.what);
             task.process == pid
-                && wait.is_some_and(|it| {
-                    !matches!(it, For::Pause | For::Loop { .. } | For::VforkChild(_))
+                && wait.is_some_and(|what| {
+                    !matches!(what, For::Pause | For::Loop { .. } | For::VforkChild(_))
                 })
         });
         let Some(task) = task else {

@@ -109,11 +109,11 @@ impl ScheduleExt for Schedule {
         let choices = other
             .faults
             .iter()
-            .filter(|it| it.meaning() == Meaning::Choice);
+            .filter(|fault| fault.meaning() == Meaning::Choice);
         let faults = self
             .faults
             .iter()
-            .filter(|it| it.meaning() != Meaning::Choice);
+            .filter(|fault| fault.meaning() != Meaning::Choice);
         Schedule {
             faults: choices.chain(faults).cloned().collect(),
             ..self.clone()

@@ -55,7 +55,8 @@ impl Readback<Op, Output> for LogReads {
                 if stage == Stage::Probe {
                     reader.assigned.clear();
                     reader.has_listed = false;
-                    let is_new = |it: &(u64, i64)| reader.probed.is_none_or(|(key, _)| key == it.0);
+                    let is_new =
+                        |sent: &(u64, i64)| reader.probed.is_none_or(|(key, _)| key == sent.0);
                     reader.probed = sent.into_iter().find(is_new).or(reader.probed);
                 }
             }
@@ -72,7 +73,10 @@ impl Readback<Op, Output> for LogReads {
                 }),
             ) => {
                 reader.has_listed = reader.probed.is_some_and(|(key, offset)| {
-                    committed.get(&key.to_string()).and_then(|it| it.as_int()) >= Some(offset)
+                    committed
+                        .get(&key.to_string())
+                        .and_then(|offset| offset.as_int())
+                        >= Some(offset)
                 });
             }
             (_, Outcome::Ok(output)) => {

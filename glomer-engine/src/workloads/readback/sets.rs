@@ -43,7 +43,7 @@ impl<Op: Clone> Readback<Op, Edn> for SetReads<Op> {
             (None, Outcome::Ok(read)) if stage == Stage::Final => {
                 let mut has: Vec<bool> = vec![false; self.elements.len()];
                 let returned = read.as_seq().unwrap_or_default().iter();
-                for place in returned.filter_map(|it| self.places.get(it)) {
+                for place in returned.filter_map(|element| self.places.get(element)) {
                     (has[*place], self.elements[*place].1) = (true, true);
                 }
                 self.reads.insert(thread, has);

@@ -38,14 +38,14 @@ impl<Mop: FromMicroOp> Readback<Txn<Mop>, Txn<Mop>> for TxnReads {
     fn note(&mut self, thread: usize, stage: Stage, operation: &Operation<Txn<Mop>, Txn<Mop>>) {
         match (stage, operation.output()) {
             (Stage::Probe, Some(_)) => {
-                if let Some(key) = operation.op.0.first().and_then(|it| number(it.key())) {
+                if let Some(key) = operation.op.0.first().and_then(|mop| number(mop.key())) {
                     self.written.entry(thread).or_insert(key);
                 }
             }
             (Stage::Final, Some(Txn(mops))) => {
-                let found = mops.iter().filter(|it| it.has_found());
+                let found = mops.iter().filter(|mop| mop.has_found());
                 self.seen
-                    .extend(found.filter_map(|it| Some((thread, number(it.key())?))));
+                    .extend(found.filter_map(|mop| Some((thread, number(mop.key())?))));
             }
             _ => {}
         }
