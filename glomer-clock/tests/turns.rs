@@ -96,9 +96,11 @@ fn signals_interrupt_waits() {
 #[test]
 fn a_program_gets_the_environment_of_its_command() {
     // Shells set some variables themselves.
-    let of_shell = ["PATH", "PWD", "SHLVL", "_"];
+    let shell_variables = ["PATH", "PWD", "SHLVL", "_"];
     let mut inherited = env::vars().map(|(name, _)| name);
-    let inherited = inherited.find(|name| !of_shell.contains(&&**name)).unwrap();
+    let inherited = inherited
+        .find(|name| !shell_variables.contains(&&**name))
+        .unwrap();
     let names = |change: fn(&mut Command) -> &mut Command| -> BTreeSet<String> {
         let mut env = command("/usr/bin/env", &[]);
         env.env("BEFORE", "1");
@@ -106,7 +108,9 @@ fn a_program_gets_the_environment_of_its_command() {
         let text = run(env, 1, 1).text();
         let names = text.lines().filter_map(|line| line.split_once('='));
         let names = names.map(|(name, _)| name.to_owned());
-        names.filter(|name| !of_shell.contains(&&**name)).collect()
+        names
+            .filter(|name| !shell_variables.contains(&&**name))
+            .collect()
     };
     let usual = names(|env| env.env_remove("AFTER"));
     assert!(usual.contains(&inherited) && usual.contains("BEFORE"));

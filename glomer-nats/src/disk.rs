@@ -12,7 +12,7 @@ pub(crate) struct Disk {
 
 impl Disk {
     /// Returns the disk that `GLOMER_DISK` names, if any.
-    pub(crate) fn of_environment() -> Option<Disk> {
+    pub(crate) fn from_env() -> Option<Disk> {
         let folder = PathBuf::from(std::env::var_os("GLOMER_DISK")?);
         Some(Disk {
             folder,

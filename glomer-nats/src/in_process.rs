@@ -80,7 +80,7 @@ fn serve(start: &dyn Fn(u64) -> Result<AnyNode>) -> ExitCode {
     let Arguments { log, node_args } = Arguments::parse();
     cli::block_on(log, async {
         let (connection, mut carrier) = node_args.connect().await?;
-        if let Some(disk) = Disk::of_environment() {
+        if let Some(disk) = Disk::from_env() {
             carrier.set_disk(disk);
         }
         let mut node = InProcessNode {
@@ -249,7 +249,7 @@ impl InProcessNode<'_> {
         };
         for record in node.take_log() {
             self.carrier
-                .remarks()
+                .diagnostics()
                 .add_logged(record.to_string().as_bytes());
             let Record { level, text, .. } = record;
             match level {

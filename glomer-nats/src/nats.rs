@@ -96,7 +96,7 @@ impl Nats {
         let mut refusals = self.refusals();
         tokio::select! {
             result = request => Ok(result),
-            refusal = refusals.of(subject) => Err(refusal),
+            refusal = refusals.wait_for(subject) => Err(refusal),
         }
     }
 
@@ -118,7 +118,7 @@ impl Nats {
                     message.ok_or("the connection to NATS is closed")?;
                     return Ok(());
                 }
-                refusal = refusals.of(&inbox) => {
+                refusal = refusals.wait_for(&inbox) => {
                     return match refusal.kind {
                         // The server has processed everything up to this message.
                         Refused::Publish(_) => Ok(()),
@@ -167,7 +167,7 @@ impl Refusals {
     }
 
     /// Waits for a refusal that affects requests to `subject`.
-    async fn of(&mut self, subject: &str) -> Refusal {
+    async fn wait_for(&mut self, subject: &str) -> Refusal {
         loop {
             let refusal = self.receive().await;
             if refusal.affects(subject) {

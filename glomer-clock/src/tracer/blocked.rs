@@ -31,7 +31,8 @@ impl Tracer {
             Some(Stop::Signal(libc::SIGSTOP)) => return self.block(tid, false),
             // The filter stops a large write again when it restarts.
             Some(Stop::Event(libc::PTRACE_EVENT_SECCOMP))
-                if Registers::of(tid).is_ok_and(|registers| WRITES.contains(&registers.call())) =>
+                if Registers::read(tid)
+                    .is_ok_and(|registers| WRITES.contains(&registers.call())) =>
             {
                 return self.block(tid, true);
             }
@@ -57,7 +58,7 @@ impl Tracer {
             any = true;
             ignore_killed(ptrace::interrupt(tid))?;
             let stop = stops::wait_for(tid)?;
-            let result = Registers::of(tid).map_or(0, |registers| registers.result());
+            let result = Registers::read(tid).map_or(0, |registers| registers.result());
             match (stop, begun) {
                 (Stop::Call, Some(mut begun)) if result < 0 => {
                     begun.answer(-i64::from(error));

@@ -27,7 +27,7 @@ pub(super) struct Borrowed {
 impl Borrowed {
     /// Borrows a thread that has stopped at the end of a system call, or for a signal.
     pub(super) fn new(tid: Pid) -> io::Result<Borrowed> {
-        let registers = Registers::of(tid)?;
+        let registers = Registers::read(tid)?;
         let mut code = vec![0; arch::CALL.len()];
         memory::read(tid, registers.instruction(), &mut code)?;
         memory::force(tid, registers.instruction(), arch::CALL)?;
@@ -46,11 +46,11 @@ impl Borrowed {
         self.registers.calling(number, all).set(self.tid)?;
         self.run_to_call()?;
         // After a signal, the kernel may have prepared the restart of an interrupted call.
-        let mut started = Registers::of(self.tid)?;
+        let mut started = Registers::read(self.tid)?;
         started.replace_call(number, all);
         started.set(self.tid)?;
         self.run_to_call()?;
-        match Registers::of(self.tid)?.result() {
+        match Registers::read(self.tid)?.result() {
             error @ -4095..0 => Err(io::Error::from_raw_os_error(-error as i32)),
             result => Ok(result as u64),
         }

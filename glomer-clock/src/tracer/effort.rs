@@ -41,16 +41,16 @@ impl Tracer {
 fn used(processes: &[Process]) -> Duration {
     let alive = processes.iter().filter(|process| !process.is_dead());
     let used: u64 = alive.map(|process| ticks_of(process.pid.as_raw())).sum();
-    of_this_thread() + TICK * used as u32
+    this_thread_time() + TICK * used as u32
 }
 
-pub(super) fn of_this_thread() -> Duration {
+pub(super) fn this_thread_time() -> Duration {
     let time = clock_gettime(ClockId::ThreadCPUTime);
     Duration::new(time.tv_sec as u64, time.tv_nsec as u32)
 }
 
 /// Returns the processor time that a thread has used.
-pub(super) fn of_thread(tid: Pid) -> Duration {
+pub(super) fn thread_time(tid: Pid) -> Duration {
     let times = fs::read_to_string(format!("/proc/{tid}/schedstat")).unwrap_or_default();
     let nanos = times.split(' ').next().and_then(|nanos| nanos.parse().ok());
     Duration::from_nanos(nanos.unwrap_or(0))

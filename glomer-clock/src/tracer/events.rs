@@ -55,9 +55,9 @@ impl Tracer {
         };
         let is_thread = event == libc::PTRACE_EVENT_CLONE
             && Path::new(&format!("/proc/{process}/task/{tid}")).exists();
-        let mut of = process;
+        let mut owner = process;
         if !is_thread {
-            of = tid;
+            owner = tid;
             let Some(pid) = rustix::process::Pid::from_raw(tid.as_raw()) else {
                 return Ok(());
             };
@@ -82,10 +82,10 @@ impl Tracer {
             }
             None => State::Runs,
         };
-        self.tasks.push(Task::new(tid, of, state));
+        self.tasks.push(Task::new(tid, owner, state));
         let state = if event == libc::PTRACE_EVENT_VFORK {
             State::Waits(Box::new(Wait {
-                registers: Registers::of(parent)?,
+                registers: Registers::read(parent)?,
                 turn: self.began,
                 until: None,
                 what: For::VforkChild(tid),
@@ -148,7 +148,8 @@ impl Tracer {
     /// Handles a thread that is about to end.
     fn handle_exit_event(&mut self, tid: Pid) -> io::Result<()> {
         // `SYS_exit` ends one thread. All other ends concern the whole process.
-        let is_alone = Registers::of(tid).is_ok_and(|registers| registers.call() == libc::SYS_exit);
+        let is_alone =
+            Registers::read(tid).is_ok_and(|registers| registers.call() == libc::SYS_exit);
         let process = self.task(tid).map(|task| task.process);
         let others = self
             .tasks
@@ -208,7 +209,7 @@ impl Tracer {
         let until = task.interrupted.as_ref().and_then(|(_, until)| *until);
         let ran = task.runs();
         task.state = State::Ready(Resume::default());
-        let end = Registers::of(tid).ok();
+        let end = Registers::read(tid).ok();
         // The kernel marks interrupted calls with such results.
         task.ended = end.filter(|end| end.result() <= -512);
         let (Some(end), Some(begun)) = (end, begun) else {
@@ -273,7 +274,7 @@ impl Tracer {
         });
         // After a handler, the kernel does not continue the wait.
         if (task.interrupted.is_some() || task.ended.is_some())
-            && Signals::of(task.process, tid).is_some_and(|signals| signals.catches(signal))
+            && Signals::read(task.process, tid).is_some_and(|signals| signals.catches(signal))
         {
             (task.interrupted, task.ended) = (None, None);
         }
@@ -287,7 +288,7 @@ impl Tracer {
             None => FIRST_PREEMPT_AFTER,
             Some(_) => PREEMPT_AFTER,
         };
-        let Ok(registers) = Registers::of(tid) else {
+        let Ok(registers) = Registers::read(tid) else {
             return Ok(());
         };
         let (slept, others_wait) = (
@@ -311,7 +312,7 @@ impl Tracer {
             }
         }
         // Count processor time, because other programs may use the machine too.
-        let computed = effort::of_thread(tid);
+        let computed = effort::thread_time(tid);
         let computed = computed.saturating_sub(*task.computed.get_or_insert(computed));
         // A look is slow, and a thread that takes new memory does not wait.
         let pages = effort::new_pages(tid);
@@ -338,7 +339,7 @@ impl Tracer {
         let Some(process) = self.task(tid).map(|task| task.process) else {
             return Ok(false);
         };
-        let registers = Registers::of(tid)?;
+        let registers = Registers::read(tid)?;
         let counter = vdso::clock_value(1, self.now) as u64;
         if registers.read_counter(tid, counter).is_none() {
             return Ok(false);

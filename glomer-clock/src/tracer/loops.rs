@@ -103,16 +103,17 @@ impl Tracer {
 
 /// Runs some instructions of a thread, one at a time.
 fn activity(tid: Pid, steps: usize, beat: &Heartbeat) -> io::Result<Activity> {
-    let Ok(begin) = Registers::of(tid) else {
+    let Ok(begin) = Registers::read(tid) else {
         // The thread was killed.
         return Ok(Activity::Computes);
     };
     let mut seen = vec![begin];
     // The indices in `seen` for each instruction.
-    let mut places: BTreeMap<u64, Vec<usize>> = BTreeMap::from([(begin.instruction(), vec![0])]);
+    let mut visits_by_address: BTreeMap<u64, Vec<usize>> =
+        BTreeMap::from([(begin.instruction(), vec![0])]);
     // The number of instructions in the loop, if the thread was in the same state before.
     let mut length = None;
-    let worked = || effort::of_this_thread() + effort::of_thread(tid);
+    let worked = || effort::this_thread_time() + effort::thread_time(tid);
     let began = worked();
     while seen.len() < steps {
         if seen.len() % STEPS_PER_TIME_CHECK == 0 && worked() - began > LIMIT {
@@ -123,14 +124,14 @@ fn activity(tid: Pid, steps: usize, beat: &Heartbeat) -> io::Result<Activity> {
         let Stop::Signal(signal) = stop else {
             return Ok(Activity::Stopped(stop));
         };
-        let mut now = Registers::of(tid)?;
+        let mut now = Registers::read(tid)?;
         now.hide_step(&seen[seen.len() - 1], tid)?;
         // The watch may also stop the thread. That matters only if the instruction was a call that blocks.
         let is_step = signal == libc::SIGTRAP || signal == libc::SIGSTOP && !beat.has_slept();
         if !is_step {
             return Ok(Activity::Stopped(stop));
         }
-        let visits = places.entry(now.instruction()).or_default();
+        let visits = visits_by_address.entry(now.instruction()).or_default();
         let is_same = |length: &usize| seen[seen.len() - length].equals(&now);
         length = length.filter(is_same).or_else(|| {
             let mut before = visits.iter().rev().map(|index| seen.len() - index);

@@ -235,7 +235,7 @@ impl Tracer {
         self.beat.begin_wait(tid);
         // All threads that can run now are in one process, or end anyway.
         let stop = match self.group(process) {
-            Some(group) => stops::of_group(group),
+            Some(group) => stops::wait_in_group(group),
             None => Ok(None),
         };
         self.beat.clear_wait();

@@ -76,7 +76,7 @@ impl Tracer {
         };
         task.state = State::Ready(Resume::default());
         let pid = task.process;
-        match Signals::of(pid, tid) {
+        match Signals::read(pid, tid) {
             Some(signals) if signals.catches(signal) => {
                 self.call_handler(pid, tid, signals.blocked())
             }
@@ -116,7 +116,7 @@ impl Tracer {
             blocked: u64::MAX,
             ..action
         };
-        let own = Action::swap(&mut thread, stand_in, Some(lent), free)?;
+        let original = Action::swap(&mut thread, stand_in, Some(lent), free)?;
         thread.raise(stand_in)?;
         thread.block(!bit(stand_in), free)?;
         let mut registers = thread.registers;
@@ -145,7 +145,7 @@ impl Tracer {
         if memory::read_u32(tid, info_at + SENDER)? == self.root.as_raw() as u32 {
             memory::write(tid, info_at + SENDER, &(self.number as u32).to_ne_bytes())?;
         }
-        Action::swap(&mut thread, stand_in, Some(own), free)?;
+        Action::swap(&mut thread, stand_in, Some(original), free)?;
         if action.has(libc::SA_RESETHAND) {
             Action::swap(&mut thread, signal, Some(Action::default()), free)?;
         }

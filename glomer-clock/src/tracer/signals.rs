@@ -42,8 +42,8 @@ impl Tracer {
                 continue;
             };
             let tid = task.tid;
-            let effect =
-                Signals::of(task.process, tid).map_or(Effect::None, |signals| signals.effect(wait));
+            let effect = Signals::read(task.process, tid)
+                .map_or(Effect::None, |signals| signals.effect(wait));
             match effect {
                 // A thread that was killed stops once more before it ends.
                 Effect::None => match stops::now(tid) {
@@ -86,7 +86,7 @@ pub(super) struct Signals {
 }
 
 impl Signals {
-    pub(super) fn of(pid: Pid, tid: Pid) -> Option<Signals> {
+    pub(super) fn read(pid: Pid, tid: Pid) -> Option<Signals> {
         let status = fs::read_to_string(format!("/proc/{pid}/task/{tid}/status")).ok()?;
         let text = |name| status.lines().find_map(|line| line.strip_prefix(name));
         let bits = |name| u64::from_str_radix(text(name)?.trim(), 16).ok();

@@ -33,7 +33,7 @@ impl Stop {
         io::Error::other(format!("unexpected state: {self:?}"))
     }
 
-    fn of(status: WaitStatus) -> Stop {
+    fn from_status(status: WaitStatus) -> Stop {
         let Some(signal) = status.stopping_signal() else {
             return Stop::Ended(ExitStatus::from_raw(status.as_raw()));
         };
@@ -49,7 +49,7 @@ impl Stop {
 const OURS: WaitOptions = WaitOptions::from_bits_retain((libc::__WALL | libc::__WNOTHREAD) as u32);
 
 /// Waits for a stop in a process group. Returns `None` if all of it has ended.
-pub(super) fn of_group(group: Pid) -> io::Result<Option<(Pid, Stop)>> {
+pub(super) fn wait_in_group(group: Pid) -> io::Result<Option<(Pid, Stop)>> {
     let Some(group) = rustix::process::Pid::from_raw(group.as_raw()) else {
         return Ok(None);
     };
@@ -57,7 +57,7 @@ pub(super) fn of_group(group: Pid) -> io::Result<Option<(Pid, Stop)>> {
         match waitpgid(group, OURS) {
             Ok(Some((pid, status))) => {
                 let pid = Pid::from_raw(pid.as_raw_pid());
-                return Ok(Some((pid, Stop::of(status))));
+                return Ok(Some((pid, Stop::from_status(status))));
             }
             Ok(None) | Err(Errno::INTR) => {}
             Err(Errno::CHILD) => return Ok(None),
@@ -72,7 +72,7 @@ pub(super) fn wait_for(tid: Pid) -> io::Result<Stop> {
     beat.begin_brief_wait(tid);
     let stop = loop {
         match waitpid(rustix::process::Pid::from_raw(tid.as_raw()), OURS) {
-            Ok(Some((_, status))) => break Ok(Stop::of(status)),
+            Ok(Some((_, status))) => break Ok(Stop::from_status(status)),
             Ok(None) | Err(Errno::INTR) => {}
             Err(error) => break Err(error.into()),
         }
@@ -85,7 +85,7 @@ pub(super) fn wait_for(tid: Pid) -> io::Result<Stop> {
 pub(super) fn now(tid: Pid) -> Option<Stop> {
     let tid = rustix::process::Pid::from_raw(tid.as_raw());
     let stopped = waitpid(tid, OURS | WaitOptions::NOHANG);
-    stopped.ok()?.map(|(_, status)| Stop::of(status))
+    stopped.ok()?.map(|(_, status)| Stop::from_status(status))
 }
 
 /// Returns whether a thread in the kernel sleeps there.

@@ -44,8 +44,8 @@ pub(super) fn page(now: i64) -> [u8; 192] {
     let mut page = [0; 192];
     // The code that reads the page does not carry nanoseconds over to the seconds.
     let nanos = now.rem_euclid(1_000_000_000) as u64;
-    let most = READS.min((999_999_999 - nanos) / READ);
-    page[8..16].copy_from_slice(&most.to_ne_bytes());
+    let max_reads = READS.min((999_999_999 - nanos) / READ);
+    page[8..16].copy_from_slice(&max_reads.to_ne_bytes());
     for clock in 0..8 {
         let at = 64 + 16 * clock as usize;
         page[at..at + 16].copy_from_slice(&memory::time(clock_value(clock, now), 1));
@@ -60,7 +60,7 @@ pub(super) fn advanced(pid: Pid, page: u64) -> i64 {
 }
 
 /// The placeholder for the address of the clock page in the code of [`FUNCTIONS`].
-const PLACE: [u8; 8] = [0x88, 0x77, 0x66, 0x55, 0x44, 0x33, 0x22, 0x11];
+const PLACEHOLDER: [u8; 8] = [0x88, 0x77, 0x66, 0x55, 0x44, 0x33, 0x22, 0x11];
 
 /// Replaces the functions in the vDSO of a process. Returns `false` if that is not possible. Then
 /// the process must not find the vDSO.
@@ -78,8 +78,8 @@ pub(super) fn replace(pid: Pid, vdso: u64, page: u64) -> io::Result<bool> {
             return Ok(false);
         }
         let mut code = code.to_vec();
-        if let Some(place) = code.windows(8).position(|bytes| bytes == PLACE) {
-            code[place..place + 8].copy_from_slice(&page.to_ne_bytes());
+        if let Some(index) = code.windows(8).position(|bytes| bytes == PLACEHOLDER) {
+            code[index..index + 8].copy_from_slice(&page.to_ne_bytes());
         }
         patches.push((symbol.value, code));
     }

@@ -67,7 +67,7 @@ impl Tracer {
     /// Ends the waits for files that are ready. Returns whether there were any.
     pub(super) fn wake_readers(&mut self) -> io::Result<bool> {
         let mut files = Vec::new();
-        let mut of = Vec::new();
+        let mut waiters = Vec::new();
         let pauses = self
             .tasks
             .iter()
@@ -82,14 +82,14 @@ impl Tracer {
             {
                 for waited in &waited.files {
                     files.push(PollFd::new(&waited.file, waited.events));
-                    of.push((index, waited.ends));
+                    waiters.push((index, waited.ends));
                 }
             }
         }
         if files.is_empty() || poll_now(&mut files)? == 0 {
             return Ok(false);
         }
-        let mut ready: Vec<usize> = of
+        let mut ready: Vec<usize> = waiters
             .into_iter()
             .zip(&files)
             .filter(|((_, ends), file)| file.revents().intersects(*ends))

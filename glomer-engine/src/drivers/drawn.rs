@@ -71,7 +71,7 @@ impl SearchSettings {
         let rng = |name: &str| Rng::named(seed, &["search", name]);
         let few = rng("few").chance(0.25);
         let rate = between(&rng("rate"), RATE);
-        let least = FEW / time_limit.as_secs_f64().max(1.0);
+        let min = FEW / time_limit.as_secs_f64().max(1.0);
         let clients = [1, 2, 4, 4];
         let latency = rng("latency");
         SearchSettings {
@@ -83,7 +83,7 @@ impl SearchSettings {
             },
             nemesis_interval: between(&rng("interval"), NEMESIS_INTERVAL),
             rate: if few {
-                rounded((rate / 10.0).max(least)).min(rate)
+                rounded((rate / 10.0).max(min)).min(rate)
             } else {
                 rate
             },
@@ -112,15 +112,15 @@ impl SearchSettings {
     /// operation would succeed, and one fault would undo the work of another (Groce et al., Swarm
     /// Testing, 2012).
     pub fn faults(&self, faults: &Faults) -> Faults {
-        let mut places: Vec<usize> = (0..faults.iter().count()).collect();
-        if let Some(first) = self.seed.checked_rem(places.len() as u64) {
+        let mut indices: Vec<usize> = (0..faults.iter().count()).collect();
+        if let Some(first) = self.seed.checked_rem(indices.len() as u64) {
             // The first fault goes round, so that `n` seeds in a row cover `n` faults.
-            places.swap(0, first as usize);
-            Rng::named(self.seed, &["search", "faults"]).shuffle(&mut places[1..]);
+            indices.swap(0, first as usize);
+            Rng::named(self.seed, &["search", "faults"]).shuffle(&mut indices[1..]);
         }
-        places.truncate(self.kinds);
+        indices.truncate(self.kinds);
         let all = faults.iter().enumerate();
-        all.filter(|(place, _)| places.contains(place))
+        all.filter(|(index, _)| indices.contains(index))
             .map(|(_, fault)| fault.clone())
             .collect()
     }
@@ -132,8 +132,8 @@ pub fn up_to(rng: &Rng, limit: f64) -> f64 {
 }
 
 /// Draws a number with two digits, evenly on a logarithmic scale.
-fn between(rng: &Rng, (least, most): (f64, f64)) -> f64 {
-    rounded((least.ln() + (most / least).ln() * rng.unit()).exp())
+fn between(rng: &Rng, (min, max): (f64, f64)) -> f64 {
+    rounded((min.ln() + (max / min).ln() * rng.unit()).exp())
 }
 
 /// Rounds a number to two digits, so that people can copy it.

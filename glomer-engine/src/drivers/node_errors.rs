@@ -70,7 +70,7 @@ impl Cause {
     /// Returns the handler and its location, if the errors name a source location.
     pub fn place(&self) -> Option<&str> {
         let last = self.cause.rsplit(' ').next()?;
-        is_place(last).then_some(&self.cause)
+        is_location(last).then_some(&self.cause)
     }
 }
 
@@ -148,7 +148,7 @@ impl NodeErrors {
             self.unused_functions.push(warning.to_owned());
         }
         let known = self.others.iter().position(|lines| lines.node == node);
-        let place = known.unwrap_or_else(|| {
+        let index = known.unwrap_or_else(|| {
             self.others.push(OtherLines {
                 node: node.to_owned(),
                 count: 0,
@@ -156,7 +156,7 @@ impl NodeErrors {
             });
             self.others.len() - 1
         });
-        let lines = &mut self.others[place];
+        let lines = &mut self.others[index];
         lines.count += 1;
         if lines.tail.len() == TAIL_LINES {
             lines.tail.remove(0);
@@ -258,11 +258,11 @@ impl fmt::Display for NodeErrors {
 /// Returns the common part of an error and others of its kind.
 fn cause(error: &str) -> String {
     let ends = error.match_indices(": ").map(|(end, _)| end);
-    let places = ends.filter(|end| {
+    let location_ends = ends.filter(|end| {
         let word = error[..*end].rsplit(' ').next().unwrap_or_default();
-        is_place(word)
+        is_location(word)
     });
-    match places.min() {
+    match location_ends.min() {
         Some(end) => error[..end].to_owned(),
         None => {
             let mut text = String::new();
@@ -278,7 +278,7 @@ fn cause(error: &str) -> String {
 }
 
 /// Returns whether a word is `file:line` or `file:line:column`.
-fn is_place(word: &str) -> bool {
+fn is_location(word: &str) -> bool {
     let is_number = |text: &str| !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit());
     let Some((file, number)) = word.rsplit_once(':').filter(|(_, line)| is_number(line)) else {
         return false;
@@ -345,7 +345,7 @@ mod tests {
     }
 
     #[test]
-    fn errors_of_one_place_are_one_cause() {
+    fn errors_at_one_location_are_one_cause() {
         let panics: String = (0..150)
             .map(|n| {
                 format!(
@@ -371,7 +371,7 @@ mod tests {
     }
 
     #[test]
-    fn without_a_place_numbers_make_no_difference() {
+    fn without_a_location_numbers_make_no_difference() {
         let lines = "glomer error: line 17 refused\nglomer error: line 9 refused\nglomer error: at 12:30: no\n";
         let expected = [
             ("line # refused".to_owned(), 2),

@@ -16,7 +16,7 @@ const VERSION: u32 = 1;
 
 /// Maximum size of the states of all nodes together in bytes, and minimum for one node.
 const MAX_BYTES: usize = 32 << 20;
-const LEAST_BYTES: usize = 64 << 10;
+const MIN_BYTES: usize = 64 << 10;
 /// Approximate size of a change in bytes, without its text.
 const OVERHEAD: usize = 32;
 
@@ -27,7 +27,7 @@ pub struct StateRecorder {
     pub names: Vec<NodeName>,
     nodes: Vec<NodeStates>,
     /// Maximum size of the states of each node.
-    most: usize,
+    max_bytes: usize,
 }
 
 #[derive(Debug, Default)]
@@ -54,7 +54,7 @@ impl StateRecorder {
     pub fn new(names: Vec<NodeName>) -> StateRecorder {
         StateRecorder {
             nodes: names.iter().map(|_| NodeStates::default()).collect(),
-            most: (MAX_BYTES / names.len().max(1)).max(LEAST_BYTES),
+            max_bytes: (MAX_BYTES / names.len().max(1)).max(MIN_BYTES),
             names,
         }
     }
@@ -68,7 +68,7 @@ impl StateRecorder {
         let (from, to) = difference(&states.last, &text);
         let end = text.len() - (states.last.len() - to);
         let bytes = states.bytes + json_length(&text[from..end]) + OVERHEAD;
-        if bytes > self.most {
+        if bytes > self.max_bytes {
             states.left_out = Some(now);
             return;
         }
@@ -179,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn places_are_those_of_javascript() {
+    fn indices_are_those_of_javascript() {
         // The first two letters end in the same byte, and the last two start with the same one.
         assert_eq!(
             kept(&["😀ä", "😀Ť", "😀Ŧ!"]),

@@ -84,7 +84,7 @@ pub struct Clients {
     deadlines: BTreeSet<(Duration, Address, u64)>,
     /// The requests that timed out before the epilogue. A node may still work on them.
     backlog: FxHashSet<(Address, u64)>,
-    pub(super) is_after_cut: bool,
+    pub(super) is_in_epilogue: bool,
 }
 
 impl fmt::Debug for Clients {
@@ -121,7 +121,7 @@ impl Clients {
 
     /// Closes the clients that start or set up a node.
     pub fn close_starting<T>(&mut self, network: &mut Network<T>, node: usize) {
-        let starts = |client: &OpenClient| matches!(client.owner, Owner::Init(of) | Owner::Setup(of) if of == node);
+        let starts = |client: &OpenClient| matches!(client.owner, Owner::Init(target) | Owner::Setup(target) if target == node);
         let open = self.open.iter().filter(|(_, client)| starts(client));
         let addresses: Vec<Address> = open.map(|(address, _)| *address).collect();
         for address in addresses {
@@ -248,7 +248,7 @@ impl Clients {
         self.deadlines.pop_first();
         let client = self.open.get_mut(&address)?;
         client.given_up.insert(id);
-        if !self.is_after_cut {
+        if !self.is_in_epilogue {
             self.backlog.insert((address, id));
         }
         client.mismatch = client.waiting.remove(&id).and_then(|request| {

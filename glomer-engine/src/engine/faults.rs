@@ -63,7 +63,7 @@ impl Engine {
     }
 
     /// Performs an operation of the nemesis.
-    pub(super) fn strike(&mut self, now: Duration, operation: NemesisOp) {
+    pub(super) fn perform_nemesis_op(&mut self, now: Duration, operation: NemesisOp) {
         let name = operation.fault.name().to_owned();
         let (f, begins, strike) = (operation.f(), operation.begins, operation.strike);
         let fault = self.impact.note(&*operation.fault, begins, &strike.effects);
@@ -94,7 +94,7 @@ impl Engine {
                     conditions.retain(|(other, _)| *other != node);
                     conditions.push((node, condition));
                 }
-                None => changes.extend(Change::of(&effect, &self.plan.setting.nodes)),
+                None => changes.extend(Change::from_effect(&effect, &self.plan.setting.nodes)),
             }
             self.count_effect(now, fault, effect, before);
         }
@@ -113,8 +113,8 @@ impl Engine {
         let periods = self.journal.faults_mut();
         // A second beginning replaces the active period.
         let ended = stop_active(periods, &name, time).filter(|_| !begins);
-        if let Some(place) = ended {
-            periods[place].repair = Some((time, changes));
+        if let Some(index) = ended {
+            periods[index].repair = Some((time, changes));
         } else if begins {
             periods.push(FaultPeriod {
                 kind: name,
@@ -125,17 +125,17 @@ impl Engine {
             });
         }
         self.nemesis_completion = Some((Op { value, ..op }, ended));
-        self.complete_strike(now);
+        self.complete_nemesis_op(now);
     }
 
     /// Completes the operation of the nemesis, unless nodes still start. Returns whether it did.
-    pub(super) fn complete_strike(&mut self, now: Duration) -> bool {
+    pub(super) fn complete_nemesis_op(&mut self, now: Duration) -> bool {
         let Some((op, ended)) = self.nemesis_completion.take_if(|_| self.unready.is_empty()) else {
             return false;
         };
-        if let Some(place) = ended {
+        if let Some(index) = ended {
             let time = nanos(now.saturating_sub(self.origin.unwrap_or_default()));
-            self.journal.faults_mut()[place].stop = Some(time);
+            self.journal.faults_mut()[index].stop = Some(time);
         }
         self.push(now, op);
         true

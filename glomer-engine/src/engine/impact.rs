@@ -151,7 +151,7 @@ struct Trap {
 
 #[derive(Clone, Debug, PartialEq)]
 enum TrapKind {
-    Cut(Grudge),
+    Partition(Grudge),
     Hold(Grudge),
     Loss,
     Duplicate,
@@ -167,7 +167,7 @@ enum TrapKind {
 impl TrapKind {
     fn awaits(&self) -> Awaited {
         match self {
-            TrapKind::Cut(_) | TrapKind::Loss => Awaited::Drop,
+            TrapKind::Partition(_) | TrapKind::Loss => Awaited::Drop,
             TrapKind::Duplicate | TrapKind::LateCopy => Awaited::Copy,
             TrapKind::Hold(_) | TrapKind::Latency | TrapKind::Slow => Awaited::Delay,
             TrapKind::One(..) => Awaited::OneMessage,
@@ -184,7 +184,7 @@ fn has_link(links: &Grudge, src: usize, dest: usize) -> bool {
 
 impl Impact {
     /// Returns the impact at the start of a run.
-    pub(super) fn of(plan: &Plan) -> Impact {
+    pub(super) fn new(plan: &Plan) -> Impact {
         let faults = plan.faults.iter();
         let faults = faults.map(|fault| FaultUse::new(fault.name(), Some(0), fault.is_aimed()));
         let mut impact = Impact {
@@ -214,16 +214,16 @@ impl Impact {
             .faults
             .iter()
             .position(|used| used.name == fault.name());
-        let place = known.unwrap_or_else(|| {
+        let index = known.unwrap_or_else(|| {
             let used = FaultUse::new(fault.name(), Some(0), fault.is_aimed());
             self.faults.push(used);
             self.faults.len() - 1
         });
         let lacks_target = fault.is_aimed() && effects.is_empty();
-        if let Some(began) = &mut self.faults[place].began {
+        if let Some(began) = &mut self.faults[index].began {
             *began += u64::from(begins && !lacks_target);
         }
-        place
+        index
     }
 
     fn set(&mut self, fault: usize, kind: TrapKind, since: i64) {
@@ -242,26 +242,26 @@ impl Impact {
     }
 
     /// Credits the faults of the active traps that match. Returns whether there are any.
-    fn credit(&mut self, strikes: impl Fn(&TrapKind) -> bool) -> bool {
-        let mut has_struck = false;
-        for trap in self.set.iter().filter(|trap| strikes(&trap.kind)) {
-            (self.faults[trap.fault].struck, has_struck) = (true, true);
+    fn credit(&mut self, is_hit: impl Fn(&TrapKind) -> bool) -> bool {
+        let mut is_credited = false;
+        for trap in self.set.iter().filter(|trap| is_hit(&trap.kind)) {
+            (self.faults[trap.fault].struck, is_credited) = (true, true);
         }
-        has_struck
+        is_credited
     }
 
     /// Like [`credit`](Self::credit), but includes the traps that have ended.
-    fn credit_later(&mut self, strikes: impl Fn(&Trap) -> bool) -> bool {
-        let mut has_struck = false;
+    fn credit_later(&mut self, is_hit: impl Fn(&Trap) -> bool) -> bool {
+        let mut is_credited = false;
         for trap in self
             .past
             .iter()
             .chain(&self.set)
-            .filter(|trap| strikes(trap))
+            .filter(|trap| is_hit(trap))
         {
-            (self.faults[trap.fault].struck, has_struck) = (true, true);
+            (self.faults[trap.fault].struck, is_credited) = (true, true);
         }
-        has_struck
+        is_credited
     }
 
     /// Credits the faults of disks, after the run. `usual` is the mean latency of a disk without a fault.
@@ -316,11 +316,12 @@ impl Engine {
                 let is_harmful = !links.is_empty();
                 replace(TrapKind::Hold(links), is_harmful)
             }
-            Effect::Partition(links) => Some(TrapKind::Cut(links)),
+            Effect::Partition(links) => Some(TrapKind::Partition(links)),
             Effect::Heal => {
-                let is_own =
-                    |trap: &Trap| trap.fault == fault && matches!(trap.kind, TrapKind::Cut(_));
-                return impact.end(time, is_own);
+                let is_healed = |trap: &Trap| {
+                    trap.fault == fault && matches!(trap.kind, TrapKind::Partition(_))
+                };
+                return impact.end(time, is_healed);
             }
             Effect::DropNext(..) => last.map(|held| TrapKind::One(held, false)),
             Effect::DelayNext(..) | Effect::HoldNext(..) => {
@@ -332,7 +333,7 @@ impl Engine {
             Effect::DiskHealth(node, health) => {
                 impact.end(
                     time,
-                    |trap| matches!(trap.kind, TrapKind::Disk(of, _) if of == node),
+                    |trap| matches!(trap.kind, TrapKind::Disk(target, _) if target == node),
                 );
                 (health != Health::Well).then_some(TrapKind::Disk(node, health))
             }
@@ -387,7 +388,7 @@ impl Engine {
                 hits.dropped += 1;
                 if why == Dropped::Partition {
                     impact.credit(
-                        |trap| matches!(trap, TrapKind::Cut(cut) if has_link(cut, src, dest)),
+                        |trap| matches!(trap, TrapKind::Partition(partition) if has_link(partition, src, dest)),
                     );
                 }
             }
@@ -406,23 +407,23 @@ impl Run {
             let link = node(&event.src).zip(node(&event.dest));
             self.impact.nodes_talked |= link.is_some_and(|(src, dest)| src != dest);
             let is_copy = event.kind == EventKind::Recv && !arrived.insert(event.id);
-            let has_struck = self.impact.credit_later(|trap| {
+            let is_credited = self.impact.credit_later(|trap| {
                 // A message that the network loses or copies may be due after the fault.
                 let (has_begun, lasts) = (trap.since <= event.time, event.time <= trap.until);
-                let is_struck = match (&trap.kind, event.kind) {
-                    (TrapKind::Cut(cut), EventKind::Drop(Dropped::Partition)) => {
-                        lasts && link.is_some_and(|(src, dest)| has_link(cut, src, dest))
+                let is_affected = match (&trap.kind, event.kind) {
+                    (TrapKind::Partition(partition), EventKind::Drop(Dropped::Partition)) => {
+                        lasts && link.is_some_and(|(src, dest)| has_link(partition, src, dest))
                     }
                     (TrapKind::Loss, EventKind::Drop(Dropped::Loss)) => true,
                     (TrapKind::Duplicate, _) => is_copy,
                     (TrapKind::Latency | TrapKind::Slow, EventKind::Send) => lasts,
                     _ => false,
                 };
-                has_begun && is_struck
+                has_begun && is_affected
             });
             match event.kind {
-                EventKind::Send => self.hits.delayed += u64::from(has_struck),
-                EventKind::Recv => self.hits.duplicated += u64::from(has_struck),
+                EventKind::Send => self.hits.delayed += u64::from(is_credited),
+                EventKind::Recv => self.hits.duplicated += u64::from(is_credited),
                 EventKind::Drop(_) => self.hits.dropped += 1,
             }
         }
@@ -439,13 +440,13 @@ mod tests {
     use crate::workloads::Echo;
 
     #[test]
-    fn messages_of_another_network_count_for_the_fault_that_struck_them() {
+    fn messages_of_another_network_count_for_the_fault_that_affected_them() {
         let mut plan = Plan::new(Echo, 2);
         plan.faults = (Partition, Slow, Duplicate).into();
         let mut run = Run::recorded(History::default(), Journal::default());
-        (run.impact, run.schedule.nodes) = (Impact::of(&plan), plan.setting.nodes);
+        (run.impact, run.schedule.nodes) = (Impact::new(&plan), plan.setting.nodes);
         run.impact
-            .set(0, TrapKind::Cut([(1, [0].into())].into()), 10);
+            .set(0, TrapKind::Partition([(1, [0].into())].into()), 10);
         run.impact.set(1, TrapKind::Slow, 10);
         run.impact.set(2, TrapKind::Duplicate, 10);
         run.impact.end(20, |_| true);
@@ -462,10 +463,10 @@ mod tests {
             run.count_observed(&vec![event; count]);
             Vec::from_iter(run.impact.faults.iter().map(|fault| fault.struck))
         };
-        let cut = EventKind::Drop(Dropped::Partition);
+        let partition = EventKind::Drop(Dropped::Partition);
         assert_eq!(observe(25, EventKind::Send, 1, 1), [false; 3]);
         assert_eq!(observe(15, EventKind::Recv, 2, 1), [false; 3]);
-        assert_eq!(observe(15, cut, 3, 1), [true, false, false]);
+        assert_eq!(observe(15, partition, 3, 1), [true, false, false]);
         assert_eq!(observe(15, EventKind::Send, 4, 1), [true, true, false]);
         assert_eq!(observe(25, EventKind::Recv, 4, 2), [true; 3]);
         let hits = run.hits;

@@ -47,7 +47,7 @@ struct Inbox {
 /// The random delays. Each link has its own random numbers, so other messages have no influence.
 struct Delay {
     seed: u64,
-    most: Duration,
+    max: Duration,
     links: FxHashMap<(Sender, usize), Link>,
 }
 
@@ -77,9 +77,9 @@ impl Inboxes {
     }
 
     /// Delays each message by up to `most`, and holds the messages for paused nodes.
-    pub(super) fn use_virtual_time(&mut self, seed: u64, most: Duration) {
+    pub(super) fn use_virtual_time(&mut self, seed: u64, max: Duration) {
         let links = FxHashMap::default();
-        self.delay = Some(Delay { seed, most, links });
+        self.delay = Some(Delay { seed, max, links });
     }
 
     /// Holds the messages for a node until it has handled the `init` of this client.
@@ -122,7 +122,7 @@ impl Engine {
             .inboxes
             .delay
             .as_mut()
-            .filter(|delay| !delay.most.is_zero())
+            .filter(|delay| !delay.max.is_zero())
         else {
             return now;
         };
@@ -146,8 +146,8 @@ impl Engine {
                 last: Duration::ZERO,
             }
         });
-        let most = u64::try_from(delay.most.as_nanos()).unwrap_or(u64::MAX - 1);
-        let wait = Duration::from_nanos(link.rng.below(most + 1));
+        let max = u64::try_from(delay.max.as_nanos()).unwrap_or(u64::MAX - 1);
+        let wait = Duration::from_nanos(link.rng.below(max + 1));
         link.last = now.saturating_add(wait).max(link.last);
         link.last
     }

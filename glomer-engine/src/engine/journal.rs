@@ -90,7 +90,7 @@ struct Figures {
 
 impl Figures {
     /// Returns the number that counts an event.
-    fn of(&mut self, kind: EventKind, src: &str, dest: &str) -> &mut u64 {
+    fn counter_mut(&mut self, kind: EventKind, src: &str, dest: &str) -> &mut u64 {
         let counts = if involves_client(src, dest) {
             &mut self.clients
         } else {
@@ -135,7 +135,7 @@ pub struct Journal {
     events: Vec<NetEvent>,
     figures: Figures,
     /// The time after which events do not count for the figures.
-    cut: Option<i64>,
+    epilogue_start: Option<i64>,
     total: u64,
     /// Approximate size of the first events in bytes.
     bytes: usize,
@@ -319,15 +319,15 @@ impl Journal {
 
     /// Returns the index of the invocation whose client sent the message with this number.
     pub fn operation_of(&self, message: u64) -> Option<usize> {
-        let place = self.requests.binary_search_by_key(&message, |(id, _)| *id);
-        Some(self.requests[place.ok()?].1)
+        let index = self.requests.binary_search_by_key(&message, |(id, _)| *id);
+        Some(self.requests[index.ok()?].1)
     }
 
     /// Notes that a message is a request of the invocation with this index.
     #[doc(hidden)]
     pub fn add_request(&mut self, message: u64, operation: usize) {
-        let place = self.requests.partition_point(|(id, _)| *id < message);
-        self.requests.insert(place, (message, operation));
+        let index = self.requests.partition_point(|(id, _)| *id < message);
+        self.requests.insert(index, (message, operation));
     }
 
     /// Returns whether the message with this number was lost because its connection had broken.
@@ -398,10 +398,10 @@ impl Journal {
     pub fn cut_at(&mut self, time: i64) {
         let mut figures = self.figures;
         for event in self.since(time.saturating_add(1)) {
-            let count = figures.of(event.kind, &event.src, &event.dest);
+            let count = figures.counter_mut(event.kind, &event.src, &event.dest);
             *count = count.saturating_sub(1);
         }
-        (self.figures, self.cut) = (figures, Some(time));
+        (self.figures, self.epilogue_start) = (figures, Some(time));
     }
 
     /// Measures the time of all events so far from another start.
@@ -424,8 +424,11 @@ impl Journal {
         body: &Arc<str>,
     ) {
         self.total += 1;
-        if self.cut.is_none_or(|cut| time <= cut) {
-            *self.figures.of(kind, src, dest) += 1;
+        if self
+            .epilogue_start
+            .is_none_or(|epilogue_start| time <= epilogue_start)
+        {
+            *self.figures.counter_mut(kind, src, dest) += 1;
         }
         // Events that wait for the driver may also fill the memory, if it is late.
         self.is_full |= self.bytes + self.waiting_bytes >= Self::BYTES;
@@ -446,7 +449,7 @@ impl Journal {
             dest: dest.clone(),
             body,
         };
-        if self.stores_after.is_some_and(|most| self.bytes >= most) {
+        if self.stores_after.is_some_and(|max| self.bytes >= max) {
             self.waiting_bytes += bytes;
             self.waiting.push(event);
         } else {
@@ -553,9 +556,9 @@ mod tests {
             .iter()
             .partition(|event| event.body.len() > Journal::EXCERPT_BYTES);
         assert!(short_ones.iter().all(|event| event.body == short));
-        let (whole, cut) = long_ones.split_at(4);
+        let (whole, truncated) = long_ones.split_at(4);
         assert!(whole.iter().all(|event| event.body == long));
-        for event in cut {
+        for event in truncated {
             let mark = format!("é… ({} bytes)", Journal::WHOLE_BYTES / 4);
             assert!(event.body.ends_with(&mark), "{}", event.body);
             assert!(event.body.len() < Journal::EXCERPT_BYTES + 32);

@@ -143,7 +143,7 @@ impl Engine {
         let id = if self.single_messages.is_empty() {
             self.network.send(now, src, dest, body.clone())
         } else {
-            let kind = wire::Header::of(&body).kind;
+            let kind = wire::Header::from_body(&body).kind;
             let foreign =
                 foreign_kind(&body).filter(|kind| self.network.is_arranged(src, dest, kind));
             let kind = foreign.as_deref().or(kind.as_deref()).unwrap_or_default();

@@ -4,12 +4,12 @@
 //! output is the actions for the driver, and the time of the next event. Times are measured from
 //! the creation of the engine. The same seed and the same input give the same output.
 
-mod calm;
 pub mod clients;
 mod connections;
 pub mod epilogue;
 mod faults;
 mod foreign;
+mod healing;
 pub mod impact;
 mod inboxes;
 pub mod journal;
@@ -25,12 +25,12 @@ mod storm;
 mod unread;
 pub mod wire;
 
-pub use calm::CALM_LATENCY;
 pub use faults::LinkState;
 #[allow(deprecated, reason = "programs may use the former name")]
 #[doc(hidden)]
 pub use faults::Links;
 pub use foreign::{foreign_kind, readable};
+pub use healing::CALM_LATENCY;
 pub use output::{Action, Hits, Status};
 pub use unread::Warn;
 
@@ -86,7 +86,7 @@ enum Phase {
     /// Threads perform their final operations.
     Final(FinalPhase),
     /// The history and the figures are complete, and the run continues at this time.
-    Cut(Duration),
+    BeforeEpilogue(Duration),
     /// The liveness check: threads find out whether the nodes work on a healed network.
     Probing(Probing),
     /// The run is over.
@@ -189,7 +189,7 @@ pub struct Engine {
     /// of the period that it ends.
     nemesis_completion: Option<(Op, Option<usize>)>,
     /// Time of the nemesis's last operation in the main phase.
-    last_strike: Duration,
+    last_nemesis_op: Duration,
     /// Names of the active faults, in the order in which they began.
     faults: Vec<String>,
     /// Active partitions, with the names of their faults.
@@ -274,7 +274,7 @@ impl Engine {
         let final_rng = seeds.fork();
         let count = plan.setting.nodes.len();
         let concurrency = plan.setting.concurrency;
-        let schedule = Schedule::of_plan(&plan);
+        let schedule = Schedule::from_plan(&plan);
         Engine {
             phase: Phase::Starting,
             origin: None,
@@ -306,7 +306,7 @@ impl Engine {
             waits_after_recovery: false,
             nemesis: Nemesis::new(&plan, nemesis_rng),
             nemesis_completion: None,
-            last_strike: Duration::ZERO,
+            last_nemesis_op: Duration::ZERO,
             faults: Vec::new(),
             grudges: Vec::new(),
             history: History::default(),
@@ -325,7 +325,7 @@ impl Engine {
             single_messages: Vec::new(),
             status: Status::default(),
             hits: Hits::default(),
-            impact: Impact::of(&plan),
+            impact: Impact::new(&plan),
             problem: None,
             lacks_final_phase: false,
             actions: Vec::new(),
@@ -500,7 +500,8 @@ impl Engine {
     pub fn stop(&mut self, mut problem: Problem) {
         if self.problem.is_none() {
             self.add_set_up(&mut problem);
-            self.lacks_final_phase = self.workload.has_final_phase() && !self.has_ended(&problem);
+            self.lacks_final_phase =
+                self.workload.has_final_phase() && !self.check_final_phase_ended(&problem);
             self.problem = Some(problem);
             self.phase = Phase::Over;
         }
@@ -519,12 +520,12 @@ impl Engine {
     }
 
     /// Returns whether every thread has completed the final phase.
-    fn has_ended(&mut self, problem: &Problem) -> bool {
+    fn check_final_phase_ended(&mut self, problem: &Problem) -> bool {
         let phase = match &self.phase {
             Phase::Final(phase) => phase,
             // A value that the final reads lack may only be late, unless a node ends the run.
             Phase::Probing(probing) if probing.step != Step::Reread => return true,
-            Phase::Cut(_) | Phase::Probing(_) => return problem.node.is_some(),
+            Phase::BeforeEpilogue(_) | Phase::Probing(_) => return problem.node.is_some(),
             _ => return self.is_over(),
         };
         let last = self.history.0.last().map_or(0, |op| op.time);
@@ -636,10 +637,10 @@ impl Engine {
                     }
                 };
                 let op = op.map(|at| origin + at);
-                let strike = self.next_strike().map(|at| origin + at);
-                [Some(end), op, strike].into_iter().flatten().min()
+                let nemesis_op = self.next_nemesis_op().map(|at| origin + at);
+                [Some(end), op, nemesis_op].into_iter().flatten().min()
             }
-            Phase::Recovering(until) | Phase::Cut(until) => Some(*until),
+            Phase::Recovering(until) | Phase::BeforeEpilogue(until) => Some(*until),
             Phase::Probing(probing) => probing.next_due(),
             Phase::Final(phase) => {
                 let threads = phase.threads.iter().enumerate();
@@ -671,7 +672,7 @@ impl Engine {
             Phase::Probing(probing) if probing.step == Step::Reread => {
                 ("repeating final reads", None)
             }
-            Phase::Cut(_) | Phase::Probing(_) => ("probing", None),
+            Phase::BeforeEpilogue(_) | Phase::Probing(_) => ("probing", None),
             Phase::Over => ("over", None),
         };
         Status {

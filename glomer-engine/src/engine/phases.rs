@@ -13,7 +13,7 @@ use crate::workloads::{FinalContext, Notation};
 impl Engine {
     /// Continues the current phase, or starts the next one. Returns whether anything happened.
     pub(super) fn advance(&mut self, now: Duration) -> bool {
-        if self.complete_strike(now) {
+        if self.complete_nemesis_op(now) {
             return true;
         }
         let next = match &mut self.phase {
@@ -39,29 +39,27 @@ impl Engine {
                 if self.recovers() {
                     Phase::Healing(self.nemesis.heal(&self.plan).into())
                 } else {
-                    self.cut(now)
+                    self.close_history(now)
                 }
             }
-            Phase::Healing(strikes) if self.nemesis_completion.is_none() => {
-                match strikes.pop_front() {
-                    Some(strike) => {
-                        self.strike(now, strike);
-                        return true;
-                    }
-                    None if self.epilogue.cut.is_some() => self.begin_step(now, Step::Reread),
-                    None if self.plan.setting.calms_down => {
-                        Phase::Recovering(self.calm_down(now) + self.plan.recovery_time)
-                    }
-                    None => Phase::Recovering(now + self.plan.recovery_time),
+            Phase::Healing(ops) if self.nemesis_completion.is_none() => match ops.pop_front() {
+                Some(op) => {
+                    self.perform_nemesis_op(now, op);
+                    return true;
                 }
-            }
+                None if self.epilogue.cut.is_some() => self.begin_step(now, Step::Reread),
+                None if self.plan.setting.calms_down => {
+                    Phase::Recovering(self.heal_network(now) + self.plan.recovery_time)
+                }
+                None => Phase::Recovering(now + self.plan.recovery_time),
+            },
             Phase::Recovering(_) if self.waits_after_recovery => return false,
             Phase::Recovering(until) if *until <= now => Phase::Final(FinalPhase {
                 start: now,
                 threads: vec![(0, Some(now)); self.threads.count()],
             }),
             Phase::Final(_) => return self.final_ops(now),
-            Phase::Cut(until) if *until <= now => {
+            Phase::BeforeEpilogue(until) if *until <= now => {
                 if self.recovers() {
                     self.begin_step(now, Step::Reread)
                 } else {
@@ -86,12 +84,12 @@ impl Engine {
         let origin = self.origin?;
         let passed = now - origin;
         let mut progressed = false;
-        while self.next_strike().is_some_and(|due| due <= passed)
+        while self.next_nemesis_op().is_some_and(|due| due <= passed)
             && let Some(at) = self.nemesis.next()
         {
-            let strike = self.nemesis.strike(&self.plan, at);
-            self.last_strike = passed;
-            self.strike(now, strike);
+            let op = self.nemesis.strike(&self.plan, at);
+            self.last_nemesis_op = passed;
+            self.perform_nemesis_op(now, op);
             progressed = true;
         }
         progressed |= self.scheduled_ops(now, passed);
@@ -138,11 +136,11 @@ impl Engine {
     ///
     /// Operations that had to wait for the start of a node get a moment each, because a schedule has
     /// only times to keep their order.
-    pub(super) fn next_strike(&self) -> Option<Duration> {
+    pub(super) fn next_nemesis_op(&self) -> Option<Duration> {
         let at = self.nemesis.next();
         let at = at.filter(|at| self.nemesis_completion.is_none() && *at < self.plan.time_limit)?;
-        if at < self.last_strike {
-            Some(self.last_strike + Duration::from_nanos(1))
+        if at < self.last_nemesis_op {
+            Some(self.last_nemesis_op + Duration::from_nanos(1))
         } else {
             Some(at)
         }
@@ -216,7 +214,7 @@ impl Engine {
             && phase.threads.iter().all(|(_, next)| next.is_none())
             && self.threads.all_free()
         {
-            self.phase = self.cut(now);
+            self.phase = self.close_history(now);
         }
         progressed
     }

@@ -100,7 +100,7 @@ impl Engine {
 
     /// Checks the history, and returns the next phase. The run continues only if there are reads to
     /// retry or nodes to probe.
-    pub(super) fn cut(&mut self, now: Duration) -> Phase {
+    pub(super) fn close_history(&mut self, now: Duration) -> Phase {
         if self.plan.setting.asks == Asks::Nothing || self.lacks_a_function() {
             return Phase::Over;
         }
@@ -116,9 +116,9 @@ impl Engine {
         self.network.drop_unused_changes();
         let time = nanos(now - self.origin.unwrap_or_default());
         self.epilogue.cut = Some(time);
-        self.clients.is_after_cut = true;
+        self.clients.is_in_epilogue = true;
         self.journal.cut_at(time);
-        Phase::Cut(now + TICK)
+        Phase::BeforeEpilogue(now + TICK)
     }
 
     /// Returns whether nodes do not know a function. The run is then invalid, and waiting would not help.
@@ -129,14 +129,14 @@ impl Engine {
         })
     }
 
-    fn validity_at_cut(&self) -> Option<Validity> {
+    fn main_validity(&self) -> Option<Validity> {
         self.journal.verdict().map(|verdict| verdict.validity())
     }
 
     /// Returns whether a safety property is violated. A rejection alone does not prove that,
     /// because a checker may also reject a history in which nothing succeeded.
     fn is_refuted(&self) -> bool {
-        let is_rejected = self.validity_at_cut() == Some(Validity::False) && self.status.ok > 0;
+        let is_rejected = self.main_validity() == Some(Validity::False) && self.status.ok > 0;
         self.epilogue.refuted.is_some() || is_rejected && self.epilogue.accepted.is_none()
     }
 
@@ -183,7 +183,7 @@ impl Engine {
         self.epilogue.has_probed |= step == Step::Probe;
         Phase::Probing(Probing {
             step,
-            deadline: self.calm_down(now) + self.patience(),
+            deadline: self.heal_network(now) + self.patience(),
             rng: Rng::named(self.plan.seed, &["probes"]),
             threads,
             has_advanced: false,
@@ -290,7 +290,7 @@ impl Engine {
                 (prober.due, prober.has_given_up) = (tries_next.then_some(now + TICK), true);
                 prober.passed += 1;
                 match unseen.filter(|_| answer.is_result()) {
-                    Some(unseen) if !unseen.is_promised => epilogue.isolated += 1,
+                    Some(unseen) if !unseen.is_guaranteed => epilogue.isolated += 1,
                     _ if epilogue.stuck.iter().any(|stuck| stuck.node == *node) => {}
                     unseen => epilogue.stuck.push(Stuck {
                         node: node.clone(),
@@ -299,10 +299,10 @@ impl Engine {
                     }),
                 }
                 if !answer.is_result() {
-                    let of_node = probing.threads[thread..]
+                    let node_threads = probing.threads[thread..]
                         .iter_mut()
                         .step_by(self.nodes.len());
-                    of_node.for_each(|prober| prober.has_given_up = true);
+                    node_threads.for_each(|prober| prober.has_given_up = true);
                 }
             }
         }
@@ -312,7 +312,7 @@ impl Engine {
     /// the others may depend on it.
     fn end_step(&mut self, now: Duration, step: Step, has_advanced: bool) -> Phase {
         if step == Step::Reread {
-            self.check_repeated_reads(has_advanced);
+            self.check_retried_reads(has_advanced);
         }
         let is_stuck = !self.epilogue.stuck.is_empty();
         match step {
@@ -327,7 +327,7 @@ impl Engine {
                     !self.plan.workload.is_own() || self.plan.setting.requires_progress
                 };
                 if can_check
-                    && (self.validity_at_cut() != Some(Validity::False)
+                    && (self.main_validity() != Some(Validity::False)
                         || self.epilogue.accepted.is_some())
                 {
                     let verdict = self.workload.check(Vec::new());
@@ -356,15 +356,15 @@ impl Engine {
     }
 
     /// Checks the history again, if the retried reads may change its verdict.
-    fn check_repeated_reads(&mut self, has_advanced: bool) {
-        let at_cut = self.validity_at_cut();
+    fn check_retried_reads(&mut self, has_advanced: bool) {
+        let main_validity = self.main_validity();
         let still_lacks = self
             .epilogue
             .stuck
             .iter()
             .any(|stuck| stuck.lacks.is_some());
-        if has_advanced && at_cut != Some(Validity::True)
-            || still_lacks && at_cut != Some(Validity::False)
+        if has_advanced && main_validity != Some(Validity::True)
+            || still_lacks && main_validity != Some(Validity::False)
         {
             let verdict = self.workload.check(Vec::new());
             match verdict.validity() {
@@ -373,7 +373,7 @@ impl Engine {
                 Validity::Unknown => {}
             }
         }
-        if self.is_refuted() || at_cut != Some(Validity::False) {
+        if self.is_refuted() || main_validity != Some(Validity::False) {
             self.epilogue.late = None;
         }
     }

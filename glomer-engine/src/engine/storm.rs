@@ -88,12 +88,12 @@ impl MessageCount {
         let for_requests = PER_REQUEST_AND_PAIR * self.nodes * self.nodes * self.requests;
         let limit = PER_NODE * self.nodes.max(FEWEST_NODES) + for_requests + self.backlog;
         self.bytes += body.len() as u64;
-        let most_bytes = BYTES_PER_MESSAGE * limit + self.backlog_bytes;
-        if self.bytes > most_bytes {
+        let max_bytes = BYTES_PER_MESSAGE * limit + self.backlog_bytes;
+        if self.bytes > max_bytes {
             let headline = format!(
                 "large messages flood the network: nodes sent more than the limit of {} MB within a \
                  second of virtual time; send fewer or smaller messages than {}",
-                most_bytes / 1_000_000,
+                max_bytes / 1_000_000,
                 excerpt(line)
             );
             return Some(ProblemKind::past_limit("message-storm", headline));
@@ -101,7 +101,7 @@ impl MessageCount {
         if self.sent + SAMPLE <= limit {
             return None;
         }
-        let header = Header::of(body);
+        let header = Header::from_body(body);
         // Replies only follow the requests that go round.
         let weight = u64::from(header.in_reply_to.is_none());
         let kind = super::foreign_kind(body).or(header.kind);

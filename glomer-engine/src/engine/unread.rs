@@ -115,6 +115,6 @@ impl Engine {
 
 /// Returns the type of a message for a warning.
 fn kind(body: &str) -> String {
-    let kind = Header::of(body).kind;
+    let kind = Header::from_body(body).kind;
     kind.map_or("a message".to_owned(), |kind| format!("`{kind}`"))
 }

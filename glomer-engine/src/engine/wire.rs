@@ -33,7 +33,7 @@ pub(super) struct Header {
 
 impl Header {
     /// Reads the header. A malformed one is empty.
-    pub(super) fn of(body: &str) -> Header {
+    pub(super) fn from_body(body: &str) -> Header {
         serde_json::from_str(body).unwrap_or_default()
     }
 }
@@ -84,13 +84,13 @@ fn name<'a>(field: &str, value: &'a RawValue) -> Result<Cow<'a, str>, LineError>
 fn wrong_type(field: &str, expected: &str, value: &RawValue) -> LineError {
     let value = match value.get() {
         null @ "null" => null.to_owned(),
-        text => cut(text, 40),
+        text => truncate(text, 40),
     };
     LineError::Malformed(format!("its {field} should be {expected} and is {value}"))
 }
 
-fn cut(text: &str, most: usize) -> String {
-    match text.char_indices().nth(most) {
+fn truncate(text: &str, max_chars: usize) -> String {
+    match text.char_indices().nth(max_chars) {
         Some((end, _)) => format!("{}…", &text[..end]),
         None => text.to_owned(),
     }
@@ -139,7 +139,7 @@ fn any(line: &str) -> Result<WrittenMessage<'_>, LineError> {
     // Serde accepts a list for a struct.
     if !line.trim_start().starts_with('{') {
         let value: &RawValue = serde_json::from_str(line).map_err(not_json)?;
-        let value = cut(value.get(), 40);
+        let value = truncate(value.get(), 40);
         return Err(LineError::Malformed(format!(
             "a message is a map, and this is {value}"
         )));
@@ -150,7 +150,7 @@ fn any(line: &str) -> Result<WrittenMessage<'_>, LineError> {
         }
         let text = error.to_string();
         let reason = text.split(" at line ").next().unwrap_or(&text);
-        LineError::Malformed(cut(reason, 200))
+        LineError::Malformed(truncate(reason, 200))
     })?;
     let (src, dest) = (name("src", message.src)?, name("dest", message.dest)?);
     if let Some(id) = message.id
@@ -252,32 +252,32 @@ fn is_empty(value: &RawValue) -> bool {
 /// text.
 pub(crate) fn may_have_half_pairs(line: &[u8]) -> bool {
     let mut escapes = memchr::memchr_iter(b'\\', line);
-    escapes.any(|place| matches!(line[place..], [_, b'u', b'd' | b'D', ..]))
+    escapes.any(|index| matches!(line[index..], [_, b'u', b'd' | b'D', ..]))
 }
 
 /// Replaces each unpaired surrogate with a distinct private-use character, so that different
 /// strings stay different. Returns `None` if there is no unpaired surrogate.
 fn replace_half_pairs(text: &str) -> Option<String> {
-    let code = |place: usize| {
-        let digits = text.get(place..place + 6)?.strip_prefix("\\u")?;
+    let code = |index: usize| {
+        let digits = text.get(index..index + 6)?.strip_prefix("\\u")?;
         u32::from_str_radix(digits, 16).ok()
     };
     let mut repaired = String::new();
-    let (mut copied, mut place) = (0, 0);
-    while let Some(found) = text[place..].find('\\') {
-        place += found;
-        match code(place) {
-            Some(0xd800..=0xdbff) if matches!(code(place + 6), Some(0xdc00..=0xdfff)) => {
-                place += 12;
+    let (mut copied, mut index) = (0, 0);
+    while let Some(found) = text[index..].find('\\') {
+        index += found;
+        match code(index) {
+            Some(0xd800..=0xdbff) if matches!(code(index + 6), Some(0xdc00..=0xdfff)) => {
+                index += 12;
             }
             Some(half @ 0xd800..=0xdfff) => {
-                repaired += &text[copied..place];
+                repaired += &text[copied..index];
                 repaired.extend(char::from_u32(0xf_0000 + half - 0xd800));
-                place += 6;
-                copied = place;
+                index += 6;
+                copied = index;
             }
             // Every other escape has one character after its backslash.
-            _ => place += 1 + text[place + 1..].chars().next().map_or(0, char::len_utf8),
+            _ => index += 1 + text[index + 1..].chars().next().map_or(0, char::len_utf8),
         }
     }
     (copied > 0).then(|| repaired + &text[copied..])
@@ -367,9 +367,9 @@ mod tests {
             "é",
             r#"},"id":{"#,
         ];
-        for place in 0..line.len() {
+        for index in 0..line.len() {
             for (part, removed) in parts.iter().flat_map(|part| [(part, 0), (part, 1)]) {
-                let line = format!("{}{part}{}", &line[..place], &line[place + removed..]);
+                let line = format!("{}{part}{}", &line[..index], &line[index + removed..]);
                 let [read, expected] = [parse(line.as_bytes()), any(&line)];
                 assert_eq!(format!("{read:?}"), format!("{expected:?}"), "{line}");
             }

@@ -75,7 +75,7 @@ const SHORTEST_INTERVAL: Duration = Duration::from_millis(1);
 
 /// Maximum time without faults at the start of a run whose faults share their time. It lets nodes elect a
 /// leader, and clients write something that the faults can endanger.
-const CALM: Duration = Duration::from_secs(3);
+const FAULT_FREE_START: Duration = Duration::from_secs(3);
 
 impl Nemesis {
     /// Creates the timers of the plan's faults.
@@ -119,7 +119,8 @@ impl Nemesis {
             // Each fault begins in the first half of the run.
             let quarter = plan.time_limit / 4;
             for group in &mut groups {
-                let first = CALM.min(quarter) + interval.min(quarter).mul_f64(group.rng.unit());
+                let first =
+                    FAULT_FREE_START.min(quarter) + interval.min(quarter).mul_f64(group.rng.unit());
                 group.pace = Pace::new(interval, first, group.rng.fork());
             }
             duration /= groups.len().max(1) as f64;
@@ -239,7 +240,7 @@ mod tests {
     use crate::faults::{Faults, Kill, Loss, OneWayPartition, Partition, Pause, Skew, Slow};
     use crate::workloads::Echo;
 
-    type Struck = (Duration, String, Strike);
+    type NamedStrike = (Duration, String, Strike);
 
     fn plan(faults: impl Into<Faults>, nodes: usize) -> Plan {
         Plan {
@@ -248,7 +249,7 @@ mod tests {
         }
     }
 
-    fn strikes(faults: impl Into<Faults>, seed: u64, count: usize) -> Vec<Struck> {
+    fn strikes(faults: impl Into<Faults>, seed: u64, count: usize) -> Vec<NamedStrike> {
         let plan = plan(faults, 5);
         let mut nemesis = Nemesis::new(&plan, Rng::seeded(seed));
         std::iter::from_fn(|| {
@@ -331,7 +332,7 @@ mod tests {
     /// A noted seed must produce the same faults in later versions.
     #[test]
     fn a_seed_draws_the_same_faults_in_every_version() {
-        let text = |(at, f, strike): &Struck| {
+        let text = |(at, f, strike): &NamedStrike| {
             let targets: Vec<String> = strike
                 .effects
                 .iter()
@@ -444,7 +445,7 @@ mod tests {
     }
 
     #[test]
-    fn an_own_fault_has_a_timer_of_its_own() {
+    fn a_custom_fault_has_a_separate_timer() {
         #[derive(Debug)]
         struct Fire;
         impl Fault for Fire {
@@ -470,14 +471,17 @@ mod tests {
             }
         }
         let both = strikes((Fire, Partition), 7, 40);
-        let of = |strikes: &[Struck], name: &str| -> Vec<Struck> {
+        let with_name = |strikes: &[NamedStrike], name: &str| -> Vec<NamedStrike> {
             let named = strikes.iter().filter(|(_, f, _)| f.ends_with(name));
             named.take(5).cloned().collect()
         };
-        assert_eq!(of(&both, "fire"), of(&strikes(Fire, 7, 10), "fire"));
         assert_eq!(
-            of(&both, "partition"),
-            of(&strikes(Partition, 7, 10), "partition")
+            with_name(&both, "fire"),
+            with_name(&strikes(Fire, 7, 10), "fire")
+        );
+        assert_eq!(
+            with_name(&both, "partition"),
+            with_name(&strikes(Partition, 7, 10), "partition")
         );
         assert!(both.iter().filter(|(_, f, _)| f == "start-fire").count() > 3);
     }

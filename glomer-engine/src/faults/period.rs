@@ -97,7 +97,7 @@ impl Condition {
 
 impl Change {
     /// Returns the changes of an effect that gives no node a [`Condition`].
-    pub(crate) fn of(effect: &Effect, names: &[String]) -> Vec<Change> {
+    pub(crate) fn from_effect(effect: &Effect, names: &[String]) -> Vec<Change> {
         let name = |node: &usize| names[*node].clone();
         let links = |grudge: &Grudge, change: fn(String, Vec<String>) -> Change| {
             let links = grudge.iter().filter(|(_, others)| !others.is_empty());
@@ -155,8 +155,8 @@ impl FaultPeriod {
 
 /// Ends the active period of the fault with this name, if it has one. Returns that period's index.
 pub fn stop_active(periods: &mut [FaultPeriod], kind: &str, time: i64) -> Option<usize> {
-    let place = periods.iter().rposition(|period| period.kind == kind);
-    let place = place.filter(|place| periods[*place].stop.is_none())?;
-    periods[place].stop = Some(time);
-    Some(place)
+    let index = periods.iter().rposition(|period| period.kind == kind);
+    let index = index.filter(|index| periods[*index].stop.is_none())?;
+    periods[index].stop = Some(time);
+    Some(index)
 }

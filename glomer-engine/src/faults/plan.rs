@@ -344,7 +344,7 @@ impl Faults {
     }
 
     /// Keeps the first fault of each name, and warns of the others unless they are the same.
-    fn of_tuple(all: &[Arc<dyn Fault>]) -> Faults {
+    fn from_tuple(all: &[Arc<dyn Fault>]) -> Faults {
         let chosen: Faults = all.iter().cloned().collect();
         for fault in all {
             let shown = format!("{fault:?}");
@@ -397,7 +397,7 @@ macro_rules! from_tuples {
         impl<$($fault: Into<Faults>),*> From<($($fault,)*)> for Faults {
             #[allow(non_snake_case)]
             fn from(($($fault,)*): ($($fault,)*)) -> Faults {
-                Faults::of_tuple(&[$(Into::<Faults>::into($fault).0),*].concat())
+                Faults::from_tuple(&[$(Into::<Faults>::into($fault).0),*].concat())
             }
         }
     };

@@ -12,7 +12,7 @@ use super::{FailingDisk, Faults, LyingDisk, SlowDisk};
 
 impl Schedule {
     /// Creates the schedule of a run that starts. The run adds its operations and faults.
-    pub(crate) fn of_plan(plan: &Plan) -> Schedule {
+    pub(crate) fn from_plan(plan: &Plan) -> Schedule {
         let followed = plan.schedule.iter().flat_map(|schedule| &schedule.faults);
         let messages = followed.filter(|fault| fault.meaning() == Meaning::Message);
         let mut schedule = Schedule {
@@ -41,7 +41,7 @@ impl Schedule {
             begin: at,
             end: None,
             effects: effects
-                .filter_map(|effect| NamedEffect::of(effect, &self.nodes))
+                .filter_map(|effect| NamedEffect::from_effect(effect, &self.nodes))
                 .collect(),
         });
     }
@@ -113,7 +113,7 @@ pub trait ScheduleStrikes {
 impl ScheduleStrikes for Schedule {
     fn strikes(&self, plan: &Plan) -> Result<Vec<TimedStrike>, ScheduleError> {
         let nodes = self.node_indices();
-        let of_disks = Faults::from((FailingDisk, LyingDisk, SlowDisk));
+        let disk_faults = Faults::from((FailingDisk, LyingDisk, SlowDisk));
         let mut strikes = Vec::new();
         for (index, planned) in self.faults.iter().enumerate() {
             if !planned.is_fault() {
@@ -121,7 +121,7 @@ impl ScheduleStrikes for Schedule {
             }
             let invalid = |problem| ScheduleError::at("faults", index, problem);
             let name = planned.fault.as_str();
-            let fault = match plan.faults.named(name).or(of_disks.named(name)) {
+            let fault = match plan.faults.named(name).or(disk_faults.named(name)) {
                 Some(fault) => fault.clone(),
                 None => replayed(name).map_err(|error| {
                     invalid(format!(

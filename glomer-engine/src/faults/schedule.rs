@@ -233,7 +233,7 @@ pub enum NamedEffect {
 
 impl NamedEffect {
     /// Returns the effect with the names of nodes. Returns `None` for effects on single messages.
-    pub(super) fn of(effect: &Effect, nodes: &[String]) -> Option<NamedEffect> {
+    pub(super) fn from_effect(effect: &Effect, nodes: &[String]) -> Option<NamedEffect> {
         let name = |node: usize| nodes[node].clone();
         let named = |grudge: &Grudge| {
             let grudge = grudge.iter().map(|(node, others)| {

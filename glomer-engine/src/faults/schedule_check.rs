@@ -48,11 +48,11 @@ impl ScheduleError {
         };
         let before = &text[..part.as_ptr().addr() - text.as_ptr().addr()];
         let line = 1 + before.matches('\n').count();
-        let (place, problem) = (self.place(), &self.problem);
-        serde_json::Error::custom(format!("{place} in line {line}: {problem}"))
+        let (location, problem) = (self.location(), &self.problem);
+        serde_json::Error::custom(format!("{location} in line {line}: {problem}"))
     }
 
-    fn place(&self) -> String {
+    fn location(&self) -> String {
         match self.index {
             Some(index) => format!("{}[{index}]", self.key),
             None => self.key.to_owned(),
@@ -73,7 +73,7 @@ impl ScheduleError {
 
 impl fmt::Display for ScheduleError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: {}", self.place(), self.problem)
+        write!(f, "{}: {}", self.location(), self.problem)
     }
 }
 

@@ -22,7 +22,7 @@ pub(super) struct Checking<W: Workload> {
     /// a verdict, because it is not yet known which reads are the last.
     main: Option<usize>,
     /// The number of operations at the first verdict.
-    cut: Option<usize>,
+    epilogue_start: Option<usize>,
 }
 
 impl<W: Workload> Checking<W> {
@@ -39,7 +39,7 @@ impl<W: Workload> Checking<W> {
             onlookers,
             ended: Vec::new(),
             main: None,
-            cut: None,
+            epilogue_start: None,
         }
     }
 
@@ -65,13 +65,15 @@ impl<W: Workload> Checking<W> {
 
     /// Notes that reads in the epilogue supersede the final reads of these processes.
     pub(super) fn supersede(&mut self, is_meant: impl Fn(u64) -> bool) {
-        let (Some(main), Some(cut)) = (self.main, self.cut) else {
+        let (Some(main), Some(epilogue_start)) = (self.main, self.epilogue_start) else {
             return;
         };
         let is_superseded = |op: &mut Ended<W>| op.is_final && is_meant(op.process);
         // An onlooker stands for large results, and a thread may retry its read dozens of times.
         if !self.onlookers.is_empty() {
-            self.ended.extract_if(cut.., is_superseded).for_each(drop);
+            self.ended
+                .extract_if(epilogue_start.., is_superseded)
+                .for_each(drop);
         }
         for operation in &mut self.ended[main..] {
             operation.is_final &= !is_superseded(operation);
@@ -83,7 +85,7 @@ impl<W: Workload> Checking<W> {
         let mut operations = std::mem::take(&mut self.ended);
         operations.extend(unfinished);
         operations.sort_by_key(|operation| operation.invoked);
-        self.cut.get_or_insert(operations.len());
+        self.epilogue_start.get_or_insert(operations.len());
         let main = *self.main.get_or_insert(operations.len());
         let history = TypedHistory::of(operations).with_cast(self.cast.clone());
         let copy = self

@@ -55,8 +55,8 @@ impl AnyWorkload {
 
     /// Returns whether both workloads have the same type.
     pub(super) fn has_type_of(&self, other: &AnyWorkload) -> bool {
-        let [own, other]: [&dyn Any; 2] = [&*self.0, &*other.0];
-        own.type_id() == other.type_id()
+        let [this, other]: [&dyn Any; 2] = [&*self.0, &*other.0];
+        this.type_id() == other.type_id()
     }
 
     /// Returns the name of the workload.
@@ -268,9 +268,9 @@ impl<W: Workload> Erased for W {
         let parsed = operations.iter();
         let parsed = parsed.map(|(thread, op)| (thread, W::Op::read(op).ok()));
         let parsed: Vec<(&usize, Option<W::Op>)> = parsed.collect();
-        let earlier = parsed.iter().enumerate().map(|(place, (thread, op))| {
+        let earlier = parsed.iter().enumerate().map(|(index, (thread, op))| {
             let op = op.as_ref()?;
-            parsed[..place].iter().rposition(|(other, earlier)| {
+            parsed[..index].iter().rposition(|(other, earlier)| {
                 let earlier = earlier.as_ref();
                 other == thread && earlier.is_some_and(|earlier| W::goes_with(earlier, op))
             })

@@ -308,10 +308,10 @@ impl<W: Workload, A: Workload> Workload for Extended<W, A> {
         let base = self
             .base
             .check(&self.history_of(history, |op| part(op, Either::base, Either::base)));
-        let of_added = self.history_of(history, |op| part(op, Either::added, Either::added));
-        let mut added = self.added.check(&of_added);
+        let added_history = self.history_of(history, |op| part(op, Either::added, Either::added));
+        let mut added = self.added.check(&added_history);
         // A failure needs no such warning, and shrinking removes operations on purpose.
-        if base.validity() == Validity::True && of_added.iter().next().is_none() {
+        if base.validity() == Validity::True && added_history.iter().next().is_none() {
             added = added.warn(format!(
                 "{} had no operation; raise its share, or let its `next` return one",
                 A::NAME

@@ -133,15 +133,15 @@ impl Workload for LinKv {
 
     fn next(&mut self, cx: &mut OpContext<'_, Self>) -> Option<Op> {
         let (group, is_short) = (cx.thread / self.size, cx.rng.chance(0.5));
-        let place = usize::from(is_short);
-        let key = &mut self.groups[group][place];
+        let slot = usize::from(is_short);
+        let key = &mut self.groups[group][slot];
         key.processes.insert(cx.process);
         let is_used_up = is_short && key.operations >= OPERATION_LIMIT
             || key.processes.len() > PROCESS_LIMIT.max(self.size);
         if is_used_up {
-            self.groups[group][place] = self.new_key();
+            self.groups[group][slot] = self.new_key();
         }
-        let key = &mut self.groups[group][place];
+        let key = &mut self.groups[group][slot];
         key.processes.insert(cx.process);
         key.operations += 1;
 

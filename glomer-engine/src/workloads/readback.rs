@@ -46,7 +46,7 @@ pub struct Unseen {
     /// One of them, such as `value 5`. `None` if no read of the thread has succeeded.
     pub(crate) example: Option<String>,
     /// Whether the workload guarantees that the thread's node shows them.
-    pub(crate) is_promised: bool,
+    pub(crate) is_guaranteed: bool,
     /// Whether one of them is older than the probes, for a checker whose reasons cannot name the lost write.
     pub(crate) has_old_write: bool,
 }
@@ -56,7 +56,7 @@ impl Unseen {
     const ALL: Unseen = Unseen {
         count: u64::MAX,
         example: None,
-        is_promised: true,
+        is_guaranteed: true,
         has_old_write: false,
     };
 
@@ -64,7 +64,7 @@ impl Unseen {
         Unseen {
             count,
             example: Some(example),
-            is_promised: true,
+            is_guaranteed: true,
             has_old_write: false,
         }
     }

@@ -323,8 +323,8 @@ impl<W: Workload> WorkloadRun for TypedRun<W> {
     fn set_up(&mut self, node: usize) -> SetUp {
         let client = Client::new(self.nodes.clone(), node);
         let workload = self.workload.clone();
-        let own_client = client.clone();
-        let future = async move { workload.set_up(&own_client).await };
+        let task_client = client.clone();
+        let future = async move { workload.set_up(&task_client).await };
         self.set_ups[node] = Some(ClientTask::new(client, future));
         self.resume_set_up(node)
     }
@@ -407,14 +407,14 @@ impl<W: Workload> WorkloadRun for TypedRun<W> {
         };
         self.checking
             .begins(&operation.op, at, operation.stage == Stage::Main);
-        let (own_client, op) = (client.clone(), operation.op.clone());
+        let (task_client, op) = (client.clone(), operation.op.clone());
         #[expect(
             clippy::await_holding_refcell_ref,
             reason = "only one operation at a time uses the session"
         )]
         let future = async move {
             let mut session = session.borrow_mut();
-            W::perform(&mut session, &own_client, &op).await
+            W::perform(&mut session, &task_client, &op).await
         };
         operation.task = Some(ClientTask::new(client, future));
         self.resume(thread)

@@ -32,7 +32,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn long_lines_are_cut() {
+    fn long_lines_are_truncated() {
         assert_eq!(excerpt(&[b'x'; 10_000]).chars().count(), 401);
         assert_eq!(excerpt("é".repeat(300).as_bytes()).chars().count(), 300);
     }

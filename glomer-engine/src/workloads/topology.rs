@@ -37,14 +37,14 @@ impl Topology {
         };
         (0..listed)
             .map(|node| {
-                let neighbours = self.of(node, count);
+                let neighbours = self.node_neighbours(node, count);
                 let names = neighbours.into_iter().map(|other| nodes[other].clone());
                 (nodes[node].clone(), names.collect())
             })
             .collect()
     }
 
-    fn of(self, node: usize, count: usize) -> Vec<usize> {
+    fn node_neighbours(self, node: usize, count: usize) -> Vec<usize> {
         match self {
             Topology::Line => [node.checked_sub(1), Some(node + 1)]
                 .into_iter()

@@ -66,8 +66,8 @@ impl Generator {
     fn micro_op(&mut self, rng: &Rng) -> MicroOp {
         loop {
             let write = rng.chance(0.5);
-            let place = self.place(rng);
-            let key = self.pool[place];
+            let index = self.draw_index(rng);
+            let key = self.pool[index];
             if !write {
                 return MicroOp::Read { key };
             }
@@ -78,12 +78,12 @@ impl Generator {
                 return MicroOp::Write { key, value };
             }
             self.written.remove(&key);
-            self.pool[place] = self.pool.iter().max().map_or(0, |key| key + 1);
+            self.pool[index] = self.pool.iter().max().map_or(0, |key| key + 1);
         }
     }
 
     /// Draws an index of the pool: index i with a probability proportional to 2^i.
-    fn place(&self, rng: &Rng) -> usize {
+    fn draw_index(&self, rng: &Rng) -> usize {
         // Halve from the end: the last index gets half of the probability, the one before it half
         // of the rest. What remains after the first index (one of 2^count) is drawn again.
         loop {
@@ -358,12 +358,12 @@ mod tests {
     }
 
     #[test]
-    fn later_places_are_twice_as_likely() {
+    fn later_indices_are_twice_as_likely() {
         let rng = Rng::seeded(2);
         let generator = generator(1);
         let mut counts = [0_u32; 10];
         for _ in 0..100_000 {
-            counts[generator.place(&rng)] += 1;
+            counts[generator.draw_index(&rng)] += 1;
         }
         for (one, next) in counts[4..].iter().zip(&counts[5..]) {
             let factor = f64::from(*next) / f64::from(*one);

@@ -24,11 +24,11 @@ impl UniqueNumbers {
             self.start += BLOCK;
             self.returned = 0;
         }
-        let free = (0..BLOCK).filter(|place| self.returned >> place & 1 == 0);
+        let free = (0..BLOCK).filter(|offset| self.returned >> offset & 1 == 0);
         let free: Vec<u64> = free.collect();
-        let place = free[rng.below(free.len() as u64) as usize];
-        self.returned |= 1 << place;
-        self.start + place
+        let offset = free[rng.below(free.len() as u64) as usize];
+        self.returned |= 1 << offset;
+        self.start + offset
     }
 
     /// Notes a value that a client has used.

@@ -134,7 +134,7 @@ impl Carrier {
     }
 
     fn refuse_line(&mut self, now: Duration, line: &[u8], why: &str) {
-        self.remarks.add_dropped(line);
+        self.diagnostics.add_dropped(line);
         self.note_drop(|| {
             format!(
                 "a line, because {why}. Write strict JSON in UTF-8: {}",

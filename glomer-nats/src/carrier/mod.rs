@@ -4,13 +4,13 @@
 //! messages for NATS. Drivers do the I/O, except that a test lets the carrier look at the disk and empty it.
 
 mod delayed;
+pub(crate) mod failure;
 mod faults;
 mod from_nats;
 mod from_node;
 mod identity;
 pub(crate) mod journal;
 pub(crate) mod message;
-pub(crate) mod mishap;
 mod pending;
 mod presence;
 mod requests;
@@ -35,15 +35,15 @@ use serde_json::value::RawValue;
 use tempfile::TempDir;
 
 use self::delayed::Delayed;
+use self::failure::TestRun;
 use self::faults::LinkFaults;
 pub(crate) use self::from_nats::{UNREAD, warn_of_unread};
 pub(crate) use self::identity::Identity;
 use self::journal::Journal;
 use self::message::CARRIER;
-use self::mishap::TestRun;
 use self::pending::PendingRequests;
 pub(crate) use self::presence::Presence;
-use self::testing::SharedRemarks;
+use self::testing::SharedDiagnostics;
 pub(crate) use self::throttle::Throttle;
 use crate::control::{Drop, Event, Life};
 use crate::disk::Disk;
@@ -87,7 +87,7 @@ pub(crate) struct Carrier {
     spare_disk: Option<TempDir>,
     /// Whether the services are known to have begun without data, and to have had no client.
     pub(crate) services_are_new: Arc<AtomicBool>,
-    remarks: SharedRemarks,
+    diagnostics: SharedDiagnostics,
     /// Whether the node began without data, and has heard of no client.
     node_is_new: bool,
     links: LinkFaults,
@@ -143,7 +143,7 @@ impl Carrier {
             run: None,
             spare_disk: None,
             services_are_new: Arc::default(),
-            remarks: SharedRemarks::default(),
+            diagnostics: SharedDiagnostics::default(),
             node_is_new: true,
             links: LinkFaults::new(random),
             paused_until: None,
@@ -175,8 +175,8 @@ impl Carrier {
         spare.or(self.disk.as_ref().map(|disk| &*disk.folder))
     }
 
-    pub(crate) fn remarks(&self) -> &SharedRemarks {
-        &self.remarks
+    pub(crate) fn diagnostics(&self) -> &SharedDiagnostics {
+        &self.diagnostics
     }
 
     pub(crate) fn identity(&self) -> &Identity {

@@ -7,8 +7,8 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use tempfile::TempDir;
 
+use super::failure::{RunFailure, TestRun};
 use super::journal::Journal;
-use super::mishap::{Mishap, TestRun};
 use super::service_calls::ServiceCalls;
 use super::{Carrier, faults};
 use crate::control::{Drop, Life};
@@ -40,11 +40,11 @@ pub(crate) struct TestRequest {
 pub(crate) enum Step {
     /// Only reserve the node.
     Reserve,
-    /// Prepare the killed node for a run: empty a temporary disk, and start the journal and the [`Remarks`].
+    /// Prepare the killed node for a run: empty a temporary disk, and start the journal and the [`Diagnostics`].
     Begin,
     /// The same for a later run. If a folder of the user has data, the node gets an empty one until the test ends.
     BeginAgain,
-    /// Reply with the first [`Mishap`] of the run, when it happens.
+    /// Reply with the first [`RunFailure`] of the run, when it happens.
     Watch,
 }
 
@@ -68,8 +68,8 @@ pub(crate) struct NodeRecord {
     pub(crate) has_temporary_disk: bool,
     /// How often the node ended by itself.
     pub(crate) restarts: u64,
-    pub(crate) remarks: Remarks,
-    pub(crate) mishap: Option<Mishap>,
+    pub(crate) remarks: Diagnostics,
+    pub(crate) mishap: Option<RunFailure>,
     pub(crate) was_disconnected: bool,
     /// The service and the age of the node's oldest request without a reply.
     pub(crate) open_call: Option<(String, Duration)>,
@@ -79,19 +79,19 @@ pub(crate) struct NodeRecord {
 
 /// The output of a node that is not in the journal, since the start of the run.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Remarks {
+pub(crate) struct Diagnostics {
     /// Errors and warnings on standard error, each with its count.
     pub(crate) logged: Vec<(String, u64)>,
     /// Lines on standard output that the carrier dropped as invalid.
     pub(crate) dropped: Vec<String>,
 }
 
-/// The output, shared with the task that reads standard error.
+/// The diagnostics, shared with the task that reads standard error.
 #[derive(Clone, Default)]
-pub(crate) struct SharedRemarks(Arc<Mutex<Remarks>>);
+pub(crate) struct SharedDiagnostics(Arc<Mutex<Diagnostics>>);
 
-impl SharedRemarks {
-    fn lock(&self) -> MutexGuard<'_, Remarks> {
+impl SharedDiagnostics {
+    fn lock(&self) -> MutexGuard<'_, Diagnostics> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -163,7 +163,7 @@ impl Carrier {
                 was_disconnected: false,
                 service_calls: ServiceCalls::default(),
                 unread_before: self.metrics.count_dropped(Drop::Unread),
-                mishap: None,
+                failure: None,
                 watcher: None,
             });
             self.unread.clear();
@@ -171,7 +171,7 @@ impl Carrier {
             self.delayed_bytes = 0;
             self.journal = Some(Journal::default());
             // The last lines of the killed process go to the old value.
-            self.remarks = SharedRemarks::default();
+            self.diagnostics = SharedDiagnostics::default();
         }
         Ok(NodeRecord {
             is_new: self.node_is_new,
@@ -179,8 +179,8 @@ impl Carrier {
             has_data: self.disk.as_ref().is_some_and(|disk| !disk.is_empty()),
             has_temporary_disk: self.disk.as_ref().is_some_and(|disk| disk.is_temporary),
             restarts: self.metrics.restarts.get(),
-            remarks: self.remarks.lock().clone(),
-            mishap: self.run.as_ref().and_then(|run| run.mishap.clone()),
+            remarks: self.diagnostics.lock().clone(),
+            mishap: self.run.as_ref().and_then(|run| run.failure.clone()),
             was_disconnected: self.run.as_ref().is_some_and(|run| run.was_disconnected),
             lacks_disk: self.disk.is_none(),
             open_call: self

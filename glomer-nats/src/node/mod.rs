@@ -69,7 +69,7 @@ pub(crate) async fn run_program(
         folder,
         is_temporary: true,
     });
-    if let Some(disk) = temporary.or_else(Disk::of_environment) {
+    if let Some(disk) = temporary.or_else(Disk::from_env) {
         // Only a node that is written with Glomer creates its folder itself.
         if let Err(error) = fs::create_dir_all(&disk.folder) {
             tracing::warn!("cannot create the disk {}: {error}", disk.folder.display());
@@ -217,7 +217,7 @@ impl Node {
             &self.program,
             id,
             self.carrier.disk(),
-            self.carrier.remarks().clone(),
+            self.carrier.diagnostics().clone(),
         )?);
         self.started = Instant::now();
         self.is_slow = false;
@@ -250,8 +250,8 @@ impl Node {
         self.carrier.ended();
         self.failures += 1;
         let id = &self.carrier.identity().id;
-        let most = self.program.restarts;
-        if self.failures > most {
+        let max_restarts = self.program.restarts;
+        if self.failures > max_restarts {
             return Err(format!(
                 "{id} ended ({how}), {} times in a row, and is not started again. Check its output, \
                  or raise --restarts",
@@ -262,7 +262,7 @@ impl Node {
         let growth = 2_u32.saturating_pow(self.failures - 1);
         let delay = FIRST_DELAY.saturating_mul(growth).min(LONGEST_DELAY);
         tracing::warn!(
-            "{id} ended ({how}), and is started again in {delay:?} ({} of {most} times)",
+            "{id} ended ({how}), and is started again in {delay:?} ({} of {max_restarts} times)",
             self.failures
         );
         self.carrier.metrics().restarts.inc();

@@ -14,7 +14,7 @@ use tokio::time::timeout;
 use super::lines::Lines;
 use super::program::Program;
 use crate::Result;
-use crate::carrier::testing::SharedRemarks;
+use crate::carrier::testing::SharedDiagnostics;
 use crate::guard::Guarded;
 
 /// The maximum length of a line of standard error in the log, in bytes.
@@ -50,7 +50,7 @@ impl Process {
         program: &Program,
         id: &str,
         disk: Option<&Path>,
-        remarks: SharedRemarks,
+        diagnostics: SharedDiagnostics,
     ) -> Result<Self> {
         let [name, args @ ..] = &*program.program else {
             return Err("missing program: give it after `--`".into());
@@ -78,7 +78,7 @@ impl Process {
             })?;
         let id = id.to_owned();
         if let Some(stderr) = child.stderr.take() {
-            tokio::spawn(copy_stderr(stderr, id, remarks));
+            tokio::spawn(copy_stderr(stderr, id, diagnostics));
         }
         Ok(Self {
             group: child
@@ -191,7 +191,7 @@ pub(super) fn crash(status: ExitStatus) -> Option<String> {
 }
 
 /// Copies the standard error of the node to that of the carrier, line by line.
-async fn copy_stderr(stderr: ChildStderr, id: String, remarks: SharedRemarks) {
+async fn copy_stderr(stderr: ChildStderr, id: String, diagnostics: SharedDiagnostics) {
     let mut stderr = BufReader::new(stderr);
     let mut out = tokio::io::stderr();
     loop {
@@ -199,7 +199,7 @@ async fn copy_stderr(stderr: ChildStderr, id: String, remarks: SharedRemarks) {
         let mut piece = (&mut stderr).take(ERROR_LINE);
         match piece.read_until(b'\n', &mut line).await {
             Ok(0) | Err(_) => return,
-            Ok(length) => remarks.add_logged(&line[line.len() - length..]),
+            Ok(length) => diagnostics.add_logged(&line[line.len() - length..]),
         }
         if !line.ends_with(b"\n") {
             line.push(b'\n');

@@ -147,7 +147,7 @@ impl<L: Log> Linear<L> {
                     }
                 },
             };
-            let round = Round::of(before, requests, self.change(), self.log.max_value());
+            let round = Round::new(before, requests, self.change(), self.log.max_value());
             match round.append(&self.log, key, &mut retries).await {
                 RoundResult::TimedOut => return None,
                 RoundResult::Appended { left, latest } => {
@@ -207,7 +207,7 @@ enum RoundResult {
 }
 
 impl Round {
-    fn of(before: Record, requests: Vec<Waiting>, change: String, max_value: usize) -> Round {
+    fn new(before: Record, requests: Vec<Waiting>, change: String, max_value: usize) -> Round {
         let mut after = before.clone();
         let mut apply = |waiting: Waiting| {
             let mut step = waiting.request.apply(after.value.as_ref(), Flavour::Usual);

@@ -27,8 +27,8 @@ impl<L: Log> Timestamps<L> {
         loop {
             let why = match self.log.append("ts", None, &Record::absent()).await {
                 // Positions start at 1, timestamps at 0.
-                Appended::At(place) => {
-                    return json!({"type": "ts_ok", "ts": place - 1}).to_string();
+                Appended::At(sequence) => {
+                    return json!({"type": "ts_ok", "ts": sequence - 1}).to_string();
                 }
                 Appended::Forbidden(why) => return unavailable(&why),
                 Appended::Unknown(why) | Appended::Refused(why) => why,

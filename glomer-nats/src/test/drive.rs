@@ -27,10 +27,10 @@ use tokio::time::{sleep, sleep_until};
 use super::carriers::{Carriers, LEASE, NO_SERVER, OUTAGE, Order, Report, execute};
 use super::journal::{self, Exchanges};
 use super::leftovers;
-use super::outage::{Outage, of_cluster};
+use super::outage::{Outage, cluster_problem};
 use super::output::{self, KnownNames};
+use crate::carrier::failure::RunFailure;
 use crate::carrier::message::CARRIER;
-use crate::carrier::mishap::Mishap;
 use crate::carrier::testing::{BY_CARRIER, NodeRecord};
 use crate::control::{Faults, Request};
 use crate::nats::Nats;
@@ -125,7 +125,7 @@ impl LiveCluster {
             if self.nats.is_connected() {
                 connected = Instant::now();
             } else if connected.elapsed() > OUTAGE {
-                return of_cluster(NO_SERVER.to_owned());
+                return cluster_problem(NO_SERVER.to_owned());
             }
             sleep(Progress::INTERVAL).await;
         }
@@ -185,7 +185,7 @@ impl LiveCluster {
         driver.engine.start(Duration::ZERO);
         let mut stall = None;
         let watch_server = async {
-            stall = Some(Outage::of_stall(&self.nats).await);
+            stall = Some(Outage::wait_for_stall(&self.nats).await);
             pending().await
         };
         // Without a server, the driver may wait for ever to send a request.
@@ -220,54 +220,58 @@ impl LiveCluster {
             }
         }
         let mut outage =
-            (self.nats.connects() != connects).then(|| Outage::of_connection("the test"));
-        let known = KnownNames::of(names, &journals);
-        let (mut errors, mut doubts, mut violation) = (NodeErrors::default(), Vec::new(), None);
+            (self.nats.connects() != connects).then(|| Outage::lost_connection("the test"));
+        let known = KnownNames::new(names, &journals);
+        let (mut errors, mut caveats, mut violation) = (NodeErrors::default(), Vec::new(), None);
         for (node, (name, after)) in names.iter().zip(after).enumerate() {
             let NodeRecord {
                 restarts,
-                remarks,
-                mishap,
+                remarks: diagnostics,
+                mishap: failure,
                 was_disconnected,
                 ..
             } = match after {
                 Ok(record) => record,
                 Err(error) => {
-                    doubts.push(format!("the errors of {name} are unknown: {error}"));
+                    caveats.push(format!("the errors of {name} are unknown: {error}"));
                     continue;
                 }
             };
             if let ends @ 1.. = restarts.saturating_sub(before[node].restarts) {
                 let ends = counted(ends as usize, "time");
-                doubts.push(format!(
+                caveats.push(format!(
                     "{name} ended by itself {ends}; see the log of its carrier"
                 ));
             }
-            output::add_errors(&mut errors, name, &remarks);
-            if let Some(kind) = known.violation(&remarks, &journals[node]) {
+            output::add_errors(&mut errors, name, &diagnostics);
+            if let Some(kind) = known.violation(&diagnostics, &journals[node]) {
                 violation.get_or_insert(Problem::of(name.as_str(), kind));
             }
             if was_disconnected {
-                outage.get_or_insert(Outage::of_connection(&format!("the carrier of {name}")));
+                outage.get_or_insert(Outage::lost_connection(&format!("the carrier of {name}")));
             }
-            if let Some(mishap) = mishap {
-                driver.handle_mishap(node, mishap);
+            if let Some(failure) = failure {
+                driver.handle_failure(node, failure);
             }
         }
         let mut run = Run::of(driver.engine, errors, Timing::Elsewhere);
-        run.doubts.extend(doubts);
+        run.doubts.extend(caveats);
         // The final reads may lack a value only because of the loss.
         run.lacks_final_phase |= driver.has_lost_messages;
         // Under `glomer test`, the line would have ended the run before any other problem.
         run.problem = violation.or(run.problem);
-        let exchanges = Exchanges::of(run.journal.events());
+        let exchanges = Exchanges::from_events(run.journal.events());
         let merged = journal::merged(journals, zero, &exchanges);
         run.count_observed(&merged);
         run.journal.merge(merged);
         if outage.is_none() && stall.is_none() && !interrupt.load(Ordering::Relaxed) {
-            let of_nodes =
-                join_all(names.iter().map(|name| Outage::of_services(carriers, name))).await;
-            outage = of_nodes.into_iter().flatten().next();
+            let node_outage = join_all(
+                names
+                    .iter()
+                    .map(|name| Outage::check_services(carriers, name)),
+            )
+            .await;
+            outage = node_outage.into_iter().flatten().next();
         }
         Ok((run, outage.or(stall)))
     }
@@ -447,14 +451,14 @@ impl LiveDriver {
         }
     }
 
-    fn handle_mishap(&mut self, node: usize, mishap: Mishap) {
-        let kind = match mishap {
+    fn handle_failure(&mut self, node: usize, failure: RunFailure) {
+        let kind = match failure {
             // The advice for a node that is not ready is about the directory of `glomer test`.
-            Mishap::Crashed { status } => ProblemKind::Crashed {
+            RunFailure::Crashed { status } => ProblemKind::Crashed {
                 status,
                 ready: true,
             },
-            Mishap::Dropped { text } => {
+            RunFailure::Dropped { text } => {
                 self.has_lost_messages = true;
                 ProblemKind::past_limit("dropped-by-carrier", text)
             }
@@ -496,8 +500,8 @@ impl LiveDriver {
         if let (Some(client), Some(node), true) = (client, node, is_answer) {
             if client != CARRIER {
                 self.line(node, client, &String::from_utf8_lossy(&answer.payload));
-            } else if let Ok(mishap) = serde_json::from_slice(&answer.payload) {
-                self.handle_mishap(node, mishap);
+            } else if let Ok(failure) = serde_json::from_slice(&answer.payload) {
+                self.handle_failure(node, failure);
             }
         }
     }

@@ -76,7 +76,7 @@ struct Ids {
 }
 
 impl Exchanges {
-    pub(super) fn of(events: &[NetEvent]) -> Exchanges {
+    pub(super) fn from_events(events: &[NetEvent]) -> Exchanges {
         let (mut sent, mut answered) = (HashMap::new(), HashMap::new());
         for event in events {
             if !involves_client(&event.src, &event.dest) {
@@ -101,7 +101,7 @@ impl Exchanges {
     /// Returns how far the clock of a carrier is ahead of the clock of the run. Returns 0, unless a
     /// request would arrive before it was sent, or an answer would arrive before the node gave it.
     fn ahead(&self, journal: &[Entry], zero: i64) -> i64 {
-        let (mut least, mut most) = (i64::MIN, i64::MAX);
+        let (mut min, mut max) = (i64::MIN, i64::MAX);
         for entry in journal {
             let Ok(message) = serde_json::from_str::<Message<'_>>(entry.message.get()) else {
                 continue;
@@ -126,16 +126,16 @@ impl Exchanges {
                 Some(time(entry, zero) - since)
             };
             if entry.event == Event::Sent {
-                least = least.max(known(&self.answered, ids.in_reply_to).unwrap_or(i64::MIN));
+                min = min.max(known(&self.answered, ids.in_reply_to).unwrap_or(i64::MIN));
             } else {
-                most = most.min(known(&self.sent, ids.msg_id).unwrap_or(i64::MAX));
+                max = max.min(known(&self.sent, ids.msg_id).unwrap_or(i64::MAX));
             }
         }
-        match (least, most) {
-            (i64::MIN, most) => most.min(0),
-            (least, i64::MAX) => least.max(0),
-            (least, most) if least <= 0 && most >= 0 => 0,
-            (least, most) => least.midpoint(most),
+        match (min, max) {
+            (i64::MIN, max) => max.min(0),
+            (min, i64::MAX) => min.max(0),
+            (min, max) if min <= 0 && max >= 0 => 0,
+            (min, max) => min.midpoint(max),
         }
     }
 }
@@ -255,7 +255,7 @@ mod tests {
                 r#"{"type":"read_ok","in_reply_to":1}"#,
             ),
         ];
-        let exchanges = Exchanges::of(&clients);
+        let exchanges = Exchanges::from_events(&clients);
         let merged = merged(journals, 1_000, &exchanges);
         merged.iter().map(shown).collect()
     }

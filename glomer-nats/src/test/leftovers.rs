@@ -22,23 +22,23 @@ pub(super) fn check(
             .map(|(name, _)| format!("the disk of {name}"))
             .collect()
     };
-    let (mut places, mut advice) = (
+    let (mut locations, mut advice) = (
         with_data(false),
         "End the nodes, and start them with empty folders in GLOMER_DISK",
     );
-    if places.is_empty() && !may_delete {
-        places = with_data(true);
+    if locations.is_empty() && !may_delete {
+        locations = with_data(true);
         if is_used || !records.iter().all(|record| record.services_are_new) {
-            places.extend(streams.iter().map(|name| format!("the stream {name}")));
+            locations.extend(streams.iter().map(|name| format!("the stream {name}")));
         }
         advice = "Add --fresh to delete the data";
     }
-    if places.is_empty() {
+    if locations.is_empty() {
         return Ok(());
     }
     Err(format!(
         "a test needs an empty cluster, but found data in {}. {advice}",
-        places.join(", ")
+        locations.join(", ")
     )
     .into())
 }

@@ -29,7 +29,7 @@ pub(super) struct Outage {
 }
 
 impl Outage {
-    pub(super) fn of_connection(who: &str) -> Outage {
+    pub(super) fn lost_connection(who: &str) -> Outage {
         Outage {
             what: format!(
                 "{who} dropped the messages in flight when it lost its connection to NATS"
@@ -39,7 +39,7 @@ impl Outage {
     }
 
     /// Waits until the server stalls, which clients notice before the connection counts as lost.
-    pub(super) async fn of_stall(nats: &Nats) -> Outage {
+    pub(super) async fn wait_for_stall(nats: &Nats) -> Outage {
         while timeout(STALL, nats.round_trip()).await.is_ok() {
             sleep(PAUSE).await;
         }
@@ -53,7 +53,7 @@ impl Outage {
     }
 
     /// Waits for the replies of services to the requests that a node has sent so far.
-    pub(super) async fn of_services(carriers: &Carriers, node: &Name) -> Option<Outage> {
+    pub(super) async fn check_services(carriers: &Carriers, node: &Name) -> Option<Outage> {
         let began = Instant::now();
         loop {
             let waited = began.elapsed();
@@ -80,7 +80,7 @@ impl Outage {
         run.lacks_final_phase |= !has_coped;
         match run.problem {
             None if has_coped => run.doubts.push(what),
-            None => run.problem = Some(of_cluster(format!("{what}: {remedy}"))),
+            None => run.problem = Some(cluster_problem(format!("{what}: {remedy}"))),
             Some(_) => run.doubts.push(format!("{what}: {remedy}")),
         }
         run
@@ -88,7 +88,7 @@ impl Outage {
 }
 
 /// Returns the problem of a run that no node is to blame for.
-pub(super) fn of_cluster(text: String) -> Problem {
+pub(super) fn cluster_problem(text: String) -> Problem {
     Problem {
         node: None,
         kind: out_of_reach(text),

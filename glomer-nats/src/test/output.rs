@@ -9,13 +9,13 @@ use glomer_engine::internal::text::excerpt;
 
 use crate::Name;
 use crate::carrier::message::reply_subject;
-use crate::carrier::testing::Remarks;
+use crate::carrier::testing::Diagnostics;
 use crate::control::{Entry, Event};
 use crate::subject::SERVICES;
 
 /// Adds the errors and warnings that a node has logged.
-pub(super) fn add_errors(errors: &mut NodeErrors, node: &Name, remarks: &Remarks) {
-    for (line, count) in &remarks.logged {
+pub(super) fn add_errors(errors: &mut NodeErrors, node: &Name, diagnostics: &Diagnostics) {
+    for (line, count) in &diagnostics.logged {
         for _ in 0..*count {
             errors.add_line(node.as_str(), line);
         }
@@ -27,7 +27,7 @@ pub(super) struct KnownNames(BTreeSet<String>);
 
 impl KnownNames {
     /// Returns the nodes, the services, and the other clients of the cluster that have sent a message.
-    pub(super) fn of(nodes: &[Name], journals: &[Vec<Entry>]) -> KnownNames {
+    pub(super) fn new(nodes: &[Name], journals: &[Vec<Entry>]) -> KnownNames {
         let names = nodes
             .iter()
             .map(Name::as_str)
@@ -47,9 +47,13 @@ impl KnownNames {
     }
 
     /// Returns the problem of a line of a node that breaks the protocol, if the node wrote one.
-    pub(super) fn violation(&self, remarks: &Remarks, journal: &[Entry]) -> Option<ProblemKind> {
+    pub(super) fn violation(
+        &self,
+        diagnostics: &Diagnostics,
+        journal: &[Entry],
+    ) -> Option<ProblemKind> {
         let sent = journal.iter().filter(|entry| entry.event == Event::Sent);
-        let dropped = remarks.dropped.iter().map(String::as_str);
+        let dropped = diagnostics.dropped.iter().map(String::as_str);
         let mut lines = dropped
             .chain(sent.map(|entry| entry.message.get()))
             .map(str::as_bytes);

@@ -57,7 +57,7 @@ pub(crate) async fn run(args: Args) -> Result<ExitCode> {
         mut place,
         program,
     } = args;
-    if let Some(Disk { folder, .. }) = Disk::of_environment() {
+    if let Some(Disk { folder, .. }) = Disk::from_env() {
         eprintln!(
             "GLOMER_DISK={} has no effect, because `up` gives each node a temporary disk and deletes it in the \
              end. To keep the data, run each node with `glomer-nats node` and a folder of its own.",

@@ -42,7 +42,7 @@ const TRAP_FLAG: u64 = 1 << 8;
 pub(in crate::tracer) struct Registers(user_regs_struct);
 
 impl Registers {
-    pub(in crate::tracer) fn of(tid: Pid) -> nix::Result<Registers> {
+    pub(in crate::tracer) fn read(tid: Pid) -> nix::Result<Registers> {
         ptrace::getregs(tid).map(Registers)
     }
 
@@ -246,7 +246,7 @@ pub(in crate::tracer) const GETRANDOM: &[u8] = b"__vdso_getrandom";
 /// ```asm
 ///     cmp edi, 7
 ///     ja call
-///     movabs rax, PLACE
+///     movabs rax, PLACEHOLDER
 ///     mov rcx, [rax]
 ///     inc rcx
 ///     cmp rcx, [rax + 8]
@@ -280,7 +280,7 @@ const CLOCK_GETTIME: &[u8] = &[
 /// time:
 ///     test rdi, rdi
 ///     jz done
-///     movabs rsi, PLACE
+///     movabs rsi, PLACEHOLDER
 ///     mov rax, [rsi]
 ///     inc rax
 ///     cmp rax, [rsi + 8]
@@ -313,7 +313,7 @@ const GETTIMEOFDAY: &[u8] = &[
 ];
 
 /// ```asm
-///     movabs rax, PLACE
+///     movabs rax, PLACEHOLDER
 ///     mov rax, [rax + 64]
 ///     test rdi, rdi
 ///     jz done

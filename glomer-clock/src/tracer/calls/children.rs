@@ -49,7 +49,11 @@ impl Tracer {
             .flatten()
             .collect();
         self.processes.retain(|process| {
-            let is_zombie = || process.parent.is_some_and(|of| is_child(process.pid, of));
+            let is_zombie = || {
+                process
+                    .parent
+                    .is_some_and(|parent_pid| is_child(process.pid, parent_pid))
+            };
             !process.is_dead() || leaders.contains(&process.pid) || is_zombie()
         });
     }
@@ -86,10 +90,10 @@ impl Tracer {
 
 /// Returns whether a process exists, and is a child of this one. Another process may have the
 /// number by now.
-fn is_child(pid: Pid, of: Pid) -> bool {
+fn is_child(pid: Pid, parent_pid: Pid) -> bool {
     let about = fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
     let parent = about
         .rsplit_once(") ")
         .and_then(|(_, rest)| rest.split(' ').nth(1));
-    parent.and_then(|parent| parent.parse().ok()) == Some(of.as_raw())
+    parent.and_then(|parent| parent.parse().ok()) == Some(parent_pid.as_raw())
 }

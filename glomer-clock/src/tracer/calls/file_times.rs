@@ -60,7 +60,7 @@ struct FileState {
 }
 
 impl FileState {
-    fn of(about: &Metadata) -> FileState {
+    fn from_metadata(about: &Metadata) -> FileState {
         FileState {
             id: (about.dev(), about.ino()),
             size: about.size(),
@@ -82,7 +82,7 @@ impl WrittenFiles {
     pub(in crate::tracer) fn look(&mut self, now: i64) {
         for file in self.0.iter_mut().take(WATCHED) {
             if let Some(Ok(about)) = file.handle.as_ref().map(File::metadata) {
-                file.update(FileState::of(&about), now);
+                file.update(FileState::from_metadata(&about), now);
             }
         }
     }
@@ -97,7 +97,7 @@ impl WrittenFiles {
             return Ok(());
         }
         self.look(now);
-        let state = FileState::of(&about);
+        let state = FileState::from_metadata(&about);
         let index = self.0.iter().position(|file| file.state.id == state.id);
         let known = index
             .and_then(|index| self.0.remove(index))
@@ -151,9 +151,9 @@ impl WrittenFiles {
         // The real time is years ahead. The program itself has set a time stamp that is nearer to its own
         // time, or in the real future.
         let real = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
-        let of_kernel = today.midpoint(real)..=real;
+        let kernel_times = today.midpoint(real)..=real;
         for stamp in stamps.step_by(time.len()) {
-            if of_kernel.contains(&word(stamp)?) {
+            if kernel_times.contains(&word(stamp)?) {
                 memory::write(pid, at + stamp, &time)?;
             }
         }
@@ -211,7 +211,7 @@ impl Tracer {
             Stop::Call => {}
             stop => return self.handle_stop(tid, stop),
         }
-        let end = Registers::of(tid)?;
+        let end = Registers::read(tid)?;
         if end.result() == 0 {
             self.written.show(pid, begun, self.now)?;
         }

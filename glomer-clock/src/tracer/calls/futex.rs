@@ -152,9 +152,9 @@ impl Tracer {
     }
 
     /// Wakes some threads, and moves others to another address.
-    fn requeue(&mut self, call: &Call, at: u64, wake: u32, most: u32, to: u64) -> Answer {
+    fn requeue(&mut self, call: &Call, at: u64, wake: u32, max_requeued: u32, to: u64) -> Answer {
         let mut moved = self.wake(call, at, wake, u32::MAX);
-        for _ in 0..most {
+        for _ in 0..max_requeued {
             let Some(index) = self.waiting_at(call, at, u32::MAX) else {
                 break;
             };

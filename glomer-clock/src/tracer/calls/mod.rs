@@ -71,7 +71,7 @@ fn failed(error: i32) -> Answer {
 impl Tracer {
     /// Handles a thread at the start of a system call that the filter selects.
     pub(super) fn handle_call_entry(&mut self, tid: Pid) -> io::Result<()> {
-        let Ok(mut registers) = Registers::of(tid) else {
+        let Ok(mut registers) = Registers::read(tid) else {
             // The thread was killed.
             return Ok(());
         };

@@ -122,12 +122,12 @@ impl Tracer {
     }
 
     pub(super) fn own_number(&self, call: &Call) -> Answer {
-        let of = if call.number == libc::SYS_gettid {
+        let target = if call.number == libc::SYS_gettid {
             call.tid
         } else {
             call.pid
         };
-        if of == self.root {
+        if target == self.root {
             Answer::Done(self.number as i64)
         } else {
             Answer::Call
@@ -149,15 +149,15 @@ impl Tracer {
     }
 
     pub(super) fn group_number(&self, call: &Call) -> Answer {
-        let of = match call.arguments[0] as i32 {
+        let target = match call.arguments[0] as i32 {
             _ if call.number == old::SYS_getpgrp => call.pid,
             0 => call.pid,
             pid => Pid::from_raw(pid),
         };
         let group = if call.number == libc::SYS_getsid {
-            getsid(Some(of))
+            getsid(Some(target))
         } else {
-            getpgid(Some(of))
+            getpgid(Some(target))
         };
         group.map_or(Answer::Call, |group| Answer::Done(self.visible(group)))
     }

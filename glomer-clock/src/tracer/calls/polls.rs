@@ -202,8 +202,8 @@ impl Awaited {
 }
 
 fn finish_events(pid: Pid, files: &Files, arguments: [u64; 6]) -> io::Result<i64> {
-    let [_, at, most, ..] = arguments;
-    let mut events = Vec::with_capacity((most as u32 as u64).min(EVENTS) as usize);
+    let [_, at, max_events, ..] = arguments;
+    let mut events = Vec::with_capacity((max_events as u32 as u64).min(EVENTS) as usize);
     let zero = Timespec {
         tv_sec: 0,
         tv_nsec: 0,

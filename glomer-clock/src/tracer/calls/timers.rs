@@ -142,7 +142,7 @@ impl Tracer {
     /// Returns the pending signals of all threads of a process.
     fn pending(&self, pid: Pid) -> Vec<u64> {
         let tasks = self.tasks.iter().filter(|task| task.process == pid);
-        let signals = tasks.filter_map(|task| Signals::of(pid, task.tid));
+        let signals = tasks.filter_map(|task| Signals::read(pid, task.tid));
         signals.map(|signals| signals.pending()).collect()
     }
 

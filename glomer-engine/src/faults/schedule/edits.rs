@@ -73,10 +73,10 @@ impl ScheduleExt for Schedule {
         let operations = self.operations.iter().map(|op| (op.thread, op.notation()));
         let operations: Vec<(usize, Notation)> = operations.collect();
         let mut kept = BTreeSet::new();
-        for (place, needed) in workload.dependencies(&operations).into_iter().enumerate() {
+        for (index, needed) in workload.dependencies(&operations).into_iter().enumerate() {
             let has_needed = needed.is_none_or(|needed| kept.contains(&needed));
-            if has_needed && !removed.contains(&place) {
-                kept.insert(place);
+            if has_needed && !removed.contains(&index) {
+                kept.insert(index);
             }
         }
         self.with_operations(&kept)
@@ -84,7 +84,7 @@ impl ScheduleExt for Schedule {
 
     fn with_operations(&self, kept: &BTreeSet<usize>) -> Schedule {
         let operations = self.operations.iter().enumerate();
-        let operations = operations.filter(|(place, _)| kept.contains(place));
+        let operations = operations.filter(|(index, _)| kept.contains(index));
         Schedule {
             operations: operations.map(|(_, op)| op.clone()).collect(),
             ..self.clone()

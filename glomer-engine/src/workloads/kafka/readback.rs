@@ -101,7 +101,7 @@ impl Readback<Op, Output> for LogReads {
         let count: u64 = counts.fold(must_list(reader).into(), u64::saturating_add);
         // The commit of another thread would hide that a node forgot the one of its own client.
         if self.threads.iter().any(must_list) {
-            lacking.retain(|(key, ..)| reader.probed.is_some_and(|(own, _)| own == *key));
+            lacking.retain(|(key, ..)| reader.probed.is_some_and(|(probed, _)| probed == *key));
         }
         let Some((key, _, last)) = lacking.first() else {
             let (key, offset) = reader.probed.filter(|_| !reader.has_listed)?;

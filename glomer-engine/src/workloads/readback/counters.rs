@@ -32,10 +32,8 @@ impl CounterReads {
         let sums = self
             .possible_without_probes
             .get_or_init(|| possible_sums(old, &[&self.indeterminate[..], &self.probes].concat()));
-        sums.as_ref().is_none_or(|all| {
-            all.iter()
-                .any(|(least, most)| (*least..=*most).contains(&read))
-        })
+        sums.as_ref()
+            .is_none_or(|all| all.iter().any(|(min, max)| (*min..=*max).contains(&read)))
     }
 }
 
@@ -70,8 +68,8 @@ impl Readback<AddOrRead, Edn> for CounterReads {
         let possible = self
             .possible
             .get_or_init(|| possible_sums(sum, &self.indeterminate));
-        let lags = match possible.as_ref()?.iter().find(|(_, most)| read <= *most) {
-            Some((least, _)) => read < *least,
+        let lags = match possible.as_ref()?.iter().find(|(_, max)| read <= *max) {
+            Some((min, _)) => read < *min,
             None => self.may_fall,
         };
         let distance = u64::try_from(read.abs_diff(sum)).ok().filter(|_| lags)?;

@@ -11,7 +11,7 @@ pub(crate) struct SetReads<Op> {
     read: Op,
     /// Returns the element that an operation adds, or `None` for a read.
     added: fn(&Op) -> Option<&Edn>,
-    places: FxHashMap<Edn, usize>,
+    indices: FxHashMap<Edn, usize>,
     /// Each element, and whether reads must have it: a node acknowledged or returned it.
     elements: Vec<(Edn, bool)>,
     /// For each thread: whether its last read has each element.
@@ -23,7 +23,7 @@ impl<Op> SetReads<Op> {
         SetReads {
             read,
             added,
-            places: FxHashMap::default(),
+            indices: FxHashMap::default(),
             elements: Vec::new(),
             reads: FxHashMap::default(),
         }
@@ -34,17 +34,17 @@ impl<Op: Clone> Readback<Op, Edn> for SetReads<Op> {
     fn note(&mut self, thread: usize, stage: Stage, operation: &Operation<Op, Edn>) {
         match ((self.added)(&operation.op), &operation.outcome) {
             (Some(element), Outcome::Ok(_) | Outcome::Info) => {
-                let place = *self.places.entry(element.clone()).or_insert_with(|| {
+                let index = *self.indices.entry(element.clone()).or_insert_with(|| {
                     self.elements.push((element.clone(), false));
                     self.elements.len() - 1
                 });
-                self.elements[place].1 |= operation.output().is_some();
+                self.elements[index].1 |= operation.output().is_some();
             }
             (None, Outcome::Ok(read)) if stage == Stage::Final => {
                 let mut has: Vec<bool> = vec![false; self.elements.len()];
                 let returned = read.as_seq().unwrap_or_default().iter();
-                for place in returned.filter_map(|element| self.places.get(element)) {
-                    (has[*place], self.elements[*place].1) = (true, true);
+                for index in returned.filter_map(|element| self.indices.get(element)) {
+                    (has[*index], self.elements[*index].1) = (true, true);
                 }
                 self.reads.insert(thread, has);
             }
@@ -58,7 +58,7 @@ impl<Op: Clone> Readback<Op, Edn> for SetReads<Op> {
         };
         let all = self.elements.iter().enumerate();
         let mut lacking =
-            all.filter(|(place, (_, is_owed))| *is_owed && has.get(*place) != Some(&true));
+            all.filter(|(index, (_, is_owed))| *is_owed && has.get(*index) != Some(&true));
         let (_, (first, _)) = lacking.next()?;
         let example = format!("value {}", Excerpt(first));
         Some((

@@ -62,7 +62,7 @@ impl<Mop: FromMicroOp> Readback<Txn<Mop>, Txn<Mop>> for TxnReads {
         keys.retain(|key| !self.seen.contains(&(thread, *key)));
         let first = *keys.first()?;
         let unseen = Unseen {
-            is_promised: self.is_strict || first == own,
+            is_guaranteed: self.is_strict || first == own,
             ..Unseen::new(keys.len() as u64, format!("the write to key {first}"))
         };
         let reads = keys.into_iter().take(self.max_length.max(1));

@@ -50,7 +50,7 @@ pub(in crate::tracer) struct Registers {
 }
 
 impl Registers {
-    pub(in crate::tracer) fn of(tid: Pid) -> nix::Result<Registers> {
+    pub(in crate::tracer) fn read(tid: Pid) -> nix::Result<Registers> {
         Ok(Registers {
             general: ptrace::getregs(tid)?,
             instead: None,
@@ -210,7 +210,7 @@ pub(in crate::tracer) const GETRANDOM: &[u8] = b"__kernel_getrandom";
 /// 1:  mov x8, #113
 ///     svc #0
 ///     ret
-/// 2:  .quad PLACE
+/// 2:  .quad PLACEHOLDER
 /// ```
 const CLOCK_GETTIME: &[u8] = &[
     0x5f, 0x24, 0x03, 0xd5, 0x1f, 0x1c, 0x00, 0x71, 0xa8, 0x01, 0x00, 0x54, 0xe9, 0x01, 0x00, 0x58,
@@ -242,7 +242,7 @@ const CLOCK_GETTIME: &[u8] = &[
 ///     mov x8, #169
 ///     svc #0
 ///     ret
-/// 4:  .quad PLACE
+/// 4:  .quad PLACEHOLDER
 /// ```
 const GETTIMEOFDAY: &[u8] = &[
     0x5f, 0x24, 0x03, 0xd5, 0x41, 0x00, 0x00, 0xb4, 0x3f, 0x00, 0x00, 0xf9, 0x80, 0x01, 0x00, 0xb4,

@@ -12,7 +12,7 @@ pub const CALM_LATENCY: Duration = Duration::from_millis(5);
 impl Engine {
     /// Ends the loss, duplication and long latencies that otherwise last the whole run. Returns the
     /// time at which the network is healed, which is after its last slow message.
-    pub(super) fn calm_down(&mut self, now: Duration) -> Duration {
+    pub(super) fn heal_network(&mut self, now: Duration) -> Duration {
         let latency = self.plan.latency.mean().min(CALM_LATENCY);
         self.network.set_latency(Latency::constant(latency));
         self.network.set_loss(0.0);

@@ -10,7 +10,7 @@ use crate::control::Drop;
 /// An event after which a run cannot be completed.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Mishap {
+pub(crate) enum RunFailure {
     /// The node ended by itself, with this exit code or signal.
     Crashed { status: String },
     /// The carrier lost a message. The text has the reason and the way out.
@@ -27,7 +27,7 @@ pub(super) struct TestRun {
     pub(super) was_disconnected: bool,
     pub(super) service_calls: ServiceCalls,
     /// The first failure.
-    pub(super) mishap: Option<Mishap>,
+    pub(super) failure: Option<RunFailure>,
     /// The subject on which the test waits for it.
     pub(super) watcher: Option<Subject>,
 }
@@ -36,15 +36,15 @@ impl Carrier {
     /// Sends the run's first failure to this subject, now or when it happens.
     pub(super) fn watch(&mut self, subject: Subject) {
         let Some(run) = &mut self.run else { return };
-        match run.mishap.clone() {
-            Some(mishap) => self.reply(subject, &mishap),
+        match run.failure.clone() {
+            Some(failure) => self.reply(subject, &failure),
             None => run.watcher = Some(subject),
         }
     }
 
-    fn note_mishap(&mut self, mishap: Mishap) {
+    fn note_failure(&mut self, failure: RunFailure) {
         let Some(run) = &mut self.run else { return };
-        run.mishap.get_or_insert(mishap);
+        run.failure.get_or_insert(failure);
         if let Some(subject) = run.watcher.take() {
             self.watch(subject);
         }
@@ -53,14 +53,14 @@ impl Carrier {
     /// Notes a crash of the node. Call it before [`ended`](Self::ended), so that the run ends before its clients
     /// get the errors of the carrier.
     pub(crate) fn note_crash(&mut self, status: String) {
-        self.note_mishap(Mishap::Crashed { status });
+        self.note_failure(RunFailure::Crashed { status });
     }
 
     /// Notes a loss. `what` continues the words "the carrier dropped".
     pub(crate) fn note_drop(&mut self, what: impl FnOnce() -> String) {
         if self.run.is_some() {
             let text = format!("the carrier of {} dropped {}", self.identity.id, what());
-            self.note_mishap(Mishap::Dropped { text });
+            self.note_failure(RunFailure::Dropped { text });
         }
     }
 
