@@ -165,7 +165,7 @@ pub enum FirstTurnFailure {
         /// The line, shortened if it is long.
         line: String,
     },
-    /// The process ended, including when it received `init`.
+    /// The process ended, even when it received `init`.
     Ended {
         /// Exit code or signal.
         status: String,

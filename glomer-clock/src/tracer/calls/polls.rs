@@ -274,7 +274,7 @@ fn read(pid: Pid, at: u64, count: u64) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// Returns the entries of `poll`: a file, its events, and the address for the result.
+/// Returns the entries of `poll`: a file, its events, and the bytes for the result.
 fn entries(bytes: &mut [u8]) -> impl Iterator<Item = (i32, PollFlags, &mut [u8])> {
     bytes.chunks_exact_mut(8).map(|entry| {
         let (about, result) = entry.split_at_mut(6);
