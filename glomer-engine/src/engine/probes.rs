@@ -256,7 +256,7 @@ impl Engine {
         if prober.has_given_up {
             return;
         }
-        let node: &String = &self.plan.setting.nodes[thread % self.nodes.len()];
+        let node = &self.plan.setting.nodes[thread % self.nodes.len()];
         let before = prober.unseen.take();
         let unseen = before.as_ref().and_then(|_| self.workload.unseen(thread));
         let has_advanced = match &before {

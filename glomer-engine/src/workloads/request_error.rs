@@ -93,7 +93,7 @@ impl RequestError {
 
     /// Returns the further keys of the completion with this `:error`.
     pub(super) fn beside(&self, noted: &Edn) -> Vec<(String, Edn)> {
-        let name: &str = match self {
+        let name = match self {
             _ if !matches!(noted, Edn::String(_)) => return Vec::new(),
             RequestError::Timeout => TIMEOUT,
             RequestError::Error { code, .. } => error_name(*code).0,

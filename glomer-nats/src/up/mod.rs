@@ -177,7 +177,7 @@ fn print_usage(place: &ClusterArgs, names: &[Name]) {
     let me = std::env::args().next();
     let me = me.as_deref().unwrap_or("glomer-nats");
     let me = shlex::try_quote(me).unwrap_or(me.into());
-    let access: &str = if place.server.has_access_options() {
+    let access = if place.server.has_access_options() {
         " Each command also needs your options for login, inboxes and TLS."
     } else {
         ""

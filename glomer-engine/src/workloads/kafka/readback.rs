@@ -92,7 +92,7 @@ impl Readback<Op, Output> for LogReads {
     }
 
     fn unseen(&self, thread: usize) -> Option<(Op, Unseen)> {
-        let reader: &Reader = &self.threads[thread];
+        let reader = &self.threads[thread];
         let mut lacking = self.lacking(reader);
         let must_list = |reader: &Reader| reader.probed.is_some() && !reader.has_listed;
         let counts = lacking
@@ -121,7 +121,7 @@ impl Readback<Op, Output> for LogReads {
         } else {
             KEYS_AT_ONCE
         });
-        let op: Op = if is_assigned {
+        let op = if is_assigned {
             poll()
         } else {
             Op::assign_at(
