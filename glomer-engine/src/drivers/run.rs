@@ -202,8 +202,8 @@ impl Run {
                 "the option `{name}` has no value {given}; set one that `choose` offers, such as {}",
                 chosen.value
             );
-            let name = "unknown-value".to_owned();
-            self.problem.get_or_insert(Problem::without_node(ProblemKind::Stored { name, headline }));
+            let kind = ProblemKind::past_limit("unknown-value", headline);
+            self.problem.get_or_insert(Problem::without_node(kind));
             false
         });
         let unused = chooser

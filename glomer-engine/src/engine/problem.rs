@@ -529,7 +529,8 @@ impl Problem {
 }
 
 impl ProblemKind {
-    /// Creates the problem of nodes that exceed a limit. A new variant would break programs that match all.
+    /// Creates a problem that has no variant, such as an exceeded limit. A new variant would break
+    /// programs that match exhaustively.
     #[doc(hidden)]
     pub fn past_limit(name: &str, headline: String) -> ProblemKind {
         let name = name.to_owned();
