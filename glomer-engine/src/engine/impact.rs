@@ -5,7 +5,7 @@
 //! user must be told.
 //!
 //! Effects on processes and clocks are credited as they are applied, if they change the [`Hits`].
-//! Effects on the network and on disks set a [`Trap`], and their fault is credited once something
+//! Effects on the network and on disks set a `Trap`, and their fault is credited once something
 //! runs into it:
 //!
 //! - A message on the engine's network is matched against the active traps when it is sent or

@@ -76,7 +76,7 @@ impl Inboxes {
         }
     }
 
-    /// Delays each message by up to `most`, and holds the messages for paused nodes.
+    /// Delays each message by up to `max`, and holds the messages for paused nodes.
     pub(super) fn use_virtual_time(&mut self, seed: u64, max: Duration) {
         let links = FxHashMap::default();
         self.delay = Some(Delay { seed, max, links });

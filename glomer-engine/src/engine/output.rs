@@ -16,7 +16,9 @@ pub enum Action {
     Deliver {
         /// The receiver.
         node: usize,
+        /// Number of the message.
         id: u64,
+        /// Name of the sender.
         src: Arc<str>,
         /// Body in JSON.
         body: Arc<str>,
