@@ -265,13 +265,13 @@ impl LiveCluster {
         run.count_observed(&merged);
         run.journal.merge(merged);
         if outage.is_none() && stall.is_none() && !interrupt.load(Ordering::Relaxed) {
-            let node_outage = join_all(
+            let outages = join_all(
                 names
                     .iter()
                     .map(|name| Outage::check_services(carriers, name)),
             )
             .await;
-            outage = node_outage.into_iter().flatten().next();
+            outage = outages.into_iter().flatten().next();
         }
         Ok((run, outage.or(stall)))
     }

@@ -101,7 +101,7 @@ impl Exchanges {
     /// Returns how far the clock of a carrier is ahead of the clock of the run. Returns 0, unless a
     /// request would arrive before it was sent, or an answer would arrive before the node gave it.
     fn ahead(&self, journal: &[Entry], zero: i64) -> i64 {
-        let (mut min, mut max) = (i64::MIN, i64::MAX);
+        let (mut lower, mut upper) = (i64::MIN, i64::MAX);
         for entry in journal {
             let Ok(message) = serde_json::from_str::<Message<'_>>(entry.message.get()) else {
                 continue;
@@ -126,16 +126,16 @@ impl Exchanges {
                 Some(time(entry, zero) - since)
             };
             if entry.event == Event::Sent {
-                min = min.max(known(&self.answered, ids.in_reply_to).unwrap_or(i64::MIN));
+                lower = lower.max(known(&self.answered, ids.in_reply_to).unwrap_or(i64::MIN));
             } else {
-                max = max.min(known(&self.sent, ids.msg_id).unwrap_or(i64::MAX));
+                upper = upper.min(known(&self.sent, ids.msg_id).unwrap_or(i64::MAX));
             }
         }
-        match (min, max) {
-            (i64::MIN, max) => max.min(0),
-            (min, i64::MAX) => min.max(0),
-            (min, max) if min <= 0 && max >= 0 => 0,
-            (min, max) => min.midpoint(max),
+        match (lower, upper) {
+            (i64::MIN, upper) => upper.min(0),
+            (lower, i64::MAX) => lower.max(0),
+            (lower, upper) if lower <= 0 && upper >= 0 => 0,
+            (lower, upper) => lower.midpoint(upper),
         }
     }
 }
