@@ -1,8 +1,9 @@
 //! Tests the nodes of a distributed system under faults, in `cargo test`.
 //!
 //! A [`Test`] runs a [workload](workloads) on nodes in this process, in virtual time, once for each
-//! seed. It injects [faults](mod@faults), checks what clients saw, and shrinks the first run that fails.
-//! For a CRDT or other replicated data, the module [`replica`] brings the nodes, too.
+//! seed. It injects [faults](mod@faults), checks what clients saw, and shrinks the first run that
+//! fails to a small counterexample. With deterministic nodes, a seed reproduces its run. For a CRDT
+//! or other replicated data, the module [`replica`] brings the nodes, too.
 //!
 //! ```toml
 //! [dev-dependencies]
@@ -62,7 +63,7 @@ pub use results::tested::Tested;
 pub use search::shrink::Shrunk;
 pub use test::{Test, Tests};
 
-/// The items that a file with a workload of your own needs.
+/// The items needed to write a custom workload.
 ///
 /// `Message` and `Error` come from the runtime, `Serialize` and `Deserialize` from serde.
 pub mod prelude {

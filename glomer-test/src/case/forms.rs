@@ -1,5 +1,5 @@
-//! The values of settings as text and as Rust code. The command line and stored files share these readers, so a
-//! file of another person has the limits of the options.
+//! Reads and writes setting values, as strings and as Rust code. The command line and stored files
+//! share the parsers, so an untrusted file is held to the same limits as the options.
 
 #![allow(
     missing_docs,

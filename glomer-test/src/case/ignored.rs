@@ -38,7 +38,7 @@ impl Case {
         let has_faults = self.faults().next().is_some();
         let without = |field: &str| format!("without {}", style.name(field));
         let on_workload = || format!("on the workload {workload}");
-        // A workload of another crate may read any setting.
+        // A custom workload may read any setting.
         let is_other_than = |users: &[&str]| !plan.workload.is_own() && !users.contains(&workload);
         let [lists, registers] = [TxnListAppend::NAME, TxnRwRegister::NAME];
         let has_latency = self.latency.is_some()
@@ -222,7 +222,7 @@ fn past_the_time_limit(schedule: &Schedule) -> impl Iterator<Item = String> {
     })
 }
 
-/// Returns whether the plan has a fault that may strike either a minority of the nodes or more.
+/// Returns whether the plan has a fault that may target either a minority of the nodes or more.
 pub(super) fn strikes_nodes(plan: &Plan) -> bool {
     plan.setting.nodes.len() > 2 && plan.faults.iter().any(|it| !it.ignores_targets())
 }

@@ -51,11 +51,11 @@ table! {
         pub examines_replication: bool,
         /// Changes to single messages.
         pub what_if: Vec<MessageChange>,
-        /// Values of the options of nodes.
+        /// Values of the node options.
         pub choices: BTreeMap<String, String>,
-        /// Whether the seed draws the other options of nodes.
+        /// Whether the seed draws the other node options.
         pub draws_choices: bool,
-        /// Whether nodes, rate, latency and the interval of faults are only limits for the seed.
+        /// Whether nodes, rate, latency and the fault interval are only limits for the seed.
         pub swarm: bool,
         /// The operations and faults to replay.
         pub schedule: Option<Arc<Schedule>>,

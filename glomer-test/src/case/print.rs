@@ -1,4 +1,4 @@
-//! Prints a case: as options of the command, as calls of a test, and for the page.
+//! Prints a case as command-line options, as `Test` method calls, and for the report page.
 
 use std::path::Path;
 
@@ -75,8 +75,8 @@ impl Case {
         added.flat_map(|it| option(it.name, it.text)).collect()
     }
 
-    /// Returns the line of Rust that replays a schedule, for a node with the state type `State`. Returns
-    /// `None` for a workload of another crate, whatever its name.
+    /// Returns the line of Rust that replays a schedule, for a node with the state type `State`.
+    /// Returns `None` for a custom workload, whatever its name.
     ///
     /// The disks of processes take no virtual time, so those of the test must not either.
     pub fn as_test(&self, workload: &AnyWorkload, schedule: &Path) -> Option<String> {

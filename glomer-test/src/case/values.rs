@@ -15,8 +15,8 @@ pub enum ClockKind {
     /// Real time.
     Real,
     /// Virtual time, which stands still while nodes work. A run takes no longer than its
-    /// computations, and the same seed repeats it to the byte. Programs that do not use Glomer need
-    /// Linux and the permission to use ptrace.
+    /// computations, and is deterministic: the same seed reproduces it byte for byte. Programs that
+    /// do not use Glomer need Linux and the permission to use ptrace.
     Virtual,
 }
 
@@ -32,7 +32,6 @@ pub enum LatencyDist {
 }
 
 impl LatencyDist {
-    /// Returns the distribution of a latency.
     pub(crate) fn of(latency: Latency) -> LatencyDist {
         let mut all = LatencyDist::value_variants().iter().copied();
         all.find(|it| it.around(latency.mean()) == latency)
@@ -52,8 +51,8 @@ impl LatencyDist {
 /// The values of `--delivery`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum DeliveryOrder {
-    /// As under Maelstrom, a node receives one message at a time. Later messages, also from
-    /// clients, wait until the latency of the first has passed.
+    /// As under Maelstrom, a node receives one message at a time. Later messages, including client
+    /// requests, wait until the latency of the first has passed.
     InTurn,
     /// Each message arrives after its own latency. Requests from clients arrive at once.
     OnTime,
@@ -73,7 +72,7 @@ impl From<DeliveryOrder> for Delivery {
 pub enum NemesisTargets {
     /// Any number of nodes.
     Any,
-    /// Less than half of the nodes, so that the others can go on.
+    /// Less than half of the nodes, so that the others can continue.
     Minority,
 }
 
@@ -82,7 +81,7 @@ pub enum NemesisTargets {
 pub enum NemesisTiming {
     /// As under Maelstrom, each fault begins at once, and is active half of the time.
     Separate,
-    /// The run begins calm, and the faults divide that half among them.
+    /// The run begins fault-free, and the faults divide that half among them.
     Shared,
 }
 
@@ -96,7 +95,7 @@ pub enum Concurrency {
 }
 
 impl Concurrency {
-    /// Returns the number of clients of so many nodes.
+    /// Returns the total number of clients in a cluster of this size.
     pub(super) fn of(self, nodes: usize) -> usize {
         match self {
             Concurrency::Total(count) => count,

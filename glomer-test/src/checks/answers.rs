@@ -9,7 +9,7 @@ use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::{Answer, ScheduleExt};
 
-/// What clients got in a run, up to the cut.
+/// What clients got during the main phase.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Answers {
     /// Number of operations that ended.
@@ -24,12 +24,12 @@ pub struct Answers {
     pub failed: BTreeSet<String>,
     /// The worst end of an operation of these functions, and of those that never succeeded in the final phase.
     pub missing: Option<Missing>,
-    /// Whether a function never succeeded in the final phase, also when clients repeated it.
+    /// Whether a function never succeeded in the final phase, even when clients retried it.
     pub lacks_final: bool,
     /// Whether a node refused or ignored a missing operation after the first success. So it did not only wait
     /// for a first leader.
     pub fails_after_success: bool,
-    /// Whether a fault struck a message, a disk or a process.
+    /// Whether a fault affected a message, a disk or a process.
     pub has_faults: bool,
     /// What the probes say of the functions that never succeeded.
     pub probes: Probes,
@@ -50,13 +50,13 @@ pub enum Missing {
     Rejected,
 }
 
-/// What the probes say of the functions that never succeeded before the cut.
+/// What the probes say of the functions that never succeeded in the main phase.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Probes {
     /// The run had no probes, or none of such a function.
     #[default]
     Absent,
-    /// Each of them works on a calm network.
+    /// Each of them works on a healed network.
     Passed,
     /// One of them does not.
     Failed,
@@ -99,7 +99,7 @@ impl Answers {
             answers.operations += u64::from(completed.is_some());
             answers.results += u64::from(answer.is_result() || answer == Answer::NotAsked);
             let answer: Answer = match answer {
-                // A user's workload may expect these errors without saying so.
+                // A custom workload may expect these errors without saying so.
                 Answer::Unexamined(_) if is_own => Answer::NoData,
                 answer => answer,
             };
@@ -154,7 +154,7 @@ impl Answers {
 }
 
 impl Probes {
-    /// `unserved` has the functions that succeeded neither before nor after the cut.
+    /// `unserved` has the functions that succeeded neither during nor after the main phase.
     fn of(run: &Run, plan: &Plan, answers: &Answers, unserved: &[&String]) -> Probes {
         let epilogue = &run.epilogue;
         let is_stuck_on = |op: &Op| epilogue.stuck.iter().any(|it| it.tries.contains(&op.index));

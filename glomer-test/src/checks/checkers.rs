@@ -79,13 +79,14 @@ pub(super) fn findings(
     findings
 }
 
-/// Returns the verdict that replaces that of the cut, if the checker accepts the repeated final reads.
+/// Returns the verdict that replaces the main phase's, if the checker accepts the retried final
+/// reads.
 fn after_repeated_reads(run: &Run, plan: &Plan, at_cut: &Verdict) -> Option<Verdict> {
     run.epilogue.accepted.as_ref()?;
     let Some(limit) = plan.given_recovery_time() else {
         return Some(Verdict::new(true));
     };
-    // The repeated reads do not show when the nodes agreed.
+    // The retried reads do not show when the nodes agreed.
     let Some(late) = &run.epilogue.late else {
         return Some(Verdict::inconclusive(
             "final reads failed at the end of the recovery time, and succeeded only later",

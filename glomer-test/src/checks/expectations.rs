@@ -20,8 +20,8 @@ pub struct Expectations {
     pub availability: Option<Availability>,
     /// Seed of the run.
     pub seed: u64,
-    /// Whether the delivery of messages may have hidden stale reads: requests of clients waited
-    /// behind the latency between nodes.
+    /// Whether the delivery of messages may have hidden stale reads: client requests waited behind
+    /// the latency between nodes.
     pub stale_reads_may_hide: bool,
 }
 

@@ -24,7 +24,7 @@ use crate::judge::finding::Finding;
 pub struct FailedCheck {
     /// The message of the assertion.
     pub text: String,
-    /// The place of the assertion in the source. Earlier versions did not store it.
+    /// The source location of the assertion. Earlier versions did not store it.
     pub place: Option<String>,
 }
 

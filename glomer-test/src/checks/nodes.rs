@@ -45,7 +45,7 @@ pub(super) fn findings(run: &Run, plan: &Plan) -> Vec<Finding> {
     all
 }
 
-/// Finds nodes without a client. Only the clients of a user's workload ask other nodes.
+/// Finds nodes without a client. Only the clients of a custom workload ask other nodes.
 fn unasked(plan: &Plan) -> Option<Finding> {
     let (nodes, clients) = (&plan.setting.nodes, plan.setting.concurrency);
     // A history of another tool may not say how many clients it had.

@@ -1,4 +1,4 @@
-//! Finds nodes that are late or stuck after the faults have ended.
+//! Liveness checks: finds nodes that are late or stuck after the faults have ended.
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{Op, Process};
@@ -12,7 +12,7 @@ use crate::judge::finding::Finding;
 /// Returns the findings of late and stuck nodes, and of a check of the states that did not hold in the end.
 pub(super) fn findings(run: &Run, plan: &Plan) -> impl Iterator<Item = Finding> {
     let unsettled = run.unsettled.clone().map(Finding::Unsettled);
-    // With a limit of the user, a late value breaks a promise.
+    // If the user set a recovery time, a late value violates a guarantee.
     let tolerated = run
         .epilogue
         .late
@@ -27,7 +27,6 @@ pub(super) fn findings(run: &Run, plan: &Plan) -> impl Iterator<Item = Finding> 
     .flatten()
 }
 
-/// A request to a node.
 struct Request<'a> {
     invoked: &'a Op,
     completed: Option<&'a Op>,
@@ -57,7 +56,7 @@ pub struct Symptom {
     pub(crate) scope: Scope,
     /// The first request that the node did not serve.
     pub(crate) first: Op,
-    /// Number of tries on a calm network, and the time of the first one in ns.
+    /// Number of tries on a healed network, and the time of the first one in ns.
     pub(crate) tries: usize,
     pub(crate) first_try: i64,
     /// The last try, and its error unless it timed out.

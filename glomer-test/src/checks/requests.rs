@@ -20,7 +20,8 @@ pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding
     // The reason of a stuck node, or of a run without any answer, says more.
     let doubts_timeouts =
         run.epilogue.stuck.is_empty() && run.epilogue.former_doubts.is_none() && answers.has_answer;
-    // A panic has a finding of its own. A fault excuses no crash, because many runs begin with a fault.
+    // A panic has a finding of its own. A fault excuses no error 13, because many runs begin with a
+    // fault.
     let doubts_crashes = run.epilogue.former_doubts.is_none() && run.node_errors.total() == 0;
     let [mut timeouts, mut crashes, mut rejections]: [Option<Requests>; 3] = Default::default();
     for (invoked, completed) in run.history.pairs() {

@@ -1,4 +1,4 @@
-//! Makes the order of each `HashMap` and `HashSet` in a run follow from its seed.
+//! Makes the iteration order of each `HashMap` and `HashSet` deterministic for a given seed.
 //!
 //! The standard library asks the C function `getrandom` for keys, once for each thread. This module defines that
 //! function, and gives each run a new thread. Only this one call gets its bytes from the seed.

@@ -28,7 +28,7 @@ pub(super) fn with_crash(reason: Reason, run: &Run) -> Reason {
 /// Adds a crash that lost no write, if a node of a small run had one during the failure. The node may have
 /// written too little.
 fn with_restart(reason: Reason, run: &Run) -> Reason {
-    // The way of a missing value already names the kills.
+    // The description of a missing value's path already names the kills.
     if !is_small(run) || reason.missing().is_some() {
         return reason;
     }

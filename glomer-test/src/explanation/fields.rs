@@ -1,4 +1,4 @@
-//! Finds the fields of messages that hold the values of clients.
+//! Finds the message fields that hold client values.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
@@ -18,8 +18,8 @@ const TUPLE: usize = 4;
 /// Stands for any key and any element in the path of a field.
 const ANY: &str = "*";
 
-/// The fields of messages that hold the values of clients. These are the fields that the workload
-/// names. In messages of other types, they are all fields that do not count something.
+/// The message fields that hold client values. These are the fields that the workload names. In
+/// messages of other types, they are all fields that do not count something.
 #[derive(Debug, Serialize)]
 pub struct ValueFields {
     /// The paths of fields within a body, for each type of message that the workload names.
@@ -226,7 +226,7 @@ fn within(
             for (key, value) in entries {
                 let key = key.name().unwrap_or_default();
                 match key.parse() {
-                    // Keys that are numbers may be values of clients, too.
+                    // Keys that are numbers may be client values, too.
                     Ok(number) => {
                         visit(path, &Edn::Int(number));
                         within(path, "", value, false, visit);

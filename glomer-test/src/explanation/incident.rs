@@ -174,7 +174,7 @@ fn with_circumstances(mut reason: Reason, run: &Run, incident: &Incident) -> Rea
     with_states(reason, &incident.states, run.schedule.nodes.len())
 }
 
-/// Removes the backtraces from the errors of nodes, since each has hundreds of lines.
+/// Removes the backtraces from node errors, since each has hundreds of lines.
 pub fn without_backtraces(errors: &str) -> String {
     let is_frame = |line: &&str| {
         let words = line.trim_start();

@@ -1,4 +1,4 @@
-//! Message bodies in the journal, which may be cut off.
+//! Message bodies in the journal, which may be truncated.
 
 use std::fmt;
 
@@ -20,7 +20,7 @@ impl JournalBody {
     /// Memory for the lists and maps of the bodies that a reader holds at once, in bytes.
     pub(crate) const ROOM: usize = 64 << 20;
 
-    /// Reads a body, which may be cut off.
+    /// Reads a body, which may be truncated.
     pub fn parse(json: &str) -> Self {
         let mut room: usize = Self::ROOM;
         Self::parse_within(json, &mut room)
@@ -29,7 +29,7 @@ impl JournalBody {
     /// Reads a body without the lists and maps that exceed the remaining memory, and subtracts the others.
     pub(crate) fn parse_within(json: &str, room: &mut usize) -> Self {
         let mut fields = Vec::new();
-        // An error marks the place at which the body was cut off.
+        // Parsing fails where the body was truncated. Keep the fields before that point.
         let _ = FieldReader(&mut fields, room)
             .deserialize(&mut serde_json::Deserializer::from_str(json));
         let kind = (fields.iter().position(|(name, _)| name == "type")).map(|i| fields.remove(i).1);

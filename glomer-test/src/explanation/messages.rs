@@ -52,7 +52,7 @@ impl Named {
     }
 }
 
-/// The way of a value to a node that lacks it.
+/// The path of a value to a node that lacks it.
 struct Path<'m> {
     node: &'m str,
     /// The time of the read that showed that, in ns.
@@ -148,8 +148,9 @@ impl<'a> Messages<'a> {
         messages
     }
 
-    /// Returns the messages with each value that were sent until its time: requests of clients, and
-    /// messages between nodes and services. The first later one to the node that lacks the value follows.
+    /// Returns the messages with each value that were sent until its time: client requests, and
+    /// messages between nodes and services. The first later one to the node that lacks the value
+    /// follows.
     fn carrying(&self, wanted: Vec<Carried>) -> Vec<(Carried, Vec<ValueMessage<'a>>)> {
         let mut found: Vec<_> = wanted
             .into_iter()
@@ -158,7 +159,7 @@ impl<'a> Messages<'a> {
         if found.is_empty() {
             return found;
         }
-        // The places of messages among those with the same value.
+        // The indices of messages among those with the same value.
         let mut places: HashMap<u64, Vec<(usize, usize)>> = HashMap::new();
         // The last message that each node received.
         let mut heard: HashMap<Arc<str>, u64> = HashMap::new();
@@ -214,7 +215,7 @@ impl<'a> Messages<'a> {
         found
     }
 
-    /// Returns when a node last sent a value between two times, also to a client.
+    /// Returns when a node last sent a value between two times, including to a client.
     fn last_sent_by(&self, node: &str, wanted: &Edn, from: i64, until: i64) -> Option<i64> {
         let later = self.journal.since(from);
         let during = later.take_while(|event| event.time <= until);

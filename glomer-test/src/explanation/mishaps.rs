@@ -13,7 +13,7 @@ use super::traffic::{Message, Traffic};
 use super::{Explanation, MAX_EVENTS, cited_times, is_small, seconds};
 
 impl Explanation {
-    /// Adds at most one mishap of each kind to the decisive reason.
+    /// Adds at most one suspect of each kind to the decisive reason.
     pub(crate) fn name_mishaps(&mut self, run: &Run, plan: &Plan) {
         let is_wanted =
             is_small(run) && run.journal.count() <= MAX_EVENTS && !run.explains_itself();
@@ -43,9 +43,9 @@ impl Explanation {
 struct Suspects<'a> {
     traffic: Traffic<'a>,
     places: BTreeSet<usize>,
-    /// The places of the messages that follow from the operations of the reason.
+    /// The indices of the messages that follow from the operations of the reason.
     cited: BTreeSet<usize>,
-    /// The place of the first reply to each request.
+    /// The index of the first reply to each request.
     replies: BTreeMap<usize, usize>,
     /// The time at which the failure showed.
     end: i64,

@@ -265,7 +265,7 @@ impl Explanation {
         }
     }
 
-    /// Adds sentences to the decisive reason. A brief explanation does not cut them off.
+    /// Adds sentences to the decisive reason. A brief explanation does not truncate them.
     pub(crate) fn amend(&mut self, add: impl FnOnce(Reason) -> Reason) {
         let Some(reason) = self.reasons.get_mut(self.decisive) else {
             return;

@@ -1,4 +1,4 @@
-//! Shows the states of nodes in a reason, and the places at which they differ.
+//! Shows node states in a reason, and the paths at which they differ.
 //!
 //! A state is the text of `Debug`, or JSON. Both nest their parts in brackets, with commas between them.
 
@@ -11,13 +11,13 @@ use super::wrap::shortened;
 const WHOLE: usize = 160;
 /// In states up to this length, a reader sees the differences without help.
 const OBVIOUS: usize = 40;
-/// Maximum number of characters of a value at a place.
+/// Maximum number of characters of a differing value.
 const VALUE: usize = 80;
-/// Maximum number of places.
+/// Maximum number of differences shown.
 const PLACES: usize = 10;
-/// Maximum depth of a place.
+/// Maximum nesting depth to which states are compared.
 const DEPTH: usize = 8;
-/// Drivers record at most this many states, and cut each behind this number of bytes, or later.
+/// Drivers record at most this many states, and truncate each after this number of bytes, or later.
 const RECORDED: (usize, usize) = (5, 16 << 10);
 
 /// Adds states to a reason, and says what they lack of a cluster with this number of nodes.
@@ -91,7 +91,7 @@ pub(crate) fn compared(noun: &str, states: &[(String, String)]) -> Vec<String> {
     lines
 }
 
-/// Returns the places at which texts differ: the path of each, and the value of each text there.
+/// Returns each path at which the strings differ, with the value that each string has there.
 fn differences(path: &str, texts: &[&str], depth: usize) -> Vec<(String, Vec<String>)> {
     if texts.iter().all(|text| *text == texts[0]) {
         return Vec::new();
@@ -129,7 +129,7 @@ fn differences(path: &str, texts: &[&str], depth: usize) -> Vec<(String, Vec<Str
     fields[0].iter().enumerate().flat_map(of_field).collect()
 }
 
-/// Returns long texts from shortly before their first difference.
+/// Returns long strings from shortly before their first difference.
 fn from_first_difference(texts: &[&str]) -> Vec<String> {
     let same = |text: &&str| {
         text.chars()
@@ -169,7 +169,7 @@ fn without_common_items(groups: &[Group<'_>]) -> Vec<String> {
     shown.collect()
 }
 
-/// A text with items in brackets: `Node { term: 3, log: [] }`.
+/// A string with items in brackets: `Node { term: 3, log: [] }`.
 struct Group<'a> {
     /// The text up to and with the opening bracket.
     start: &'a str,
@@ -201,7 +201,8 @@ impl<'a> Group<'a> {
     }
 }
 
-/// Splits a text at a character outside of brackets and strings. Returns `None` if brackets do not match.
+/// Splits a string at a character outside of brackets and strings. Returns `None` if brackets do
+/// not match.
 fn split(text: &str, at: char) -> Option<Vec<&str>> {
     let (mut parts, mut start) = (Vec::new(), 0);
     let (mut depth, mut in_string, mut is_escaped) = (0_usize, false, false);

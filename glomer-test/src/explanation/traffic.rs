@@ -53,9 +53,9 @@ pub(crate) struct Message<'a> {
     pub(crate) timeout: Option<i64>,
     /// Whether a broken connection lost the message.
     pub(crate) is_disconnected: bool,
-    /// The place of the message that this one replies to.
+    /// The index of the message that this one replies to.
     pub(crate) request: Option<usize>,
-    /// The places of the messages that made the sender send this one.
+    /// The indices of the messages that made the sender send this one.
     causes: Vec<usize>,
 }
 
@@ -87,7 +87,8 @@ impl Message<'_> {
     }
 }
 
-/// The messages of a run, in the order of their sending. A *place* is an index in this order.
+/// The messages of a run, in the order in which they were sent. Methods refer to a message by its
+/// index in this order, which may differ from its id in the journal.
 #[derive(Debug)]
 pub(crate) struct Traffic<'a> {
     pub(crate) messages: Vec<Message<'a>>,
@@ -128,7 +129,7 @@ impl<'a> Traffic<'a> {
         numbers
     }
 
-    /// Like [`of`](Traffic::of), but no message counts as late.
+    /// Like [`new`](Traffic::new), but no message counts as late.
     fn read(run: &'a Run, keep: impl Fn(&NetEvent) -> bool) -> Self {
         let mut traffic = Traffic {
             messages: Vec::new(),
@@ -235,7 +236,8 @@ impl<'a> Traffic<'a> {
         }
     }
 
-    /// Returns the messages whose fate the schedule changes: the change as text, the fate, and the place.
+    /// Returns the messages whose fate the schedule changes: the change as text, the fate, and the
+    /// index.
     pub(crate) fn changed(&self, run: &Run) -> Vec<(String, ChangedFate, usize)> {
         let changes = run.schedule.messages().unwrap_or_default().into_iter();
         let found = changes.filter_map(|change| {
@@ -256,17 +258,17 @@ impl<'a> Traffic<'a> {
         causes.any(|it| self.messages[*it].sent.dest == message.sent.src)
     }
 
-    /// Returns the place of the message with this number.
+    /// Returns the index of the message with this journal id.
     pub(crate) fn place(&self, id: u64) -> Option<usize> {
         self.places.get(&id).copied()
     }
 
-    /// Returns the places of the messages with these numbers.
+    /// Returns the indices of the messages with these journal ids.
     pub(crate) fn places(&self, ids: &[u64]) -> Vec<usize> {
         ids.iter().filter_map(|id| self.place(*id)).collect()
     }
 
-    /// Returns the places of the messages that meet a condition.
+    /// Returns the indices of the messages that meet a condition.
     pub(crate) fn select(&self, condition: impl Fn(&Message<'_>) -> bool) -> Vec<usize> {
         let places = 0..self.messages.len();
         places.filter(|it| condition(&self.messages[*it])).collect()

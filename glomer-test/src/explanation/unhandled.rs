@@ -34,7 +34,7 @@ impl Explanation {
             self.reasons[0].name_nodes([&*event.node]);
             self.quoted.push(event.clone());
         }
-        // A brief explanation would cut the quotes off.
+        // A brief explanation would truncate the quotes.
         if self.reasons[0].lines().len() + 1 >= LINES {
             self.leading = self.leading.max(1);
         }

@@ -8,13 +8,14 @@ pub fn columns(text: &str) -> usize {
     others.chain([first]).map(|part| part.chars().count()).sum()
 }
 
-/// Returns the number of rows that a text takes in a terminal of this width, which wraps long lines.
+/// Returns the number of rows that a string takes in a terminal of this width, which wraps long
+/// lines.
 pub(crate) fn rows(text: &str, width: usize) -> usize {
     let rows = |line| columns(line).div_ceil(width.max(1)).max(1);
     text.lines().map(rows).sum()
 }
 
-/// Cuts a text after this number of characters, and marks the cut.
+/// Keeps the first `max` characters of a string, and appends `…` if it had more.
 pub(crate) fn shortened(text: &str, most: usize) -> String {
     match text.char_indices().nth(most) {
         Some((end, _)) => format!("{}…", &text[..end]),
@@ -22,8 +23,8 @@ pub(crate) fn shortened(text: &str, most: usize) -> String {
     }
 }
 
-/// Breaks text into lines of at most `width` columns, behind these characters. What has none of them
-/// stays whole, and may be wider.
+/// Breaks text into lines of at most `width` columns, only after one of the characters in `behind`.
+/// A word without such a character stays whole, even if it is wider.
 pub fn wrap<'t>(text: &'t str, width: usize, behind: &[char]) -> Vec<&'t str> {
     let mut lines = Vec::new();
     let (mut start, mut end) = (0, 0);

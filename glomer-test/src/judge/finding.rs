@@ -16,15 +16,15 @@ use crate::checks::{FailedCheck, Symptom};
 pub enum Finding {
     /// A problem ended the run.
     EarlyEnd { kind: Kind, problem: Box<Problem> },
-    /// Nodes reported errors, the first one at this place. Another run may have them on other nodes and in other
-    /// numbers.
+    /// Nodes reported errors, the first one at this source location. Another run may have them on
+    /// other nodes and in other numbers.
     NodeErrors { place: Option<String> },
     /// A checker does not accept the history. Checkers are public, so they bring their own words.
     Rejected {
         kind: Kind,
         /// The checker, and its name for this kind of reason.
         name: String,
-        /// The place in the source at which a user's checker made the reason.
+        /// The source location at which a custom checker created the reason.
         place: Option<String>,
         reason: Box<Reason>,
         /// Whether all nodes were dead at the same time during the failure. They then lose all data in
@@ -48,7 +48,7 @@ pub enum Finding {
     Late(Late),
     /// Requests timed out without a fault.
     TimedOut(Requests),
-    /// Requests got error 13.
+    /// Requests got error 13 (`crash`). This is a reply: a process that exits is an `EarlyEnd`.
     Crashed(Requests),
     /// Nodes refused requests as malformed or not supported, although others of their function succeeded.
     Unsupported(Requests),
@@ -58,7 +58,7 @@ pub enum Finding {
     Unasked(Vec<String>),
     /// The user set this option, and no node offered it.
     UnusedOption(String),
-    /// A doubt that a node, a driver or an earlier version reported in its own words.
+    /// A caveat that a node, a driver or an earlier version reported in its own words.
     Reported {
         what: String,
         remedy: Option<String>,
@@ -77,12 +77,12 @@ pub struct Requests {
     pub(crate) error: Option<Edn>,
 }
 
-/// What findings of the same mistake have in common. Searches and lists group runs by it, shrinking keeps it, and
-/// the cache of smallest runs has it in its key.
+/// What findings of the same bug have in common. Searches and lists group runs by it, shrinking
+/// keeps it, and the cache of smallest runs has it in its key.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Identity {
     pub(crate) kind: Kind,
-    /// The place in the source, or else the name.
+    /// The source location, or else the name.
     what: String,
 }
 
@@ -120,7 +120,7 @@ pub enum Kind {
     NothingChecked,
     /// Clients performed no operation.
     NoOperation,
-    /// Something looks wrong, and breaks no promise.
+    /// Something looks wrong, but violates no guarantee. It becomes a caveat.
     Doubt,
     /// The user set an option that no node offered.
     UnusedOption,
@@ -184,7 +184,7 @@ impl Finding {
         }
     }
 
-    /// Returns the place in the source of the assertion, the panic or the check.
+    /// Returns the source location of the assertion, the panic or the check.
     pub(crate) fn place(&self) -> Option<&str> {
         match self {
             Finding::EarlyEnd { problem, .. } => problem.place(),
@@ -195,7 +195,7 @@ impl Finding {
         }
     }
 
-    /// Returns the identity. With a place, no words count.
+    /// Returns the identity. If the finding has a source location, its wording is ignored.
     pub fn identity(&self) -> Identity {
         let what = self.place().unwrap_or(self.name()).to_owned();
         Identity {
@@ -204,7 +204,7 @@ impl Finding {
         }
     }
 
-    /// Returns the identity without the place, which moves when the program changes.
+    /// Returns the identity without the source location, which moves when the program changes.
     pub fn identity_anywhere(&self) -> Identity {
         Identity {
             kind: self.kind(),

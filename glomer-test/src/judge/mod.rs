@@ -1,5 +1,18 @@
-//! The judge: a pure function from the findings of a run to its verdict. It serves `Test`, the commands
-//! and stored runs, and nothing changes a verdict after it.
+//! The judge: a pure function from the findings of a run to its verdict.
+//!
+//! The checks report what happened, and know no rules. The judge gives each finding a weight, from
+//! the finding's [`Kind`], the [`Answers`] that clients got, and the [`Rules`] of the run. The
+//! heaviest weight decides the verdict: valid, valid with a caveat, inconclusive, unknown or
+//! invalid. The order of [`Kind`] ranks the reasons, so a safety violation is reported before a
+//! liveness failure.
+//!
+//! Several findings may have one cause. After an early end, those that may merely follow from it,
+//! such as missing replies, weigh nothing. A run in which too little succeeded is inconclusive and
+//! ends no search; [`Tally`] decides whether all runs together examined enough.
+//!
+//! Invariant: the verdict depends only on those three inputs, never on a finding's wording, and
+//! nothing changes it afterwards. `Test`, the commands and stored runs all call [`judge`], so for
+//! the same facts their verdicts differ only as their [`Rules`] do.
 
 pub mod ending;
 pub mod finding;
@@ -33,11 +46,12 @@ pub struct Judgement {
     pub failures: Vec<usize>,
     /// The findings that a valid verdict would hide.
     pub caveats: Vec<usize>,
-    /// Why the run shows nothing, if that is all that keeps it from being valid. It then ends no search.
+    /// Why the run is inconclusive, if nothing else keeps it from being valid. Such a run ends no
+    /// search.
     pub inconclusive: Option<Inconclusive>,
 }
 
-/// The reason why a run shows nothing, although nothing is wrong in it.
+/// Why a run is inconclusive: the checks found no bug, but had too little to examine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Inconclusive {
     /// Operations failed in a run with faults.
@@ -59,7 +73,7 @@ pub enum Inconclusive {
 enum Weight {
     Nothing,
     Caveat,
-    /// Unknown, and a search goes on.
+    /// Unknown, and a search continues.
     Inconclusive,
     Unknown,
     Invalid,
@@ -96,7 +110,7 @@ pub fn judge(findings: &[Kind], answers: &Answers, rules: Rules) -> Judgement {
     let shows_a_mistake = ranked.iter().any(|index| is_wrong(*index));
     let is_reason = |index: usize| match kind(index) {
         Kind::NodeError => weight(index) > Weight::Nothing,
-        // A run with a mistake does show something. Shrinking removes operations on purpose.
+        // A run that exposes a bug is conclusive. Shrinking removes operations on purpose.
         Kind::NeverSucceeded if shows_a_mistake && !is_hopeless(answers, rules) => false,
         Kind::NothingChecked | Kind::NoOperation if shows_a_mistake => false,
         // Operations that failed cannot depend on each other.
@@ -108,7 +122,7 @@ pub fn judge(findings: &[Kind], answers: &Answers, rules: Rules) -> Judgement {
         _ => weight(index) > Weight::Caveat,
     };
     let reasons = select(&|index| validity != Validity::True && is_reason(index));
-    // An early end is the failure, also if a promise broke before it.
+    // An early end is the failure, even if a guarantee was violated before it.
     let mut failures = select(&|index| kind(index).ends_the_run());
     failures.extend(select(&|index| {
         weight(index) == worst && reasons.contains(&index) && !kind(index).ends_the_run()
@@ -186,7 +200,8 @@ fn is_hopeless(answers: &Answers, rules: Rules) -> bool {
     answers.is_rejected() || answers.probes == Probes::Failed && !rules.tolerates_unknown
 }
 
-/// Returns whether a replay that shows nothing passes, as a smallest run must once its failure is gone.
+/// Returns whether an otherwise inconclusive replay passes, as a smallest run must once its failure
+/// is gone.
 fn passes_as_replay(answers: &Answers, rules: Rules, is_stuck: bool) -> bool {
     let is_small = rules.is_shrunk || answers.operations <= SMALL;
     let is_mute = !answers.has_answer

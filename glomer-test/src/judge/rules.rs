@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 pub struct Rules {
     /// The purpose of the run.
     pub role: Role,
-    /// Whether errors of nodes fail the run.
+    /// Whether node errors fail the run.
     pub errors: ErrorRule,
     /// Whether the run was shrunk from one that Maelstrom may reject.
     pub is_shrunk: bool,
@@ -18,17 +18,17 @@ pub struct Rules {
     pub tolerates_unknown: bool,
 }
 
-/// The purpose of a run, which decides what it means if the run shows nothing.
+/// The purpose of a run, which decides its verdict if the checks had too little to examine.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Role {
     /// The run has Maelstrom's settings, and keeps Maelstrom's verdict.
     #[default]
     Alone,
-    /// The run is one of a search. If it shows nothing, it is inconclusive.
+    /// The run is part of a search. With too little to examine, it is inconclusive.
     Search,
-    /// The run repeats a schedule. It is judged as in a search, but it passes with a doubt if it shows
-    /// nothing, as a smallest run does once its failure is gone.
+    /// The run replays a schedule. It is judged as in a search, but passes with a caveat instead of
+    /// being inconclusive, because a smallest run has little to examine once its bug is fixed.
     Replay,
 }
 

@@ -20,7 +20,7 @@ pub struct Tally {
     pub is_interrupted: bool,
     /// Whether the search passes if its transactions succeed and never depend on each other, as a `Test` does.
     pub(crate) accepts_independence: bool,
-    /// The seed of an exhaustive search whose run without deviations shows nothing.
+    /// The seed of an exhaustive search whose run without deviations is inconclusive.
     pub(crate) empty_baseline: Option<u64>,
     /// Number of runs with each ending.
     pub(crate) endings: [u64; 4],
@@ -53,7 +53,7 @@ pub enum Shortfall {
     },
     /// Each run was inconclusive.
     NothingJudged { seed: u64, runs: u64 },
-    /// The run without deviations of an exhaustive search shows nothing.
+    /// The run without deviations of an exhaustive search is inconclusive.
     EmptyBaseline { seed: u64 },
     /// The user accepts unknown runs, but no run was valid.
     NoValidRun,
@@ -91,7 +91,7 @@ impl Tally {
         let has = |ending: Ending| self.endings[ending as usize] > 0;
         let worst = self.worst.unwrap_or(Ending::Valid);
         let shortfall: Shortfall = match self.shows_too_little() {
-            // Further runs could not have undone a broken promise.
+            // Further runs could not have undone a violated guarantee.
             _ if self.is_interrupted && has(Ending::Invalid) => return (Ending::Invalid, None),
             _ if self.is_interrupted => return (Ending::Broken, None),
             _ if self.has_failure => return (worst, None),
@@ -109,7 +109,7 @@ impl Tally {
         (ending.max(worst), Some(shortfall))
     }
 
-    /// Returns why the runs so far show too little, although none of them failed.
+    /// Returns why the runs so far are inconclusive, although none of them failed.
     pub fn shows_too_little(&self) -> Option<Shortfall> {
         if let Some(seed) = self.empty_baseline.filter(|_| !self.has_failure) {
             return Some(Shortfall::EmptyBaseline { seed });
@@ -151,7 +151,8 @@ impl Tally {
     }
 }
 
-/// Decides the ending of a challenge, from that of its last run. A missed target fails it like a broken promise.
+/// Decides the ending of a challenge, from that of its last run. A missed target fails it like a
+/// violated guarantee.
 pub fn judge_challenge(last: Ending, are_targets_met: bool) -> Ending {
     match last {
         Ending::Valid if !are_targets_met => Ending::Invalid,

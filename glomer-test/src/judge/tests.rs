@@ -103,7 +103,7 @@ fn each_role_gives_its_verdict() {
         (&[Doubt], all(), "but but but"),
         (&[UnusedOption], all(), "but but but"),
         (&[Stuck, NeverSucceeded], none(3, Failed).with_faults(), "nothing nothing nothing"),
-        // An early end explains what is missing, but no broken promise.
+        // An early end explains what is missing, but not a safety violation.
         (&[CutShort], all(), "cut cut cut"),
         (&[RefusedStart, NodeError], none(0, None), "cut cut cut"),
         (&[CutShort, NeverSucceeded, TooFewSucceeded], some(9, NoData), "cut cut cut"),

@@ -1,4 +1,4 @@
-//! A set of small numbers. Each call of a run copies or compares such sets, so they are bits.
+//! A bit set. Each call in a run copies or compares such sets, so they must be cheap.
 
 /// The last word is never zero, so that equal sets have equal words.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]

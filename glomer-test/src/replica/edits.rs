@@ -34,9 +34,9 @@ pub(super) enum Op {
         seed: u32,
     },
     NamedEdit {
-        /// As a text of JSON, an edit keeps all its numbers and keys in each format of a run.
+        /// As a JSON string, an edit keeps all its numbers and keys in each format of a run.
         edit: String,
-        /// Decides only the way of the update to the peers.
+        /// Decides only how the update travels to the peers.
         seed: u32,
     },
     Save,
@@ -68,7 +68,7 @@ impl Edits {
                 (Ok(Op::Edit { .. }), Some(_)) => {
                     Err("its edits are seeds; use `run_replicas`, or search again")?
                 }
-                // The plan of the run refuses all other mistakes.
+                // The run's plan rejects all other invalid operations.
                 _ => {}
             }
         }
@@ -120,7 +120,7 @@ impl Workload for Edits {
         Duration::from_secs(1)
     }
 
-    /// The invariants compare the values, which shows nothing if these never change.
+    /// The invariants compare the values, so a run in which no value changes is inconclusive.
     fn check(&self, history: &TypedHistory<Op, bool>) -> Verdict {
         if self.saves.is_none() {
             return Verdict::unknown(

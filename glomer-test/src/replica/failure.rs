@@ -11,7 +11,7 @@ pub(super) struct Failure {
 /// What a smaller run and a shorter list must keep.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
-    /// The library or `check_value` panicked at this place in the source.
+    /// The library or `check_value` panicked at this source location.
     Panic(String),
     /// The adapter breaks the rules of the trait.
     Adapter,
@@ -24,7 +24,7 @@ pub(super) enum Kind {
 }
 
 impl Kind {
-    /// Returns the place in the source, or the method. A search groups failures by it.
+    /// Returns the source location, or the method. A search groups failures by it.
     pub(super) fn place(&self) -> &str {
         match self {
             Kind::Panic(place) => place,

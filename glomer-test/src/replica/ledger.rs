@@ -1,4 +1,22 @@
-//! What follows from the calls alone: which edits each replica has, and which calls may come next.
+//! Tracks the causal order of updates: which edits each replica has, and which calls may come next.
+//!
+//! A library's updates are opaque. One may carry a single edit or its maker's whole state, and a
+//! sync may bring any part of what the requester lacks. So the ledger looks only at the calls, and
+//! keeps two sets for each replica:
+//!
+//! - `applied`: the updates that the replica made, or that were passed to its `apply`.
+//! - `known`: the edits that may have reached it by any route. This is its causal history under the
+//!   happened-before relation (Lamport, "Time, Clocks, and the Ordering of Events in a Distributed
+//!   System", 1978).
+//!
+//! Each update records its maker's sets, and applying the update merges that `known` into the
+//! receiver's. Loading a save restores the sets of the saved replica. They are bit sets rather than
+//! version vectors, because [`Order::Any`] leaves gaps among a node's applied edits.
+//!
+//! Invariant: `known` contains every applied edit, and the causal history of each of its edits. So
+//! once a replica has applied all that it knows, the ledger has its exact edits, and its value can
+//! be checked. The recorded sets also say which updates an [`Order`] puts first, so shrinking never
+//! yields a list of calls that a correct library may reject.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -29,7 +47,7 @@ impl Holdings {
 /// The origin of an update.
 #[derive(Debug)]
 pub(super) struct Update {
-    /// Its place among all updates, from 0.
+    /// Its position among all updates, from 0.
     pub(super) index: usize,
     node: usize,
     /// The holdings of its maker before it.
@@ -47,7 +65,7 @@ impl Update {
     pub(super) fn causes(&self, node: usize, order: Order) -> Option<&Bits> {
         match (&self.requested_with, order) {
             (Some(applied), _) => Some(applied),
-            // After a restart, a node repeats its updates in their first order.
+            // After a restart, a node reapplies its updates in their original order.
             _ if node == self.node => Some(&self.after.applied),
             (None, Order::Any) => None,
             (None, Order::BySender) => Some(&self.after.own),

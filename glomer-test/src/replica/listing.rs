@@ -143,7 +143,7 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
     }
 }
 
-/// Joins the parts of an explanation. A screen cuts off its end, so a long list comes last.
+/// Joins the parts of an explanation. A screen truncates its end, so a long list comes last.
 pub(super) fn message(
     failure: &Failure,
     code: Vec<String>,

@@ -61,8 +61,9 @@
 //! so a kill loses no update that a peer has seen. The node `n0` collects the updates of each second, and
 //! applies them in a random order that [`Replica::ORDER`] allows.
 //!
-//! A failure shrinks to a short list of calls, which [`replay`] repeats. The explanation says whether that list
-//! also fails without copies, and in a stricter order. A panic of the library is such a failure, too.
+//! A failure shrinks to a short list of calls, which [`replay`] reproduces. The explanation says
+//! whether that list also fails without copies, and in a stricter order. A panic of the library is
+//! such a failure, too.
 //!
 //! Checks 1, 3 and 4 skip a replica while it lacks an edit that came before one that it has, because a library
 //! may hold later edits back. They also skip it while an edit may have come only through a sync.
@@ -100,7 +101,8 @@ use crate::Test;
 /// `E` is the type of its edits, with values such as `Insert { at: 3, letter: 'a' }`. Default: an [`Rng`], from
 /// which `edit` draws a change that has no name.
 ///
-/// The methods must not use other random numbers or a clock. Otherwise a seed does not repeat its run.
+/// The methods must be deterministic: no other random numbers, and no clock. Otherwise a seed does
+/// not reproduce its run.
 pub trait Replica<E = Rng>: Sized + 'static {
     /// What a replica sends to its peers after an edit: an operation, a delta or its whole state. It travels
     /// as JSON, which loses `NaN` and `Some(None)`. Use `Vec<u8>` if the library has an encoding of its own.
@@ -118,8 +120,8 @@ pub trait Replica<E = Rng>: Sized + 'static {
     /// No two replicas of a run have the same `id`. The nodes start with 0, 1, 2 and so on, and get a higher
     /// one for each restart and each [`load`](Replica::load).
     ///
-    /// After a kill, a node starts from its last [`save`](Replica::save), or else from an empty replica. It
-    /// then applies the later updates again, also its own.
+    /// After a kill, a node starts from its last [`save`](Replica::save), or else from an empty
+    /// replica. It then applies the later updates again, including its own.
     fn new(id: u64) -> Self;
 
     /// Makes an edit, and returns the update for the peers.
@@ -143,7 +145,7 @@ pub trait Replica<E = Rng>: Sized + 'static {
     /// Returns the whole replica as bytes, with the updates that still wait for others. Default: `None`, for
     /// a library that cannot save. Return `Some` always or never.
     ///
-    /// A tenth of the operations then save a replica, load it, and go on with the loaded one.
+    /// A tenth of the operations then save a replica, load it, and continue with the loaded one.
     fn save(&self) -> Option<Vec<u8>> {
         None
     }
@@ -194,7 +196,8 @@ pub enum Order {
     Causal,
 }
 
-/// Repeats the list of calls that a failure printed, without nodes or a network. It passes once the failure is gone.
+/// Replays the list of calls that a failure printed, without nodes or a network. It passes once the
+/// failure is gone.
 ///
 /// | line | effect |
 /// | --- | --- |

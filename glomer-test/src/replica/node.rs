@@ -28,7 +28,7 @@ const CONCURRENT: &str = "edits were concurrent";
 const LOADED: &str = "a loaded replica was compared";
 const SYNCED: &str = "a sync changed a value";
 
-/// The node of an edit, and its place among the edits of that node, from 1.
+/// The node of an edit, and its position among the edits of that node, from 1.
 type Name = (usize, usize);
 
 /// An edit on its way to the peers.
@@ -134,7 +134,7 @@ impl<R: Replica<E>, E: DeserializeOwned + 'static> ReplicaNode<R, E> {
         has_changed
     }
 
-    /// Saves the replica, and goes on with a loaded one.
+    /// Saves the replica, and continues with a loaded one.
     #[handler("replica_save")]
     pub(super) fn replica_save(&mut self, cx: &Context) {
         let (id, saved) = (self.next_id(), self.new_variable());
@@ -272,8 +272,8 @@ impl<R: Replica<E>, E: DeserializeOwned> ReplicaNode<R, E> {
         value.is_some() && std::mem::replace(&mut self.value, value) != self.value
     }
 
-    /// Returns random numbers for the way of an edit to a peer. They stay the same when shrinking removes
-    /// other edits, and change when it tries another seed.
+    /// Returns random numbers for delivering an edit to a peer. They stay the same when shrinking
+    /// removes other edits, and change when it tries another seed.
     fn draw(&self, edit: &Edit, peer: &str) -> Rng {
         Rng::named(self.seed ^ u64::from(edit.seed), &[peer])
     }

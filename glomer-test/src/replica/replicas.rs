@@ -81,7 +81,7 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
         replicas
     }
 
-    /// Makes a call. After a failure, only the ledger goes on, so that a node can end its turn.
+    /// Makes a call. After a failure, only the ledger is updated, so that a node can end its turn.
     pub(super) fn call(&mut self, call: Call) {
         self.ledger.note(&call);
         if self.failure.is_some() {
@@ -233,7 +233,7 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
         Ok(())
     }
 
-    /// Returns the text and the place of the panic of the adapter's check.
+    /// Returns the panic message and its source location, if the adapter's check panics.
     fn ask_adapter(
         &self,
         known: &Bits,

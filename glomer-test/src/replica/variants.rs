@@ -4,7 +4,8 @@ use super::Order;
 use super::calls::{Call, Method};
 use super::ledger::Ledger;
 
-/// Maximum number of calls in all attempts to shorten a list. A limit of time would differ between machines.
+/// Maximum number of calls in all attempts to shorten a list. A time limit would differ between
+/// machines.
 const MAX_CALLS: usize = 100_000;
 
 /// Removes calls for as long as the rest fails. `failing` tries a list, and returns the calls that it made up

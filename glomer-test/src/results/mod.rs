@@ -46,7 +46,7 @@ pub struct Results {
     /// Warnings, which do not affect the verdict: first those of the run, then those of the
     /// checkers.
     pub warnings: Vec<String>,
-    /// Whether faults kept clients from asking anything, so that the run shows nothing.
+    /// Whether faults kept clients from asking anything, which makes the run inconclusive.
     pub asked_nothing: bool,
     /// How messages were delivered, if that may have hidden stale reads.
     pub delivery: Option<&'static str>,
@@ -151,7 +151,7 @@ impl Results {
         checked: Verdicts,
         judged: &Judged,
     ) -> Results {
-        // The figures of a promise that broke after the cut show later entries.
+        // If a guarantee was violated after the main phase, the figures refer to later entries.
         let whole = run
             .epilogue
             .refuted

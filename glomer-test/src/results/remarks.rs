@@ -10,7 +10,7 @@ use crate::explanation::Explanation;
 use crate::judge::finding::Finding;
 use crate::search::what_if::SavingChange;
 
-/// Figures of the original run that do not follow from its files. Logs may lack errors of nodes.
+/// Figures of the original run that do not follow from its files. Logs may lack node errors.
 const MEASURED: [&str; 4] = ["net", "lateness", "clock", "node-errors"];
 
 /// What a test, a search or a folder knows of a run. The judge gets it together with the record.
@@ -18,7 +18,7 @@ const MEASURED: [&str; 4] = ["net", "lateness", "clock", "node-errors"];
 pub struct Remarks {
     /// The checks of its test that failed.
     pub failed_checks: Vec<FailedCheck>,
-    /// The objections of its test that do not decide the verdict.
+    /// The warnings from its test that do not decide the verdict.
     pub notes: Vec<String>,
     /// The stored results.
     pub results: Edn,
@@ -28,7 +28,7 @@ pub struct Remarks {
     pub earlier: Option<(String, Option<String>)>,
     /// Further warnings, such as the stored ones.
     pub warnings: Vec<String>,
-    /// The reasons in the terms of somebody's own log.
+    /// The reasons in the terms of a custom log.
     pub why: Option<Explanation>,
     /// The change to a message with which the run was valid.
     pub remedy: Option<SavingChange>,

@@ -127,12 +127,12 @@ impl Tested {
         }
     }
 
-    /// Returns the run with an objection that does not decide the verdict.
+    /// Returns the run with a warning that does not decide the verdict.
     pub(crate) fn noting(self, text: String) -> Tested {
         self.amended(|_, remarks| remarks.notes.push(text))
     }
 
-    /// Returns the run with the reason why its seed does not repeat it.
+    /// Returns the run with the reason why its seed does not reproduce it.
     #[doc(hidden)]
     #[must_use]
     pub fn unrepeatable(self, why: String) -> Tested {
@@ -198,8 +198,8 @@ impl Tested {
         self.judged.at(&self.judged.judgement.failures)
     }
 
-    /// Returns the failure that shrinking must keep. A run that only shows nothing has none, because any
-    /// node shows nothing in a run that is small enough.
+    /// Returns the failure that shrinking must preserve. A merely inconclusive run has none,
+    /// because a small enough run is inconclusive with any node.
     #[doc(hidden)]
     pub fn failure(&self) -> Option<&Finding> {
         let answers = &self.judged.answers;
@@ -269,7 +269,7 @@ impl Tested {
         self.failures().next().map(Finding::identity)
     }
 
-    /// Returns the reason that gives the run its verdict. Errors of nodes may come before it.
+    /// Returns the reason that gives the run its verdict. Node errors may come before it.
     #[doc(hidden)]
     pub fn decisive_reason(&self) -> Option<&Reason> {
         self.results.why.reasons().get(self.results.why.decisive)

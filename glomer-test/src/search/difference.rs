@@ -10,7 +10,7 @@ use glomer_engine::internal::engine::problem::Problem;
 use glomer_engine::internal::text::excerpt;
 use glomer_runtime::driver::NodeName;
 
-/// The usual reasons why a seed does not repeat its run, and the way out.
+/// The usual sources of nondeterminism, and the remedy.
 pub const CAUSES: &str = "look for random numbers of the system (`thread_rng`, `rand::rng`, \
     `getrandom`), clocks, threads, and iteration over a HashMap or HashSet (in a `Test`, the feature \
     `seeded-hashes` repeats that). If a library has them, run the \
@@ -75,8 +75,8 @@ fn describe(event: &NetEvent) -> String {
     format!("{kind:?} of {src} → {dest} #{id} at {seconds:.6} s: {body}").to_lowercase()
 }
 
-/// Describes the first difference between the standard error of nodes in two runs. With `are_cut`, a log may end
-/// anywhere, so only the common length counts.
+/// Describes the first difference between the standard error of nodes in two runs. With
+/// `are_truncated`, a log may end anywhere, so only the common length counts.
 pub fn between_logs(
     nodes: &[NodeName],
     first: &Path,

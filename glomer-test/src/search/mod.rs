@@ -45,7 +45,8 @@ pub struct Search<'a> {
     pub threads: Threads,
     /// Whether the first failure ends the search.
     pub ends_at_failure: bool,
-    /// Whether the first run takes place twice, even if it passes. A run that fails always does.
+    /// Whether the first run is repeated to check for determinism, even if it passes. A failed run
+    /// always is.
     pub repeats_first: bool,
     /// The runs so far.
     pub summary: Mutex<Summary>,
@@ -56,7 +57,7 @@ pub struct Search<'a> {
 pub struct Step {
     /// The run.
     pub tested: Tested,
-    /// Its place among the runs, from 0.
+    /// Its index among the runs, from 0.
     pub place: u64,
     /// Number of its thread. The nodes still have the logs of the run.
     pub thread: usize,
@@ -70,10 +71,10 @@ pub struct Step {
     pub smallest: Option<Smallest>,
 }
 
-/// Prints and stores the runs of a search. It gets failed runs in the order of their places, one at a time.
-/// An error ends the search.
+/// Prints and stores the runs of a search. It gets failed runs in index order, one at a time. An
+/// error ends the search.
 pub trait Observer: Send {
-    /// Returns whether the search ends with this run, although it could go on.
+    /// Returns whether the search ends with this run, although it could continue.
     fn ends_with(&mut self, _: &Tested) -> bool {
         false
     }
@@ -94,7 +95,7 @@ pub trait Observer: Send {
 
 impl Observer for () {}
 
-/// Returns the case and the plan of the run at a place.
+/// Returns the case and the plan of the run with this index.
 pub type Inputs<'a> = dyn Fn(u64) -> Result<(Case, Plan), String> + Sync + 'a;
 
 impl Search<'_> {
@@ -103,7 +104,8 @@ impl Search<'_> {
         locked(&self.summary)
     }
 
-    /// Runs the inputs at these ascending places. Returns the run that ended the search early, if any.
+    /// Runs the inputs at these ascending indices. Returns the run that ended the search early, if
+    /// any.
     ///
     /// # Errors
     /// If an input is wrong, a run cannot take place, or the observer fails.
@@ -175,7 +177,7 @@ impl Search<'_> {
         is_interrupted
     }
 
-    /// Repeats a failed run or the first one, to find out whether seeds repeat their runs.
+    /// Repeats a failed run or the first one, to find out whether the nodes are deterministic.
     fn repeat(&self, tested: Tested, place: u64, thread: usize) -> Tested {
         if tested.has_failed() || self.repeats_first && place == 0 {
             self.nodes.repeat(tested, thread)
@@ -197,7 +199,7 @@ impl Search<'_> {
     }
 }
 
-/// Locks a mutex, also after a panic of another thread, which ends the search anyway.
+/// Locks a mutex, even if another thread panicked, which ends the search anyway.
 pub fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

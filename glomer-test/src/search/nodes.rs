@@ -25,8 +25,8 @@ pub trait Nodes: Sync {
     /// Runs the plan of a case, and judges the run.
     fn run(&self, case: Case, plan: Plan, purpose: Purpose) -> io::Result<Tested>;
 
-    /// Repeats the last run of a thread of the search. Returns the run with what that showed: whether its
-    /// seed repeats it.
+    /// Repeats the last run of a thread of the search. Returns the run with what that showed:
+    /// whether its seed reproduces it.
     fn repeat(&self, tested: Tested, thread: usize) -> Tested;
 
     /// Returns the limits of shrinking, or `None` if it is turned off.

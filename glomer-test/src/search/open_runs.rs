@@ -5,7 +5,7 @@ use std::sync::{Condvar, Mutex};
 
 use super::locked;
 
-/// The places of the runs that have begun and not ended.
+/// The indices of the runs that have begun and not ended.
 #[derive(Default)]
 pub(super) struct OpenRuns {
     places: Mutex<BTreeSet<u64>>,
@@ -17,7 +17,7 @@ impl OpenRuns {
         locked(&self.places).insert(place);
     }
 
-    /// Returns a value that ends the run at this place when it is dropped, also in a panic.
+    /// Returns a guard that ends the run with this index when dropped, even during a panic.
     pub(super) fn guard(&self, place: u64) -> OpenRun<'_> {
         OpenRun { all: self, place }
     }

@@ -18,7 +18,7 @@ use crate::judge::rules::{ErrorRule, Role};
 use crate::judge::{Inconclusive, Shortfall, Tally};
 use crate::results::tested::Tested;
 
-/// A search warns if at least one of this many runs showed nothing.
+/// A search warns if at least one in this many runs was inconclusive.
 const MANY_INCONCLUSIVE: u64 = 5;
 
 /// Maximum number of further seeds that are kept of runs that are alike.
@@ -32,11 +32,11 @@ const MAX_WARNINGS: usize = 1_000;
 pub struct Summary {
     /// What decides the verdict.
     pub tally: Tally,
-    /// What the faults struck.
+    /// What the faults affected.
     pub hits: Hits,
     /// The failed runs, by their kind of failure.
     pub failures: BTreeMap<Identity, Repeated>,
-    /// The runs that their seeds may not repeat, with the reason.
+    /// The runs that their seeds may not reproduce, with the reason.
     pub unrepeatable: Option<Repeated>,
     validities: [usize; 3],
     inconclusive: BTreeMap<Inconclusive, InconclusiveRuns>,
@@ -56,7 +56,7 @@ pub struct Summary {
     role: Role,
     /// Whether the search runs only a few of its seeds.
     is_partial: bool,
-    /// Whether a run showed nothing in its final phase, which a longer recovery time may change.
+    /// Whether a run was inconclusive in its final phase, which a longer recovery time may change.
     lacks_recovery: bool,
     /// Whether the runs have no probes.
     lacks_probes: bool,
@@ -322,12 +322,13 @@ impl Summary {
     }
 
     fn is_needless(&self, fault: &FaultUse) -> bool {
-        // Who aims a fault at a node or at a type of messages expects messages.
+        // A user who aims a fault at a node or a message type expects messages.
         let is_aimed = fault.is_aimed || fault.awaits == Some(Awaited::OneMessage);
         !self.nodes_talked && !fault.struck && fault.awaits_messages() && !is_aimed
     }
 
-    /// Returns the warnings about the search as a whole: many runs showed nothing, or a fault did nothing.
+    /// Returns the warnings about the search as a whole: many runs were inconclusive, or a fault
+    /// did nothing.
     pub fn warnings(&self) -> Vec<String> {
         let idle = self.idle_faults().map(|fault| match fault.began {
             Some(0) if fault.is_aimed => {
@@ -340,8 +341,8 @@ impl Summary {
         all.chain(self.coverage.unknown_optional()).collect()
     }
 
-    /// Returns the faults that the user asked for and that struck in no run. A schedule has its own, and a
-    /// set has done its job if one of its faults struck.
+    /// Returns the requested faults that took effect in no run. A schedule brings its own faults,
+    /// and a set has done its job if any of its faults took effect.
     fn idle_faults(&self) -> impl Iterator<Item = &FaultUse> {
         let is_of_set = |fault: &FaultUse| self.of_set.contains(&fault.name);
         let set_struck = self.faults.values().any(|it| it.struck && is_of_set(it));
@@ -422,7 +423,7 @@ impl Summary {
 
     /// Returns what the verdict would hide if it is valid.
     pub fn caveat(&self) -> Option<String> {
-        // No other doubt may hide a stuck node.
+        // No other caveat may hide a stuck node.
         let stuck = self.caveats.iter().filter(|(it, _)| it.kind == Kind::Stuck);
         let stuck = stuck.map(|(_, it)| it).min_by_key(|it| it.seed);
         if stuck.is_none() && self.many_inconclusive().is_some() {

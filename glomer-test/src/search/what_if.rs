@@ -72,9 +72,9 @@ impl SavingChange {
 
 /// Returns the changes that may make a failing run valid, the most likely first.
 ///
-/// The loss of almost any message shifts what follows, and so hides a rare failure. So a message must concern the
-/// failure: it carried the missing value, it led to a subject of the reason, or a fault struck it after the
-/// first cited operation began, at a node that the reason names.
+/// The loss of almost any message shifts what follows, and so hides a rare failure. So a message
+/// must concern the failure: it carried the missing value, it led to a subject of the reason, or a
+/// fault affected it after the first cited operation began, at a node that the reason names.
 pub(crate) fn candidates(tested: &Tested) -> Vec<SavingChange> {
     let (run, why) = (
         &tested.run,

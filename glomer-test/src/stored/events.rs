@@ -177,7 +177,7 @@ fn network_line<'a>(journal: &Journal, event: &'a NetEvent, in_flight: &mut InFl
     } else if in_flight.remove(&event.id) == Some(message) {
         return line;
     }
-    // A long body may be cut off.
+    // A long body may be truncated.
     let body = serde_json::from_str::<&RawValue>(&event.body).ok();
     let text = &*event.body;
     let body = body.filter(|it| it.get() == text && text.starts_with('{') && !text.contains('\n'));
@@ -227,7 +227,7 @@ pub struct Events {
 /// Without that folder, writes nothing, and reads only the faults at the start.
 ///
 /// # Errors
-/// If the file is missing, cut, damaged or of a newer version. The error names the file.
+/// If the file is missing, truncated, damaged or of a newer version. The error names the file.
 pub fn read(dir: &Path, logs: Option<&Path>) -> io::Result<Events> {
     if !folder::has_file(dir, FILE)? {
         return Err(folder::missing(dir, FILE));
@@ -259,7 +259,7 @@ impl Reader<'_> {
         let (mut text, mut has_causes) = (String::new(), false);
         for number in 1_u64.. {
             text.clear();
-            // gzip notices a file that is cut off.
+            // gzip detects a truncated file.
             let read = input.by_ref().take(MAX_BYTES as u64).read_line(&mut text);
             let damaged = |error| io::Error::other(format!("the file is cut or damaged: {error}"));
             let in_line = |it: io::Error| io::Error::new(it.kind(), format!("line {number}: {it}"));

@@ -12,7 +12,7 @@ use std::sync::Arc;
 use glomer_engine::internal::engine::journal::{EventKind, NetEvent, StoredEvents};
 use glomer_runtime::sim::Dropped;
 
-/// Number of events between two places from which a reader can start.
+/// Number of events between two seek points, from which a reader can start.
 const STRIDE: usize = 4_096;
 /// Size of an event without its body.
 const HEAD: usize = 29;
@@ -36,7 +36,7 @@ pub struct JournalFile {
     numbers: HashMap<Arc<str>, u32>,
     /// The names of senders and receivers, by their numbers in the file.
     names: Vec<Arc<str>>,
-    /// The time and the place of every [`STRIDE`]th event.
+    /// The time and the byte offset of every [`STRIDE`]th event.
     places: Vec<(i64, u64)>,
     count: usize,
     /// The time of the last event.
@@ -110,7 +110,7 @@ impl StoredEvents for JournalFile {
     }
 
     fn since(&self, time: i64) -> Box<dyn Iterator<Item = io::Result<NetEvent>> + '_> {
-        // The events before a place may have its time, too.
+        // The events before a seek point may have its time, too.
         let place = self.places.partition_point(|(first, _)| *first < time);
         let place = place.saturating_sub(1);
         let at = self.places.get(place).map_or(0, |(_, at)| *at);
@@ -131,7 +131,7 @@ impl StoredEvents for JournalFile {
     }
 }
 
-/// Reads a file from a place of its own, so that several readers can share the file.
+/// Reads a file at its own offset, so that several readers can share the file.
 struct ReadAt<'a> {
     file: &'a File,
     at: u64,

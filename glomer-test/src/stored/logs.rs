@@ -1,4 +1,4 @@
-//! The files with the logs of nodes, and with the times of their lines.
+//! The node log files, and the files with the times of their lines.
 
 use std::path::Path;
 use std::time::Duration;

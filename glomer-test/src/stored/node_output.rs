@@ -1,7 +1,7 @@
 //! The log and the states of a node as data, from and to the files in `node-logs`.
 //!
-//! A page loads the file with the states as a script. So a page never gets a stored file, but one that
-//! is written anew from this data.
+//! A page loads the file with the states as a script. So a page never gets a stored file, but one
+//! that is regenerated from this data.
 
 use std::fs;
 use std::io::{self, Write};

@@ -28,23 +28,24 @@ pub struct Observations {
     doubts: Vec<String>,
     violation: Option<Incident>,
     first_error: Option<Incident>,
-    /// The errors of nodes, which logs may have only in part.
+    /// The node errors, which logs may have only in part.
     errors: Vec<Cause>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     unhandled: Vec<ErrorEvent>,
-    /// The failed checks of a test, and its notes. Earlier versions have both only among the objections.
+    /// The failed checks of a test, and its notes. Earlier versions have both only under
+    /// `objections`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub of_test: Option<(Vec<FailedCheck>, Vec<String>)>,
 }
 
-/// What happened after the cut, apart from the entries.
+/// What happened after the main phase, apart from the entries.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct StoredEpilogue {
     #[serde(flatten)]
     found: Epilogue,
     /// Number of entries, which shows whether their file is whole.
     pub entries: usize,
-    /// Whether they show a broken promise. Only the results have its reasons.
+    /// Whether they show a safety violation. Only the results have its reasons.
     pub is_refuted: bool,
 }
 

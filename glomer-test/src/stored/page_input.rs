@@ -26,13 +26,13 @@ pub struct ReportInput<'a> {
     pub options: &'a [(String, String)],
     /// Random seed of the run.
     pub seed: u64,
-    /// The whole command that repeats the run.
+    /// The whole command that reproduces the run.
     pub replay: &'a str,
     /// The problem that ended the run early, if any, in several lines.
     pub problem: Option<String>,
     /// Operations of clients and of the nemesis.
     pub history: &'a History,
-    /// The entries after the cut.
+    /// The entries after the main phase.
     pub probes: &'a History,
     /// Messages and faults.
     pub journal: &'a Journal,
@@ -40,7 +40,7 @@ pub struct ReportInput<'a> {
     pub results: &'a Results,
     /// Errors that nodes reported.
     pub node_errors: &'a NodeErrors,
-    /// The reason why the run cannot be repeated, if it is known.
+    /// The reason why the run cannot be reproduced, if it is known.
     pub unrepeatable: Option<&'a str>,
     /// How the run ended.
     pub ending: Ending,
@@ -117,7 +117,8 @@ impl<'a> ReportInput<'a> {
         }
     }
 
-    /// Returns the input for a judged run, with the options for its page and the command that repeats it.
+    /// Returns the input for a judged run, with the options for its page and the command that
+    /// reproduces it.
     pub fn of(
         tested: &'a Tested,
         options: &'a [(String, String)],

@@ -18,7 +18,7 @@ use crate::results::{self, Ending};
 /// The files with the whole history of a run.
 pub const HISTORIES: [&str; 2] = ["history.edn", "history.jsonl"];
 
-/// The files with the entries after the cut.
+/// The files with the entries after the main phase.
 pub const PROBES: [&str; 2] = ["probes.edn", "probes.jsonl"];
 
 /// The files of a run to which its page links.

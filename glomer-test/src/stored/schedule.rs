@@ -24,7 +24,7 @@ impl StoredSchedule {
     /// As [`Schedule::open`].
     pub fn open(file: &Path) -> io::Result<StoredSchedule> {
         let (schedule, is_shrunk) = open_schedule(file)?;
-        // In earlier versions, only the place of the file said so.
+        // In earlier versions, only the file's path said so.
         let by_place = || file.ends_with(Path::new(SMALLEST).join(SCHEDULE));
         Ok(StoredSchedule {
             schedule,

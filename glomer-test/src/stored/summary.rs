@@ -62,10 +62,10 @@ pub struct RunSummary {
     /// What the judge needs beside the history. Earlier versions did not store it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub findings: Option<Observations>,
-    /// Which faults struck. Earlier versions did not store it.
+    /// Which faults took effect. Earlier versions did not store it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub impact: Option<Impact>,
-    /// The command that repeats the run of a test.
+    /// The command that reproduces the run of a test.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub test_command: Option<String>,
     /// Version of the Glomer that stored the run. Earlier versions stored neither it nor the fields
@@ -75,7 +75,7 @@ pub struct RunSummary {
     /// Name of the workload.
     #[serde(default)]
     pub workload: Option<String>,
-    /// Whether the workload is a user's own, whatever its name. Earlier versions did not store it.
+    /// Whether the workload is a custom one, whatever its name. Earlier versions did not store it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub own_workload: bool,
     /// What a replay needs besides the schedule. `None` for a run that has no schedule and cannot be
@@ -241,7 +241,7 @@ impl RunSummary {
     }
 }
 
-/// Returns the verdict in the results in `dir`, also in those of Maelstrom.
+/// Returns the verdict in the results in `dir`, even if Maelstrom wrote them.
 ///
 /// # Errors
 /// If the file is damaged or of a newer version. The error names the file.

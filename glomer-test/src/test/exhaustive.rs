@@ -1,7 +1,18 @@
-//! Tries all runs with a few deviations, one after the other, instead of drawing faults.
+//! Bounded exhaustive search: tries every run with up to a few deviations, instead of drawing
+//! faults.
 //!
-//! The runs with two deviations follow from those with one, and so on. No run is skipped: equal states
-//! of nodes do not imply an equal future, which also depends on timers, disks and messages in flight.
+//! A deviation is a lost message, a late message or a crash. The search is breadth-first: it starts
+//! with the fault-free run, and each run's journal shows where one more deviation could happen. So
+//! the first counterexample has the fewest deviations. CHESS bounds thread preemptions in the same
+//! way (Musuvathi and Qadeer, "Iterative Context Bounding for Systematic Testing of Multithreaded
+//! Programs", 2007).
+//!
+//! Invariant: a run's deviations are in time order, and a run is extended only after its last one.
+//! With deterministic nodes, the extended run equals its parent up to the new deviation. So the
+//! event that it targets still happens, and each set of deviations is tried once.
+//!
+//! Every run starts from the beginning, and none is pruned: equal node states do not imply an equal
+//! future, which also depends on timers, disks and messages in flight.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -22,7 +33,7 @@ use crate::judge::rules::Role;
 use crate::search::summary::Summary;
 use crate::search::{Observer, Search, Step, Threads};
 
-/// By how much a late message is late: less and more than the default timeout of an rpc, 1 s.
+/// By how much a late message is late: less and more than the default RPC timeout of 1 s.
 const LATE: [Duration; 2] = [Duration::from_millis(500), Duration::from_millis(1_500)];
 /// The time between an event of a node and its crash. Writes take longer to become durable.
 const CRASH_AFTER: Duration = Duration::from_micros(100);
@@ -37,9 +48,10 @@ impl Test {
     /// - A node crashes for 0.5 s: after it received a message, before or after its writes are durable, or
     ///   after it sent a message.
     ///
-    /// All runs have the requests and the random numbers of one seed: the first of [`seeds`](Test::seeds), or
-    /// 0. If no run fails, [`Tests`] shows how many there were and what they covered. The test also fails if
-    /// the run without deviations shows nothing, for example because no request succeeds.
+    /// All runs have the requests and the random numbers of one seed: the first of
+    /// [`seeds`](Test::seeds), or 0. If no run fails, [`Tests`] shows how many there were and what
+    /// they covered. The test also fails if the run without deviations is inconclusive, for example
+    /// because no request succeeds.
     ///
     /// This suits small clusters with few requests, so it sets 3 nodes with a client each, about 6
     /// operations in 3 s, a latency of 10 ms, and 2 s to recover. To change these, call their methods after
@@ -202,7 +214,7 @@ impl Test {
     }
 }
 
-/// Collects the lists with one more deviation, by the places of the runs that they follow from.
+/// Collects the lists with one more deviation, by the indices of the runs that they follow from.
 struct NextLevel<'a> {
     level: &'a [Vec<Deviation>],
     lists: BTreeMap<u64, Vec<Vec<Deviation>>>,

@@ -38,13 +38,14 @@ pub use results::Tests;
 /// have 5 nodes and no faults, and last 60 s. Each seed draws what the test does not set: latency,
 /// rate, clients, and the kinds and times of faults. Two rules differ from a search of the command:
 ///
-/// - Requests of clients do not wait behind messages in flight to the same node, as they do under
+/// - Client requests do not wait behind messages in flight to the same node, as they do under
 ///   Maelstrom. See [`delivery`](Test::delivery).
-/// - A panic of a node fails the test. See [`tolerate_panics`](Test::tolerate_panics).
+/// - A node panic fails the test. See [`tolerate_panics`](Test::tolerate_panics).
 ///
-/// A run in which too little succeeded to show anything is inconclusive, and does not end the test. The
-/// test fails if a function succeeded in none of its runs. [`Tests::evidence`] says what the runs
-/// examined, and [`Tests::warnings`] names the settings and faults that had no effect.
+/// A run in which too little succeeded for the checks to decide is inconclusive, and does not end
+/// the test. The test fails if a function succeeded in none of its runs. [`Tests::evidence`] says
+/// what the runs examined, and [`Tests::warnings`] names the settings and faults that had no
+/// effect.
 ///
 /// ```
 /// use glomer_runtime::prelude::*;
@@ -77,11 +78,12 @@ pub use results::Tests;
 /// # no_id_comes_twice();
 /// ```
 ///
-/// If a run fails, the test reports the smallest failing seed and shrinks its run to the smallest
-/// one that fails in the same way. The message ends with the reason of the failure and the command
-/// that repeats the run. It fits 40 lines; that command prints what was cut. The test stores the run in the
-/// target folder, where `glomer explain` shows it, and keeps the smallest run for the next time. The
-/// environment variable `GLOMER_SHRINK=0` turns shrinking off.
+/// If a run fails, the test reports the smallest failing seed, and shrinks its run to the smallest
+/// run (shrunk counterexample) that fails in the same way. The message ends with the reason for the
+/// failure and the command that reproduces the run. It is truncated to 40 lines; that command
+/// prints the rest. The test stores the run in the target folder, where `glomer explain` shows it,
+/// and keeps the smallest run for the next time. The environment variable `GLOMER_SHRINK=0` turns
+/// shrinking off.
 #[derive(Clone)]
 #[must_use = "a test does nothing before `run`"]
 pub struct Test {
@@ -93,7 +95,7 @@ pub struct Test {
     /// The cases of `sometimes` that no run has to reach.
     optional_cases: Vec<String>,
     seeds: Option<Vec<u64>>,
-    /// Maximum number of turns of nodes that shrinking may take.
+    /// The shrinking budget, as a time that is converted to node turns.
     shrink_limit: Duration,
     checks: Vec<RunCheck>,
     pub(crate) invariants: Vec<NewInvariant>,
@@ -191,8 +193,8 @@ impl Test {
     }
 
     /// Sets how messages wait for their latency to pass. Default: each on its own. With
-    /// [`Delivery::InTurn`], as under Maelstrom, requests of clients wait behind messages in flight
-    /// to the same node, which can hide stale reads. Then seeds draw no latency.
+    /// [`Delivery::InTurn`], as under Maelstrom, client requests wait behind messages in flight to
+    /// the same node, which can hide stale reads. Then seeds draw no latency.
     pub fn delivery(mut self, delivery: Delivery) -> Test {
         self.case.delivery = Some(match delivery {
             Delivery::InTurn => DeliveryOrder::InTurn,
@@ -237,9 +239,10 @@ impl Test {
     /// Sets the faults to inject: a set such as [`faults::all()`](crate::faults::all), one fault, or a tuple
     /// of these. Default: none.
     ///
-    /// Each seed takes one to four of the faults. Most seeds begin calm, and their faults share the time in
-    /// which they are active. If you list single faults and also set [their interval](Test::nemesis_interval),
-    /// each run has all of them, and each fault has its own times.
+    /// Each seed takes one to four of the faults. Most seeds begin fault-free, and their faults
+    /// share the time in which they are active. If you list single faults and also set [their
+    /// interval](Test::nemesis_interval), each run has all of them, and each fault has its own
+    /// times.
     pub fn nemesis(mut self, faults: impl Into<Faults>) -> Test {
         let faults: Faults = faults.into();
         let earlier = self.case.faults().map(|fault| fault.name());
@@ -387,9 +390,9 @@ impl Test {
         self
     }
 
-    /// Accepts all runs whose verdict is unknown, also if a checker could not read the history or a
-    /// function never succeeded. At least one run must still be valid. Inconclusive runs end no test,
-    /// also without this call.
+    /// Accepts all runs whose verdict is unknown, even if a checker could not read the history or a
+    /// function never succeeded. At least one run must still be valid. An inconclusive run never
+    /// ends a test, even without this call.
     pub fn tolerate_unknown(mut self) -> Test {
         self.case.rules.tolerates_unknown = true;
         self
@@ -410,9 +413,9 @@ impl Test {
         self
     }
 
-    /// Adds an invariant, which must hold after every message and every timer of a node, also where no
-    /// client looks. `check` panics if it does not. The run then ends at that moment and is invalid. If no
-    /// node has the state type `S`, the test fails.
+    /// Adds an invariant: a safety property that must hold after every message and every timer of a
+    /// node, even where no client looks. `check` panics if it does not. The run then ends at that
+    /// moment and is invalid. If no node has the state type `S`, the test fails.
     ///
     /// `check` gets a memory for the whole run, which starts with its default value, and the node
     /// after its turn. [`Turn::each_state`] returns the states of the other nodes.

@@ -1,4 +1,4 @@
-//! The place for the files of a test.
+//! Where a test keeps its files.
 
 use std::path::PathBuf;
 use std::{env, thread};

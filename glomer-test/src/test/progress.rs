@@ -1,4 +1,4 @@
-//! What must hold after the faults have ended.
+//! Liveness: what must hold after the faults have ended.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -8,9 +8,10 @@ use glomer_runtime::sim::Invariant;
 use super::Test;
 
 impl Test {
-    /// Sets whether each run ends with an experiment on a calm network: clients repeat the final reads that
-    /// lack something, and then perform the [probes](crate::workloads::Workload::probe) at each node.
-    /// Default: `true`, except with [`exhaustive`](Test::exhaustive).
+    /// Sets whether each run ends with a liveness check on a healed network: clients retry the
+    /// final reads that lack something, and then perform the
+    /// [probes](crate::workloads::Workload::probe) at each node. Default: `true`, except with
+    /// [`exhaustive`](Test::exhaustive).
     pub fn probes(mut self, are_on: bool) -> Test {
         self.case.probes = Some(are_on);
         self
@@ -25,8 +26,9 @@ impl Test {
         self
     }
 
-    /// Adds a check that must hold after the faults have ended and the nodes had their
-    /// [recovery time](Test::recovery_time) on a calm network. It runs before the final operations.
+    /// Adds a liveness check, which must hold after the faults have ended and the nodes have had
+    /// their [recovery time](Test::recovery_time) on a healed network. It runs before the final
+    /// operations.
     ///
     /// `check` gets the states of the running nodes by their names, and panics if something is wrong. If no
     /// node has the state type `S`, the test fails.

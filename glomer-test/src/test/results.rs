@@ -31,7 +31,8 @@ const WARNINGS_OF_RUNS: usize = 5;
 /// Maximum number of lines for the warnings in a failure.
 const WARNING_LINES: usize = 6;
 
-/// Reasons of up to this many rows are whole, also if the failure then needs more than a screen.
+/// Reasons of up to this many rows are shown whole, even if the failure then needs more than a
+/// screen.
 const WHOLE_REASONS: usize = 26;
 
 /// Minimum number of rows of longer reasons.
@@ -102,7 +103,7 @@ impl Tests {
     /// # Panics
     /// If a run failed, a function succeeded in no run, no run was valid, or no run reached a case of
     /// [`sometimes`](glomer_runtime::Context::sometimes). The message has the smallest
-    /// such seed, the settings that it drew, the reason, and the command that repeats the run. The panic
+    /// such seed, the settings that it drew, the reason, and the command that reproduces the run. The panic
     /// prints no backtrace, so that the explanation comes last.
     #[track_caller]
     pub fn assert_valid(self) {

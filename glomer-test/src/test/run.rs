@@ -136,7 +136,7 @@ impl Test {
                     .drawing(&case.nemesis.clone().unwrap_or_default()),
             }),
         };
-        // Correct nodes have runs that show nothing, and so do nodes that refuse everything.
+        // Correct nodes have inconclusive runs, and so do nodes that refuse everything.
         let goes_on = |place: &u64| {
             chosen.is_none() || *place == 0 || search.summary().tally.shows_too_little().is_some()
         };

@@ -8,16 +8,16 @@ use crate::results::tested::WIDTH;
 /// Number of rows of a screen, without the two with which a panic starts.
 const ROWS: usize = 38;
 
-/// Maximum number of rows for one line of a text that is too long.
+/// Maximum number of rows that one line may take in truncated output.
 const ROWS_OF_A_LINE: usize = 3;
 
-/// The last line of a text that was cut.
+/// The last line of truncated output.
 const CUT: &str = "… The command below prints the rest.\n";
 
 /// The room for a failure.
 #[derive(Clone, Copy)]
 pub(super) struct Screen {
-    /// Whether the user repeats a single seed, and so gets all of its failure.
+    /// Whether the user reproduces a single seed, and so gets all of its failure.
     pub(super) is_endless: bool,
 }
 
@@ -28,12 +28,12 @@ impl Screen {
         }
     }
 
-    /// Returns the number of rows that these texts leave.
+    /// Returns the number of rows that these strings leave.
     pub(super) fn room(self, texts: &[&str]) -> usize {
         ROWS.saturating_sub(texts.iter().copied().map(rows).sum())
     }
 
-    /// Cuts a text to this number of rows: first its long lines, and then its end.
+    /// Truncates a string to this number of rows: first its long lines, and then its end.
     pub(super) fn cut(self, text: &str, most: usize) -> String {
         if self.is_endless || rows(text) <= most {
             return text.to_owned();

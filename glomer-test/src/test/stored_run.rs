@@ -60,7 +60,7 @@ pub(super) fn write(
     let Some(smallest) = smallest else {
         return Ok(());
     };
-    // The seed repeats the whole run, whose messages have other numbers.
+    // The seed reproduces the whole run, whose messages have other numbers.
     write_run(&dir.join(SMALLEST), &smallest.outcome, None, true)?;
     match PageWriter::registered() {
         Some(pages) => (pages.link_smallest)(dir, &smallest.to_string()),

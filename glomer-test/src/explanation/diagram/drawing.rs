@@ -39,7 +39,7 @@ pub(super) enum What {
     Sent(usize, Option<End>),
     /// An end of a message, and the number of its earlier ends.
     Ended(usize, End, usize),
-    /// A text about all nodes.
+    /// A note about all nodes.
     Note(String),
     /// A sign in the lane of a node, with its text.
     Sign(String, char, String),
@@ -415,7 +415,7 @@ fn name(message: &Message<'_>) -> String {
     format!("{} → {} #{}", sent.src, sent.dest, sent.id)
 }
 
-/// Removes the place in the source from the description of a timer, which then fits into a line.
+/// Removes the source location from a timer's description, so that it fits on one line.
 fn without_place(timer: &str) -> &str {
     let end = timer
         .rfind(" (handler `")

@@ -115,7 +115,7 @@ impl Diagram<'_> {
         )
     }
 
-    /// Cuts a text, unless the whole run is shown.
+    /// Truncates a string, unless the whole run is shown.
     pub(super) fn cut(&self, text: &str, most: usize) -> String {
         shortened(text, if self.is_whole { usize::MAX } else { most })
     }

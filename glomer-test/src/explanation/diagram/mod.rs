@@ -88,9 +88,9 @@ impl<'a> Diagram<'a> {
         }
     }
 
-    /// Returns the text with the subjects of the first reason, the messages that faults struck, and the
-    /// chains between them. Further messages fill it up to this number of lines. `way_to_all` is the
-    /// sentence that follows the messages that are left out.
+    /// Returns the text with the subjects of the first reason, the messages that faults affected,
+    /// and the chains between them. Further messages fill it up to this number of lines.
+    /// `way_to_all` is the sentence that follows the messages that are left out.
     pub fn in_lines(&self, lines: usize, way_to_all: &str) -> String {
         let Selection {
             mut shown,

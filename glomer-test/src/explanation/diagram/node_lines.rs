@@ -1,4 +1,4 @@
-//! The rows with the words of nodes: errors that no client saw, crashes, and log lines.
+//! The rows with node output: errors that no client saw, crashes, and log lines.
 
 use std::collections::{BTreeSet, HashMap};
 

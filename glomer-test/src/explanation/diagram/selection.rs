@@ -12,9 +12,9 @@ use glomer_checkers_core::verdict::Reason;
 use super::{Diagram, words};
 use crate::explanation::traffic::{Message, Traffic};
 
-/// Maximum number of messages that faults struck, and that the chains between the subjects have.
+/// Maximum number of messages that faults affected, and that the chains between the subjects have.
 const MAX_LINKS: usize = 30;
-/// Maximum number of messages that faults struck, and that belong to no chain.
+/// Maximum number of messages that faults affected, and that belong to no chain.
 const MAX_AFFECTED: usize = 2;
 /// Number of further messages that a small run always shows. Timers send them, so no chain leads to them.
 const LEAST_OTHERS: usize = 8;
@@ -23,7 +23,7 @@ const LAST_HEARD: usize = 2;
 /// A type is periodic if it occurs in this many eighths of the run.
 const PERIODIC: u32 = 6;
 
-/// The messages of a diagram, by their places.
+/// The messages of a diagram, as indices into the traffic.
 pub(super) struct Selection {
     /// The messages that explain the failure.
     pub(super) shown: BTreeSet<usize>,

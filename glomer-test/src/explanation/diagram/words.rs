@@ -24,7 +24,8 @@ pub(super) fn content(message: &Message<'_>) -> String {
     }
 }
 
-/// Returns a text that is equal for messages with the same content, which reply to the same content.
+/// Returns a string that is equal for messages with the same content, which reply to the same
+/// content.
 pub(super) fn likeness(traffic: &Traffic<'_>, message: &Message<'_>) -> String {
     let request = message.request.map(|it| content(&traffic.messages[it]));
     content(message) + &request.unwrap_or_default()

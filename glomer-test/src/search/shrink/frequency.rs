@@ -1,4 +1,4 @@
-//! Measures how often a schedule fails if its runs differ.
+//! Measures how often a schedule fails if the nodes are nondeterministic.
 
 use std::fmt;
 use std::io;

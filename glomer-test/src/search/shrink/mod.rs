@@ -1,7 +1,7 @@
 //! Shrinks a failing run to the smallest one that fails in the same way, by delta debugging over
 //! schedules (Zeller and Hildebrandt, Simplifying and Isolating Failure-Inducing Input, 2002).
 //!
-//! 1. Large cuts come first, each with one run of the same seed. They remove the operations that the reason does
+//! 1. Large reductions come first, each with one run of the same seed. They remove the operations that the reason does
 //!    not cite, the time after the failure, other keys and other clients. Then they remove all faults and all
 //!    operations, or halves, quarters and eighths of them.
 //! 2. If much remains, other seeds show whether the failure is rare. A rare failure needs certain latencies, and
@@ -12,6 +12,15 @@
 //!    and keeps the smaller result.
 //!
 //! For a failure that shows without probes, the smaller runs have none.
+//!
+//! Invariant: a candidate replaces the best schedule only after it has run and failed in the same
+//! way, with the same ending and the same [`Identity`](crate::judge::finding::Identity). So
+//! shrinking can stop at any time and still return a counterexample to the same check. The result
+//! is at best a local minimum: no single removal failed with the seeds that were tried.
+//!
+//! Candidates run in parallel, but the first failing one in their order wins, and the budget counts
+//! node turns. So for deterministic nodes, the result depends on neither the thread count nor the
+//! machine, unless the user or the real-time limit interrupts the search.
 
 mod frequency;
 mod race;
@@ -44,7 +53,7 @@ pub(crate) const USUAL_LIMIT: Duration = Duration::from_secs(30);
 /// Minimum limit of real time for nodes whose turns count. Shrinking reaches it only if handlers block or are
 /// slow.
 const PATIENCE: Duration = Duration::from_secs(300);
-/// Number of parts into which the first steps cut the operations and the faults.
+/// Number of parts into which the first steps split the operations and the faults.
 const LARGE_PARTS: usize = 8;
 /// Number of seeds with which a smaller schedule must pass before it counts as passing.
 const REDRAWS: usize = 8;
@@ -59,7 +68,7 @@ const FEWEST_PARTS: usize = 3;
 /// Time for which a smaller run continues after its last operation or fault.
 const REMAINING_TIME: Duration = Duration::from_millis(1);
 
-/// The smallest run that shrinking found.
+/// The smallest run (shrunk counterexample) that shrinking found.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Shrunk<T> {
@@ -110,7 +119,6 @@ pub type Smallest = Result<Shrunk<Tested>, NotShrunk>;
 /// A search that could leave out no part of a run.
 #[derive(Clone, Debug)]
 pub struct NotShrunk {
-    /// Size of the schedule.
     size: String,
     /// Whether no part can be left out. Otherwise, the search reached its limit.
     pub is_smallest: bool,
@@ -146,7 +154,7 @@ struct Tried<T> {
 /// The limits of a search.
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
-    /// Maximum number of turns of nodes. The result depends on this number, not on the speed of the
+    /// Maximum number of node turns. The result depends on this number, not on the speed of the
     /// machine.
     pub turns: u64,
     /// Maximum duration in real time.
@@ -265,9 +273,10 @@ where
         }
     }
 
-    /// Shrinks the whole schedule once more, with several seeds for each step, and keeps the smaller result.
-    /// Steps with one seed may have kept operations only because they decide the latencies of others: for the
-    /// planted mistake `counter-loses-adds`, they leave 4 operations, and this search leaves 2.
+    /// Shrinks the whole schedule once more, with several seeds for each step, and keeps the
+    /// smaller result. Steps with one seed may have kept operations only because they decide the
+    /// latencies of others: for the planted bug `counter-loses-adds`, they leave 4 operations, and
+    /// this search leaves 2.
     fn start_again(&mut self, whole: &Schedule) {
         let first = (
             mem::replace(&mut self.smallest, whole.clone()),
@@ -286,7 +295,8 @@ where
         }
     }
 
-    /// Returns whether the failure needs luck with the seed, such as rare latencies.
+    /// Runs other seeds, and returns whether the failure needs luck with the seed, such as rare
+    /// latencies.
     fn is_rare(&mut self) -> bool {
         let whole = self.smallest.clone();
         let other = |place| (place < OTHER_SEEDS).then(|| redrawn(whole.clone(), place + 1));

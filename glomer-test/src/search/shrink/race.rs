@@ -1,4 +1,4 @@
-//! Parallel runs whose result is that of one run after the other.
+//! Runs candidates in parallel, with the same result as running them in order.
 
 use glomer_engine::faults::schedule::Schedule;
 

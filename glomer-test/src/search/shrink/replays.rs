@@ -234,7 +234,7 @@ impl<'a> Replays<'a> {
         let Some(tested) = self.replay(schedule.clone(), purpose, asks)? else {
             return Ok((0, None));
         };
-        // A smaller run whose main failure is another one would explain the wrong mistake.
+        // A smaller run whose main failure is another one would explain the wrong bug.
         let fails = tested.ending() == self.whole.ending()
             && tested
                 .failure()

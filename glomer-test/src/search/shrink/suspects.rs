@@ -1,4 +1,5 @@
-//! The parts of a schedule that the reason of its failure points to, and the large cuts that keep only them.
+//! The parts of a schedule that the reason of its failure points to, and the large reductions that
+//! keep only them.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -31,7 +32,7 @@ pub(super) enum Cut {
 }
 
 impl Cut {
-    /// All cuts, the most promising first.
+    /// All reductions, the most promising first.
     pub(super) const ALL: [Cut; 5] = [
         Cut::OtherOperations,
         Cut::LaterTime,
@@ -59,7 +60,7 @@ impl Suspects {
         Suspects { operations, end }
     }
 
-    /// Returns a schedule after a cut. Returns `None` if the reason does not say where to cut.
+    /// Returns the reduced schedule, or `None` if the reason does not say what to keep.
     pub(super) fn cut(
         &self,
         cut: Cut,
