@@ -42,8 +42,8 @@ impl Case {
         }
         if self.concurrency.is_none() {
             let fewest = Concurrency::fewest(&plan, settings.clients_per_node(workload));
-            let count = fewest.map_or(plan.setting.concurrency, |it| {
-                it.of(plan.setting.nodes.len())
+            let count = fewest.map_or(plan.setting.concurrency, |clients| {
+                clients.of(plan.setting.nodes.len())
             });
             drawn.concurrency = Some(Concurrency::Total(count));
         }
@@ -65,7 +65,7 @@ impl Case {
     }
 
     fn draw_faults(&self, mut plan: Plan, settings: &SearchSettings) -> Case {
-        let has_set = plan.faults.iter().any(|it| it.is_of_set());
+        let has_set = plan.faults.iter().any(|fault| fault.is_of_set());
         // A user who lists the faults and sets their interval has planned them.
         let is_planned = self.nemesis_interval.is_some() && !has_set;
         if !is_planned || self.swarm {
@@ -113,33 +113,40 @@ impl Case {
             (mean, all[rng.below(3) as usize])
         });
         let (latency, latency_dist) = latency.unzip();
-        let between_operations = self.rate.and(plan.interval).filter(|it| !it.is_zero());
-        let between_faults = self.nemesis_interval.filter(|it| !it.is_zero());
+        let between_operations = self
+            .rate
+            .and(plan.interval)
+            .filter(|interval| !interval.is_zero());
+        let between_faults = self.nemesis_interval.filter(|interval| !interval.is_zero());
         Case {
             nodes: Some(plan.setting.nodes.clone()),
             concurrency: self
                 .concurrency
                 .map(|_| Concurrency::Total(plan.setting.concurrency)),
-            rate: between_operations.map(|it| up_to(&rng("rate"), 1.0 / seconds(it))),
+            rate: between_operations.map(|interval| up_to(&rng("rate"), 1.0 / seconds(interval))),
             latency,
             latency_dist,
             nemesis_interval: between_faults
-                .map(|it| duration(up_to(&rng("interval"), seconds(it)))),
+                .map(|interval| duration(up_to(&rng("interval"), seconds(interval)))),
             ..Case::default()
         }
     }
 
     /// Describes the drawn settings that people look for: `latency 17 ms`, `5 clients`.
     fn in_few_words(&self) -> Vec<String> {
-        let faults: Vec<&str> = self.faults().map(|it| it.name()).collect();
+        let faults: Vec<&str> = self.faults().map(|fault| fault.name()).collect();
         let interval = self
             .nemesis_interval
-            .map(|it| format!(" every {} s", seconds(it)));
+            .map(|interval| format!(" every {} s", seconds(interval)));
         let parts = [
-            self.nodes.as_ref().map(|it| counted(it.len(), "node")),
-            self.latency.map(|it| format!("latency {} ms", millis(it))),
-            self.rate.map(|it| format!("rate {it}")),
-            self.concurrency.map(|it| counted(it.of(1), "client")),
+            self.nodes
+                .as_ref()
+                .map(|nodes| counted(nodes.len(), "node")),
+            self.latency
+                .map(|latency| format!("latency {} ms", millis(latency))),
+            self.rate.map(|rate| format!("rate {rate}")),
+            self.concurrency
+                .map(|clients| counted(clients.of(1), "client")),
             (!faults.is_empty()).then(|| faults.join(" or ") + &interval.unwrap_or_default()),
         ];
         parts.into_iter().flatten().collect()

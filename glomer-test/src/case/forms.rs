@@ -55,7 +55,7 @@ pub const SECONDS: Form<Duration> = Form {
 };
 
 pub const INTERVAL: Form<Duration> = Form {
-    read: |text| number(text, |it| it > 0.0, "a number above 0").map(duration),
+    read: |text| number(text, |value| value > 0.0, "a number above 0").map(duration),
     // The nemesis waits at least this long.
     text: |time| seconds(*time).max(0.001).to_string(),
     ..SECONDS
@@ -86,12 +86,12 @@ pub(super) const SHAPED_LATENCY: Form<Latency> = Form {
 };
 
 pub(super) const DELIVERY: Form<DeliveryOrder> = Form {
-    code: |it, _| (*it == DeliveryOrder::InTurn).then(|| "Delivery::InTurn".to_owned()),
+    code: |order, _| (*order == DeliveryOrder::InTurn).then(|| "Delivery::InTurn".to_owned()),
     ..listed()
 };
 
 pub(super) const TOPOLOGY: Form<Topology> = Form {
-    code: |it, _| Some(format!("Topology::{it:?}")),
+    code: |topology, _| Some(format!("Topology::{topology:?}")),
     ..listed()
 };
 
@@ -108,9 +108,12 @@ pub(super) const MODELS: Form<Vec<ConsistencyModel>> = Form {
             .map(parse)
             .collect()
     },
-    text: |models| Vec::from_iter(models.iter().map(|it| it.name())).join(","),
+    text: |models| Vec::from_iter(models.iter().map(|model| model.name())).join(","),
     code: |models, _| {
-        let each: Vec<String> = models.iter().map(|it| parsing_code(it.name())).collect();
+        let each: Vec<String> = models
+            .iter()
+            .map(|model| parsing_code(model.name()))
+            .collect();
         Some(format!("[{}]", each.join(", ")))
     },
 };
@@ -132,7 +135,7 @@ const fn literal<T: Display + Debug>(read: fn(&str) -> Result<T, String>) -> For
     Form {
         read,
         text: T::to_string,
-        code: |it, _| Some(format!("{it:?}")),
+        code: |value, _| Some(format!("{value:?}")),
     }
 }
 
@@ -140,15 +143,16 @@ pub(super) const fn parsed<T: FromStr<Err: Display> + Display>() -> Form<T> {
     Form {
         read: parse,
         text: T::to_string,
-        code: |it, _| Some(parsing_code(&it.to_string())),
+        code: |value, _| Some(parsing_code(&value.to_string())),
     }
 }
 
 pub(super) const fn listed<T: ValueEnum>() -> Form<T> {
     Form {
         read: |text| T::from_str(text, false).map_err(|_| "unknown value".to_owned()),
-        text: |it| {
-            it.to_possible_value()
+        text: |value| {
+            value
+                .to_possible_value()
                 .unwrap_or_default()
                 .get_name()
                 .to_owned()
@@ -185,7 +189,7 @@ fn not_negative(text: &str) -> Result<f64, String> {
 
 fn up_to(text: &str, most: f64) -> Result<f64, String> {
     let expected = format!("a number from 0 to {most}");
-    number(text, |it| (0.0..=most).contains(&it), &expected)
+    number(text, |value| (0.0..=most).contains(&value), &expected)
 }
 
 /// Converts seconds to a duration of at most [`LONGEST`].

@@ -25,7 +25,7 @@ fn warnings(rules: impl IntoIterator<Item = Rule>, style: Style) -> Vec<String> 
         all.extend(
             names
                 .iter()
-                .map(|it| format!("{} has no effect {why}", style.name(it))),
+                .map(|name| format!("{} has no effect {why}", style.name(name))),
         );
     }
     all
@@ -80,8 +80,8 @@ impl Case {
         let mut all = warnings(rules, style);
         let left_out = self
             .faults()
-            .filter(|it| plan.faults.named(it.name()).is_none());
-        let left_out: Vec<&str> = left_out.map(|it| it.name()).collect();
+            .filter(|fault| plan.faults.named(fault.name()).is_none());
+        let left_out: Vec<&str> = left_out.map(|fault| fault.name()).collect();
         if !left_out.is_empty() && !is_replay {
             let names = left_out.join(" and ");
             all.push(format!(
@@ -104,7 +104,8 @@ impl Case {
         let has = |what: &str| format!("with {}, which has {what}", style.name("schedule"));
         let faults = || has("its own faults");
         let had = |fault: &str| {
-            recorded.has_fault(fault) || schedule.faults.iter().any(|it| it.fault == fault)
+            recorded.has_fault(fault)
+                || schedule.faults.iter().any(|planned| planned.fault == fault)
         };
         let adds_a_fault = self.faults().any(|fault| {
             let confines = fault.name() == Loss.name() && self.p_loss.is_some()
@@ -116,8 +117,8 @@ impl Case {
             let own = self
                 .entries()
                 .into_iter()
-                .filter(|it| it.in_replay == kind && !same.contains(it));
-            own.map(|it| it.name).collect()
+                .filter(|entry| entry.in_replay == kind && !same.contains(entry));
+            own.map(|entry| entry.name).collect()
         };
         let rules: [Rule; 9] = [
             (
@@ -127,7 +128,8 @@ impl Case {
             ),
             (
                 given!(self: concurrency),
-                self.concurrency.map(|it| it.of(schedule.nodes.len()))
+                self.concurrency
+                    .map(|clients| clients.of(schedule.nodes.len()))
                     != Some(schedule.concurrency),
                 has(&counted(schedule.concurrency, "client")),
             ),
@@ -167,14 +169,14 @@ impl Case {
         let reversed = schedule
             .faults
             .iter()
-            .position(|it| it.end.is_some_and(|end| end < it.begin));
+            .position(|fault| fault.end.is_some_and(|end| end < fault.begin));
         all.extend(reversed.map(|index| format!("the end of faults[{index}] of the schedule has no effect, because it is before its begin")));
         all
     }
 
     /// Returns a warning for each condition of the `recorded` run that this replay could not take from it.
     pub fn lacking(&self, recorded: &Case, has_invariant: bool, style: Style) -> Vec<String> {
-        let links = recorded.links.filter(|it| *it != LinkKind::Unordered);
+        let links = recorded.links.filter(|links| *links != LinkKind::Unordered);
         let progress = recorded.require_progress.filter(|is_required| *is_required);
         let all = [
             ("always", recorded.always.clone(), has_invariant),
@@ -185,12 +187,12 @@ impl Case {
             ),
             (
                 "links",
-                links.map(|it| it.to_string()),
+                links.map(|links| links.to_string()),
                 self.links.is_some(),
             ),
             (
                 "require_progress",
-                progress.map(|it| it.to_string()),
+                progress.map(|required| required.to_string()),
                 self.require_progress.is_some(),
             ),
         ];
@@ -209,11 +211,11 @@ impl Case {
 /// Returns a warning for the first operation and the first fault of an edited schedule that never begin.
 fn past_the_time_limit(schedule: &Schedule) -> impl Iterator<Item = String> {
     let limit = schedule.time_limit;
-    let operation = schedule.operations.iter().position(|it| it.at >= limit);
+    let operation = schedule.operations.iter().position(|op| op.at >= limit);
     let fault = schedule
         .faults
         .iter()
-        .position(|it| it.is_fault() && it.begin >= limit);
+        .position(|fault| fault.is_fault() && fault.begin >= limit);
     [("operations", operation), ("faults", fault)].into_iter().filter_map(move |(list, index)| {
         Some(format!(
             "{list}[{}] of the schedule has no effect, because the run ends at {} s; raise \"time-limit\" in the file",
@@ -224,7 +226,7 @@ fn past_the_time_limit(schedule: &Schedule) -> impl Iterator<Item = String> {
 
 /// Returns whether the plan has a fault that may target either a minority of the nodes or more.
 pub(super) fn strikes_nodes(plan: &Plan) -> bool {
-    plan.setting.nodes.len() > 2 && plan.faults.iter().any(|it| !it.ignores_targets())
+    plan.setting.nodes.len() > 2 && plan.faults.iter().any(|fault| !fault.ignores_targets())
 }
 
 /// Returns whether the nodes get time to recover, because something examines them afterwards.

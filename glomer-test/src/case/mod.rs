@@ -70,40 +70,40 @@ table! {
     // Each row is a field of the type `Option`, in which `None` means that the user did not say. The option of
     // the command and the method of `Test` have its name, and describe it. The columns are its type, its form as
     // text, what a replay does with it, and how it changes the plan. A row sees the changes of those above it.
-    nodes: Vec<String>, NAMES, Size, |plan, it| plan.setting.nodes = it;
-    node_count: usize, NODE_COUNT, Size, |plan, it| plan.setting.nodes = numbered_nodes(0..it);
-    concurrency: Concurrency, parsed(), Size, |plan, it| plan.setting.concurrency = it.of(plan.setting.nodes.len());
-    time_limit: Duration, SECONDS, Size, |plan, it| plan.time_limit = it;
+    nodes: Vec<String>, NAMES, Size, |plan, value| plan.setting.nodes = value;
+    node_count: usize, NODE_COUNT, Size, |plan, value| plan.setting.nodes = numbered_nodes(0..value);
+    concurrency: Concurrency, parsed(), Size, |plan, value| plan.setting.concurrency = value.of(plan.setting.nodes.len());
+    time_limit: Duration, SECONDS, Size, |plan, value| plan.time_limit = value;
 
-    latency: Duration, LATENCY, Applies, |plan, it| (plan.latency, plan.setting.latency) = (Latency::constant(it), it);
-    latency_dist: LatencyDist, listed(), Applies, |plan, it| plan.latency = it.around(plan.latency.mean());
-    delivery: DeliveryOrder, DELIVERY, Applies, |plan, it| plan.delivery = it.into();
-    links: LinkKind, parsed(), Applies, |plan, it| plan.setting.links = it;
+    latency: Duration, LATENCY, Applies, |plan, value| (plan.latency, plan.setting.latency) = (Latency::constant(value), value);
+    latency_dist: LatencyDist, listed(), Applies, |plan, value| plan.latency = value.around(plan.latency.mean());
+    delivery: DeliveryOrder, DELIVERY, Applies, |plan, value| plan.delivery = value.into();
+    links: LinkKind, parsed(), Applies, |plan, value| plan.setting.links = value;
     clock: ClockKind, listed(), Applies;
     traced: bool, COMMAND_FLAG, Applies;
     turn_latency: Duration, MILLIS, Applies;
 
-    nemesis: Faults, FAULTS, FaultKinds, |plan, it| plan.faults = it;
-    nemesis_interval: Duration, INTERVAL, Faults, |plan, it| plan.nemesis_interval = it;
-    nemesis_targets: NemesisTargets, listed(), Faults, |plan, it| plan.keeps_majority = it == NemesisTargets::Minority;
-    nemesis_timing: NemesisTiming, listed(), Faults, |plan, it| plan.setting.faults_share_time = it == NemesisTiming::Shared;
-    p_loss: f64, PROBABILITY, Applies, |plan, it| plan.p_loss = Some(it);
-    p_duplicate: f64, PROBABILITY, Applies, |plan, it| plan.p_duplicate = Some(it);
+    nemesis: Faults, FAULTS, FaultKinds, |plan, value| plan.faults = value;
+    nemesis_interval: Duration, INTERVAL, Faults, |plan, value| plan.nemesis_interval = value;
+    nemesis_targets: NemesisTargets, listed(), Faults, |plan, value| plan.keeps_majority = value == NemesisTargets::Minority;
+    nemesis_timing: NemesisTiming, listed(), Faults, |plan, value| plan.setting.faults_share_time = value == NemesisTiming::Shared;
+    p_loss: f64, PROBABILITY, Applies, |plan, value| plan.p_loss = Some(value);
+    p_duplicate: f64, PROBABILITY, Applies, |plan, value| plan.p_duplicate = Some(value);
 
-    rate: f64, RATE, Operations, |plan, it| plan.interval = (it > 0.0).then(|| duration(1.0 / it));
-    key_count: usize, KEY_COUNT, Operations, |plan, it| plan.setting.key_count = Some(it);
-    max_txn_length: usize, TXN_LENGTH, Operations, |plan, it| plan.setting.max_txn_length = it;
-    max_writes_per_key: u64, POSITIVE, Operations, |plan, it| plan.setting.max_writes_per_key = it;
-    topology: Topology, TOPOLOGY, Applies, |plan, it| plan.setting.topology = it;
+    rate: f64, RATE, Operations, |plan, value| plan.interval = (value > 0.0).then(|| duration(1.0 / value));
+    key_count: usize, KEY_COUNT, Operations, |plan, value| plan.setting.key_count = Some(value);
+    max_txn_length: usize, TXN_LENGTH, Operations, |plan, value| plan.setting.max_txn_length = value;
+    max_writes_per_key: u64, POSITIVE, Operations, |plan, value| plan.setting.max_writes_per_key = value;
+    topology: Topology, TOPOLOGY, Applies, |plan, value| plan.setting.topology = value;
 
-    probes: bool, BOOL, Applies, |plan, it| plan.setting.asks = if it { Asks::Probes } else { Asks::Nothing };
-    init_timeout: Duration, SECONDS, Applies, |plan, it| plan.setting.init_timeout = it;
-    recovery_time: Duration, SECONDS, Applies, |plan, it| (plan.recovery_time, plan.setting.limits_recovery) = (it, true);
-    require_progress: bool, FLAG, Applies, |plan, it| plan.setting.requires_progress = it;
-    consistency_models: Vec<ConsistencyModel>, MODELS, Applies, |plan, it| plan.setting.consistency_models = it;
+    probes: bool, BOOL, Applies, |plan, value| plan.setting.asks = if value { Asks::Probes } else { Asks::Nothing };
+    init_timeout: Duration, SECONDS, Applies, |plan, value| plan.setting.init_timeout = value;
+    recovery_time: Duration, SECONDS, Applies, |plan, value| (plan.recovery_time, plan.setting.limits_recovery) = (value, true);
+    require_progress: bool, FLAG, Applies, |plan, value| plan.setting.requires_progress = value;
+    consistency_models: Vec<ConsistencyModel>, MODELS, Applies, |plan, value| plan.setting.consistency_models = value;
     availability: Availability, parsed(), Applies;
 
-    disk_latency: Latency, SHAPED_LATENCY, Applies, |plan, it| plan.disk_latency = it;
+    disk_latency: Latency, SHAPED_LATENCY, Applies, |plan, value| plan.disk_latency = value;
 }
 
 impl Case {
@@ -122,6 +122,6 @@ impl Case {
     fn has_fault(&self, name: &str) -> bool {
         self.nemesis
             .as_ref()
-            .is_some_and(|it| it.named(name).is_some())
+            .is_some_and(|faults| faults.named(name).is_some())
     }
 }

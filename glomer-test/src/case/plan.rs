@@ -59,17 +59,17 @@ impl Case {
         setting.draws_choices = self.draws_choices;
         setting.calms_down = self.calms_down || self.eventually.is_some();
         setting.examines_replication = self.examines_replication;
-        setting.faults_share_time = self.faults().any(|it| it.is_of_set());
+        setting.faults_share_time = self.faults().any(|fault| fault.is_of_set());
         self.apply_to(&mut plan);
         plan.faults = self
             .faults()
-            .filter(|it| !self.leaves_out(it))
+            .filter(|fault| !self.leaves_out(fault))
             .cloned()
             .collect();
         if self.concurrency.is_none() {
             let clients = Concurrency::fewest(&plan, drivers::clients_per_node(workload, seed));
-            plan.setting.concurrency = clients.map_or(plan.setting.nodes.len(), |it| {
-                it.of(plan.setting.nodes.len())
+            plan.setting.concurrency = clients.map_or(plan.setting.nodes.len(), |clients| {
+                clients.of(plan.setting.nodes.len())
             });
         }
         plan

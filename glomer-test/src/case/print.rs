@@ -43,16 +43,23 @@ impl Case {
     /// Returns the options of the command for the settings and the programs.
     pub fn options(&self) -> Vec<String> {
         // A test may have only faults that the command lacks.
-        let settings = self.entries().into_iter().filter(|it| !it.text.is_empty());
+        let settings = self
+            .entries()
+            .into_iter()
+            .filter(|entry| !entry.text.is_empty());
         let choices = self
             .choices
             .iter()
             .map(|(name, value)| format!("{name}={value}"));
         let programs = self.program.options().chain(self.state_checks());
-        (programs.flat_map(|(name, it)| option(name, it)))
-            .chain(settings.flat_map(|it| option(it.name, it.text)))
-            .chain(choices.flat_map(|it| option("choose", it)))
-            .chain(self.what_if.iter().flat_map(|it| option("what_if", it)))
+        (programs.flat_map(|(name, value)| option(name, value)))
+            .chain(settings.flat_map(|entry| option(entry.name, entry.text)))
+            .chain(choices.flat_map(|choice| option("choose", choice)))
+            .chain(
+                self.what_if
+                    .iter()
+                    .flat_map(|change| option("what_if", change)),
+            )
             .collect()
     }
 
@@ -71,8 +78,11 @@ impl Case {
     /// Returns the options that change a replay, and that this case has and the `given` one lacks.
     pub fn added_to(&self, given: &Case) -> Vec<String> {
         let (all, given) = (self.entries().into_iter(), given.entries());
-        let added = all.filter(|it| it.in_replay == InReplay::Applies && !given.contains(it));
-        added.flat_map(|it| option(it.name, it.text)).collect()
+        let added =
+            all.filter(|entry| entry.in_replay == InReplay::Applies && !given.contains(entry));
+        added
+            .flat_map(|entry| option(entry.name, entry.text))
+            .collect()
     }
 
     /// Returns the line of Rust that replays a schedule, for a node with the state type `State`.
@@ -106,9 +116,9 @@ impl Case {
         let calls = case
             .entries()
             .into_iter()
-            .filter(|it| it.in_replay == InReplay::Applies);
+            .filter(|entry| entry.in_replay == InReplay::Applies);
         let calls: String = calls
-            .filter_map(|it| Some(format!(".{}({})", it.name, it.code?)))
+            .filter_map(|entry| Some(format!(".{}({})", entry.name, entry.code?)))
             .collect();
         Some(format!(
             "Test::new(workloads::{workload}){calls}.schedule_file({schedule:?}).run::<State>().assert_valid();"
@@ -123,10 +133,10 @@ impl Case {
         let program = self
             .program
             .options()
-            .flat_map(|(name, it)| option(name, it));
+            .flat_map(|(name, value)| option(name, value));
         let program: Vec<String> = program
             .chain(self.args.clone())
-            .map(|it| quoted(&it))
+            .map(|word| quoted(&word))
             .collect();
         if !program.is_empty() {
             add("program", program.join(" "));
@@ -135,7 +145,9 @@ impl Case {
         let given = self.concurrency.filter(|_| plan.schedule.is_none());
         add(
             "concurrency",
-            given.map_or(plan.setting.concurrency.to_string(), |it| it.to_string()),
+            given.map_or(plan.setting.concurrency.to_string(), |clients| {
+                clients.to_string()
+            }),
         );
         add("time-limit", format!("{} s", seconds(plan.time_limit)));
         add(
@@ -143,7 +155,7 @@ impl Case {
             format!(
                 "{} per s",
                 self.rate
-                    .or(plan.interval.map(|it| 1.0 / seconds(it)))
+                    .or(plan.interval.map(|interval| 1.0 / seconds(interval)))
                     .unwrap_or(0.0)
             ),
         );
@@ -191,7 +203,7 @@ impl Case {
         let names = self
             .entries()
             .into_iter()
-            .map(|it| it.name.replace('_', "-"));
+            .map(|entry| entry.name.replace('_', "-"));
         let names: Vec<String> = names.chain(["what-if".to_owned()]).collect();
         let all = self.described(plan).into_iter();
         all.filter(|(name, _)| names.contains(name)).collect()

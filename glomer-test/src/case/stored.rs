@@ -47,7 +47,7 @@ impl Case {
         let mut case = Case {
             args: words
                 .iter()
-                .skip_while(|it| *it != "--")
+                .skip_while(|word| *word != "--")
                 .skip(1)
                 .cloned()
                 .collect(),
@@ -101,7 +101,7 @@ impl Case {
             if given.is_none() && then.is_some() && !recorded.has_fault(fault) {
                 self.nemesis = Some(
                     self.faults()
-                        .filter(|it| it.name() != fault)
+                        .filter(|other| other.name() != fault)
                         .cloned()
                         .collect(),
                 );
@@ -109,8 +109,8 @@ impl Case {
         }
         let possible = recorded
             .faults()
-            .filter(|it| self.is_virtual() || it.needs() == Needs::Nothing);
-        let further = possible.filter(|it| !self.has_fault(it.name()));
+            .filter(|fault| self.is_virtual() || fault.needs() == Needs::Nothing);
+        let further = possible.filter(|fault| !self.has_fault(fault.name()));
         self.nemesis = Some(self.faults().chain(further).cloned().collect());
         self.schedule = Some(schedule);
         self.or(recorded).without_size()
@@ -120,17 +120,17 @@ impl Case {
 /// Returns the options of a stored command line by their names without dashes, in their order. Earlier versions and
 /// Maelstrom stored the line as the user typed it.
 pub fn options_in(words: &[String]) -> Vec<(&str, String)> {
-    let mut words = words.iter().take_while(|it| *it != "--").peekable();
+    let mut words = words.iter().take_while(|word| *word != "--").peekable();
     let is_value = |word: &&String| !word.starts_with('-') || word.parse::<f64>().is_ok();
     let mut options: Vec<(&str, String)> = Vec::new();
     while let Some(word) = words.find(|word| !is_value(word)) {
         let word = word.trim_start_matches('-');
         let (name, value) = word
             .split_once('=')
-            .unwrap_or_else(|| (word, words.next_if(is_value).map_or("true", |it| it)));
+            .unwrap_or_else(|| (word, words.next_if(is_value).map_or("true", |value| value)));
         let adds_up = matches!(name, "nemesis" | "consistency-models");
         match adds_up
-            .then(|| options.iter_mut().find(|it| it.0 == name))
+            .then(|| options.iter_mut().find(|option| option.0 == name))
             .flatten()
         {
             Some((_, earlier)) => earlier.extend([",", value]),
@@ -157,7 +157,7 @@ impl From<Case> for CaseFile {
         let settings = case.entries().into_iter();
         CaseFile {
             settings: settings
-                .map(|it| (it.name.replace('_', "-"), it.text))
+                .map(|entry| (entry.name.replace('_', "-"), entry.text))
                 .collect(),
             program: case.program,
             args: case.args,
@@ -180,7 +180,7 @@ impl TryFrom<CaseFile> for Case {
             what_if: file
                 .what_if
                 .iter()
-                .map(|it| it.parse())
+                .map(|change| change.parse())
                 .collect::<Result<_, String>>()?,
             ..Case::default()
         };

@@ -69,7 +69,7 @@ macro_rules! table {
             fn set(&mut self, option: &str, text: &str) -> Option<Result<(), String>> {
                 use forms::*;
                 match &*option.replace('-', "_") {
-                    $(stringify!($name) => Some(($form.read)(text).map(|it| self.$name = Some(it))),)*
+                    $(stringify!($name) => Some(($form.read)(text).map(|value| self.$name = Some(value))),)*
                     _ => None,
                 }
             }

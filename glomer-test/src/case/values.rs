@@ -34,7 +34,7 @@ pub enum LatencyDist {
 impl LatencyDist {
     pub(crate) fn of(latency: Latency) -> LatencyDist {
         let mut all = LatencyDist::value_variants().iter().copied();
-        all.find(|it| it.around(latency.mean()) == latency)
+        all.find(|dist| dist.around(latency.mean()) == latency)
             .expect("each shape has a variant")
     }
 

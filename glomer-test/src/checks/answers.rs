@@ -81,7 +81,7 @@ impl Answers {
                 verdict.is_inconclusive().then_some(Lack::Results)
             },
             has_faults: run.schedule.changes_messages()
-                || run.impact.faults.iter().any(|it| it.disturbs()),
+                || run.impact.faults.iter().any(|fault| fault.disturbs()),
             ..Answers::default()
         };
         let is_own = plan.workload.is_own();
@@ -157,7 +157,12 @@ impl Probes {
     /// `unserved` has the functions that succeeded neither during nor after the main phase.
     fn of(run: &Run, plan: &Plan, answers: &Answers, unserved: &[&String]) -> Probes {
         let epilogue = &run.epilogue;
-        let is_stuck_on = |op: &Op| epilogue.stuck.iter().any(|it| it.tries.contains(&op.index));
+        let is_stuck_on = |op: &Op| {
+            epilogue
+                .stuck
+                .iter()
+                .any(|stuck| stuck.tries.contains(&op.index))
+        };
         // The probes of a node end with the first that misses its deadline.
         let are_all_stuck = epilogue.stuck.len() >= plan.setting.nodes.len();
         let mut tries = epilogue.history.client_ops().filter(|op| is_stuck_on(op));

@@ -8,7 +8,11 @@ use glomer_runtime::Error;
 use crate::judge::finding::{Finding, Kind};
 
 pub(super) fn findings(run: &Run, plan: &Plan) -> Vec<Finding> {
-    let mut all: Vec<Finding> = run.problem.iter().map(|it| early_end(run, it)).collect();
+    let mut all: Vec<Finding> = run
+        .problem
+        .iter()
+        .map(|problem| early_end(run, problem))
+        .collect();
     all.extend(
         run.node_errors
             .causes
@@ -18,7 +22,10 @@ pub(super) fn findings(run: &Run, plan: &Plan) -> Vec<Finding> {
             }),
     );
     // After a failed check of `eventually`, the later ones do not run.
-    let idle = run.checked_states.iter().find_map(|it| it.clone().err());
+    let idle = run
+        .checked_states
+        .iter()
+        .find_map(|checked| checked.clone().err());
     all.extend(
         idle.filter(|_| run.unsettled.is_none())
             .map(Finding::IdleInvariant),
@@ -39,7 +46,7 @@ pub(super) fn findings(run: &Run, plan: &Plan) -> Vec<Finding> {
         .keys()
         .filter(|name| !run.choices.contains_key(*name));
     all.extend(options.cloned().map(Finding::UnusedOption));
-    all.extend(run.doubts.iter().map(|it| reported(it, None)));
+    all.extend(run.doubts.iter().map(|caveat| reported(caveat, None)));
     all.extend(unasked(plan));
     all.extend(refused_message(run, plan));
     all
@@ -56,13 +63,17 @@ fn unasked(plan: &Plan) -> Option<Finding> {
 /// Finds a message of a node that its receiver could not read. Other errors, such as timeouts, also happen to
 /// correct nodes.
 fn refused_message(run: &Run, plan: &Plan) -> Option<Finding> {
-    let first = run.unhandled.iter().map(|it| &it.error).position(|error| {
-        matches!(error.code, Error::MALFORMED_REQUEST | Error::NOT_SUPPORTED)
-            && error
-                .sender
-                .as_ref()
-                .is_some_and(|it| plan.setting.nodes.contains(it))
-    });
+    let first = run
+        .unhandled
+        .iter()
+        .map(|event| &event.error)
+        .position(|error| {
+            matches!(error.code, Error::MALFORMED_REQUEST | Error::NOT_SUPPORTED)
+                && error
+                    .sender
+                    .as_ref()
+                    .is_some_and(|sender| plan.setting.nodes.contains(sender))
+        });
     first.map(Finding::RefusedMessage)
 }
 

@@ -36,7 +36,7 @@ struct Request<'a> {
 fn requests<'a>(run: &'a Run, plan: &Plan, node: &str) -> Vec<Request<'a>> {
     let cast = plan.setting.cast();
     let is_of_node =
-        |op: &Op| matches!(op.process, Process::Client(it) if cast.node(it) == Some(node));
+        |op: &Op| matches!(op.process, Process::Client(client) if cast.node(client) == Some(node));
     let pairs = run.pairs().into_iter().filter(|(op, _)| is_of_node(op));
     let requests = pairs.filter_map(|(invoked, completed)| {
         let answer = plan.workload.answer(invoked, completed);
@@ -77,7 +77,7 @@ pub(crate) enum Scope {
 
 impl Symptom {
     pub(crate) fn name_of_all(symptoms: &[Symptom]) -> &'static str {
-        if symptoms.iter().all(|it| it.scope == Scope::Write) {
+        if symptoms.iter().all(|symptom| symptom.scope == Scope::Write) {
             "a node did not show a write"
         } else {
             "a node made no progress"
@@ -87,7 +87,11 @@ impl Symptom {
     fn of(stuck: &Stuck, run: &Run, plan: &Plan) -> Option<Symptom> {
         let (node, tries) = (&stuck.node, &stuck.tries);
         let requests = requests(run, plan, node);
-        let find = |index: &usize| requests.iter().find(|it| it.invoked.index == *index);
+        let find = |index: &usize| {
+            requests
+                .iter()
+                .find(|request| request.invoked.index == *index)
+        };
         let (begun, end) = (find(tries.first()?)?.invoked, find(tries.last()?)?);
         let (last, f) = (end.invoked, &end.invoked.f);
         let keys = plan.workload.keys_of(last);
@@ -102,17 +106,17 @@ impl Symptom {
             let meant = requests
                 .iter()
                 .rev()
-                .filter(|it| it.invoked.index <= last.index && is_meant(it.invoked));
+                .filter(|request| request.invoked.index <= last.index && is_meant(request.invoked));
             meant
-                .take_while(|it| !it.is_served)
+                .take_while(|request| !request.is_served)
                 .last()
-                .map_or(begun, |it| it.invoked)
+                .map_or(begun, |request| request.invoked)
         };
         let is_probe = |op: &Op| run.epilogue.cut < Some(op.time);
         let serves = |is_meant: &dyn Fn(&Op) -> bool| {
             requests
                 .iter()
-                .any(|it| it.is_served && is_meant(it.invoked))
+                .any(|request| request.is_served && is_meant(request.invoked))
         };
         let (of_function, of_key) = (since(&|op| op.f == *f), since(&has_key));
         let (scope, first) = match keys.first() {
@@ -135,7 +139,7 @@ impl Symptom {
             tries: tries.len(),
             first_try: begun.time,
             last: last.clone(),
-            error: replied.and_then(|it| it.error.clone()),
+            error: replied.and_then(|request| request.error.clone()),
             lacks: stuck.lacks.clone(),
         })
     }
@@ -147,9 +151,9 @@ fn stuck_nodes(run: &Run, plan: &Plan) -> Option<Finding> {
         .setting
         .nodes
         .iter()
-        .filter_map(|node| stuck.iter().find(|it| it.node == *node));
+        .filter_map(|node| stuck.iter().find(|stuck| stuck.node == *node));
     let symptoms: Vec<Symptom> = in_order
-        .filter_map(|it| Symptom::of(it, run, plan))
+        .filter_map(|stuck| Symptom::of(stuck, run, plan))
         .collect();
     (!symptoms.is_empty()).then_some(Finding::Stuck {
         symptoms,

@@ -60,20 +60,24 @@ pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding
 
 /// Returns the time from which a fault may explain a timeout.
 fn first_fault(run: &Run) -> i64 {
-    let mut permanent = run.impact.faults.iter().filter(|it| it.began.is_none());
-    if permanent.any(|it| it.disturbs()) || run.schedule.changes_messages() {
+    let mut permanent = run
+        .impact
+        .faults
+        .iter()
+        .filter(|fault| fault.began.is_none());
+    if permanent.any(|fault| fault.disturbs()) || run.schedule.changes_messages() {
         return i64::MIN;
     }
     let is_harmless = |name: &str| {
         run.impact
             .faults
             .iter()
-            .any(|it| it.name == name && !it.disturbs())
+            .any(|fault| fault.name == name && !fault.disturbs())
     };
     let faults = run.journal.faults().iter();
     faults
-        .filter(|it| !is_harmless(&it.kind))
-        .map(|it| it.start)
+        .filter(|fault| !is_harmless(&fault.kind))
+        .map(|fault| fault.start)
         .min()
         .unwrap_or(i64::MAX)
 }

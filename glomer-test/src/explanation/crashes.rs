@@ -41,7 +41,7 @@ fn with_restart(reason: Reason, run: &Run) -> Reason {
         .journal
         .crashes()
         .iter()
-        .rfind(|it| times.contains(&it.time) && is_concerned(&it.node))
+        .rfind(|event| times.contains(&event.time) && is_concerned(&event.node))
     {
         Some(CrashEvent {
             time, node, crash, ..
@@ -62,12 +62,17 @@ pub(super) fn concerning<'a>(reason: &Reason, run: &'a Run) -> Option<&'a CrashE
     };
     let crashes = run.journal.crashes().iter();
     if let Some(violation) = &run.violation {
-        let suspects = crashes.filter(|it| it.crash.was_seen || is_suspect(&it.crash));
-        return suspects.max_by_key(|it| (it.crash.was_seen, it.node == violation.node));
+        let suspects = crashes.filter(|event| event.crash.was_seen || is_suspect(&event.crash));
+        return suspects.max_by_key(|event| (event.crash.was_seen, event.node == violation.node));
     }
-    let mut suspects = crashes.filter(|it| is_suspect(&it.crash)).peekable();
+    let mut suspects = crashes.filter(|event| is_suspect(&event.crash)).peekable();
     suspects.peek()?;
     let times = cited_times(reason, run);
-    let earlier = suspects.filter(|it| it.time <= *times.end());
-    earlier.min_by_key(|it| (it.time < *times.start(), !reason.nodes().contains(&it.node)))
+    let earlier = suspects.filter(|event| event.time <= *times.end());
+    earlier.min_by_key(|event| {
+        (
+            event.time < *times.start(),
+            !reason.nodes().contains(&event.node),
+        )
+    })
 }

@@ -101,9 +101,11 @@ impl Finding {
             Finding::UnusedOption(name) => {
                 Reason::new(format!("no node offered the option `{name}`"))
             }
-            Finding::Reported { what, remedy } => remedy
-                .iter()
-                .fold(Reason::new(what), |reason, it| reason.because(it, [])),
+            Finding::Reported { what, remedy } => {
+                remedy.iter().fold(Reason::new(what), |reason, remedy| {
+                    reason.because(remedy, [])
+                })
+            }
             Finding::Stored(_) => Reason::new(self.name()),
         }
     }
@@ -157,11 +159,12 @@ fn stuck(symptoms: &[Symptom]) -> Reason {
     // The others may only wait for the node that stopped first.
     let earliest = symptoms
         .iter()
-        .min_by_key(|it| it.first.index)
+        .min_by_key(|symptom| symptom.first.index)
         .expect("a node is stuck");
-    let (alike, others): (Vec<&Symptom>, Vec<&Symptom>) =
-        symptoms.iter().partition(|it| it.scope == earliest.scope);
-    let names: Vec<&str> = alike.iter().map(|it| &*it.node).collect();
+    let (alike, others): (Vec<&Symptom>, Vec<&Symptom>) = symptoms
+        .iter()
+        .partition(|symptom| symptom.scope == earliest.scope);
+    let names: Vec<&str> = alike.iter().map(|symptom| &*symptom.node).collect();
     let Symptom {
         node,
         first,
@@ -206,7 +209,7 @@ fn stuck(symptoms: &[Symptom]) -> Reason {
     if !others.is_empty() {
         let others: Vec<String> = others
             .iter()
-            .map(|it| it.node.clone() + &on(&it.scope))
+            .map(|other| other.node.clone() + &on(&other.scope))
             .collect();
         reason = reason.because(format!("Also stuck: {}.", others.join(", ")), []);
     }

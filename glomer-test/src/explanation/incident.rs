@@ -48,9 +48,9 @@ pub(crate) fn of_problem(run: &Run, problem: &Problem) -> Reason {
     let of_turn = run
         .journal
         .since(incident.time)
-        .filter(|it| it.kind == EventKind::Send && *it.src == **node);
+        .filter(|event| event.kind == EventKind::Send && *event.src == **node);
     if let Some((id, body)) = of_turn
-        .map(|it| (it.id, JournalBody::parse(&it.body)))
+        .map(|event| (event.id, JournalBody::parse(&event.body)))
         .find(|(_, body)| body.kind == "error")
     {
         let text = shortened(
@@ -117,8 +117,8 @@ pub(crate) fn first_error(run: &Run) -> Option<Incident> {
     }
     let errors = |node: &str| {
         causes()
-            .filter(|it| it.node == node)
-            .map(|it| it.count)
+            .filter(|cause| cause.node == node)
+            .map(|cause| cause.count)
             .sum::<u64>()
     };
     crashes.retain(|node, (_, count)| *count == errors(node));
@@ -170,7 +170,11 @@ fn with_circumstances(mut reason: Reason, run: &Run, incident: &Incident) -> Rea
     }
     reason.mark(last.iter().map(|event| event.id));
     let senders = last.iter().map(|event| &*event.src);
-    reason.name_nodes(senders.filter(|it| !is_client(it)).chain([&*incident.node]));
+    reason.name_nodes(
+        senders
+            .filter(|name| !is_client(name))
+            .chain([&*incident.node]),
+    );
     with_states(reason, &incident.states, run.schedule.nodes.len())
 }
 
@@ -182,7 +186,9 @@ pub fn without_backtraces(errors: &str) -> String {
         let is_indented = words.len() < line.len();
         is_indented && (words.starts_with("at ") || number != words && number.starts_with(": "))
     };
-    let lines = errors.lines().filter(|it| !it.is_empty() && !is_frame(it));
+    let lines = errors
+        .lines()
+        .filter(|line| !line.is_empty() && !is_frame(line));
     lines.collect::<Vec<_>>().join("\n")
 }
 

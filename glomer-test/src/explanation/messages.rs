@@ -47,7 +47,7 @@ impl Named {
         self.messages.push(sent.id);
         let nodes = [&sent.src, &sent.dest]
             .into_iter()
-            .filter(|it| !is_client(it));
+            .filter(|name| !is_client(name));
         self.nodes.extend(nodes.map(|node| node.to_string()));
     }
 }
@@ -176,9 +176,9 @@ impl<'a> Messages<'a> {
                         let is_in_time = event.time <= until(what);
                         let may_be_next = *event.dest == what.node
                             && !is_request(&event)
-                            && messages
-                                .last()
-                                .is_none_or(|it: &ValueMessage<'_>| it.sent.time <= until(what));
+                            && messages.last().is_none_or(|message: &ValueMessage<'_>| {
+                                message.sent.time <= until(what)
+                            });
                         if (is_in_time || may_be_next) && self.has(&event, &what.value) {
                             let question = question.iter().find(|(other, _)| *other == value);
                             let question = question.map(|(_, place)| &messages[*place].sent);
@@ -243,7 +243,8 @@ impl<'a> Messages<'a> {
             return (None, Vec::new());
         };
         nodes.push(what.node.clone());
-        let (all, too_late) = all.split_at(all.partition_point(|it| it.sent.time <= until));
+        let (all, too_late) =
+            all.split_at(all.partition_point(|message| message.sent.time <= until));
         let (requests, carrying): (Vec<_>, Vec<_>) =
             all.iter().partition(|message| message.is_request());
         let origins: BTreeSet<&str> = requests.iter().map(|message| &*message.sent.dest).collect();
@@ -287,12 +288,12 @@ impl<'a> Messages<'a> {
             let others = named
                 .messages
                 .iter()
-                .filter(|it| Some(**it) != main.message());
+                .filter(|id| Some(**id) != main.message());
             (
                 text,
                 [main]
                     .into_iter()
-                    .chain(others.map(|it| Subject::Sent(*it)))
+                    .chain(others.map(|id| Subject::Sent(*id)))
                     .collect(),
             )
         });
@@ -456,7 +457,7 @@ impl<'a> Messages<'a> {
             .collect();
         named
             .nodes
-            .extend(receivers.iter().map(|it| (*it).to_owned()));
+            .extend(receivers.iter().map(|receiver| (*receiver).to_owned()));
         let too_late = path.sent_too_late("", named);
         let nobody = self.within_journal(until, &format!("nobody sent it to {node}."));
         let text = if receivers.is_empty() {
@@ -467,17 +468,17 @@ impl<'a> Messages<'a> {
             let receivers: Vec<&str> = receivers.iter().copied().collect();
             format!("{} got it; {nobody}", listed(&receivers))
         };
-        let arrived = carrying.iter().find(|it| !it.received.is_empty());
+        let arrived = carrying.iter().find(|message| !message.received.is_empty());
         // Nodes need not follow the topology, so any node that missed the value might have passed it on.
-        let missed = carrying.iter().find(|it| {
-            let dest: &str = &it.sent.dest;
-            !it.dropped.is_empty() && !receivers.contains(dest) && !path.origins.contains(dest)
+        let missed = carrying.iter().find(|message| {
+            let dest: &str = &message.sent.dest;
+            !message.dropped.is_empty() && !receivers.contains(dest) && !path.origins.contains(dest)
         });
         let Some(missed) = missed else {
             return (text, arrived.unwrap_or(&carrying[0]).arrival());
         };
         let mut in_vain = carrying.clone();
-        in_vain.retain(|it| it.sent.dest == missed.sent.dest);
+        in_vain.retain(|message| message.sent.dest == missed.sent.dest);
         let attempts = self.attempts(&missed.sent.dest, until, &in_vain, named);
         (format!("{attempts} {text}"), missed.sending())
     }

@@ -32,7 +32,7 @@ impl Explanation {
         {
             self.amend(|reason| {
                 let mut reason = reason.conclude(&text).about(subjects.clone());
-                reason.mark(subjects.iter().filter_map(|it| it.message()));
+                reason.mark(subjects.iter().filter_map(|subject| subject.message()));
                 reason
             });
         }
@@ -63,32 +63,38 @@ impl<'a> Suspects<'a> {
         let mut places = traffic.with_consequences(&traffic.of_operations(&operations));
         places.extend(traffic.places(reason.messages()));
         // A timer may write to a store what an operation left in the state.
-        let of_clients = traffic.with_consequences(&traffic.select(|it| it.operation.is_some()));
-        let writes = traffic.select(|it| is_service(&it.sent.dest) && it.kind != "read");
-        places.extend(writes.into_iter().filter(|it| !of_clients.contains(it)));
+        let of_clients =
+            traffic.with_consequences(&traffic.select(|message| message.operation.is_some()));
+        let writes =
+            traffic.select(|message| is_service(&message.sent.dest) && message.kind != "read");
+        places.extend(
+            writes
+                .into_iter()
+                .filter(|index| !of_clients.contains(index)),
+        );
         places.retain(|place| {
             let message = &traffic.messages[*place];
             !message.involves_client() && message.sent.time <= end
         });
         // If a value never reached its node, the order of other messages between nodes does not matter.
         if let Some((missing, _)) = reason.missing() {
-            let is_marked = |it: &Message<'_>| reason.messages().contains(&it.sent.id);
-            let has_got_it = traffic.messages.iter().any(|it| {
-                is_marked(it)
-                    && !it.involves_client()
-                    && *it.sent.dest == missing.node
-                    && it.arrivals().next().is_some()
+            let is_marked = |message: &Message<'_>| reason.messages().contains(&message.sent.id);
+            let has_got_it = traffic.messages.iter().any(|message| {
+                is_marked(message)
+                    && !message.involves_client()
+                    && *message.sent.dest == missing.node
+                    && message.arrivals().next().is_some()
             });
             places.retain(|place| {
-                let it = &traffic.messages[*place];
-                is_service(&it.sent.dest)
-                    || has_got_it && *it.sent.dest == missing.node
-                    || is_marked(it) && it.timeout.is_some()
+                let message = &traffic.messages[*place];
+                is_service(&message.sent.dest)
+                    || has_got_it && *message.sent.dest == missing.node
+                    || is_marked(message) && message.timeout.is_some()
             });
         }
         let replies = traffic.messages.iter().enumerate().rev();
         let replies = replies
-            .filter_map(|(place, it)| Some((it.request?, place)))
+            .filter_map(|(place, message)| Some((message.request?, place)))
             .collect();
         Suspects {
             cited: traffic.with_consequences(&traffic.of_operations(reason.operations())),
@@ -99,15 +105,15 @@ impl<'a> Suspects<'a> {
             finale: run
                 .history
                 .client_ops()
-                .find(|it| it.is_final)
-                .map_or(end, |it| it.time),
+                .find(|op| op.is_final)
+                .map_or(end, |op| op.time),
         }
     }
 
     fn all(&self) -> impl Iterator<Item = (usize, &Message<'a>)> {
         self.places
             .iter()
-            .map(|it| (*it, &self.traffic.messages[*it]))
+            .map(|index| (*index, &self.traffic.messages[*index]))
     }
 
     fn reply(&self, request: usize) -> Option<&Message<'a>> {
@@ -118,10 +124,10 @@ impl<'a> Suspects<'a> {
     fn timeout(&self) -> Option<Sentence> {
         let timed_out = self
             .all()
-            .filter(|(_, it)| it.timeout.is_some_and(|time| time <= self.end));
-        let (place, request) = timed_out.min_by_key(|(place, it)| {
-            let is_harmless =
-                it.kind == "read" || self.reply(*place).is_none_or(|reply| reply.kind == "error");
+            .filter(|(_, message)| message.timeout.is_some_and(|time| time <= self.end));
+        let (place, request) = timed_out.min_by_key(|(place, message)| {
+            let is_harmless = message.kind == "read"
+                || self.reply(*place).is_none_or(|reply| reply.kind == "error");
             (is_harmless, !self.cited.contains(place))
         })?;
         let (dest, reply) = (&request.sent.dest, self.reply(place));
@@ -132,7 +138,7 @@ impl<'a> Suspects<'a> {
                 let late = reply
                     .arrivals()
                     .next()
-                    .map(|it| format!("arrived only at {}", seconds(it)));
+                    .map(|time| format!("arrived only at {}", seconds(time)));
                 let fate = late.as_deref().unwrap_or("never arrived");
                 format!(
                     "But {dest} handled it at {time}, and its {} #{} {fate}",
@@ -155,7 +161,7 @@ impl<'a> Suspects<'a> {
     fn copy(&self) -> Option<Sentence> {
         let mut to_handlers = self
             .all()
-            .filter(|(_, it)| it.request.is_none() && !is_service(&it.sent.dest));
+            .filter(|(_, message)| message.request.is_none() && !is_service(&message.sent.dest));
         to_handlers.find_map(|(_, message)| {
             let mut times = message
                 .arrivals()
@@ -175,15 +181,15 @@ impl<'a> Suspects<'a> {
         let messages = &self.traffic.messages;
         let mut writes = self
             .all()
-            .filter(|(_, it)| is_service(&it.sent.dest) && it.kind == "write");
+            .filter(|(_, message)| is_service(&message.sent.dest) && message.kind == "write");
         writes.find_map(|(place, write)| {
-            let has_key = |it: &Message<'_>| it.sent.dest == write.sent.dest && key(it) == key(write);
+            let has_key = |message: &Message<'_>| message.sent.dest == write.sent.dest && key(message) == key(write);
             let mut causes = self.traffic.causes(&[place]).into_iter();
-            let read = causes.find(|it| has_key(&messages[*it])).filter(|it| messages[*it].kind == "read")?;
+            let read = causes.find(|cause| has_key(&messages[*cause])).filter(|cause| messages[*cause].kind == "read")?;
             let (answered, applied) = (self.reply(read)?, self.reply(place)?);
             let between = messages.get(self.replies[&read]..self.replies[&place])?;
-            let changes = between.iter().filter(|it| matches!(&*it.kind, "write_ok" | "cas_ok"));
-            let lost = changes.filter_map(|it| Some(&messages[it.request?])).find(|it| has_key(it))?;
+            let changes = between.iter().filter(|message| matches!(&*message.kind, "write_ok" | "cas_ok"));
+            let lost = changes.filter_map(|message| Some(&messages[message.request?])).find(|message| has_key(message))?;
             let text = format!(
                 "At {}, the {} overwrote the {} #{} of {}. {} had read key {} at {}, before that change.",
                 seconds(applied.sent.time), name(write), lost.kind, lost.sent.id, lost.sent.src,
@@ -197,13 +203,17 @@ impl<'a> Suspects<'a> {
     fn outdated_answer(&self, reason: &Reason) -> Option<Sentence> {
         let (traffic, messages) = (&self.traffic, &self.traffic.messages);
         let carriers = traffic.places(reason.messages());
-        if reason.missing().is_none() || !carriers.iter().all(|it| messages[*it].involves_client())
+        if reason.missing().is_none()
+            || !carriers
+                .iter()
+                .all(|index| messages[*index].involves_client())
         {
             return None;
         }
         let request = &messages[*self.cited.first()?];
         let (node, added) = (&request.sent.dest, request.arrivals().next()?);
-        let to_node = traffic.select(|it| it.sent.dest == *node && !it.involves_client());
+        let to_node =
+            traffic.select(|message| message.sent.dest == *node && !message.involves_client());
         to_node.into_iter().find_map(|place| {
             let (answer, older) = (&messages[place], &messages[*traffic.causes(&[place]).first()?]);
             let arrived = answer.arrivals().find(|time| (added..self.finale).contains(time))?;
@@ -218,20 +228,22 @@ impl<'a> Suspects<'a> {
     /// Describes a message that arrived after a later one with the same link, type and key, and another content.
     fn overtaken(&self) -> Option<Sentence> {
         // A store refuses an outdated `cas`, and a `read` changes nothing.
-        let mut updates = self.all().filter(|(_, it)| {
-            it.sent.time < self.finale
-                && it.request.is_none()
-                && (it.kind == "write" || !is_service(&it.sent.dest))
+        let mut updates = self.all().filter(|(_, message)| {
+            message.sent.time < self.finale
+                && message.request.is_none()
+                && (message.kind == "write" || !is_service(&message.sent.dest))
         });
         updates.find_map(|(place, old)| {
             let arrived = old.arrivals().next().filter(|time| *time <= self.end)?;
             let later = self.traffic.messages[place + 1..].iter();
-            let new = later.take_while(|it| it.sent.time <= arrived).find(|new| {
-                (&new.sent.src, &new.sent.dest, &new.kind, key(new))
-                    == (&old.sent.src, &old.sent.dest, &old.kind, key(old))
-                    && new.arrivals().any(|time| time < arrived)
-                    && content(new).ne(content(old))
-            })?;
+            let new = later
+                .take_while(|message| message.sent.time <= arrived)
+                .find(|new| {
+                    (&new.sent.src, &new.sent.dest, &new.kind, key(new))
+                        == (&old.sent.src, &old.sent.dest, &old.kind, key(old))
+                        && new.arrivals().any(|time| time < arrived)
+                        && content(new).ne(content(old))
+                })?;
             let text = format!(
                 "The {} arrived at {}, after the newer {} #{} had overtaken it.",
                 name(old),

@@ -124,13 +124,15 @@ impl Explanation {
         let reasons = findings
             .iter()
             .take(MAX_REASONS)
-            .map(|it| it.reason(run, plan));
+            .map(|finding| finding.reason(run, plan));
         let why = Explanation {
             reasons: reasons.collect(),
             left_out: findings.len().saturating_sub(MAX_REASONS),
             ..Explanation::default()
         };
-        let is_unavailable = findings.iter().any(|it| it.kind() == Kind::TooFewSucceeded);
+        let is_unavailable = findings
+            .iter()
+            .any(|finding| finding.kind() == Kind::TooFewSucceeded);
         let (workload, setting) = (&plan.workload, &plan.setting);
         why.with_messages(run, workload, setting, is_unavailable)
     }
@@ -322,7 +324,7 @@ impl Explanation {
     /// Returns the text: the leading reasons, eight lines of the others, and the headlines of further kinds.
     pub fn brief(&self) -> String {
         let mut paragraphs =
-            (self.reasons.iter().enumerate()).map(|(number, it)| paragraph(number, it));
+            (self.reasons.iter().enumerate()).map(|(number, reason)| paragraph(number, reason));
         let leading: Vec<String> = paragraphs.by_ref().take(self.leading).collect();
         let others = &self.reasons[self.leading..];
         let mut lines: Vec<String> = Vec::new();
@@ -346,7 +348,7 @@ impl Explanation {
         }
         let (shown, hidden) = self.reasons.split_at(self.leading + shown_reasons);
         let mut kinds: BTreeSet<String> = shown.iter().map(Reason::kind).collect();
-        let of_new_kind = hidden.iter().filter(|it| kinds.insert(it.kind()));
+        let of_new_kind = hidden.iter().filter(|reason| kinds.insert(reason.kind()));
         let named: Vec<&Reason> = of_new_kind.take(HEADLINES.0).collect();
         for reason in &named {
             let headline = shortened(reason.headline(), HEADLINES.1);
@@ -354,8 +356,8 @@ impl Explanation {
         }
         let left = hidden.len() - named.len() + self.left_out;
         let is_cut = |first: &Reason| first.lines().len() + 1 > LINES;
-        let cut =
-            others.first().is_some_and(is_cut) || named.iter().any(|it| !it.lines().is_empty());
+        let cut = others.first().is_some_and(is_cut)
+            || named.iter().any(|reason| !reason.lines().is_empty());
         match (left, cut) {
             (0, false) => {}
             (0, true) => lines.push("  The report and --json have the rest.".to_owned()),
@@ -379,7 +381,7 @@ fn cited_times(reason: &Reason, run: &Run) -> RangeInclusive<i64> {
     let start = cited.iter().map(|(begun, _)| begun.time).min();
     let ends = cited
         .iter()
-        .map(|(_, ended)| ended.map_or(i64::MAX, |it| it.time));
+        .map(|(_, ended)| ended.map_or(i64::MAX, |op| op.time));
     start.unwrap_or(i64::MIN)..=ends.max().unwrap_or(i64::MAX)
 }
 

@@ -97,7 +97,8 @@ fn differences(path: &str, texts: &[&str], depth: usize) -> Vec<(String, Vec<Str
         return Vec::new();
     }
     let groups: Option<Vec<Group<'_>>> = texts.iter().map(|text| Group::parse(text)).collect();
-    let groups = groups.filter(|all| depth > 0 && all.iter().all(|it| it.start == all[0].start));
+    let groups =
+        groups.filter(|all| depth > 0 && all.iter().all(|group| group.start == all[0].start));
     let Some(groups) = groups else {
         return vec![(path.to_owned(), from_first_difference(texts))];
     };
@@ -109,9 +110,15 @@ fn differences(path: &str, texts: &[&str], depth: usize) -> Vec<(String, Vec<Str
         }
     }
     let fields: Option<Vec<Vec<(&str, &str)>>> = groups.iter().map(Group::fields).collect();
-    let names =
-        |fields: &[(&str, &str)]| fields.iter().map(|it| it.0.to_owned()).collect::<Vec<_>>();
-    let Some(fields) = fields.filter(|all| all.iter().all(|it| names(it) == names(&all[0]))) else {
+    let names = |fields: &[(&str, &str)]| {
+        fields
+            .iter()
+            .map(|field| field.0.to_owned())
+            .collect::<Vec<_>>()
+    };
+    let Some(fields) =
+        fields.filter(|all| all.iter().all(|fields| names(fields) == names(&all[0])))
+    else {
         return vec![(path.to_owned(), without_common_items(&groups))];
     };
     let of_field = |(place, (name, _)): (usize, &(&str, &str))| {
@@ -154,7 +161,7 @@ fn without_common_items(groups: &[Group<'_>]) -> Vec<String> {
     let is_at = |place: &usize| {
         groups
             .iter()
-            .all(|it| it.items.get(*place) == groups[0].items.get(*place))
+            .all(|group| group.items.get(*place) == groups[0].items.get(*place))
     };
     let prefix = (0..groups[0].items.len()).take_while(is_at).count();
     let is_common = |item: &str| groups.iter().all(|group| group.items.contains(&item));
@@ -181,7 +188,7 @@ impl<'a> Group<'a> {
     fn parse(text: &'a str) -> Option<Group<'a>> {
         let open = text
             .find(['{', '[', '(', '"'])
-            .filter(|it| !text[*it..].starts_with('"'))?;
+            .filter(|offset| !text[*offset..].starts_with('"'))?;
         let inner = text[open + 1..].strip_suffix(['}', ']', ')'])?;
         let items = split(inner, ',')?.into_iter().map(str::trim);
         Some(Group {
@@ -232,7 +239,7 @@ mod tests {
     fn lines(states: &[&str]) -> Vec<String> {
         let named = states.iter().enumerate();
         let named: Vec<_> = named
-            .map(|(n, it)| (format!("n{n}"), (*it).to_owned()))
+            .map(|(n, state)| (format!("n{n}"), (*state).to_owned()))
             .collect();
         with_states(Reason::new("the states differ"), &named, 8).lines()
     }
@@ -252,7 +259,7 @@ mod tests {
     #[test]
     fn long_states_show_only_their_differences() {
         let state = |last: &str, term: u8| {
-            let many: Vec<String> = (0..100).map(|it| it.to_string()).collect();
+            let many: Vec<String> = (0..100).map(|number| number.to_string()).collect();
             let many = many.join(", ");
             format!(
                 "Node {{ name: \"a, }}\", set: Set({{{many}{last}}}), raft: Raft {{ log: [{many}{last}], term: {term} }} }}"
@@ -275,9 +282,10 @@ mod tests {
     #[test]
     fn json_and_cut_texts_are_compared_too() {
         let long = "x".repeat(200);
-        let [one, other] = ["1", "2"].map(|it| format!(r#"{{"a":"{long}","b":{{"c":{it}}}}}"#));
+        let [one, other] =
+            ["1", "2"].map(|value| format!(r#"{{"a":"{long}","b":{{"c":{value}}}}}"#));
         assert_eq!(lines(&[&one, &other])[2], "  b.c: 1 at n0; 2 at n1");
-        let [one, other] = ["1", "2"].map(|it| format!("Node([{long}{it}…"));
+        let [one, other] = ["1", "2"].map(|value| format!("Node([{long}{value}…"));
         let start = "x".repeat(VALUE / 4);
         assert_eq!(
             lines(&[&one, &other])[2],

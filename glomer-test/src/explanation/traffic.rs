@@ -115,14 +115,14 @@ impl<'a> Traffic<'a> {
         let pairs = run.pairs().into_iter();
         let spans: Vec<_> = pairs
             .filter(|(begun, _)| indices.contains(&begun.index))
-            .map(|(begun, ended)| begun.time..=ended.map_or(i64::MAX, |it| it.time))
+            .map(|(begun, ended)| begun.time..=ended.map_or(i64::MAX, |op| op.time))
             .collect();
         let keep = |event: &NetEvent| {
             involves_client(&event.src, &event.dest)
                 && spans.iter().any(|span| span.contains(&event.time))
         };
         for message in Traffic::read(run, keep).messages {
-            if let Some(index) = message.operation.filter(|it| indices.contains(it)) {
+            if let Some(index) = message.operation.filter(|index| indices.contains(index)) {
                 numbers.entry(index).or_default().push(message.sent.id);
             }
         }
@@ -180,7 +180,7 @@ impl<'a> Traffic<'a> {
                     answered.and_then(|id| requests.get(&(event.dest.clone(), id.clone())));
                 let request = answered.copied();
                 if request.is_some() {
-                    causes.retain(|it| !traffic.messages[*it].involves_client());
+                    causes.retain(|cause| !traffic.messages[*cause].involves_client());
                 }
                 causes.extend(request);
                 if let Some(id) = body.field("msg_id") {
@@ -214,13 +214,16 @@ impl<'a> Traffic<'a> {
 
     fn find_late_messages(&mut self, run: &Run, plan: &Plan) {
         let flight = |message: &Message<'_>| Some(message.ends.first()?.time - message.sent.time);
-        let between_nodes = self.messages.iter().filter(|it| !it.involves_client());
+        let between_nodes = self
+            .messages
+            .iter()
+            .filter(|message| !message.involves_client());
         let mut flights: Vec<i64> = between_nodes.filter_map(flight).collect();
         flights.sort_unstable();
         let median = flights.get(flights.len().saturating_sub(1) / 2);
         let mean = i64::try_from(plan.latency.mean().as_nanos()).unwrap_or(i64::MAX);
         let most = median
-            .map_or(mean, |it| mean.max(*it))
+            .map_or(mean, |median| mean.max(*median))
             .saturating_mul(LATE.0);
         for message in &mut self.messages {
             message.is_late = !message.is_dropped() && flight(message) > Some(most.max(LATE.1));
@@ -255,7 +258,7 @@ impl<'a> Traffic<'a> {
     /// Returns whether a message to the sender made it send this one. Otherwise, a timer or a client did.
     pub(crate) fn follows_a_delivery(&self, message: &Message<'_>) -> bool {
         let mut causes = message.causes.iter();
-        causes.any(|it| self.messages[*it].sent.dest == message.sent.src)
+        causes.any(|cause| self.messages[*cause].sent.dest == message.sent.src)
     }
 
     /// Returns the index of the message with this journal id.
@@ -271,12 +274,18 @@ impl<'a> Traffic<'a> {
     /// Returns the indices of the messages that meet a condition.
     pub(crate) fn select(&self, condition: impl Fn(&Message<'_>) -> bool) -> Vec<usize> {
         let places = 0..self.messages.len();
-        places.filter(|it| condition(&self.messages[*it])).collect()
+        places
+            .filter(|index| condition(&self.messages[*index]))
+            .collect()
     }
 
     /// Returns the requests and replies of the operations with these indices.
     pub(crate) fn of_operations(&self, indices: &[usize]) -> Vec<usize> {
-        self.select(|it| it.operation.is_some_and(|index| indices.contains(&index)))
+        self.select(|message| {
+            message
+                .operation
+                .is_some_and(|index| indices.contains(&index))
+        })
     }
 
     /// Returns the messages that led to these, for each the nearest first.
@@ -284,7 +293,7 @@ impl<'a> Traffic<'a> {
         let chain = |place: &usize| {
             let mut chain = vec![*place];
             for next in 0..CHAIN {
-                let causes = chain.get(next).map(|it| &self.messages[*it].causes);
+                let causes = chain.get(next).map(|index| &self.messages[*index].causes);
                 for cause in causes.into_iter().flatten() {
                     if !chain.contains(cause) {
                         chain.push(*cause);

@@ -47,25 +47,32 @@ fn nearest<'a>(run: &'a Run, reason: &Reason) -> Vec<(&'a ErrorEvent, Option<Sub
     let named = reason.named_messages();
     let cited: BTreeSet<&u64> = reason.messages().iter().chain(&named).collect();
     let deliveries: Vec<NetEvent> = (run.journal.all())
-        .filter(|it| it.kind == EventKind::Recv && cited.contains(&it.id))
-        .map(|it| it.into_owned())
+        .filter(|event| event.kind == EventKind::Recv && cited.contains(&event.id))
+        .map(|event| event.into_owned())
         .collect();
     let mut errors: Vec<(&ErrorEvent, Option<&NetEvent>)> = (run.unhandled.iter())
         .map(|event| {
             (
                 event,
-                deliveries.iter().find(|it| event.follows(it, it.time)),
+                deliveries
+                    .iter()
+                    .find(|delivery| event.follows(delivery, delivery.time)),
             )
         })
         .collect();
     errors.sort_by_key(|(event, delivery)| {
-        let is_named = delivery.map(|it| named.contains(&it.id));
+        let is_named = delivery.map(|delivery| named.contains(&delivery.id));
         Reverse((is_named, reason.nodes().contains(&event.node)))
     });
     let mut kinds = BTreeSet::new();
     errors.retain(|(event, _)| kinds.insert((&event.error.function, event.error.code)));
     let errors = errors.into_iter().take(MAX_SHOWN);
     errors
-        .map(|(event, delivery)| (event, delivery.map(|it| Subject::Ended(it.id, it.time))))
+        .map(|(event, delivery)| {
+            (
+                event,
+                delivery.map(|delivery| Subject::Ended(delivery.id, delivery.time)),
+            )
+        })
         .collect()
 }

@@ -81,7 +81,7 @@ enum Weight {
 
 /// Decides the verdict of a run from the kinds of its findings.
 pub fn judge(findings: &[Kind], answers: &Answers, rules: Rules) -> Judgement {
-    let has = |kinds: fn(Kind) -> bool| findings.iter().any(|it| kinds(*it));
+    let has = |kinds: fn(Kind) -> bool| findings.iter().any(|kind| kinds(*kind));
     let ended_early = has(Kind::ends_the_run);
     let is_stuck = has(|kind| kind == Kind::Stuck);
     let kind = |index: usize| findings[index];
@@ -95,7 +95,11 @@ pub fn judge(findings: &[Kind], answers: &Answers, rules: Rules) -> Judgement {
     let mut ranked: Vec<usize> = (0..findings.len()).collect();
     ranked.sort_by_key(|index| kind(*index));
     let select = |is_wanted: &dyn Fn(usize) -> bool| -> Vec<usize> {
-        ranked.iter().copied().filter(|it| is_wanted(*it)).collect()
+        ranked
+            .iter()
+            .copied()
+            .filter(|index| is_wanted(*index))
+            .collect()
     };
 
     let worst = ranked.iter().map(|index| weight(*index)).max();

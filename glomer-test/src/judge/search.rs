@@ -124,7 +124,7 @@ impl Tally {
         let failed = self
             .failed
             .iter()
-            .filter(|(it, _)| !self.succeeded.contains(*it));
+            .filter(|(function, _)| !self.succeeded.contains(*function));
         match failed.min_by_key(|(_, (_, blamed))| Reverse(*blamed)) {
             Some((function, &(seed, blamed))) => Some(Shortfall::NeverSucceeded {
                 function: function.clone(),

@@ -201,7 +201,11 @@ fn reasons_have_their_rank_and_the_failure_is_what_decides() {
     ];
     for (kinds, answers, reasons, failure) in table {
         let judgement = judged(kinds, answers, of_role(Role::Search));
-        let found: Vec<Kind> = judgement.reasons.iter().map(|it| kinds[*it]).collect();
+        let found: Vec<Kind> = judgement
+            .reasons
+            .iter()
+            .map(|index| kinds[*index])
+            .collect();
         assert_eq!((&*found, kinds[judgement.failures[0]]), (reasons, failure));
     }
 }

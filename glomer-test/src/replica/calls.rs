@@ -65,10 +65,11 @@ pub(super) fn lines(calls: &[Call]) -> Vec<String> {
 
 /// Escapes the characters that a terminal hides. Rust refuses some of them in a literal.
 fn visible(json: &str) -> String {
-    let escaped = |it: char| match it.escape_debug().len() {
-        1 | 2 => vec![it.to_string()],
+    let escaped = |character: char| match character.escape_debug().len() {
+        1 | 2 => vec![character.to_string()],
         _ => Vec::from_iter(
-            it.encode_utf16(&mut [0; 2])
+            character
+                .encode_utf16(&mut [0; 2])
                 .iter()
                 .map(|unit| format!("\\u{unit:04x}")),
         ),

@@ -127,9 +127,9 @@ impl Workload for Edits {
                 "a test of `Test::replicas` needs `run_replicas_with` instead of `run`",
             );
         }
-        match history.iter().any(|it| it.output() == Some(&true)) {
+        match history.iter().any(|op| op.output() == Some(&true)) {
             true => Verdict::new(true),
-            false if history.iter().all(|it| it.output().is_none()) => {
+            false if history.iter().all(|op| op.output().is_none()) => {
                 Verdict::inconclusive("no edit succeeded")
             }
             false => Verdict::inconclusive(

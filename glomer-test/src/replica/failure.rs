@@ -50,7 +50,7 @@ impl Failure {
         let lines: Vec<&str> = text
             .lines()
             .map(str::trim)
-            .filter(|it| !it.is_empty())
+            .filter(|line| !line.is_empty())
             .collect();
         let headline = format!("{what} at {place}: {}", lines.join("; "));
         Failure::new(Kind::Panic(place), headline)

@@ -92,7 +92,9 @@ impl Ledger {
     /// Returns the edits of which any replica may know.
     pub(super) fn known(&self) -> Bits {
         let mut known = Bits::default();
-        self.nodes.values().for_each(|it| known.add_all(&it.known));
+        self.nodes
+            .values()
+            .for_each(|holdings| known.add_all(&holdings.known));
         known
     }
 
@@ -124,7 +126,10 @@ impl Ledger {
         let Call::At(node, method) = call else {
             let is_lost = |edit: &Rc<Update>| {
                 !self.nodes[&edit.node].applied.has(edit.index)
-                    && self.nodes.values().any(|it| it.known.has(edit.index))
+                    && self
+                        .nodes
+                        .values()
+                        .any(|holdings| holdings.known.has(edit.index))
             };
             return if self.updates.values().any(is_lost) {
                 Err("a node has restarted, and must first apply its own updates again")
@@ -139,7 +144,7 @@ impl Ledger {
                 Err("no earlier call returns these bytes")
             }
             Method::New { id } | Method::Load { id, .. }
-                if self.ids.get(id).is_some_and(|it| it != node) =>
+                if self.ids.get(id).is_some_and(|owner| owner != node) =>
             {
                 Err("another node has used this id")
             }
@@ -161,7 +166,7 @@ impl Ledger {
                     Err("the replica has this update, and gets no copy with its `ORDER`")
                 } else if update
                     .causes(*node, order)
-                    .is_some_and(|it| !applied.has_all(it))
+                    .is_some_and(|causes| !applied.has_all(causes))
                 {
                     Err("the replica lacks an update that comes first with its `ORDER`")
                 } else {
@@ -178,7 +183,7 @@ impl Ledger {
             return self
                 .nodes
                 .values_mut()
-                .for_each(|it| it.known.add_all(&known));
+                .for_each(|holdings| holdings.known.add_all(&known));
         };
         if let Method::New { id } | Method::Load { id, .. } = method {
             self.ids.insert(*id, *node);

@@ -35,8 +35,9 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
             let again = replicas.failure.clone()?;
             (again.kind == failure.kind).then_some((replicas, again))
         };
-        let shorten =
-            |(all, _): (Self, _)| failing(&shortest(all.calls, &|it| Some(failing(it)?.0.calls)));
+        let shorten = |(all, _): (Self, _)| {
+            failing(&shortest(all.calls, &|calls| Some(failing(calls)?.0.calls)))
+        };
         match failing(&self.calls).and_then(shorten) {
             Some((few, of_few)) => {
                 let mut advice = few.advice(&of_few);

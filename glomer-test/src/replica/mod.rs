@@ -37,7 +37,7 @@
 //!     }
 //!
 //!     fn check_value(value: &u64, edits: &[Applied<u64>]) {
-//!         assert_eq!(*value, edits.iter().map(|it| *it.edit).max().unwrap_or(0));
+//!         assert_eq!(*value, edits.iter().map(|applied| *applied.edit).max().unwrap_or(0));
 //!     }
 //! }
 //!
@@ -219,7 +219,9 @@ pub fn replay<R: Replica<E>, E: DeserializeOwned>(calls: &str) {
     replicas.most_answers = 1 << 14;
     let mut ends_with_check = false;
     let lines = calls.lines().map(str::trim);
-    for (number, line) in (1..).zip(lines.filter(|it| !it.is_empty() && !it.starts_with("//"))) {
+    for (number, line) in
+        (1..).zip(lines.filter(|line| !line.is_empty() && !line.starts_with("//")))
+    {
         let call =
             calls::parse(line).ok_or("the documentation of `replay` lists the forms of a call");
         match call.and_then(|call| replicas.ledger.allows(&call, R::ORDER).map(|()| call)) {

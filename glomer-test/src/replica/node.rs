@@ -171,7 +171,7 @@ impl<R: Replica<E>, E: DeserializeOwned + 'static> ReplicaNode<R, E> {
             if !self.syncs {
                 let node = number_of(cx.node_ids(), peer);
                 let count = (1..)
-                    .take_while(|it| self.applied.contains(&(node, *it)))
+                    .take_while(|number| self.applied.contains(&(node, *number)))
                     .count();
                 cx.send(peer, ReplicaHas { count });
             } else if let Some(request) = self.sync_request() {
@@ -333,7 +333,7 @@ impl<R: Replica<E>, E: DeserializeOwned> ReplicaNode<R, E> {
 }
 
 fn number_of(names: &[String], name: &str) -> usize {
-    let number = names.iter().position(|it| it == name);
+    let number = names.iter().position(|other| other == name);
     number.expect("only nodes have replicas")
 }
 

@@ -112,7 +112,7 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
                 self.replace(node, R::load(id, saved));
             }
             Method::Edit { ref json, update } => {
-                let edit = read_edit(json).map_err(|it| Failure::new(Kind::Adapter, it))?;
+                let edit = read_edit(json).map_err(|error| Failure::new(Kind::Adapter, error))?;
                 let made = encode(&self.changed(node).edit(&edit))?;
                 self.updates.insert(update, made);
                 self.edits.push((
@@ -128,8 +128,11 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
             Method::Value => self.check(node)?,
             Method::Save { saved } => {
                 self.keep("save", saved, self.of_node[&node].save())?;
-                self.saved
-                    .extend(self.values.get(&node).map(|it| (saved, Rc::clone(it))));
+                self.saved.extend(
+                    self.values
+                        .get(&node)
+                        .map(|value| (saved, Rc::clone(value))),
+                );
             }
             Method::SyncRequest { request } => {
                 self.keep("sync_request", request, self.of_node[&node].sync_request())?;
@@ -186,7 +189,7 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
         }
         if let Some(Call::At(loader, Method::Load { saved, .. })) = self.calls.last()
             && *loader == node
-            && let Some(saved) = self.saved.get(saved).filter(|it| **it != value)
+            && let Some(saved) = self.saved.get(saved).filter(|saved| **saved != value)
         {
             let text = format!("saving and loading changed the value of n{node}");
             let failure = Failure::new(Kind::Load, text).with("the saved one", saved);
@@ -218,7 +221,7 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
         for _ in 0..self.most_answers {
             // Earlier calls may have drawn from an edit that is an `Rng`.
             for (edit, json, _) in &mut self.edits {
-                *edit = read_edit(json).map_err(|it| Failure::new(Kind::Adapter, it))?;
+                *edit = read_edit(json).map_err(|error| Failure::new(Kind::Adapter, error))?;
             }
             let Err(panic) = self.ask_adapter(&known, value, &answers) else {
                 return Ok(());
@@ -261,7 +264,7 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
             return;
         }
         let apart = self.compare().err();
-        let can_sync = self.ledger.updates.values().any(|it| !it.is_edit())
+        let can_sync = self.ledger.updates.values().any(|update| !update.is_edit())
             && self.ledger.allows(&Call::Converge, R::ORDER).is_ok();
         let is_rejected = |value: &Rc<R::Value>| {
             self.ask_adapter(&self.ledger.known(), value, &RefCell::default())
@@ -314,7 +317,7 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
         if self
             .values
             .values()
-            .all(|it| Some(it) == self.values.values().next())
+            .all(|value| Some(value) == self.values.values().next())
         {
             return Ok(());
         }

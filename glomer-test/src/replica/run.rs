@@ -69,10 +69,14 @@ impl Test {
             self.workload.name()
         );
         for fault in [Wipe.name(), LyingDisk.name()] {
-            let mut planned = self.case.schedule.iter().flat_map(|it| &it.faults);
+            let mut planned = self
+                .case
+                .schedule
+                .iter()
+                .flat_map(|schedule| &schedule.faults);
             assert!(
-                self.case.faults().all(|it| it.name() != fault)
-                    && planned.all(|it| it.fault != fault),
+                self.case.faults().all(|other| other.name() != fault)
+                    && planned.all(|planned| planned.fault != fault),
                 "replicas cannot run with the fault `{fault}`, because their nodes keep ids and updates on \
                  their disks; remove it from `nemesis` or from the schedule"
             );
@@ -83,7 +87,7 @@ impl Test {
             .case
             .schedule
             .as_ref()
-            .map(|it| edits.can_replay::<E>(it))
+            .map(|schedule| edits.can_replay::<E>(schedule))
         {
             panic!("invalid schedule: {error}");
         }
@@ -120,7 +124,11 @@ fn to_json<E: PartialEq + Serialize + DeserializeOwned>(edit: &E) -> String {
 /// Ends the run. [`Nodes::explain`] adds the words.
 fn no_failure<R: Replica<E>, E>(_: &mut (), turn: &Turn<'_, ReplicaNode<R, E>>) {
     let failure = &turn.state.replicas.borrow().failure;
-    assert!(failure.as_ref().is_none_or(|it| it.kind == Kind::Apart));
+    assert!(
+        failure
+            .as_ref()
+            .is_none_or(|failure| failure.kind == Kind::Apart)
+    );
 }
 
 fn all_agree<R: Replica<E>, E: DeserializeOwned>(

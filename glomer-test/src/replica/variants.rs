@@ -55,8 +55,8 @@ pub(super) fn once_in_order(calls: &[Call], order: Order) -> Vec<Call> {
             }
             let causes = ledger.updates[&update].causes(node, order);
             // The variables of a run ascend, so causes come before their effects.
-            let lacking = ledger.updates.iter().filter(|(name, it)| {
-                causes.is_some_and(|causes| causes.has(it.index))
+            let lacking = ledger.updates.iter().filter(|(name, earlier)| {
+                causes.is_some_and(|causes| causes.has(earlier.index))
                     && !ledger.has_applied(node, **name)
             });
             next.splice(

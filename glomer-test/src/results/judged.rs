@@ -107,7 +107,7 @@ impl Judged {
         let mut why = Explanation::of_findings(others, run, plan);
         if others
             .first()
-            .is_some_and(|it| it.all_dead() && it.kind() == Kind::BrokenPromise)
+            .is_some_and(|finding| finding.all_dead() && finding.kind() == Kind::BrokenPromise)
             && run.schedule.nodes.len() > 1
         {
             let sentence =
@@ -128,7 +128,7 @@ impl Judged {
         }
         let tolerated = self.judgement.reasons.iter().take(leading.len());
         why.decisive = tolerated
-            .take_while(|it| !self.judgement.failures.contains(it))
+            .take_while(|index| !self.judgement.failures.contains(index))
             .count();
         if self.judgement.validity == Validity::False {
             why.name_crash(run);

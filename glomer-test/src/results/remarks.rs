@@ -42,7 +42,7 @@ impl Remarks {
             return found;
         };
         found.retain(|finding| finding.kind().ends_the_run());
-        let stored = Some(verdict.validity()).filter(|it| *it != Validity::True);
+        let stored = Some(verdict.validity()).filter(|validity| *validity != Validity::True);
         found.extend(stored.map(Finding::Stored));
         found
     }
@@ -69,7 +69,7 @@ impl Remarks {
         if let Some((then, reason)) = self.earlier.as_ref().filter(|(then, _)| *then != today) {
             let reason = reason
                 .as_ref()
-                .map(|it| format!(" ({it})"))
+                .map(|reason| format!(" ({reason})"))
                 .unwrap_or_default();
             new.push(format!(
                 "This run was {then} when it was stored{reason}, and is {today} by today's checkers."

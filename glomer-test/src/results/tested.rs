@@ -88,7 +88,7 @@ impl Tested {
             remarks
                 .failed_checks
                 .iter()
-                .map(|it| &it.text)
+                .map(|check| &check.text)
                 .chain(&remarks.notes)
                 .cloned(),
         );
@@ -149,14 +149,14 @@ impl Tested {
         self.run
             .problem
             .as_ref()
-            .is_some_and(|it| !it.depends_on_the_seed())
+            .is_some_and(|problem| !problem.depends_on_the_seed())
     }
 
     /// Returns whether a node hung, or nodes exceeded a limit. Each further run would take as long.
     #[doc(hidden)]
     pub fn hangs(&self) -> bool {
         use ProblemKind::{Flood, Hangs, Stored, Storm};
-        let kind = self.run.problem.as_ref().map(|it| &it.kind);
+        let kind = self.run.problem.as_ref().map(|problem| &problem.kind);
         matches!(
             kind,
             Some(Hangs { .. } | Storm { .. } | Flood { .. } | Stored { .. })
@@ -248,7 +248,7 @@ impl Tested {
             }
             _ => finding.reason(&self.run, &self.plan).headline().to_owned(),
         };
-        caveats.map(move |it| (it.identity(), words(it)))
+        caveats.map(move |caveat| (caveat.identity(), words(caveat)))
     }
 
     /// Returns whether the run is neither valid nor excused.
@@ -278,7 +278,11 @@ impl Tested {
     /// Names the most important failure in a few words.
     #[doc(hidden)]
     pub fn main_failure(&self) -> String {
-        match self.failures().next().map(|it| (it, it.place())) {
+        match self
+            .failures()
+            .next()
+            .map(|finding| (finding, finding.place()))
+        {
             None => "valid".to_owned(),
             Some((Finding::Rejected { reason, .. }, _)) => reason.headline().to_owned(),
             Some((finding, Some(place))) => {
@@ -317,7 +321,7 @@ impl Tested {
         };
         let parts = self.remarks.notes.iter().cloned().chain([why]);
         parts
-            .filter(|it| !it.is_empty())
+            .filter(|part| !part.is_empty())
             .collect::<Vec<_>>()
             .join("\n")
     }

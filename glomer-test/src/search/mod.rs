@@ -192,7 +192,7 @@ impl Search<'_> {
         step.is_shrunk = step.of_its_kind == 1 && Replays::new(&step.tested, self.nodes).is_some();
         locked(observer).ran(&mut step)?;
         let replays = Replays::new(&step.tested, self.nodes).filter(|_| step.is_shrunk);
-        let smallest = replays.map(|it| it.smallest()).transpose();
+        let smallest = replays.map(|replays| replays.smallest()).transpose();
         step.smallest = smallest.inspect_err(|_| locked(observer).stopped(&step))?;
         locked(observer).examined(&mut step)?;
         Ok(step)

@@ -149,8 +149,9 @@ impl Summary {
         self.coverage.add(&tested.run);
         self.role = rules.role;
         self.nodes_talked |= tested.run.impact.nodes_talked;
-        let of_set = tested.plan.faults.iter().filter(|it| it.is_of_set());
-        self.of_set.extend(of_set.map(|it| it.name().to_owned()));
+        let of_set = tested.plan.faults.iter().filter(|fault| fault.is_of_set());
+        self.of_set
+            .extend(of_set.map(|fault| fault.name().to_owned()));
         for fault in &run.impact.faults {
             let all = self.faults.entry(fault.name.clone());
             all.and_modify(|all| all.add(fault))
@@ -171,7 +172,7 @@ impl Summary {
         count(
             &mut self.warnings,
             seed,
-            warnings.map(|it| (without_numbers(&it), it)),
+            warnings.map(|warning| (without_numbers(&warning), warning)),
         );
         count(&mut self.caveats, seed, tested.caveats());
         if let Some(why) = run.timing.unrepeatable() {
@@ -214,7 +215,7 @@ impl Summary {
     /// Returns the summary of a search whose seeds draw from these faults.
     #[must_use]
     pub fn drawing(mut self, faults: &Faults) -> Summary {
-        self.offered = faults.iter().map(|it| it.name().to_owned()).collect();
+        self.offered = faults.iter().map(|fault| fault.name().to_owned()).collect();
         self
     }
 
@@ -229,7 +230,7 @@ impl Summary {
     }
 
     fn inconclusive_runs(&self) -> u64 {
-        self.inconclusive.values().map(|it| it.runs).sum()
+        self.inconclusive.values().map(|group| group.runs).sum()
     }
 
     /// Returns the verdict on all runs, and why the search fails if none of its runs did.
@@ -260,7 +261,7 @@ impl Summary {
         }
         let struck = self.faults.values().filter(|fault| fault.struck);
         let began: Vec<(&str, u64)> = struck
-            .filter_map(|it| Some((&*it.name, it.began?)))
+            .filter_map(|fault| Some((&*fault.name, fault.began?)))
             .collect();
         if !began.is_empty() {
             let all = amount(began.iter().map(|(_, count)| count).sum(), "fault");
@@ -293,16 +294,16 @@ impl Summary {
         let idle = self
             .faults
             .values()
-            .filter(|it| !it.struck && !self.is_needless(it));
-        let idle = idle.filter(|it| self.of_set.contains(&it.name));
-        let idle: Vec<String> = idle.map(|it| format!("`{}`", it.name)).collect();
+            .filter(|fault| !fault.struck && !self.is_needless(fault));
+        let idle = idle.filter(|fault| self.of_set.contains(&fault.name));
+        let idle: Vec<String> = idle.map(|fault| format!("`{}`", fault.name)).collect();
         if !idle.is_empty() && self.role != Role::Replay {
             let _ = write!(line, "; {} struck nothing", idle.join(", "));
         }
         let left_out = self
             .offered
             .iter()
-            .filter(|it| !self.faults.contains_key(*it));
+            .filter(|name| !self.faults.contains_key(*name));
         let left_out: Vec<String> = left_out.map(|name| format!("`{name}`")).collect();
         if !left_out.is_empty() && self.role != Role::Replay {
             let _ = write!(line, "; no seed drew {}", left_out.join(", "));
@@ -312,8 +313,8 @@ impl Summary {
 
     /// Names the faults of the network if the nodes do not use it. Such nodes are immune to these faults.
     pub fn needless_faults(&self) -> Option<String> {
-        let needless = self.faults.values().filter(|it| self.is_needless(it));
-        let names: Vec<String> = needless.map(|it| format!("`{}`", it.name)).collect();
+        let needless = self.faults.values().filter(|fault| self.is_needless(fault));
+        let names: Vec<String> = needless.map(|fault| format!("`{}`", fault.name)).collect();
         let names: Vec<&str> = names.iter().map(String::as_str).collect();
         (!names.is_empty()).then(|| {
             let names = listed(&names);
@@ -345,7 +346,10 @@ impl Summary {
     /// and a set has done its job if any of its faults took effect.
     fn idle_faults(&self) -> impl Iterator<Item = &FaultUse> {
         let is_of_set = |fault: &FaultUse| self.of_set.contains(&fault.name);
-        let set_struck = self.faults.values().any(|it| it.struck && is_of_set(it));
+        let set_struck = self
+            .faults
+            .values()
+            .any(|fault| fault.struck && is_of_set(fault));
         let is_asked_for = move |fault: &&FaultUse| {
             (self.role != Role::Replay || fault.began.is_none())
                 && !(set_struck && is_of_set(fault))
@@ -358,7 +362,10 @@ impl Summary {
 
     fn many_inconclusive(&self) -> Option<String> {
         let (runs, total) = (self.inconclusive_runs(), self.total());
-        let (why, most) = self.inconclusive.iter().max_by_key(|(_, it)| it.runs)?;
+        let (why, most) = self
+            .inconclusive
+            .iter()
+            .max_by_key(|(_, group)| group.runs)?;
         let range = match most.setting {
             (least, most) if least == most => least.to_string(),
             (least, most) => format!("{least} to {most}"),
@@ -417,15 +424,18 @@ impl Summary {
     /// Returns the warning about cases that no run reached, unless they fail the search.
     pub fn unreached_cases(&self) -> Option<String> {
         Some(self.coverage.unreached())
-            .filter(|it| !it.is_empty() && !self.must_reach_cases())
-            .map(|it| Shortfall::Unreached(it).to_string())
+            .filter(|cases| !cases.is_empty() && !self.must_reach_cases())
+            .map(|cases| Shortfall::Unreached(cases).to_string())
     }
 
     /// Returns what the verdict would hide if it is valid.
     pub fn caveat(&self) -> Option<String> {
         // No other caveat may hide a stuck node.
-        let stuck = self.caveats.iter().filter(|(it, _)| it.kind == Kind::Stuck);
-        let stuck = stuck.map(|(_, it)| it).min_by_key(|it| it.seed);
+        let stuck = self
+            .caveats
+            .iter()
+            .filter(|(identity, _)| identity.kind == Kind::Stuck);
+        let stuck = stuck.map(|(_, group)| group).min_by_key(|group| group.seed);
         if stuck.is_none() && self.many_inconclusive().is_some() {
             return Some(format!(
                 "{} of {} runs showed nothing",
@@ -443,8 +453,9 @@ impl Summary {
                 .as_ref()
                 .filter(|_| self.role == Role::Search);
             let idle = self.idle_faults().next().map(idle);
-            return idle
-                .or(unrepeatable.map(|it| format!("seed {} may not repeat its run", it.seed)));
+            return idle.or(
+                unrepeatable.map(|group| format!("seed {} may not repeat its run", group.seed))
+            );
         };
         Some(match self.total() {
             1 => text.clone(),
@@ -494,7 +505,7 @@ fn count<K: Ord>(
 /// Sorts what runs had, the most frequent first.
 pub fn by_frequency<K>(all: &BTreeMap<K, Repeated>) -> Vec<&Repeated> {
     let mut all: Vec<&Repeated> = all.values().collect();
-    all.sort_by_key(|&it| (Reverse(it.runs), it.seed, &it.text));
+    all.sort_by_key(|&group| (Reverse(group.runs), group.seed, &group.text));
     all
 }
 

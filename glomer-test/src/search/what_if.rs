@@ -51,7 +51,8 @@ impl SavingChange {
     pub fn named(run: &Run, plan: &Plan, text: &str) -> Option<SavingChange> {
         let traffic = Traffic::of(run, plan, |_| true);
         let all = changes(run, &traffic, 0..traffic.messages.len());
-        all.into_iter().find(|it| it.change.to_string() == text)
+        all.into_iter()
+            .find(|saving| saving.change.to_string() == text)
     }
 
     /// Adds the change to the explanation of a run. For a run of the command, names the option that tries it.
@@ -147,9 +148,9 @@ fn changes(
     let numbers = run.journal.numbers_on_links();
     let messages = places.map(|place| &traffic.messages[place]);
     messages
-        .filter(|it| run.epilogue.cut.is_none_or(|cut| it.sent.time <= cut))
-        .filter(|it| is_node(&it.sent.src) && is_node(&it.sent.dest))
-        .filter_map(|it| Some(SavingChange::of(it, *numbers.get(&it.sent.id)?)))
+        .filter(|message| run.epilogue.cut.is_none_or(|cut| message.sent.time <= cut))
+        .filter(|message| is_node(&message.sent.src) && is_node(&message.sent.dest))
+        .filter_map(|message| Some(SavingChange::of(message, *numbers.get(&message.sent.id)?)))
         .collect()
 }
 

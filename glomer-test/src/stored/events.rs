@@ -180,7 +180,8 @@ fn network_line<'a>(journal: &Journal, event: &'a NetEvent, in_flight: &mut InFl
     // A long body may be truncated.
     let body = serde_json::from_str::<&RawValue>(&event.body).ok();
     let text = &*event.body;
-    let body = body.filter(|it| it.get() == text && text.starts_with('{') && !text.contains('\n'));
+    let body =
+        body.filter(|raw| raw.get() == text && text.starts_with('{') && !text.contains('\n'));
     Line {
         src: Some(Cow::Borrowed(&event.src)),
         dest: Some(Cow::Borrowed(&event.dest)),
@@ -262,13 +263,14 @@ impl Reader<'_> {
             // gzip detects a truncated file.
             let read = input.by_ref().take(MAX_BYTES as u64).read_line(&mut text);
             let damaged = |error| io::Error::other(format!("the file is cut or damaged: {error}"));
-            let in_line = |it: io::Error| io::Error::new(it.kind(), format!("line {number}: {it}"));
+            let in_line =
+                |error: io::Error| io::Error::new(error.kind(), format!("line {number}: {error}"));
             match (number, read.map_err(damaged)?) {
                 (1, _) => has_causes = version_in(&text).map_err(in_line)? > 1,
                 (_, 0) => break,
                 _ => {
                     let line: Line<'_> =
-                        serde_json::from_str(&text).map_err(|it| in_line(it.into()))?;
+                        serde_json::from_str(&text).map_err(|error| in_line(error.into()))?;
                     if self.logs.is_none() && line.event != "fault" {
                         break;
                     }
@@ -330,7 +332,8 @@ impl Reader<'_> {
         let unknown = || io::Error::other(format!("unknown event {:?}", line.event));
         let (kind, ..) = *kind.ok_or_else(unknown)?;
         let id = needed(line.id, "id")?;
-        let size = |message: &[Arc<str>; 3]| 64 + message.iter().map(|it| it.len()).sum::<usize>();
+        let size =
+            |message: &[Arc<str>; 3]| 64 + message.iter().map(|part| part.len()).sum::<usize>();
         let sent = self.in_flight.remove(&id);
         self.held -= sent.as_ref().map_or(0, size);
         let body = line.body.map(RawValue::get).or(line.text.as_deref());

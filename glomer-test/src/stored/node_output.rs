@@ -118,7 +118,10 @@ fn parse_states(script: &str) -> Result<(Vec<StateChange>, Option<i64>), String>
     let arguments = script.trim_end().strip_prefix("states(");
     let arguments = arguments.and_then(|rest| rest.strip_suffix(')'));
     let arguments = arguments.ok_or("the file is not a single call of `states`")?;
-    let version = arguments.rsplit(',').next().and_then(|it| it.parse().ok());
+    let version = arguments
+        .rsplit(',')
+        .next()
+        .and_then(|version| version.parse().ok());
     if let Some(version) = version.filter(|version: &u64| *version > STATES_VERSION) {
         return Err(format!(
             "written by a newer version of Glomer, in version {version} of its format; this Glomer \

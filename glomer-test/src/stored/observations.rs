@@ -84,7 +84,10 @@ impl Observations {
 
     /// Puts the observations back into a run that was read.
     pub fn restore(self, run: &mut Run) {
-        run.epilogue = self.epilogue.map(|it| it.found).unwrap_or_default();
+        run.epilogue = self
+            .epilogue
+            .map(|epilogue| epilogue.found)
+            .unwrap_or_default();
         if let Some(time) = run.epilogue.cut {
             run.journal.cut_at(time);
         }

@@ -87,15 +87,15 @@ impl<'a> ReportInput<'a> {
     /// Returns the input for a run without a plan. It has no nodes, options or seed yet.
     pub fn new(workload: &'a AnyWorkload, run: &'a Run, results: &'a Results) -> ReportInput<'a> {
         let first = results.why.reasons().first();
-        let incident = first.and_then(|it| incident::explained_by(run, it));
+        let incident = first.and_then(|reason| incident::explained_by(run, reason));
         // A stored problem has only the name of its kind.
         let exit = run
             .problem
             .as_ref()
-            .filter(|it| it.name() == "node-crashed");
+            .filter(|problem| problem.name() == "node-crashed");
         ReportInput {
             workload,
-            exited: exit.and_then(|it| it.node.as_deref()),
+            exited: exit.and_then(|problem| problem.node.as_deref()),
             options: &[],
             seed: 0,
             replay: "",

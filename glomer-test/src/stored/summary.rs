@@ -120,7 +120,11 @@ impl RunSummary {
             reason: reason(tested),
             failure: tested.identity(),
             options: given,
-            faults: plan.faults.iter().map(|it| it.name().to_owned()).collect(),
+            faults: plan
+                .faults
+                .iter()
+                .map(|fault| fault.name().to_owned())
+                .collect(),
             clock: Some(clock.to_owned()),
             seed: Some(tested.seed),
             own_workload: plan.workload.is_own(),
@@ -149,11 +153,14 @@ impl RunSummary {
             lines.map(|(_, subjects)| subjects.to_vec()).collect()
         });
         RunSummary {
-            reason: reasons.first().map(|it| it.headline().to_owned()),
+            reason: reasons.first().map(|reason| reason.headline().to_owned()),
             nodes: Some(nodes.len()).filter(|count| *count > 0),
             node_names: nodes.to_vec(),
             warnings: results.warnings.clone(),
-            marked: reasons.iter().map(|it| it.messages().to_vec()).collect(),
+            marked: reasons
+                .iter()
+                .map(|reason| reason.messages().to_vec())
+                .collect(),
             subjects: subjects.collect(),
             verdict: Some(results.validity.to_string()),
             seconds: Some(history.0.last().map_or(0, |op| op.time) as f64 / 1e9),

@@ -186,8 +186,9 @@ impl Test {
         for left in (0..=deviations).rev() {
             let inputs = |place: u64| {
                 let deviations = level[place as usize].iter();
-                let schedule =
-                    deviations.fold(requests.clone(), |schedule, it| it.add_to(schedule));
+                let schedule = deviations.fold(requests.clone(), |schedule, deviation| {
+                    deviation.add_to(schedule)
+                });
                 Ok((case.clone(), Arc::new(schedule).plan(&plan)?))
             };
             let mut next = NextLevel {
@@ -226,7 +227,9 @@ impl Observer for NextLevel<'_> {
         let later = deviations_after(&step.tested, earlier.last()).into_iter();
         self.lists.insert(
             step.place,
-            later.map(|it| [earlier, &[it]].concat()).collect(),
+            later
+                .map(|deviation| [earlier, &[deviation]].concat())
+                .collect(),
         );
         Ok(())
     }
@@ -276,7 +279,9 @@ fn deviations_after(tested: &Tested, last: Option<&Deviation>) -> Vec<Deviation>
     }
     let is_next = |next: &Deviation| last.is_none_or(|last| next.follows(last));
     let deviations = deviations.into_iter().filter(is_next);
-    deviations.filter(|it| it.time < *time_limit).collect()
+    deviations
+        .filter(|deviation| deviation.time < *time_limit)
+        .collect()
 }
 
 /// Says what a search without a failure has covered.

@@ -148,7 +148,7 @@ impl InProcess<'_> {
             .test
             .case
             .disk_latency
-            .is_some_and(|it| !it.mean().is_zero())
+            .is_some_and(|latency| !latency.mean().is_zero())
         {
             run.impact.add_disk_latency();
         }

@@ -144,11 +144,13 @@ impl Tests {
         let mut kinds = BTreeSet::new();
         let warnings = self.warnings.iter().chain(&tested.results.warnings);
         let warnings = warnings.filter(|warning| kinds.insert(without_numbers(warning)));
-        let warnings: String = warnings.map(|it| format!("Warning: {it}\n")).collect();
+        let warnings: String = warnings
+            .map(|warning| format!("Warning: {warning}\n"))
+            .collect();
         text += &screen.cut(&warnings, WARNING_LINES);
         let report = stored_run::store(|dir| stored_run::write(dir, tested, self.smallest()));
         let _ = writeln!(text, "{report}");
-        let shown = self.smallest().map_or(tested, |it| &it.outcome);
+        let shown = self.smallest().map_or(tested, |shrunk| &shrunk.outcome);
         let _ = match self.shrunk.as_deref() {
             Some(Ok(smallest)) if !smallest.is_smallest => writeln!(
                 text,

@@ -107,7 +107,10 @@ impl Test {
             warnings.extend(case.lacking(&recorded, self.has_always, Style::Calls));
             let (source, has_seed): (&str, bool) = match (chosen_seed(), &self.seeds) {
                 (_, Some(seeds)) => ("`seeds`", seeds.contains(&schedule.seed)),
-                (chosen, None) => ("GLOMER_SEED", chosen.is_none_or(|it| it == schedule.seed)),
+                (chosen, None) => (
+                    "GLOMER_SEED",
+                    chosen.is_none_or(|seed| seed == schedule.seed),
+                ),
             };
             if !has_seed {
                 let seed = schedule.seed;
@@ -173,7 +176,7 @@ impl Test {
         input: impl FnOnce(u64) -> Result<(Case, Plan), String>,
     ) -> Result<Tests, String> {
         summary.tally.accepts_independence = true;
-        let (mut refused, shrunk) = last.map(|it| (it.tested, it.smallest)).unzip();
+        let (mut refused, shrunk) = last.map(|step| (step.tested, step.smallest)).unzip();
         if let (_, Some(shortfall)) = summary.verdict()
             && let Some(seed) = shortfall.seed()
         {
@@ -185,18 +188,21 @@ impl Test {
         let explained = refused
             .as_ref()
             .filter(|_| !matches!(shrunk, Some(Some(Ok(_)))))
-            .map(|it| it.seed);
+            .map(|tested| tested.seed);
         let unrepeatable = summary
             .unrepeatable
             .iter()
-            .filter(|it| Some(it.seed) != explained)
-            .map(|it| {
+            .filter(|runs| Some(runs.seed) != explained)
+            .map(|runs| {
                 format!(
                     "a second run with seed {} was different, so the nodes are not deterministic; {}",
-                    it.seed, it.text
+                    runs.seed, runs.text
                 )
             });
-        let tolerated = summary.tally.tolerated().map(|it| it.to_string());
+        let tolerated = summary
+            .tally
+            .tolerated()
+            .map(|shortfall| shortfall.to_string());
         Ok(Tests {
             name: self.workload.name(),
             warnings: unrepeatable.chain(tolerated).collect(),

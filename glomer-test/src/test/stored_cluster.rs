@@ -108,15 +108,16 @@ fn write(dir: &Path, failed: &FailedCluster<'_>) -> io::Result<()> {
 /// Notes which message is the request of each operation. Its `msg_id` makes it unique for its client.
 fn add_requests(run: &mut Run, operations: &[Operation]) {
     let invocations = run.history.0.iter().filter(|op| op.kind == OpType::Invoke);
-    let requests = operations.iter().map(|it| (&*it.client, &*it.request));
+    let requests = operations.iter().map(|op| (&*op.client, &*op.request));
     let indices: HashMap<(&str, &str), usize> =
         requests.zip(invocations.map(|op| op.index)).collect();
     let sent = run
         .journal
         .events()
         .iter()
-        .filter(|it| it.kind == EventKind::Send);
-    let found = sent.filter_map(|it| Some((it.id, *indices.get(&(&*it.src, &*it.body))?)));
+        .filter(|event| event.kind == EventKind::Send);
+    let found =
+        sent.filter_map(|event| Some((event.id, *indices.get(&(&*event.src, &*event.body))?)));
     for (message, operation) in found.collect::<Vec<(u64, usize)>>() {
         run.journal.add_request(message, operation);
     }
@@ -208,7 +209,7 @@ fn journal(failed: &FailedCluster<'_>) -> Journal {
     // Timers without the messages around them would mislead.
     let first = failed.journal.entries().next().map(|entry| entry.at);
     let first = first.filter(|_| failed.journal.forgotten() > 0);
-    for (at, node, what) in failed.timers.iter().filter(|it| Some(it.0) >= first) {
+    for (at, node, what) in failed.timers.iter().filter(|timer| Some(timer.0) >= first) {
         journal.add_timer(TimerEvent {
             time: nanos(*at),
             node: failed.nodes[*node].clone(),

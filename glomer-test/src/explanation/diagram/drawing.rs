@@ -118,7 +118,7 @@ impl Diagram<'_> {
             .iter()
             .map(|place| &self.traffic.messages[*place].sent);
         let named = self.why().map(Reason::nodes).unwrap_or_default().iter();
-        let taking_part = sent.flat_map(|it| [&*it.src, &*it.dest]);
+        let taking_part = sent.flat_map(|sent| [&*sent.src, &*sent.dest]);
         let taking_part: Vec<&str> = taking_part.chain(named.map(String::as_str)).collect();
         let nodes = &self.tested.plan.setting.nodes;
         let mut names: Vec<&str> = nodes.iter().map(String::as_str).collect();
@@ -177,7 +177,7 @@ impl Diagram<'_> {
     /// and when the last of them was sent.
     fn repetitions(&self, shown: &BTreeSet<usize>) -> HashMap<usize, (usize, i64)> {
         let messages = &self.traffic.messages;
-        let kinds: HashSet<&str> = shown.iter().map(|it| &*messages[*it].kind).collect();
+        let kinds: HashSet<&str> = shown.iter().map(|index| &*messages[*index].kind).collect();
         let timeouts = self.named_timeouts();
         let (mut last, mut counts) = (HashMap::new(), HashMap::new());
         for (place, message) in messages.iter().enumerate() {
@@ -190,7 +190,10 @@ impl Diagram<'_> {
                 &sent.dest,
                 words::likeness(&self.traffic, message),
                 selection::fate(message),
-                timeouts.iter().filter(|it| **it <= sent.time).count(),
+                timeouts
+                    .iter()
+                    .filter(|timeout| **timeout <= sent.time)
+                    .count(),
             );
             if shown.contains(&place) {
                 last.insert(key, place);
@@ -210,7 +213,7 @@ impl Diagram<'_> {
         let cites = |why: &Reason| {
             why.lines_with_subjects()
                 .iter()
-                .any(|it| it.1.contains(&subject))
+                .any(|line| line.1.contains(&subject))
         };
         seconds(end.time) != seconds(message.sent.time) && self.why().is_some_and(cites)
     }
@@ -245,7 +248,7 @@ impl Diagram<'_> {
                     let _ = write!(fate, ": {}", words::dropped(why, message));
                 }
                 if let Some(end) =
-                    end.filter(|it| message.is_dropped() && self.cites_time(message, it))
+                    end.filter(|end| message.is_dropped() && self.cites_time(message, end))
                 {
                     let _ = write!(fate, " at {}", seconds(end.time));
                 }
@@ -291,32 +294,41 @@ impl Diagram<'_> {
         ];
         let failures = failures
             .into_iter()
-            .filter_map(|(it, what)| Some((it?, what)));
+            .filter_map(|(incident, what)| Some((incident?, what)));
         let failures: Vec<_> = failures.collect();
         let shown = || shown.iter().map(|place| &self.traffic.messages[*place]);
 
         let timers = run.journal.timers();
         let unasked = shown().filter(|message| !self.traffic.follows_a_delivery(message));
-        let turns = unasked.map(|it| (it.sent.time - SOON..=it.sent.time, &*it.sent.src));
+        let turns = unasked.map(|message| {
+            (
+                message.sent.time - SOON..=message.sent.time,
+                &*message.sent.src,
+            )
+        });
         let turns = turns.chain(
             failures
                 .iter()
-                .map(|(it, _)| (it.time..=it.time, &*it.node)),
+                .map(|(incident, _)| (incident.time..=incident.time, &*incident.node)),
         );
         let ran: BTreeSet<usize> = turns
             .flat_map(|(times, node)| {
                 let end = timers.partition_point(|timer| timer.time <= *times.end());
                 let before = (0..end)
                     .rev()
-                    .take_while(move |it| times.contains(&timers[*it].time));
-                let mut own = before.filter(move |it| timers[*it].node == node).peekable();
-                let last = own.peek().map(|it| timers[*it].time);
-                own.take_while(move |it| Some(timers[*it].time) == last)
+                    .take_while(move |index| times.contains(&timers[*index].time));
+                let mut own = before
+                    .filter(move |index| timers[*index].node == node)
+                    .peekable();
+                let last = own.peek().map(|index| timers[*index].time);
+                own.take_while(move |index| Some(timers[*index].time) == last)
             })
             .collect();
         let mut rows: Vec<Row> = Vec::new();
         let mut timeouts: BTreeSet<(i64, &str)> = BTreeSet::new();
-        for (time, Message { sent, kind, .. }) in shown().filter_map(|it| Some((it.timeout?, it))) {
+        for (time, Message { sent, kind, .. }) in
+            shown().filter_map(|message| Some((message.timeout?, message)))
+        {
             timeouts.insert((time, &sent.src));
             let text = format!(
                 "{}: the timeout of its request #{} {kind}",
@@ -383,7 +395,8 @@ impl Diagram<'_> {
                 None => format!("{} {verb}", fault.kind),
             };
             // The listing has the changes to the network.
-            let is_of_node = |it: &Change| matches!(it, Change::Node(..) | Change::Speed(_));
+            let is_of_node =
+                |change: &Change| matches!(change, Change::Node(..) | Change::Speed(_));
             let effect = words::effect(fault).filter(|_| fault.changes.iter().any(is_of_node));
             rows.push(row(fault.start, note("begins", effect)));
             // A period lasts until its nodes have started again, and they send messages before that.
@@ -394,10 +407,12 @@ impl Diagram<'_> {
             };
             let end = row(time, note("ends", effect));
             // The fault may have dropped a message in its last moment.
-            let ends = shown.iter().flat_map(|it| &self.traffic.messages[*it].ends);
-            let drops = ends.filter(|it| it.time == time && it.kind != EventKind::Recv);
+            let ends = shown
+                .iter()
+                .flat_map(|index| &self.traffic.messages[*index].ends);
+            let drops = ends.filter(|end| end.time == time && end.kind != EventKind::Recv);
             let order = drops
-                .map(|it| it.order + 2)
+                .map(|end| end.order + 2)
                 .max()
                 .filter(|_| fault.start < time);
             rows.push(Row {

@@ -34,7 +34,7 @@ impl Diagram<'_> {
         });
         let of_faults = faults.iter().map(|fault| {
             let until = fault.stop.map(|stop| format!(" until {}", seconds(stop)));
-            let effect = words::effect(fault).map(|it| format!(": {it}"));
+            let effect = words::effect(fault).map(|effect| format!(": {effect}"));
             let effect = self.cut(&effect.unwrap_or_default(), EFFECT);
             let text = format!("{}{}{effect}", fault.kind, until.unwrap_or_default());
             (fault.start, text)

@@ -47,8 +47,8 @@ impl<'a> Diagram<'a> {
         let mut text = diagram.text(&(0..diagram.traffic.messages.len()).collect());
         let run = &tested.run;
         let incident = run.violation.as_ref().or(run.first_error.as_ref());
-        let states = incident.map(|it| &it.states);
-        let states = states.or(run.unsettled.as_ref().map(|it| &it.states));
+        let states = incident.map(|incident| &incident.states);
+        let states = states.or(run.unsettled.as_ref().map(|unsettled| &unsettled.states));
         for (node, state) in states.unwrap_or(&run.last_states) {
             let _ = write!(text, "\nState of {node}: {state}");
         }
@@ -67,7 +67,7 @@ impl<'a> Diagram<'a> {
         let pairs = run.pairs().into_iter();
         let spans: Vec<_> = pairs
             .filter(|(begun, _)| cited.contains(&begun.index))
-            .map(|(begun, ended)| begun.time..=ended.map_or(i64::MAX, |it| it.time))
+            .map(|(begun, ended)| begun.time..=ended.map_or(i64::MAX, |op| op.time))
             .collect();
         let named = why.map(Reason::named_messages).unwrap_or_default();
         let keeps_all = is_whole || run.journal.count() <= MAX_EVENTS;
@@ -78,7 +78,7 @@ impl<'a> Diagram<'a> {
                     && spans.iter().any(|span| span.contains(&event.time))
         };
         let faults = run.journal.faults().iter();
-        let faults = faults.filter(|it| !it.changes.is_empty()).collect();
+        let faults = faults.filter(|fault| !fault.changes.is_empty()).collect();
         Diagram {
             tested,
             traffic: Traffic::of(run, &tested.plan, keep),
@@ -102,7 +102,7 @@ impl<'a> Diagram<'a> {
             None => self.text(shown),
         };
         let rows = |text: &str| crate::explanation::wrap::rows(text, self.width);
-        let all = self.traffic.select(|it| !selection::sets_up(it));
+        let all = self.traffic.select(|message| !selection::sets_up(message));
         if all.len() <= lines {
             let text = with_note(&shown.iter().copied().chain(all).collect());
             if rows(&text) <= lines {
@@ -130,7 +130,7 @@ impl<'a> Diagram<'a> {
     fn text(&self, shown: &BTreeSet<usize>) -> String {
         let faults = self.faults_near(shown);
         let parts = [self.listing(&faults), self.drawing(shown, &faults)];
-        let parts: Vec<String> = parts.into_iter().filter(|it| !it.is_empty()).collect();
+        let parts: Vec<String> = parts.into_iter().filter(|part| !part.is_empty()).collect();
         parts.join("\n\n")
     }
 
@@ -143,8 +143,8 @@ impl<'a> Diagram<'a> {
             return Some(format!("Left out: {count}."));
         }
         let messages = self.traffic.messages.iter().enumerate();
-        let hidden =
-            messages.filter(|(place, it)| !shown.contains(place) && !selection::sets_up(it));
+        let hidden = messages
+            .filter(|(place, message)| !shown.contains(place) && !selection::sets_up(message));
         let (mut types, mut all, mut struck) = (BTreeMap::<&str, usize>::new(), 0, 0);
         for (_, message) in hidden {
             *types.entry(&message.kind).or_default() += 1;
@@ -171,7 +171,7 @@ impl<'a> Diagram<'a> {
             faults.sort_by_cached_key(|fault| {
                 let times = shown
                     .iter()
-                    .map(|it| self.traffic.messages[*it].last_time());
+                    .map(|index| self.traffic.messages[*index].last_time());
                 let stop = fault.stop.unwrap_or(i64::MAX).max(fault.start);
                 times
                     .map(|time| time.abs_diff(time.clamp(fault.start, stop)))
@@ -196,19 +196,19 @@ impl<'a> Diagram<'a> {
         let named = self.why().map(Reason::named_messages).unwrap_or_default();
         let places = self.traffic.places(&named).into_iter();
         places
-            .filter_map(|it| self.traffic.messages[it].timeout)
+            .filter_map(|index| self.traffic.messages[index].timeout)
             .collect()
     }
 
     /// Returns the other final operations with the same result as this one. They share its line.
     fn agreeing(&self, begun: &Op, ended: Option<&Op>) -> Vec<&'a Op> {
         let Some(ended) =
-            ended.filter(|it| begun.is_final && it.kind == OpType::Ok && !self.is_whole)
+            ended.filter(|op| begun.is_final && op.kind == OpType::Ok && !self.is_whole)
         else {
             return Vec::new();
         };
         let cited = self.why().map(Reason::operations).unwrap_or_default();
-        let agrees = |it: &Op| (it.kind, &it.f, &it.value) == (ended.kind, &ended.f, &ended.value);
+        let agrees = |op: &Op| (op.kind, &op.f, &op.value) == (ended.kind, &ended.f, &ended.value);
         let pairs = self.tested.run.history.pairs().into_iter();
         let same = pairs.filter(|(other, end)| {
             other.is_final && !cited.contains(&other.index) && end.is_some_and(agrees)

@@ -25,7 +25,7 @@ impl Diagram<'_> {
         };
         let mut rows: Vec<Row> = Vec::new();
         let records = self.tested.records.iter().filter(|_| self.is_whole);
-        for (now, node, line) in records.flat_map(|it| &it.lines) {
+        for (now, node, line) in records.flat_map(|records| &records.lines) {
             let node: &str = &self.tested.plan.setting.nodes[*node];
             rows.push(row(run.time_of(*now), node, LOG, format!("{node}: {line}")));
         }
@@ -34,7 +34,12 @@ impl Diagram<'_> {
             let mut messages = shown.iter().map(|place| &self.traffic.messages[*place]);
             let is_shown = self.is_whole
                 || quoted.contains(event)
-                || messages.any(|it| it.ends.iter().any(|end| event.follows(&it.sent, end.time)));
+                || messages.any(|message| {
+                    message
+                        .ends
+                        .iter()
+                        .any(|end| event.follows(&message.sent, end.time))
+                });
             let Some(time) = event.time.filter(|_| is_shown) else {
                 continue;
             };
@@ -65,8 +70,10 @@ impl Diagram<'_> {
             (false, false) => 0,
         };
         // The probes may repeat the error after a restart that the diagram leaves out.
-        let is_about_error =
-            !self.is_whole && self.why().is_some_and(|it| it.operations().is_empty());
+        let is_about_error = !self.is_whole
+            && self
+                .why()
+                .is_some_and(|reason| reason.operations().is_empty());
         let error = run
             .violation
             .as_ref()
@@ -76,13 +83,13 @@ impl Diagram<'_> {
             .journal
             .crashes()
             .iter()
-            .filter(|it| error.is_none_or(|error| it.time <= error.time));
+            .filter(|event| error.is_none_or(|error| event.time <= error.time));
         let mut shown: Vec<&CrashEvent> = all
-            .filter(|it| it.crash.undid_something() || it.crash.cause != CrashCause::Kill)
+            .filter(|event| event.crash.undid_something() || event.crash.cause != CrashCause::Kill)
             .collect();
         shown.drain(..shown.len().saturating_sub(most));
         let named = self.why().and_then(|why| crashes::concerning(why, run));
-        shown.extend(named.filter(|it| !shown.contains(it)));
+        shown.extend(named.filter(|event| !shown.contains(event)));
         shown
     }
 
@@ -90,7 +97,11 @@ impl Diagram<'_> {
     fn orders_in_turns(&self, shown: &BTreeSet<usize>) -> HashMap<(i64, &str), usize> {
         let mut orders: HashMap<(i64, &str), usize> = HashMap::new();
         for message in shown.iter().map(|place| &self.traffic.messages[*place]) {
-            for end in message.ends.iter().filter(|it| it.kind == EventKind::Recv) {
+            for end in message
+                .ends
+                .iter()
+                .filter(|end| end.kind == EventKind::Recv)
+            {
                 let order = orders.entry((end.time, &message.sent.dest)).or_default();
                 *order = (end.order + 2).max(*order);
             }

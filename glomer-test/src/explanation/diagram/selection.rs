@@ -42,7 +42,12 @@ impl Selection {
         let operations: Vec<usize> = operations.map(|(begun, _)| begun.index).collect();
         let requests = traffic.of_operations(&operations);
         let mut named = traffic.places(&why.map(Reason::named_messages).unwrap_or_default());
-        named.extend(traffic.changed(&diagram.tested.run).iter().map(|it| it.2));
+        named.extend(
+            traffic
+                .changed(&diagram.tested.run)
+                .iter()
+                .map(|change| change.2),
+        );
         let subjects = [named, requests.clone()].concat();
         let mut shown: BTreeSet<usize> = subjects.iter().copied().collect();
 
@@ -55,24 +60,25 @@ impl Selection {
             .operations()
             .into_iter()
             .flat_map(|(begun, ended)| diagram.agreeing(begun, ended));
-        let agreeing: Vec<usize> = agreeing.map(|it| it.index).collect();
+        let agreeing: Vec<usize> = agreeing.map(|op| op.index).collect();
         let mut repeated = traffic.with_consequences(&traffic.of_operations(&agreeing));
-        repeated.retain(|it| !related.contains(it));
-        let is_timed_out = |it: &Message<'_>| it.timeout.is_some();
-        let mut struck = traffic.select(|it| (it.is_struck() || is_timed_out(it)) && !sets_up(it));
-        struck.retain(|it| news.is_first[*it] && !repeated.contains(it));
+        repeated.retain(|index| !related.contains(index));
+        let is_timed_out = |message: &Message<'_>| message.timeout.is_some();
+        let mut struck = traffic
+            .select(|message| (message.is_struck() || is_timed_out(message)) && !sets_up(message));
+        struck.retain(|index| news.is_first[*index] && !repeated.contains(index));
         sort_by_distance(diagram, &shown, &mut struck);
         let (struck, stray): (Vec<usize>, Vec<usize>) = struck
             .into_iter()
-            .partition(|it| related.contains(it) || is_small && news.is_notable[*it]);
+            .partition(|index| related.contains(index) || is_small && news.is_notable[*index]);
         // What follows the last cited operation cannot explain it.
         let cited = traffic.of_operations(why.map(Reason::operations).unwrap_or_default());
-        let end = cited.iter().map(|it| messages[*it].last_time()).max();
+        let end = cited.iter().map(|index| messages[*index].last_time()).max();
         let recovery = recovery(diagram, &subjects, end);
         // The recovery says more about a named loss than other losses do.
         let most_stray = MAX_AFFECTED.saturating_sub(recovery.len());
         let with_effects = traffic.with_consequences(&[&subjects[..], &struck].concat());
-        let first = |places: Vec<usize>| places.into_iter().filter(|it| news.is_first[*it]);
+        let first = |places: Vec<usize>| places.into_iter().filter(|index| news.is_first[*index]);
         let links = (traffic.causes(&subjects).into_iter())
             .chain(struck.iter().copied().take(MAX_LINKS / 3))
             .chain(
@@ -83,22 +89,22 @@ impl Selection {
             .chain(first(consequences))
             .chain(traffic.causes(&struck))
             .chain(first(with_effects.into_iter().collect()));
-        let links = links.filter(|it| !sets_up(&messages[*it]));
+        let links = links.filter(|index| !sets_up(&messages[*index]));
         let mut spare = add(
             &mut shown,
             links,
             if is_small { MAX_LINKS } else { MAX_LINKS / 3 },
         );
 
-        let mut further = traffic.select(|it| !sets_up(it));
-        further.retain(|it| {
-            !shown.contains(it)
-                && !repeated.contains(it)
-                && end.is_none_or(|end| messages[*it].sent.time <= end)
+        let mut further = traffic.select(|message| !sets_up(message));
+        further.retain(|index| {
+            !shown.contains(index)
+                && !repeated.contains(index)
+                && end.is_none_or(|end| messages[*index].sent.time <= end)
         });
         sort_by_distance(diagram, &shown, &mut further);
         // The diagram has an example of each type, since the lack of a reply may be the cause.
-        let mut types: HashSet<&str> = shown.iter().map(|it| &*messages[*it].kind).collect();
+        let mut types: HashSet<&str> = shown.iter().map(|index| &*messages[*index].kind).collect();
         further.sort_by_key(|place| !news.is_first[*place]);
         further.retain(|place| {
             let message = &messages[*place];
@@ -116,17 +122,20 @@ impl Selection {
         }
         // A reason without subjects gets a diagram, too, even if the list of faults fills the screen.
         if shown.is_empty() {
-            let last = traffic.select(|it| !sets_up(it)).into_iter().rev();
+            let last = traffic
+                .select(|message| !sets_up(message))
+                .into_iter()
+                .rev();
             add(&mut shown, telling.iter().copied().chain(last), LAST_HEARD);
         }
-        spare.sort_by_key(|it| !marked.contains(it) && !telling.contains(it));
+        spare.sort_by_key(|index| !marked.contains(index) && !telling.contains(index));
         further.splice(0..0, telling);
-        further.retain(|it| !shown.contains(it));
+        further.retain(|index| !shown.contains(index));
         let also = diagram.tested.reasons().skip(1).take(1);
-        let also = also.flat_map(|it| {
+        let also = also.flat_map(|reason| {
             [
-                traffic.of_operations(it.operations()),
-                traffic.places(&it.named_messages()),
+                traffic.of_operations(reason.operations()),
+                traffic.places(&reason.named_messages()),
             ]
         });
         further.splice(0..0, also.flatten());
@@ -142,12 +151,15 @@ impl Selection {
 /// cites no operation, it is about the states that these messages left.
 fn last_heard(diagram: &Diagram<'_>) -> Vec<usize> {
     let traffic = &diagram.traffic;
-    let why = diagram.why().filter(|it| it.operations().is_empty());
+    let why = diagram
+        .why()
+        .filter(|reason| reason.operations().is_empty());
     let mut ranked: Vec<(usize, usize)> = Vec::new();
     for node in why.map(Reason::nodes).unwrap_or_default() {
-        let mut heard = traffic
-            .select(|it| *it.sent.dest == **node && has_arrived(it) && !it.involves_client());
-        heard.sort_by_key(|it| Reverse(traffic.messages[*it].last_time()));
+        let mut heard = traffic.select(|message| {
+            *message.sent.dest == **node && has_arrived(message) && !message.involves_client()
+        });
+        heard.sort_by_key(|index| Reverse(traffic.messages[*index].last_time()));
         let mut seen = HashSet::new();
         let different = heard.into_iter().filter(|place| {
             let message = &traffic.messages[*place];
@@ -157,7 +169,9 @@ fn last_heard(diagram: &Diagram<'_>) -> Vec<usize> {
     }
     ranked.sort_by_key(|(rank, _)| *rank);
     let places = ranked.into_iter().map(|(_, place)| place);
-    let requests = places.clone().filter_map(|it| traffic.messages[it].request);
+    let requests = places
+        .clone()
+        .filter_map(|index| traffic.messages[index].request);
     places.chain(requests).collect()
 }
 
@@ -165,21 +179,21 @@ fn last_heard(diagram: &Diagram<'_>) -> Vec<usize> {
 /// subject on it had ended. These messages could have repaired the loss until the time `end`.
 fn recovery(diagram: &Diagram<'_>, subjects: &[usize], end: Option<i64>) -> Vec<usize> {
     let messages = &diagram.traffic.messages;
-    let lost = subjects.iter().map(|it| &messages[*it]);
-    let lost = lost.filter(|it| it.is_dropped() && !it.involves_client());
-    let Some(lost) = lost.max_by_key(|it| it.last_time()) else {
+    let lost = subjects.iter().map(|index| &messages[*index]);
+    let lost = lost.filter(|message| message.is_dropped() && !message.involves_client());
+    let Some(lost) = lost.max_by_key(|message| message.last_time()) else {
         return Vec::new();
     };
     let faults = diagram.faults.iter();
-    let faults = faults.filter(|it| it.covers(lost.last_time()));
-    let healed = faults.filter_map(|it| it.stop).min();
+    let faults = faults.filter(|fault| fault.covers(lost.last_time()));
+    let healed = faults.filter_map(|fault| fault.stop).min();
     let times = healed.unwrap_or(lost.last_time())..=end.unwrap_or(i64::MAX);
     let (src, dest) = (&lost.sent.src, &lost.sent.dest);
     let first = |link| {
-        messages.iter().position(|it| {
-            (&it.sent.src, &it.sent.dest) == link
-                && times.contains(&it.sent.time)
-                && has_arrived(it)
+        messages.iter().position(|message| {
+            (&message.sent.src, &message.sent.dest) == link
+                && times.contains(&message.sent.time)
+                && has_arrived(message)
         })
     };
     [(dest, src), (src, dest)]
@@ -203,13 +217,16 @@ fn add(
     places: impl Iterator<Item = usize>,
     most: usize,
 ) -> Vec<usize> {
-    places.filter(|it| shown.insert(*it)).take(most).collect()
+    places
+        .filter(|index| shown.insert(*index))
+        .take(most)
+        .collect()
 }
 
 /// Sorts messages by their distance in time from those that are shown, or from the end of a fault.
 fn sort_by_distance(diagram: &Diagram<'_>, shown: &BTreeSet<usize>, places: &mut [usize]) {
     let messages = &diagram.traffic.messages;
-    let of_messages = shown.iter().map(|it| messages[*it].last_time());
+    let of_messages = shown.iter().map(|index| messages[*index].last_time());
     let of_faults = diagram.faults.iter().filter_map(|fault| fault.stop);
     let of_faults = of_faults.filter(|_| diagram.is_small());
     let times: Vec<i64> = of_messages.chain(of_faults).collect();
@@ -231,7 +248,11 @@ struct News {
 impl News {
     fn of(diagram: &Diagram<'_>) -> News {
         let Traffic { messages, .. } = &diagram.traffic;
-        let end = messages.last().map_or(0, |it| it.sent.time).max(0) + 1;
+        let end = messages
+            .last()
+            .map_or(0, |message| message.sent.time)
+            .max(0)
+            + 1;
         let mut eighths: HashMap<&str, u8> = HashMap::new();
         // For each type on each link: its number of messages, and its different contents in order.
         let mut streams: HashMap<_, (usize, HashMap<String, usize>)> = HashMap::new();
@@ -251,11 +272,11 @@ impl News {
             let ends = diagram
                 .faults
                 .iter()
-                .flat_map(|it| [Some(it.start), it.stop]);
+                .flat_map(|fault| [Some(fault.start), fault.stop]);
             let period = ends
                 .flatten()
                 .chain(timeouts.iter().copied())
-                .filter(|it| *it <= sent.time)
+                .filter(|time| *time <= sent.time)
                 .count();
             is_first.push(seen.insert((stream, version, fate(message), period)));
             versions.push(version);

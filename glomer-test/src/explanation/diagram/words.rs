@@ -27,7 +27,9 @@ pub(super) fn content(message: &Message<'_>) -> String {
 /// Returns a string that is equal for messages with the same content, which reply to the same
 /// content.
 pub(super) fn likeness(traffic: &Traffic<'_>, message: &Message<'_>) -> String {
-    let request = message.request.map(|it| content(&traffic.messages[it]));
+    let request = message
+        .request
+        .map(|index| content(&traffic.messages[index]));
     content(message) + &request.unwrap_or_default()
 }
 
@@ -81,7 +83,7 @@ fn amount(value: &Edn) -> String {
         Edn::Map(entries) => {
             let parts = entries
                 .iter()
-                .map(|(name, it)| format!("{} {}", plain(name), plain(it)));
+                .map(|(name, value)| format!("{} {}", plain(name), plain(value)));
             parts.collect::<Vec<String>>().join("; ")
         }
         Edn::Float(_) => format!("each message with probability {value}"),

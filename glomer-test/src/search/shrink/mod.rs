@@ -258,7 +258,7 @@ where
     fn cut_large_parts(&mut self, suspects: &Suspects) {
         for cut in Cut::ALL {
             let smaller = suspects.cut(cut, &self.smallest, self.workload);
-            if let Some(smaller) = smaller.filter(|it| *it != self.smallest) {
+            if let Some(smaller) = smaller.filter(|schedule| *schedule != self.smallest) {
                 self.fails(&smaller);
             }
         }
@@ -431,13 +431,17 @@ where
     }
 
     fn leave_out_faults(&mut self, parts: usize) {
-        self.leave_out(parts, |it| it.faults.len(), Schedule::without_faults);
+        self.leave_out(
+            parts,
+            |schedule| schedule.faults.len(),
+            Schedule::without_faults,
+        );
     }
 
     fn leave_out_operations(&mut self, parts: usize) {
         let workload = self.workload;
-        let without = |it: &Schedule, removed| it.without_operations(removed, workload);
-        self.leave_out(parts, |it| it.operations.len(), without);
+        let without = |schedule: &Schedule, removed| schedule.without_operations(removed, workload);
+        self.leave_out(parts, |schedule| schedule.operations.len(), without);
     }
 
     /// Leaves out as many parts as possible: first all, then halves, quarters and so on, down to this number
@@ -769,7 +773,7 @@ mod tests {
         let next = &shorter.operations[12];
         assert_eq!((next.at, &next.value), (second(12), &Edn::Int(33)));
         let faults = shorter.faults[..4].iter();
-        let times = faults.map(|it| (it.begin.as_secs(), it.end.unwrap().as_secs()));
+        let times = faults.map(|fault| (fault.begin.as_secs(), fault.end.unwrap().as_secs()));
         assert_eq!(
             Vec::from_iter(times),
             [(0, 5), (10, 12), (12, 14), (19, 24)]
@@ -879,7 +883,10 @@ mod tests {
         }
         // These were the kills of n2.
         let killed = [NamedEffect::Kill("n1".to_owned())];
-        let kills = without.faults.iter().filter(|it| it.effects == killed);
+        let kills = without
+            .faults
+            .iter()
+            .filter(|fault| fault.effects == killed);
         let times: Vec<u64> = kills.map(|fault| fault.begin.as_secs()).collect();
         assert_eq!(times, [20, 50, 80, 110]);
     }

@@ -238,7 +238,7 @@ impl<'a> Replays<'a> {
         let fails = tested.ending() == self.whole.ending()
             && tested
                 .failure()
-                .is_some_and(|it| self.failure.recurs_as(it));
+                .is_some_and(|failure| self.failure.recurs_as(failure));
         Ok((tested.run.timing.turns(), fails.then_some(tested)))
     }
 
@@ -259,7 +259,13 @@ impl<'a> Replays<'a> {
         case.schedule.clone_from(&plan.schedule);
         case.rules.is_shrunk |= !self.whole.results.why.names_maelstrom();
         match self.nodes.run(case, plan, purpose) {
-            Err(error) if error.get_ref().is_some_and(|it| it.is::<CrashedCheck>()) => Ok(None),
+            Err(error)
+                if error
+                    .get_ref()
+                    .is_some_and(|error| error.is::<CrashedCheck>()) =>
+            {
+                Ok(None)
+            }
             tested => tested.map(Some),
         }
     }

@@ -69,7 +69,10 @@ impl Suspects {
     ) -> Option<Schedule> {
         let only = |keep: &dyn Fn(&Planned) -> bool| {
             let places = schedule.operations.iter().enumerate();
-            let kept: BTreeSet<usize> = places.filter(|(_, op)| keep(op)).map(|it| it.0).collect();
+            let kept: BTreeSet<usize> = places
+                .filter(|(_, op)| keep(op))
+                .map(|(index, _)| index)
+                .collect();
             (!kept.is_empty()).then(|| schedule.with_operations(&kept))
         };
         let end = self.end.map(|end| end + REMAINING_TIME);
@@ -82,9 +85,11 @@ impl Suspects {
                 let cited: Vec<_> = self.operations.iter().flat_map(keys).collect();
                 only(&|op| keys(op).iter().any(|key| cited.contains(key)))
             }
-            Cut::OtherClients => {
-                only(&|op| self.operations.iter().any(|it| it.thread == op.thread))
-            }
+            Cut::OtherClients => only(&|op| {
+                self.operations
+                    .iter()
+                    .any(|planned| planned.thread == op.thread)
+            }),
         }
     }
 }
