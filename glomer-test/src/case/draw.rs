@@ -10,7 +10,7 @@ use glomer_engine::internal::AnyWorkload;
 use glomer_engine::internal::drivers::{SearchSettings, up_to};
 use glomer_runtime::Rng;
 
-use super::ignored::strikes_nodes;
+use super::ignored::targets_nodes;
 use super::{
     Case, Concurrency, DeliveryOrder, LatencyDist, NemesisTargets, NemesisTiming, duration, millis,
     seconds,
@@ -43,7 +43,7 @@ impl Case {
         if self.concurrency.is_none() {
             let fewest = Concurrency::fewest(&plan, settings.clients_per_node(workload));
             let count = fewest.map_or(plan.setting.concurrency, |clients| {
-                clients.of(plan.setting.nodes.len())
+                clients.total(plan.setting.nodes.len())
             });
             drawn.concurrency = Some(Concurrency::Total(count));
         }
@@ -77,7 +77,7 @@ impl Case {
             has_set.then_some(NemesisTiming::Separate)
         };
         let targets =
-            (settings.keeps_majority && strikes_nodes(&plan)).then_some(NemesisTargets::Minority);
+            (settings.keeps_majority && targets_nodes(&plan)).then_some(NemesisTargets::Minority);
         Case {
             nemesis: Some(plan.faults),
             nemesis_interval: self
@@ -94,10 +94,10 @@ impl Case {
     fn draw_below_limits(&self, plan: &mut Plan) -> Case {
         let rng = |name: &str| Rng::named(plan.seed, &["swarm", name]);
         let mut setting = plan.setting.clone();
-        let most = setting.nodes.len();
-        let count: usize = 1 + rng("nodes").below(most as u64) as usize;
+        let max = setting.nodes.len();
+        let count: usize = 1 + rng("nodes").below(max as u64) as usize;
         setting.nodes.truncate(count);
-        setting.concurrency = (setting.concurrency * count).div_ceil(most);
+        setting.concurrency = (setting.concurrency * count).div_ceil(max);
         // A workload may need a certain number of nodes.
         if plan.workload.can_run(&setting).is_ok() {
             plan.setting = setting;
@@ -146,7 +146,7 @@ impl Case {
                 .map(|latency| format!("latency {} ms", millis(latency))),
             self.rate.map(|rate| format!("rate {rate}")),
             self.concurrency
-                .map(|clients| counted(clients.of(1), "client")),
+                .map(|clients| counted(clients.total(1), "client")),
             (!faults.is_empty()).then(|| faults.join(" or ") + &interval.unwrap_or_default()),
         ];
         parts.into_iter().flatten().collect()

@@ -170,9 +170,9 @@ pub fn positive<T: FromStr + PartialOrd + From<u8>>(text: &str) -> Result<T, Str
     number.ok_or_else(|| "must be an integer above 0".to_owned())
 }
 
-pub fn positive_up_to(text: &str, most: usize) -> Result<usize, String> {
-    let number = positive(text).ok().filter(|number| *number <= most);
-    number.ok_or_else(|| format!("must be an integer above 0, and at most {most}"))
+pub fn positive_up_to(text: &str, max: usize) -> Result<usize, String> {
+    let number = positive(text).ok().filter(|number| *number <= max);
+    number.ok_or_else(|| format!("must be an integer above 0, and at most {max}"))
 }
 
 fn number(text: &str, fits: impl Fn(f64) -> bool, expected: &str) -> Result<f64, String> {
@@ -187,9 +187,9 @@ fn not_negative(text: &str) -> Result<f64, String> {
     number(text, |number| number >= 0.0, "a number from 0 upwards")
 }
 
-fn up_to(text: &str, most: f64) -> Result<f64, String> {
-    let expected = format!("a number from 0 to {most}");
-    number(text, |value| (0.0..=most).contains(&value), &expected)
+fn up_to(text: &str, max: f64) -> Result<f64, String> {
+    let expected = format!("a number from 0 to {max}");
+    number(text, |value| (0.0..=max).contains(&value), &expected)
 }
 
 /// Converts seconds to a duration of at most [`LONGEST`].

@@ -52,7 +52,7 @@ impl Case {
             ),
             (
                 given!(self: nemesis_targets),
-                has_faults && !is_replay && plan.keeps_majority && !strikes_nodes(plan),
+                has_faults && !is_replay && plan.keeps_majority && !targets_nodes(plan),
                 "without three nodes and a fault such as kill or pause".to_owned(),
             ),
             (
@@ -129,7 +129,7 @@ impl Case {
             (
                 given!(self: concurrency),
                 self.concurrency
-                    .map(|clients| clients.of(schedule.nodes.len()))
+                    .map(|clients| clients.total(schedule.nodes.len()))
                     != Some(schedule.concurrency),
                 has(&counted(schedule.concurrency, "client")),
             ),
@@ -225,7 +225,7 @@ fn past_the_time_limit(schedule: &Schedule) -> impl Iterator<Item = String> {
 }
 
 /// Returns whether the plan has a fault that may target either a minority of the nodes or more.
-pub(super) fn strikes_nodes(plan: &Plan) -> bool {
+pub(super) fn targets_nodes(plan: &Plan) -> bool {
     plan.setting.nodes.len() > 2 && plan.faults.iter().any(|fault| !fault.ignores_targets())
 }
 

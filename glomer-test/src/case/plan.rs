@@ -69,7 +69,7 @@ impl Case {
         if self.concurrency.is_none() {
             let clients = Concurrency::fewest(&plan, drivers::clients_per_node(workload, seed));
             plan.setting.concurrency = clients.map_or(plan.setting.nodes.len(), |clients| {
-                clients.of(plan.setting.nodes.len())
+                clients.total(plan.setting.nodes.len())
             });
         }
         plan
@@ -100,7 +100,7 @@ impl Concurrency {
         (least..=MAX_PER_NODE)
             .map(Concurrency::PerNode)
             .find(|clients| {
-                setting.concurrency = clients.of(setting.nodes.len());
+                setting.concurrency = clients.total(setting.nodes.len());
                 plan.workload.can_run(&setting).is_ok()
             })
     }

@@ -171,9 +171,9 @@ impl Case {
         if plan.setting.links != LinkKind::Unordered {
             add("links", plan.setting.links.to_string());
         }
-        if let Some(most) = self.turn_latency_of(plan) {
+        if let Some(max) = self.turn_latency_of(plan) {
             add("clock", "virtual".to_owned());
-            add("turn-latency", format!("0 to {} ms", millis(most)));
+            add("turn-latency", format!("0 to {} ms", millis(max)));
         }
         // A test may have faults that the command lacks.
         let faults: Vec<&str> = plan.faults.iter().map(|fault| fault.name()).collect();
@@ -219,7 +219,7 @@ mod tests {
     use crate::stored::stand_in;
 
     #[test]
-    fn an_own_workload_with_a_known_name_gets_no_line_of_code() {
+    fn a_custom_workload_with_a_known_name_gets_no_line_of_code() {
         let line = |workload| Case::default().as_test(&workload, Path::new("s.json"));
         let known = line(AnyWorkload::new(Echo)).unwrap();
         assert!(known.starts_with("Test::new(workloads::Echo)"), "{known}");

@@ -32,7 +32,7 @@ pub enum LatencyDist {
 }
 
 impl LatencyDist {
-    pub(crate) fn of(latency: Latency) -> LatencyDist {
+    pub(crate) fn from_latency(latency: Latency) -> LatencyDist {
         let mut all = LatencyDist::value_variants().iter().copied();
         all.find(|dist| dist.around(latency.mean()) == latency)
             .expect("each shape has a variant")
@@ -96,7 +96,7 @@ pub enum Concurrency {
 
 impl Concurrency {
     /// Returns the total number of clients in a cluster of this size.
-    pub(super) fn of(self, nodes: usize) -> usize {
+    pub(super) fn total(self, nodes: usize) -> usize {
         match self {
             Concurrency::Total(count) => count,
             Concurrency::PerNode(count) => count.saturating_mul(nodes),

@@ -73,7 +73,7 @@ pub enum Lack {
 
 impl Answers {
     /// Counts the operations of a run. `verdict` is that of the workload's checker.
-    pub(crate) fn of(run: &Run, plan: &Plan, verdict: &Verdict) -> Answers {
+    pub(crate) fn new(run: &Run, plan: &Plan, verdict: &Verdict) -> Answers {
         let mut answers = Answers {
             lack: if verdict.lacks_dependencies() {
                 Some(Lack::Dependencies)
@@ -84,7 +84,7 @@ impl Answers {
                 || run.impact.faults.iter().any(|fault| fault.disturbs()),
             ..Answers::default()
         };
-        let is_own = plan.workload.is_own();
+        let is_custom = plan.workload.is_own();
         let mut failed: Vec<(&Op, Answer)> = Vec::new();
         let mut first_success: i64 = i64::MAX;
         let later = run
@@ -100,7 +100,7 @@ impl Answers {
             answers.results += u64::from(answer.is_result() || answer == Answer::NotAsked);
             let answer: Answer = match answer {
                 // A custom workload may expect these errors without saying so.
-                Answer::Unexamined(_) if is_own => Answer::NoData,
+                Answer::Unexamined(_) if is_custom => Answer::NoData,
                 answer => answer,
             };
             answers.has_answer |= answer.is_result();
@@ -137,7 +137,7 @@ impl Answers {
             .iter()
             .filter(|f| !later.contains(f.as_str()))
             .collect();
-        answers.probes = Probes::of(run, plan, &answers, &unserved);
+        answers.probes = Probes::new(run, plan, &answers, &unserved);
         answers
     }
 
@@ -155,7 +155,7 @@ impl Answers {
 
 impl Probes {
     /// `unserved` has the functions that succeeded neither during nor after the main phase.
-    fn of(run: &Run, plan: &Plan, answers: &Answers, unserved: &[&String]) -> Probes {
+    fn new(run: &Run, plan: &Plan, answers: &Answers, unserved: &[&String]) -> Probes {
         let epilogue = &run.epilogue;
         let is_stuck_on = |op: &Op| {
             epilogue

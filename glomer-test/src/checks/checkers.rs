@@ -65,11 +65,14 @@ pub(super) fn findings(
             }),
             reasons => findings.extend(reasons.iter().map(|reason| {
                 // The headlines of Glomer's own checkers differ only in numbers.
-                let is_own = kind == of_workload && expected.workload.is_own();
+                let is_custom = kind == of_workload && expected.workload.is_own();
                 Finding::Rejected {
                     kind,
                     name: name(&reason.kind()),
-                    place: reason.place().filter(|_| is_own).map(ToString::to_string),
+                    place: reason
+                        .place()
+                        .filter(|_| is_custom)
+                        .map(ToString::to_string),
                     all_dead: !faults.is_empty() && all_dead(span(run, reason)),
                     reason: Box::new(reason.clone()),
                 }
@@ -81,7 +84,7 @@ pub(super) fn findings(
 
 /// Returns the verdict that replaces the main phase's, if the checker accepts the retried final
 /// reads.
-fn after_repeated_reads(run: &Run, plan: &Plan, at_cut: &Verdict) -> Option<Verdict> {
+fn after_repeated_reads(run: &Run, plan: &Plan, main_phase: &Verdict) -> Option<Verdict> {
     run.epilogue.accepted.as_ref()?;
     let Some(limit) = plan.given_recovery_time() else {
         return Some(Verdict::new(true));
@@ -96,7 +99,7 @@ fn after_repeated_reads(run: &Run, plan: &Plan, at_cut: &Verdict) -> Option<Verd
     let text = format!(
         "Nothing is lost: {node} caught up at {time:.3} s, after the recovery time of {limit} s."
     );
-    let reason = at_cut.reasons().first()?.clone().of_late_value();
+    let reason = main_phase.reasons().first()?.clone().of_late_value();
     Some(Verdict::new(false).because(reason.because(text, [])))
 }
 

@@ -84,7 +84,7 @@ impl Symptom {
         }
     }
 
-    fn of(stuck: &Stuck, run: &Run, plan: &Plan) -> Option<Symptom> {
+    fn new(stuck: &Stuck, run: &Run, plan: &Plan) -> Option<Symptom> {
         let (node, tries) = (&stuck.node, &stuck.tries);
         let requests = requests(run, plan, node);
         let find = |index: &usize| {
@@ -153,7 +153,7 @@ fn stuck_nodes(run: &Run, plan: &Plan) -> Option<Finding> {
         .iter()
         .filter_map(|node| stuck.iter().find(|stuck| stuck.node == *node));
     let symptoms: Vec<Symptom> = in_order
-        .filter_map(|stuck| Symptom::of(stuck, run, plan))
+        .filter_map(|stuck| Symptom::new(stuck, run, plan))
         .collect();
     (!symptoms.is_empty()).then_some(Finding::Stuck {
         symptoms,

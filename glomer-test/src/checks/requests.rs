@@ -15,14 +15,14 @@ const LATENCIES: u32 = 20;
 
 pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding> {
     let cast = plan.setting.cast();
-    let (calm_until, is_own) = (first_fault(run), plan.workload.is_own());
+    let (fault_free_until, is_custom) = (first_fault(run), plan.workload.is_own());
     let explained = plan.latency.mean().saturating_mul(LATENCIES);
     // The reason of a stuck node, or of a run without any answer, says more.
-    let doubts_timeouts =
+    let reports_timeouts =
         run.epilogue.stuck.is_empty() && run.epilogue.former_doubts.is_none() && answers.has_answer;
     // A panic has a finding of its own. A fault excuses no error 13, because many runs begin with a
     // fault.
-    let doubts_crashes = run.epilogue.former_doubts.is_none() && run.node_errors.total() == 0;
+    let reports_crashes = run.epilogue.former_doubts.is_none() && run.node_errors.total() == 0;
     let [mut timeouts, mut crashes, mut rejections]: [Option<Requests>; 3] = Default::default();
     for (invoked, completed) in run.history.pairs() {
         if let (Process::Client(process), Some(end)) = (invoked.process, completed)
@@ -31,12 +31,12 @@ pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding
             let waited = Duration::from_nanos(end.time.abs_diff(invoked.time));
             let alike: &mut Option<Requests> = match Answer::new(invoked, completed) {
                 Answer::Timeout
-                    if doubts_timeouts && end.time < calm_until && waited > explained =>
+                    if reports_timeouts && end.time < fault_free_until && waited > explained =>
                 {
                     &mut timeouts
                 }
-                Answer::Crash if doubts_crashes => &mut crashes,
-                Answer::Rejected if !is_own && answers.succeeded.contains(&invoked.f) => {
+                Answer::Crash if reports_crashes => &mut crashes,
+                Answer::Rejected if !is_custom && answers.succeeded.contains(&invoked.f) => {
                     &mut rejections
                 }
                 _ => continue,
@@ -50,12 +50,12 @@ pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding
             requests.count += 1;
         }
     }
-    let doubts = [
+    let caveats = [
         timeouts.map(Finding::TimedOut),
-        crashes.map(Finding::Crashed),
+        crashes.map(Finding::CrashReplies),
         rejections.map(Finding::Unsupported),
     ];
-    doubts.into_iter().flatten().collect()
+    caveats.into_iter().flatten().collect()
 }
 
 /// Returns the time from which a fault may explain a timeout.

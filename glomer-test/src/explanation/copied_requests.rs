@@ -36,8 +36,8 @@ impl CopiedRequest {
         for call in store_calls(journal, SERVICES, until) {
             let has_changed = match (call.request.field("key"), stored(&call)) {
                 (Some(key), Some(value)) => {
-                    let place = (call.replied.src.clone(), key.clone());
-                    values.insert(place, value.clone()).as_ref() != Some(value)
+                    let slot = (call.replied.src.clone(), key.clone());
+                    values.insert(slot, value.clone()).as_ref() != Some(value)
                 }
                 _ => false,
             };

@@ -173,8 +173,8 @@ fn along(path: &[&str], value: &Edn, found: &mut impl FnMut(&Edn)) {
     };
     match value {
         Edn::Vector(items) => {
-            for (place, item) in items.iter().enumerate() {
-                if *step == ANY || step.parse() == Ok(place) {
+            for (index, item) in items.iter().enumerate() {
+                if *step == ANY || step.parse() == Ok(index) {
                     along(rest, item, found);
                 }
             }
@@ -213,13 +213,13 @@ fn within(
     match value {
         Edn::Vector(items) => {
             let is_tuple = in_array && items.len() <= TUPLE;
-            for (place, item) in items.iter().enumerate() {
-                let place = if is_tuple {
-                    place.to_string()
+            for (index, item) in items.iter().enumerate() {
+                let index = if is_tuple {
+                    index.to_string()
                 } else {
                     String::new()
                 };
-                within(path, &place, item, true, visit);
+                within(path, &index, item, true, visit);
             }
         }
         Edn::Map(entries) => {

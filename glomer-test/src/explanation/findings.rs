@@ -21,8 +21,8 @@ impl Finding {
     pub fn reason(&self, run: &Run, plan: &Plan) -> Reason {
         let nodes = plan.setting.nodes.len();
         match self {
-            Finding::EarlyEnd { problem, .. } => incident::of_problem(run, problem),
-            Finding::NodeErrors { .. } => incident::of_errors(run),
+            Finding::EarlyEnd { problem, .. } => incident::problem_reason(run, problem),
+            Finding::NodeErrors { .. } => incident::errors_reason(run),
             Finding::Rejected { reason, .. } => Reason::clone(reason),
             Finding::Stuck {
                 symptoms,
@@ -35,12 +35,12 @@ impl Finding {
                 }
             }
             Finding::Unsettled(check) if run.explains_itself() => {
-                incident::of_message(&check.message, "")
+                incident::assertion_reason(&check.message, "")
             }
             Finding::Unsettled(check) => {
                 let origin = format!(" (`eventually` at {}, after the faults ended)", check.place);
                 with_states(
-                    incident::of_message(&check.message, &origin),
+                    incident::assertion_reason(&check.message, &origin),
                     &check.states,
                     nodes,
                 )
@@ -63,7 +63,7 @@ impl Finding {
                     ),
                 }
             }
-            Finding::Crashed(requests) => requests
+            Finding::CrashReplies(requests) => requests
                 .error
                 .iter()
                 .fold(failed(requests, "got error 13 (crash)"), |reason, error| {
@@ -128,7 +128,7 @@ fn failed_check(check: &FailedCheck) -> Reason {
     let mut lines = check.text.lines().filter(|line| !line.is_empty());
     let first = lines.next().unwrap_or_default().trim_end_matches('.');
     let reason = Reason::new(match &check.place {
-        Some(place) => format!("{first} (a check of the test at {place})"),
+        Some(location) => format!("{first} (a check of the test at {location})"),
         None => first.to_owned(),
     });
     lines.fold(reason, |reason, line| reason.because(line, []))

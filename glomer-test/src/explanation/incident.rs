@@ -26,14 +26,14 @@ const MESSAGES: usize = 3;
 const BODY: usize = 90;
 
 /// Returns the reason for the problem that ended a run.
-pub(crate) fn of_problem(run: &Run, problem: &Problem) -> Reason {
-    let reason = of_message(&problem.headline(), "");
+pub(crate) fn problem_reason(run: &Run, problem: &Problem) -> Reason {
+    let reason = assertion_reason(&problem.headline(), "");
     let Some(incident) = &run.violation else {
         return reason;
     };
     if incident.explains_itself {
         let reason: Reason = match &problem.kind {
-            ProblemKind::Invariant { message, .. } => of_message(message, ""),
+            ProblemKind::Invariant { message, .. } => assertion_reason(message, ""),
             _ => reason,
         };
         return reason.about([Subject::FailedTurn]);
@@ -70,7 +70,7 @@ pub(crate) fn of_problem(run: &Run, problem: &Problem) -> Reason {
 
 /// Returns the reason for the message of an assertion. The first paragraph becomes the headline, followed by
 /// `origin`. Further paragraphs keep their lines.
-pub(crate) fn of_message(message: &str, origin: &str) -> Reason {
+pub(crate) fn assertion_reason(message: &str, origin: &str) -> Reason {
     let (first, details) = message.split_once("\n\n").unwrap_or((message, ""));
     let lines: Vec<&str> = first.lines().map(str::trim).collect();
     let details = details.lines().filter(|line| !line.is_empty());
@@ -80,7 +80,7 @@ pub(crate) fn of_message(message: &str, origin: &str) -> Reason {
 }
 
 /// Returns the reason for the errors that nodes reported.
-pub(crate) fn of_errors(run: &Run) -> Reason {
+pub(crate) fn errors_reason(run: &Run) -> Reason {
     let errors = without_backtraces(&run.node_errors.to_string());
     let mut lines = errors.lines();
     let reason = Reason::new(lines.next().unwrap_or_default().trim_end_matches('.'));

@@ -131,7 +131,7 @@ impl<'a> Messages<'a> {
             .filter(|event| is_request(event) && event.body.contains("topology"));
         // Clients send the topology before everything else.
         let neighbours = topologies.next().and_then(|event| {
-            NeighbourGraph::of(JournalBody::parse(&event.body).field("topology")?)
+            NeighbourGraph::from_topology(JournalBody::parse(&event.body).field("topology")?)
         });
         let mut messages = Messages {
             journal,
@@ -160,7 +160,7 @@ impl<'a> Messages<'a> {
             return found;
         }
         // The indices of messages among those with the same value.
-        let mut places: HashMap<u64, Vec<(usize, usize)>> = HashMap::new();
+        let mut indices: HashMap<u64, Vec<(usize, usize)>> = HashMap::new();
         // The last message that each node received.
         let mut heard: HashMap<Arc<str>, u64> = HashMap::new();
         for event in self.journal.all() {
@@ -170,7 +170,10 @@ impl<'a> Messages<'a> {
                     if is_reply {
                         continue;
                     }
-                    let question = heard.get(&event.src).and_then(|id| places.get(id)).cloned();
+                    let question = heard
+                        .get(&event.src)
+                        .and_then(|id| indices.get(id))
+                        .cloned();
                     let question = question.unwrap_or_default();
                     for (value, (what, messages)) in found.iter_mut().enumerate() {
                         let is_in_time = event.time <= until(what);
@@ -181,14 +184,14 @@ impl<'a> Messages<'a> {
                             });
                         if (is_in_time || may_be_next) && self.has(&event, &what.value) {
                             let question = question.iter().find(|(other, _)| *other == value);
-                            let question = question.map(|(_, place)| &messages[*place].sent);
+                            let question = question.map(|(_, index)| &messages[*index].sent);
                             let is_reply =
                                 question.is_some_and(|question| replies_to(&event, question));
                             if is_reply && !is_in_time {
                                 continue;
                             }
-                            let places = places.entry(event.id).or_default();
-                            places.push((value, messages.len()));
+                            let indices = indices.entry(event.id).or_default();
+                            indices.push((value, messages.len()));
                             messages.push(ValueMessage {
                                 sent: event.clone(),
                                 received: Vec::new(),
@@ -202,8 +205,8 @@ impl<'a> Messages<'a> {
                     if kind == EventKind::Recv {
                         heard.insert(event.dest.clone(), event.id);
                     }
-                    for (value, place) in places.get(&event.id).into_iter().flatten() {
-                        let message = &mut found[*value].1[*place];
+                    for (value, index) in indices.get(&event.id).into_iter().flatten() {
+                        let message = &mut found[*value].1[*index];
                         match kind {
                             EventKind::Drop(why) => message.dropped.push((event.time, why)),
                             _ => message.received.push(event.time),
@@ -579,19 +582,19 @@ impl<'a> Messages<'a> {
                 .enumerate()
                 .find(|(_, fault)| fault.covers(when) && of(fault))
         };
-        let is_cut = |fault: &FaultPeriod| fault.cuts(src, node);
+        let partitions = |fault: &FaultPeriod| fault.cuts(src, node);
         let loses = |fault: &FaultPeriod| fault.changes.contains(&Change::Loss);
         match why {
-            Dropped::Partition => match active_fault(&is_cut, *time) {
-                Some((place, fault)) => (place, format!("{} dropped {{}}", fault.words())),
+            Dropped::Partition => match active_fault(&partitions, *time) {
+                Some((index, fault)) => (index, format!("{} dropped {{}}", fault.words())),
                 None => (usize::MAX - 3, "a partition dropped {}".to_owned()),
             },
             Dropped::Loss if self.journal.is_disconnected(message.sent.id) => {
                 (usize::MAX - 4, "a broken connection lost {}".to_owned())
             }
             Dropped::Loss => match active_fault(&loses, message.sent.time) {
-                Some((place, fault)) => (
-                    place,
+                Some((index, fault)) => (
+                    index,
                     format!("the network lost {{}} during {}", fault.words()),
                 ),
                 None => (usize::MAX - 2, "the network lost {}".to_owned()),

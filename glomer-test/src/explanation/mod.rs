@@ -11,12 +11,12 @@ mod findings;
 pub mod incident;
 pub mod journal_body;
 mod messages;
-mod mishaps;
 mod neighbours;
 mod replies;
 mod stale_reads;
 pub(crate) mod states;
 mod store_calls;
+mod suspects;
 pub(crate) mod traffic;
 mod unhandled;
 pub mod wrap;
@@ -120,7 +120,7 @@ impl Explanation {
     }
 
     /// Explains the findings of the checkers in a run, and adds what happened to messages.
-    pub(super) fn of_findings(findings: &[&Finding], run: &Run, plan: &Plan) -> Explanation {
+    pub(super) fn from_findings(findings: &[&Finding], run: &Run, plan: &Plan) -> Explanation {
         let reasons = findings
             .iter()
             .take(MAX_REASONS)
@@ -355,10 +355,10 @@ impl Explanation {
             lines.push(format!("Also: {headline}."));
         }
         let left = hidden.len() - named.len() + self.left_out;
-        let is_cut = |first: &Reason| first.lines().len() + 1 > LINES;
-        let cut = others.first().is_some_and(is_cut)
+        let is_too_long = |first: &Reason| first.lines().len() + 1 > LINES;
+        let is_truncated = others.first().is_some_and(is_too_long)
             || named.iter().any(|reason| !reason.lines().is_empty());
-        match (left, cut) {
+        match (left, is_truncated) {
             (0, false) => {}
             (0, true) => lines.push("  The report and --json have the rest.".to_owned()),
             (1, _) => lines.push("The report and --json have one more reason.".to_owned()),

@@ -10,7 +10,7 @@ pub(super) struct NeighbourGraph(BTreeMap<String, Vec<String>>);
 
 impl NeighbourGraph {
     /// Reads the `topology` of a message.
-    pub(super) fn of(topology: &Edn) -> Option<NeighbourGraph> {
+    pub(super) fn from_topology(topology: &Edn) -> Option<NeighbourGraph> {
         let names = |others: &Edn| {
             let others = others.as_seq().unwrap_or_default().iter();
             others.filter_map(Edn::name).map(str::to_owned).collect()
@@ -45,9 +45,9 @@ mod tests {
     #[test]
     fn distances_are_counted_in_hops() {
         let line = r#"{"n0": ["n1"], "n1": ["n0", "n2"], "n2": ["n1"], "n3": []}"#;
-        let line = NeighbourGraph::of(&Edn::from_json(line).unwrap()).unwrap();
+        let line = NeighbourGraph::from_topology(&Edn::from_json(line).unwrap()).unwrap();
         let expected = [("n0", 2), ("n1", 1), ("n2", 0)];
         assert_eq!(line.distances("n2"), expected.into());
-        assert_eq!(NeighbourGraph::of(&Edn::Nil), None);
+        assert_eq!(NeighbourGraph::from_topology(&Edn::Nil), None);
     }
 }

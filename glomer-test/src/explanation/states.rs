@@ -14,7 +14,7 @@ const OBVIOUS: usize = 40;
 /// Maximum number of characters of a differing value.
 const VALUE: usize = 80;
 /// Maximum number of differences shown.
-const PLACES: usize = 10;
+const MAX_DIFFERENCES: usize = 10;
 /// Maximum nesting depth to which states are compared.
 const DEPTH: usize = 8;
 /// Drivers record at most this many states, and truncate each after this number of bytes, or later.
@@ -57,19 +57,19 @@ pub(crate) fn compared(noun: &str, states: &[(String, String)]) -> Vec<String> {
     if longest <= Some(OBVIOUS) || states.len() < 2 {
         return lines;
     }
-    let (places, noun) = (differences("", &texts, DEPTH), noun.to_lowercase());
+    let (differing, noun) = (differences("", &texts, DEPTH), noun.to_lowercase());
     let part = if texts.iter().any(|text| text.len() >= RECORDED.1) {
         format!(" in their first {} KiB", RECORDED.1 >> 10)
     } else {
         String::new()
     };
-    if places.is_empty() {
+    if differing.is_empty() {
         let nodes = counted(states.len(), "node");
         lines.push(format!("The {noun}s of {nodes} are equal{part}."));
         return lines;
     }
     lines.push(format!("The {noun}s differ{part}:"));
-    for (path, values) in places.iter().take(PLACES) {
+    for (path, values) in differing.iter().take(MAX_DIFFERENCES) {
         let mut groups: Vec<(Vec<&str>, &str)> = Vec::new();
         for ((node, _), value) in states.iter().zip(values) {
             match groups.iter_mut().find(|(_, known)| known == value) {
@@ -84,8 +84,8 @@ pub(crate) fn compared(noun: &str, states: &[(String, String)]) -> Vec<String> {
         let values = groups.collect::<Vec<_>>().join("; ");
         lines.push(format!("  {path}{colon}{values}"));
     }
-    if places.len() > PLACES {
-        let more = counted(places.len() - PLACES, "other place");
+    if differing.len() > MAX_DIFFERENCES {
+        let more = counted(differing.len() - MAX_DIFFERENCES, "other place");
         lines.push(format!("  and in {more}"));
     }
     lines
@@ -121,8 +121,8 @@ fn differences(path: &str, texts: &[&str], depth: usize) -> Vec<(String, Vec<Str
     else {
         return vec![(path.to_owned(), without_common_items(&groups))];
     };
-    let of_field = |(place, (name, _)): (usize, &(&str, &str))| {
-        let values: Vec<&str> = fields.iter().map(|fields| fields[place].1).collect();
+    let of_field = |(index, (name, _)): (usize, &(&str, &str))| {
+        let values: Vec<&str> = fields.iter().map(|fields| fields[index].1).collect();
         let word = name.trim_matches('"');
         let is_word = word.starts_with(char::is_alphabetic)
             && word.chars().all(|c| c.is_alphanumeric() || c == '_');
@@ -150,18 +150,18 @@ fn from_first_difference(texts: &[&str]) -> Vec<String> {
         .min()
         .unwrap_or(0)
         .saturating_sub(VALUE / 4);
-    let cut = if skipped > 0 { "…" } else { "" };
-    let rest = |text: &&str| cut.chars().chain(text.chars().skip(skipped)).collect();
+    let ellipsis = if skipped > 0 { "…" } else { "" };
+    let rest = |text: &&str| ellipsis.chars().chain(text.chars().skip(skipped)).collect();
     texts.iter().map(rest).collect()
 }
 
 /// Returns collections with `…` for the items that all of them have: for lists, at their start.
 fn without_common_items(groups: &[Group<'_>]) -> Vec<String> {
     let is_list = groups[0].end != "}";
-    let is_at = |place: &usize| {
+    let is_at = |index: &usize| {
         groups
             .iter()
-            .all(|group| group.items.get(*place) == groups[0].items.get(*place))
+            .all(|group| group.items.get(*index) == groups[0].items.get(*index))
     };
     let prefix = (0..groups[0].items.len()).take_while(is_at).count();
     let is_common = |item: &str| groups.iter().all(|group| group.items.contains(&item));
@@ -213,7 +213,7 @@ impl<'a> Group<'a> {
 fn split(text: &str, at: char) -> Option<Vec<&str>> {
     let (mut parts, mut start) = (Vec::new(), 0);
     let (mut depth, mut in_string, mut is_escaped) = (0_usize, false, false);
-    for (place, c) in text.char_indices() {
+    for (index, c) in text.char_indices() {
         match c {
             _ if is_escaped => is_escaped = false,
             '\\' => is_escaped = true,
@@ -222,8 +222,8 @@ fn split(text: &str, at: char) -> Option<Vec<&str>> {
             '{' | '[' | '(' => depth += 1,
             '}' | ']' | ')' => depth = depth.checked_sub(1)?,
             _ if c == at && depth == 0 => {
-                parts.push(&text[start..place]);
-                start = place + 1;
+                parts.push(&text[start..index]);
+                start = index + 1;
             }
             _ => {}
         }
@@ -246,9 +246,9 @@ mod tests {
 
     #[test]
     fn the_limits_of_a_comparison_are_named() {
-        let cut = "x".repeat(16 << 10) + "…";
+        let truncated = "x".repeat(16 << 10) + "…";
         assert_eq!(
-            lines(&[&*cut; 5])[1..],
+            lines(&[&*truncated; 5])[1..],
             [
                 "The states of 5 nodes are equal in their first 16 KiB.",
                 "That covers only 5 of the 8 nodes."
@@ -280,7 +280,7 @@ mod tests {
     }
 
     #[test]
-    fn json_and_cut_texts_are_compared_too() {
+    fn json_and_truncated_strings_are_compared_too() {
         let long = "x".repeat(200);
         let [one, other] =
             ["1", "2"].map(|value| format!(r#"{{"a":"{long}","b":{{"c":{value}}}}}"#));

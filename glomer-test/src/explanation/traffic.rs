@@ -71,7 +71,7 @@ impl Message<'_> {
 
     /// Returns whether the message was dropped, copied or late. No fault drops a reply to a client that has
     /// timed out.
-    pub(crate) fn is_struck(&self) -> bool {
+    pub(crate) fn is_affected(&self) -> bool {
         !is_client(&self.sent.dest) && (self.is_dropped() || self.ends.len() > 1 || self.is_late)
     }
 
@@ -92,12 +92,12 @@ impl Message<'_> {
 #[derive(Debug)]
 pub(crate) struct Traffic<'a> {
     pub(crate) messages: Vec<Message<'a>>,
-    places: HashMap<u64, usize>,
+    indices: HashMap<u64, usize>,
 }
 
 impl<'a> Traffic<'a> {
     /// Reads the messages of a run whose sending `keep` selects.
-    pub(crate) fn of(run: &'a Run, plan: &Plan, keep: impl Fn(&NetEvent) -> bool) -> Self {
+    pub(crate) fn new(run: &'a Run, plan: &Plan, keep: impl Fn(&NetEvent) -> bool) -> Self {
         let mut traffic = Traffic::read(run, keep);
         traffic.find_late_messages(run, plan);
         traffic
@@ -133,7 +133,7 @@ impl<'a> Traffic<'a> {
     fn read(run: &'a Run, keep: impl Fn(&NetEvent) -> bool) -> Self {
         let mut traffic = Traffic {
             messages: Vec::new(),
-            places: HashMap::new(),
+            indices: HashMap::new(),
         };
         let mut timers = run.journal.timers().iter().peekable();
         // The messages of the last turn of each node, and its time.
@@ -147,31 +147,31 @@ impl<'a> Traffic<'a> {
                 turns.retain(|node, (time, _)| **node != timer.node || *time >= timer.time);
                 if let Some(id) =
                     timed_out_request(&timer.what).and_then(|id| i64::try_from(id).ok())
-                    && let Some(&place) = requests.get(&(timer.node.as_str().into(), Edn::Int(id)))
+                    && let Some(&index) = requests.get(&(timer.node.as_str().into(), Edn::Int(id)))
                 {
-                    let request = &mut traffic.messages[place];
+                    let request = &mut traffic.messages[index];
                     request.timeout = Some(timer.time);
                     // A retry follows from the request that timed out.
                     let turn = turns.entry(request.sent.src.clone());
-                    turn.or_insert((timer.time, Vec::new())).1.push(place);
+                    turn.or_insert((timer.time, Vec::new())).1.push(index);
                 }
             }
             let (time, kind) = (event.time, event.kind);
             if kind != EventKind::Send {
-                let Some(place) = traffic.place(event.id) else {
+                let Some(index) = traffic.index(event.id) else {
                     continue;
                 };
-                traffic.messages[place].ends.push(End { order, time, kind });
+                traffic.messages[index].ends.push(End { order, time, kind });
                 // The next request of a client belongs to another operation.
                 if kind == EventKind::Recv && !is_client(&event.dest) {
                     let turn = turns.entry(event.dest.clone()).or_default();
                     if turn.0 != time {
                         *turn = (time, Vec::new());
                     }
-                    turn.1.push(place);
+                    turn.1.push(index);
                 }
             } else if keep(&event) {
-                let place = traffic.messages.len();
+                let index = traffic.messages.len();
                 let body = JournalBody::parse_within(&event.body, &mut room);
                 let turn = turns.get(&event.src).filter(|turn| time - turn.0 <= SOON);
                 let mut causes = turn.map(|turn| turn.1.clone()).unwrap_or_default();
@@ -184,7 +184,7 @@ impl<'a> Traffic<'a> {
                 }
                 causes.extend(request);
                 if let Some(id) = body.field("msg_id") {
-                    requests.insert((event.src.clone(), id.clone()), place);
+                    requests.insert((event.src.clone(), id.clone()), index);
                 }
                 let own = run.journal.operation_of(event.id);
                 current.extend(own.map(|index| (event.src.clone(), index)));
@@ -192,7 +192,7 @@ impl<'a> Traffic<'a> {
                     Some(request) => traffic.messages[request].operation,
                     None => current.get(&event.dest).copied(),
                 });
-                traffic.places.insert(event.id, place);
+                traffic.indices.insert(event.id, index);
                 let kind = foreign_kind(&event.body).unwrap_or_else(|| body.kind.clone());
                 traffic.messages.push(Message {
                     kind: kind.replace(char::is_control, " "),
@@ -222,20 +222,20 @@ impl<'a> Traffic<'a> {
         flights.sort_unstable();
         let median = flights.get(flights.len().saturating_sub(1) / 2);
         let mean = i64::try_from(plan.latency.mean().as_nanos()).unwrap_or(i64::MAX);
-        let most = median
+        let max = median
             .map_or(mean, |median| mean.max(*median))
             .saturating_mul(LATE.0);
         for message in &mut self.messages {
-            message.is_late = !message.is_dropped() && flight(message) > Some(most.max(LATE.1));
+            message.is_late = !message.is_dropped() && flight(message) > Some(max.max(LATE.1));
         }
-        for place in 0..self.messages.len() {
-            let request = self.messages[place].request.unwrap_or(place);
+        for index in 0..self.messages.len() {
+            let request = self.messages[index].request.unwrap_or(index);
             let timeout = self.messages[request].timeout;
-            let message = &mut self.messages[place];
+            let message = &mut self.messages[index];
             message.is_late |= timeout.is_some() && message.arrivals().next() >= timeout;
         }
-        for (_, fate, place) in self.changed(run) {
-            self.messages[place].is_late |= matches!(fate, ChangedFate::Delay(_));
+        for (_, fate, index) in self.changed(run) {
+            self.messages[index].is_late |= matches!(fate, ChangedFate::Delay(_));
         }
     }
 
@@ -250,7 +250,7 @@ impl<'a> Traffic<'a> {
                     && *event.dest == change.to
             });
             let sent = on_link.nth(usize::try_from(change.number).ok()?.checked_sub(1)?)?;
-            Some((change.to_string(), change.fate, self.place(sent.id)?))
+            Some((change.to_string(), change.fate, self.index(sent.id)?))
         });
         found.collect()
     }
@@ -262,25 +262,25 @@ impl<'a> Traffic<'a> {
     }
 
     /// Returns the index of the message with this journal id.
-    pub(crate) fn place(&self, id: u64) -> Option<usize> {
-        self.places.get(&id).copied()
+    pub(crate) fn index(&self, id: u64) -> Option<usize> {
+        self.indices.get(&id).copied()
     }
 
     /// Returns the indices of the messages with these journal ids.
-    pub(crate) fn places(&self, ids: &[u64]) -> Vec<usize> {
-        ids.iter().filter_map(|id| self.place(*id)).collect()
+    pub(crate) fn indices(&self, ids: &[u64]) -> Vec<usize> {
+        ids.iter().filter_map(|id| self.index(*id)).collect()
     }
 
     /// Returns the indices of the messages that meet a condition.
     pub(crate) fn select(&self, condition: impl Fn(&Message<'_>) -> bool) -> Vec<usize> {
-        let places = 0..self.messages.len();
-        places
+        let indices = 0..self.messages.len();
+        indices
             .filter(|index| condition(&self.messages[*index]))
             .collect()
     }
 
     /// Returns the requests and replies of the operations with these indices.
-    pub(crate) fn of_operations(&self, indices: &[usize]) -> Vec<usize> {
+    pub(crate) fn for_operations(&self, indices: &[usize]) -> Vec<usize> {
         self.select(|message| {
             message
                 .operation
@@ -289,9 +289,9 @@ impl<'a> Traffic<'a> {
     }
 
     /// Returns the messages that led to these, for each the nearest first.
-    pub(crate) fn causes(&self, places: &[usize]) -> Vec<usize> {
-        let chain = |place: &usize| {
-            let mut chain = vec![*place];
+    pub(crate) fn causes(&self, indices: &[usize]) -> Vec<usize> {
+        let chain = |index: &usize| {
+            let mut chain = vec![*index];
             for next in 0..CHAIN {
                 let causes = chain.get(next).map(|index| &self.messages[*index].causes);
                 for cause in causes.into_iter().flatten() {
@@ -302,15 +302,15 @@ impl<'a> Traffic<'a> {
             }
             chain.into_iter().skip(1).take(CHAIN)
         };
-        places.iter().flat_map(chain).collect()
+        indices.iter().flat_map(chain).collect()
     }
 
     /// Returns these messages and all that followed from them.
-    pub(crate) fn with_consequences(&self, places: &[usize]) -> BTreeSet<usize> {
-        let mut all: BTreeSet<usize> = places.iter().copied().collect();
-        for (place, message) in self.messages.iter().enumerate() {
+    pub(crate) fn with_consequences(&self, indices: &[usize]) -> BTreeSet<usize> {
+        let mut all: BTreeSet<usize> = indices.iter().copied().collect();
+        for (index, message) in self.messages.iter().enumerate() {
             if message.causes.iter().any(|cause| all.contains(cause)) {
-                all.insert(place);
+                all.insert(index);
             }
         }
         all

@@ -16,8 +16,8 @@ pub(crate) fn rows(text: &str, width: usize) -> usize {
 }
 
 /// Keeps the first `max` characters of a string, and appends `…` if it had more.
-pub(crate) fn shortened(text: &str, most: usize) -> String {
-    match text.char_indices().nth(most) {
+pub(crate) fn shortened(text: &str, max: usize) -> String {
+    match text.char_indices().nth(max) {
         Some((end, _)) => format!("{}…", &text[..end]),
         None => text.to_owned(),
     }

@@ -49,7 +49,7 @@ pub enum Finding {
     /// Requests timed out without a fault.
     TimedOut(Requests),
     /// Requests got error 13 (`crash`). This is a reply: a process that exits is an `EarlyEnd`.
-    Crashed(Requests),
+    CrashReplies(Requests),
     /// Nodes refused requests as malformed or not supported, although others of their function succeeded.
     Unsupported(Requests),
     /// A node could not read the message of another one. The number is an index of the run's unhandled errors.
@@ -154,7 +154,7 @@ impl Finding {
             Finding::UnusedOption(_) => Kind::UnusedOption,
             Finding::Late(_)
             | Finding::TimedOut(_)
-            | Finding::Crashed(_)
+            | Finding::CrashReplies(_)
             | Finding::Unsupported(_)
             | Finding::RefusedMessage(_)
             | Finding::Unasked(_)
@@ -175,7 +175,7 @@ impl Finding {
             Finding::NoOperation => "no operation",
             Finding::Late(_) => "late",
             Finding::TimedOut(_) => "timed out",
-            Finding::Crashed(_) => "crashed",
+            Finding::CrashReplies(_) => "crashed",
             Finding::Unsupported(_) => "unsupported",
             Finding::RefusedMessage(_) => "refused message",
             Finding::Unasked(_) => "unasked",
@@ -185,7 +185,7 @@ impl Finding {
     }
 
     /// Returns the source location of the assertion, the panic or the check.
-    pub(crate) fn place(&self) -> Option<&str> {
+    pub(crate) fn location(&self) -> Option<&str> {
         match self {
             Finding::EarlyEnd { problem, .. } => problem.place(),
             Finding::NodeErrors { place } | Finding::Rejected { place, .. } => place.as_deref(),
@@ -197,7 +197,7 @@ impl Finding {
 
     /// Returns the identity. If the finding has a source location, its wording is ignored.
     pub fn identity(&self) -> Identity {
-        let what = self.place().unwrap_or(self.name()).to_owned();
+        let what = self.location().unwrap_or(self.name()).to_owned();
         Identity {
             kind: self.kind(),
             what,

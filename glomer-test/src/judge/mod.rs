@@ -111,12 +111,12 @@ pub fn judge(findings: &[Kind], answers: &Answers, rules: Rules) -> Judgement {
     };
     let is_cut_short = has(|kind| matches!(kind, Kind::CutShort | Kind::RefusedStart));
     let is_wrong = |index: usize| weight(index) == Weight::Invalid && kind(index) <= Kind::Stuck;
-    let shows_a_mistake = ranked.iter().any(|index| is_wrong(*index));
+    let exposes_bug = ranked.iter().any(|index| is_wrong(*index));
     let is_reason = |index: usize| match kind(index) {
         Kind::NodeError => weight(index) > Weight::Nothing,
         // A run that exposes a bug is conclusive. Shrinking removes operations on purpose.
-        Kind::NeverSucceeded if shows_a_mistake && !is_hopeless(answers, rules) => false,
-        Kind::NothingChecked | Kind::NoOperation if shows_a_mistake => false,
+        Kind::NeverSucceeded if exposes_bug && !is_hopeless(answers, rules) => false,
+        Kind::NothingChecked | Kind::NoOperation if exposes_bug => false,
         // Operations that failed cannot depend on each other.
         Kind::NothingChecked
             if answers.lack == Some(Lack::Dependencies) && !answers.failed.is_empty() =>
@@ -161,7 +161,7 @@ fn may_follow_from_early_end(kind: Kind, answers: &Answers) -> bool {
 
 fn weigh(kind: Kind, answers: &Answers, rules: Rules, is_stuck: bool) -> Weight {
     let is_alone = rules.role == Role::Alone;
-    let shows_nothing: Weight = match rules.role {
+    let inconclusive: Weight = match rules.role {
         Role::Replay if passes_as_replay(answers, rules, is_stuck) => Weight::Caveat,
         _ => Weight::Inconclusive,
     };
@@ -180,7 +180,7 @@ fn weigh(kind: Kind, answers: &Answers, rules: Rules, is_stuck: bool) -> Weight 
             ErrorRule::Tolerate => Weight::Nothing,
         },
         // Checkers may reject a history only because nothing succeeded in it.
-        Kind::BrokenPromise if !is_alone && answers.succeeded.is_empty() => shows_nothing,
+        Kind::BrokenPromise if !is_alone && answers.succeeded.is_empty() => inconclusive,
         Kind::BrokenPromise => Weight::Invalid,
         Kind::Stuck if answers.probes == Probes::Failed && !rules.tolerates_unknown => {
             Weight::Invalid
@@ -194,7 +194,7 @@ fn weigh(kind: Kind, answers: &Answers, rules: Rules, is_stuck: bool) -> Weight 
             Weight::Unknown
         }
         Kind::NoOperation if is_alone => Weight::Caveat,
-        Kind::NeverSucceeded | Kind::NothingChecked | Kind::NoOperation => shows_nothing,
+        Kind::NeverSucceeded | Kind::NothingChecked | Kind::NoOperation => inconclusive,
         Kind::Stuck | Kind::Doubt | Kind::UnusedOption => Weight::Caveat,
     }
 }

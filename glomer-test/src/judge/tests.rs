@@ -55,7 +55,7 @@ impl Answers {
     }
 }
 
-fn of_role(role: Role) -> Rules {
+fn rules_for(role: Role) -> Rules {
     Rules {
         role,
         ..Rules::default()
@@ -137,7 +137,7 @@ fn each_role_gives_its_verdict() {
         (&[NoOperation], none(0, None), "but nothing but"),
     ];
     for (kinds, answers, expected) in table {
-        let found = ROLES.map(|role| verdict(kinds, &answers, of_role(role)));
+        let found = ROLES.map(|role| verdict(kinds, &answers, rules_for(role)));
         assert_eq!(found.join(" "), expected, "{kinds:?}, {answers:?}");
     }
 }
@@ -171,7 +171,7 @@ fn rules_decide_what_errors_and_failed_probes_mean() {
 fn a_smallest_run_of_any_size_may_show_too_little_unless_nodes_are_mute() {
     let rules = Rules {
         is_shrunk: true,
-        ..of_role(Role::Replay)
+        ..rules_for(Role::Replay)
     };
     let verdict = |answers: Answers| verdict(&[NeverSucceeded], &answers, rules);
     assert_eq!(verdict(some(84, NoData)), "but");
@@ -200,7 +200,7 @@ fn reasons_have_their_rank_and_the_failure_is_what_decides() {
         (&[NothingChecked, NeverSucceeded], &independent, &[NeverSucceeded], NeverSucceeded),
     ];
     for (kinds, answers, reasons, failure) in table {
-        let judgement = judged(kinds, answers, of_role(Role::Search));
+        let judgement = judged(kinds, answers, rules_for(Role::Search));
         let found: Vec<Kind> = judgement
             .reasons
             .iter()
@@ -227,7 +227,7 @@ fn an_inconclusive_run_has_its_main_cause() {
         (all(), Inconclusive::Undecided),
     ];
     for (answers, cause) in table {
-        let judgement = judged(&[NothingChecked], &answers, of_role(Role::Search));
+        let judgement = judged(&[NothingChecked], &answers, rules_for(Role::Search));
         assert_eq!(judgement.inconclusive, Some(cause), "{answers:?}");
     }
 }

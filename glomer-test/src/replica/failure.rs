@@ -25,9 +25,9 @@ pub(super) enum Kind {
 
 impl Kind {
     /// Returns the source location, or the method. A search groups failures by it.
-    pub(super) fn place(&self) -> &str {
+    pub(super) fn location(&self) -> &str {
         match self {
-            Kind::Panic(place) => place,
+            Kind::Panic(location) => location,
             Kind::Adapter => "`Replica`",
             Kind::Differs | Kind::Apart => "`Replica::value`",
             Kind::Load => "`Replica::load`",
@@ -46,14 +46,14 @@ impl Failure {
     }
 
     /// Describes a caught panic in one line, which starts with `what`.
-    pub(super) fn of_panic(what: &str, (text, place): (String, String)) -> Failure {
+    pub(super) fn from_panic(what: &str, (text, location): (String, String)) -> Failure {
         let lines: Vec<&str> = text
             .lines()
             .map(str::trim)
             .filter(|line| !line.is_empty())
             .collect();
-        let headline = format!("{what} at {place}: {}", lines.join("; "));
-        Failure::new(Kind::Panic(place), headline)
+        let headline = format!("{what} at {location}: {}", lines.join("; "));
+        Failure::new(Kind::Panic(location), headline)
     }
 
     pub(super) fn with(mut self, name: impl Into<String>, value: &dyn std::fmt::Debug) -> Failure {

@@ -54,11 +54,11 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
     /// Returns the lines of the calls, with the value after each edit and each read.
     fn commented(&self) -> Vec<String> {
         let mut lines = calls::lines(&self.calls);
-        for (place, call) in self.calls.iter().enumerate().take(COMMENTED) {
+        for (index, call) in self.calls.iter().enumerate().take(COMMENTED) {
             // Reading may change a replica, so each value comes from replicas of its own.
             let (node, end) = match *call {
-                Call::At(node, Method::Edit { .. }) => (node, place + 1),
-                Call::At(node, Method::Value) => (node, place),
+                Call::At(node, Method::Edit { .. }) => (node, index + 1),
+                Call::At(node, Method::Value) => (node, index),
                 _ => continue,
             };
             let read = Self::after(
@@ -68,7 +68,7 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
             );
             if let Some(value) = read.values.get(&node) {
                 let value = format!("{value:?}").replace(char::is_control, " ");
-                lines[place] += &format!("  // {}", shortened(&value, VALUE));
+                lines[index] += &format!("  // {}", shortened(&value, VALUE));
             }
         }
         lines
@@ -152,7 +152,7 @@ pub(super) fn message(
 ) -> String {
     let mut lines = compared("Value", &failure.values);
     lines.extend(advice);
-    let place: usize = if code.len() <= SCREEN { 0 } else { lines.len() };
-    lines.splice(place..place, code);
+    let index: usize = if code.len() <= SCREEN { 0 } else { lines.len() };
+    lines.splice(index..index, code);
     format!("{}\n\n{}", failure.headline, lines.join("\n"))
 }

@@ -216,7 +216,7 @@ pub enum Order {
 pub fn replay<R: Replica<E>, E: DeserializeOwned>(calls: &str) {
     let mut replicas = Replicas::<R, E>::new();
     // A list has few values, so each can take longer than in a run.
-    replicas.most_answers = 1 << 14;
+    replicas.max_answers = 1 << 14;
     let mut ends_with_check = false;
     let lines = calls.lines().map(str::trim);
     for (number, line) in
@@ -232,8 +232,8 @@ pub fn replay<R: Replica<E>, E: DeserializeOwned>(calls: &str) {
             Err(why) => panic!("call {number} of the list is not valid: {why}\n  {line}"),
         }
         if let Some(failure) = &replicas.failure {
-            let place = format!("At call {number}: {line}");
-            panic!("{}", listing::message(failure, Vec::new(), [place]));
+            let location = format!("At call {number}: {line}");
+            panic!("{}", listing::message(failure, Vec::new(), [location]));
         }
     }
     assert!(

@@ -154,8 +154,8 @@ impl<R: Replica<E>, E: DeserializeOwned + 'static> ReplicaNode<R, E> {
     fn replica_updates(&mut self, cx: &Context, edits: Foreign<Vec<Edit>>) {
         for edit in edits.value {
             if R::ORDER == Order::Any || !self.applied.contains(&edit.name) {
-                let place = self.draw(&edit, cx.node_id()).next_u64();
-                self.held.insert((place, edit.name), edit);
+                let rank = self.draw(&edit, cx.node_id()).next_u64();
+                self.held.insert((rank, edit.name), edit);
             }
         }
         if self.number != COLLECTOR {

@@ -41,7 +41,7 @@ pub(super) struct Replicas<R: Replica<E>, E> {
     first: BTreeMap<Bits, (usize, Rc<R::Value>)>,
     /// Each edit with its JSON.
     edits: Vec<(E, Rc<str>, Rc<Update>)>,
-    pub(super) most_answers: usize,
+    pub(super) max_answers: usize,
     /// Number of failures of `check_value` that did not count.
     pub(super) unsure_checks: usize,
     /// Whether the replicas differed after the faults only because updates had not arrived yet.
@@ -63,7 +63,7 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
             saved: BTreeMap::new(),
             first: BTreeMap::new(),
             edits: Vec::new(),
-            most_answers: MAX_ANSWERS,
+            max_answers: MAX_ANSWERS,
             unsure_checks: 0,
             is_late: false,
             offers: BTreeMap::new(),
@@ -96,9 +96,9 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
         if let Err(panic) = caught {
             self.failure = Some(match call {
                 Call::At(node, _) => {
-                    Failure::of_panic(&format!("the replica of n{node} panicked"), panic)
+                    Failure::from_panic(&format!("the replica of n{node} panicked"), panic)
                 }
-                Call::Converge => Failure::of_panic("a replica panicked", panic),
+                Call::Converge => Failure::from_panic("a replica panicked", panic),
             });
         }
         self.calls.push(call);
@@ -218,7 +218,7 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
             return Ok(());
         }
         let (answers, mut first) = (RefCell::default(), None);
-        for _ in 0..self.most_answers {
+        for _ in 0..self.max_answers {
             // Earlier calls may have drawn from an edit that is an `Rng`.
             for (edit, json, _) in &mut self.edits {
                 *edit = read_edit(json).map_err(|error| Failure::new(Kind::Adapter, error))?;
@@ -229,7 +229,9 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
             let panic = first.get_or_insert(panic);
             if !answers.borrow_mut().advance() {
                 let what = format!("the value of n{node} fails the check");
-                return Err(Failure::of_panic(&what, panic.clone()).with(format!("n{node}"), value));
+                return Err(
+                    Failure::from_panic(&what, panic.clone()).with(format!("n{node}"), value)
+                );
             }
         }
         self.unsure_checks += 1;

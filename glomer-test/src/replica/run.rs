@@ -145,7 +145,7 @@ fn all_agree<R: Replica<E>, E: DeserializeOwned>(
 struct Nodes<R: Replica<E>, E>(Rc<RefCell<Replicas<R, E>>>);
 
 impl<R: Replica<E>, E: DeserializeOwned + 'static> Programs for Nodes<R, E> {
-    fn of_node(&self, _: usize) -> Program {
+    fn for_node(&self, _: usize) -> Program {
         let replicas = Rc::clone(&self.0);
         Program::of_part(move |init| ReplicaNode::new(init, Rc::clone(&replicas)))
     }
@@ -168,7 +168,7 @@ impl<R: Replica<E>, E: DeserializeOwned + 'static> Programs for Nodes<R, E> {
             &mut run.violation,
             failure.kind == Kind::Apart,
         ) {
-            let place = failure.kind.place().to_owned();
+            let place = failure.kind.location().to_owned();
             problem.kind = ProblemKind::Invariant { message, place };
             (turn.explains_itself, turn.states) = (true, Vec::new());
             run.unsettled = None;

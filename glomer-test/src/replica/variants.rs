@@ -17,15 +17,15 @@ pub(super) fn shortest(
     let mut budget = MAX_CALLS;
     let mut without = |calls: &[Call], is_removed: &dyn Fn(usize) -> bool| {
         budget = budget.checked_sub(calls.len())?;
-        let kept = (0..calls.len()).filter(|place| !is_removed(*place));
-        failing(&Vec::from_iter(kept.map(|place| calls[place].clone())))
+        let kept = (0..calls.len()).filter(|index| !is_removed(*index));
+        failing(&Vec::from_iter(kept.map(|index| calls[index].clone())))
     };
     loop {
         let before = calls.len();
         for size in (0..=before.ilog2()).rev().map(|power| 1 << power) {
             let mut start: usize = 0;
             while start < calls.len() {
-                match without(&calls, &|place| (start..start + size).contains(&place)) {
+                match without(&calls, &|index| (start..start + size).contains(&index)) {
                     Some(shorter) => calls = shorter,
                     None => start += size,
                 }
@@ -35,7 +35,7 @@ pub(super) fn shortest(
             // Some calls can only go together, such as an insertion and its deletion.
             let mut pairs =
                 (0..before).flat_map(|second| (0..second).map(move |first| [first, second]));
-            match pairs.find_map(|pair| without(&calls, &|place| pair.contains(&place))) {
+            match pairs.find_map(|pair| without(&calls, &|index| pair.contains(&index))) {
                 Some(shorter) => calls = shorter,
                 None => return calls,
             }

@@ -29,7 +29,7 @@ pub(crate) struct Judged {
 
 impl Judged {
     /// Checks a run, and judges its findings.
-    pub(crate) fn of(
+    pub(crate) fn new(
         run: &Run,
         plan: &Plan,
         expected: &Expectations,
@@ -37,7 +37,7 @@ impl Judged {
         rules: Rules,
         remarks: &Remarks,
     ) -> Judged {
-        let answers = Answers::of(run, plan, &checked.workload);
+        let answers = Answers::new(run, plan, &checked.workload);
         let findings = checks::findings(run, plan, expected, checked, &answers);
         let findings = remarks.findings(findings);
         let kinds: Vec<Kind> = findings.iter().map(Finding::kind).collect();
@@ -60,7 +60,7 @@ impl Judged {
     }
 
     /// Explains why a function that never succeeded does not make the run invalid.
-    fn why_nothing_is_shown(&self, latency: Duration) -> Option<String> {
+    fn why_inconclusive(&self, latency: Duration) -> Option<String> {
         let answers: &Answers = &self.answers;
         if self.judgement.inconclusive.is_none()
             || answers.failed.is_empty()
@@ -104,7 +104,7 @@ impl Judged {
                 || matches!(finding.kind(), Kind::NoProgress | Kind::FailedCheck)
         };
         let (leading, others) = reasons.split_at(reasons.iter().take_while(is_of_driver).count());
-        let mut why = Explanation::of_findings(others, run, plan);
+        let mut why = Explanation::from_findings(others, run, plan);
         if others
             .first()
             .is_some_and(|finding| finding.all_dead() && finding.kind() == Kind::BrokenPromise)
@@ -114,7 +114,7 @@ impl Judged {
                 "Faults killed all nodes at once, so only data on their disks could survive.";
             why.explain(sentence, None);
         }
-        if let Some(sentence) = self.why_nothing_is_shown(plan.setting.latency) {
+        if let Some(sentence) = self.why_inconclusive(plan.setting.latency) {
             why.explain(&sentence, None);
         }
         // Maelstrom may reject the run that a schedule was shrunk from, or reject this run for another reason.
@@ -132,7 +132,7 @@ impl Judged {
             .count();
         if self.judgement.validity == Validity::False {
             why.name_crash(run);
-            why.name_mishaps(run, plan);
+            why.name_suspects(run, plan);
         }
         why.quote_errors(run);
         why

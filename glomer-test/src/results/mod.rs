@@ -114,7 +114,7 @@ pub fn check_run(run: &Run, expected: &Expectations) -> Results {
         ..Plan::of(expected.workload.clone(), 1)
     };
     let checked = verdicts(run, expected);
-    let judged = Judged::of(
+    let judged = Judged::new(
         run,
         &plan,
         expected,
@@ -122,7 +122,7 @@ pub fn check_run(run: &Run, expected: &Expectations) -> Results {
         Rules::default(),
         &Remarks::default(),
     );
-    Results::of(run, &plan, expected, checked, &judged).with_closed_map()
+    Results::new(run, &plan, expected, checked, &judged).with_closed_map()
 }
 
 /// Returns the verdicts of the checkers on a run.
@@ -144,7 +144,7 @@ pub(super) fn verdicts(run: &Run, expected: &Expectations) -> Verdicts {
 
 impl Results {
     /// Writes a judgement in Maelstrom's terms. The map still lacks [its end](Results::with_closed_map).
-    pub(super) fn of(
+    pub(super) fn new(
         run: &Run,
         plan: &Plan,
         expected: &Expectations,
@@ -254,10 +254,10 @@ fn timing(timing: &Timing) -> (&'static str, Edn) {
             turns,
             unrepeatable,
         } => {
-            let most = Edn::from(turn_latency.as_secs_f64() * 1_000.0);
+            let max = Edn::from(turn_latency.as_secs_f64() * 1_000.0);
             let mut clock = Edn::map([
                 ("time", Edn::kw("virtual")),
-                ("turn-latency-ms", Edn::vector([0.0.into(), most])),
+                ("turn-latency-ms", Edn::vector([0.0.into(), max])),
                 ("turns", (*turns).into()),
             ]);
             if let Some(why) = unrepeatable {

@@ -75,8 +75,8 @@ impl Tested {
     /// Derives the verdict and all words from the facts. Nothing else makes or changes them.
     fn derived(case: Case, plan: Plan, run: Run, remarks: Remarks, checked: Verdicts) -> Tested {
         let expected = Expectations::of(&plan, case.availability);
-        let judged = Judged::of(&run, &plan, &expected, &checked, case.rules, &remarks);
-        let results = Results::of(&run, &plan, &expected, checked, &judged);
+        let judged = Judged::new(&run, &plan, &expected, &checked, case.rules, &remarks);
+        let results = Results::new(&run, &plan, &expected, checked, &judged);
         let mut objections: Vec<String> = Vec::new();
         if case.program.is_empty() {
             objections.extend(run.problem.iter().map(Problem::to_string));
@@ -281,12 +281,12 @@ impl Tested {
         match self
             .failures()
             .next()
-            .map(|finding| (finding, finding.place()))
+            .map(|finding| (finding, finding.location()))
         {
             None => "valid".to_owned(),
             Some((Finding::Rejected { reason, .. }, _)) => reason.headline().to_owned(),
-            Some((finding, Some(place))) => {
-                format!("{}: {}", finding.name(), place.trim_end_matches(':'))
+            Some((finding, Some(location))) => {
+                format!("{}: {}", finding.name(), location.trim_end_matches(':'))
             }
             Some((finding, None)) => finding.name().to_owned(),
         }

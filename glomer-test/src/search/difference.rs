@@ -81,13 +81,13 @@ pub fn between_logs(
     nodes: &[NodeName],
     first: &Path,
     second: &Path,
-    are_cut: bool,
+    are_truncated: bool,
 ) -> Option<String> {
     nodes.iter().find_map(|node| {
         let logs = [first, second].map(|logs| fs::read(node.file(logs, "log")).unwrap_or_default());
         let common = logs[0].len().min(logs[1].len());
         let [first, second] = logs.map(|mut bytes| {
-            if are_cut {
+            if are_truncated {
                 bytes.truncate(common);
             }
             String::from_utf8_lossy(&bytes).into_owned()

@@ -111,17 +111,17 @@ impl Search<'_> {
     /// If an input is wrong, a run cannot take place, or the observer fails.
     pub fn run(
         &self,
-        places: impl Iterator<Item = u64> + Send,
+        indices: impl Iterator<Item = u64> + Send,
         inputs: &Inputs<'_>,
         observer: &mut dyn Observer,
     ) -> io::Result<Option<Step>> {
         let (open, observer) = (OpenRuns::default(), Mutex::new(observer));
-        let mut places = places
-            .take_while(|place| *place == 0 || !self.note_interruption())
-            .inspect(|place| open.begin(*place));
-        let run = |thread: usize, place: u64| -> io::Result<Option<Step>> {
-            let turn = open.guard(place);
-            let (case, plan) = inputs(place).map_err(io::Error::other)?;
+        let mut indices = indices
+            .take_while(|index| *index == 0 || !self.note_interruption())
+            .inspect(|index| open.begin(*index));
+        let run = |thread: usize, index: u64| -> io::Result<Option<Step>> {
+            let turn = open.guard(index);
+            let (case, plan) = inputs(index).map_err(io::Error::other)?;
             let mut tested = self.nodes.run(case, plan, Purpose::Search(thread))?;
             let is_interrupted = tested
                 .run
@@ -136,11 +136,11 @@ impl Search<'_> {
                 && (self.ends_at_failure || tested.fails_with_any_seed())
                 || locked(&observer).ends_with(&tested);
             if !is_last {
-                tested = self.repeat(tested, place, thread);
+                tested = self.repeat(tested, index, thread);
             }
             let step = Step {
                 tested,
-                place,
+                place: index,
                 thread,
                 is_last,
                 of_its_kind: 0,
@@ -155,10 +155,10 @@ impl Search<'_> {
             }
             self.add(step, &observer).map(|_| None)
         };
-        let run = |thread: usize, place: u64| run(thread, place).transpose();
+        let run = |thread: usize, index: u64| run(thread, index).transpose();
         let last = match self.threads {
-            Threads::This => places.find_map(|place| run(0, place)),
-            Threads::New(count) => find_first_on(count, places, run).map(|(_, last)| last),
+            Threads::This => indices.find_map(|index| run(0, index)),
+            Threads::New(count) => find_first_on(count, indices, run).map(|(_, last)| last),
         };
         // Several threads may have a last run, and only the earliest of these counts.
         let Some(mut last) = last.transpose()? else {
@@ -178,8 +178,8 @@ impl Search<'_> {
     }
 
     /// Repeats a failed run or the first one, to find out whether the nodes are deterministic.
-    fn repeat(&self, tested: Tested, place: u64, thread: usize) -> Tested {
-        if tested.has_failed() || self.repeats_first && place == 0 {
+    fn repeat(&self, tested: Tested, index: u64, thread: usize) -> Tested {
+        if tested.has_failed() || self.repeats_first && index == 0 {
             self.nodes.repeat(tested, thread)
         } else {
             tested

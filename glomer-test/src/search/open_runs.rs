@@ -8,40 +8,40 @@ use super::locked;
 /// The indices of the runs that have begun and not ended.
 #[derive(Default)]
 pub(super) struct OpenRuns {
-    places: Mutex<BTreeSet<u64>>,
+    indices: Mutex<BTreeSet<u64>>,
     ended: Condvar,
 }
 
 impl OpenRuns {
-    pub(super) fn begin(&self, place: u64) {
-        locked(&self.places).insert(place);
+    pub(super) fn begin(&self, index: u64) {
+        locked(&self.indices).insert(index);
     }
 
     /// Returns a guard that ends the run with this index when dropped, even during a panic.
-    pub(super) fn guard(&self, place: u64) -> OpenRun<'_> {
-        OpenRun { all: self, place }
+    pub(super) fn guard(&self, index: u64) -> OpenRun<'_> {
+        OpenRun { all: self, index }
     }
 }
 
 pub(super) struct OpenRun<'a> {
     all: &'a OpenRuns,
-    place: u64,
+    index: u64,
 }
 
 impl OpenRun<'_> {
     pub(super) fn wait_for_earlier_runs(&self) {
-        let has_earlier = |places: &mut BTreeSet<u64>| places.first() != Some(&self.place);
+        let has_earlier = |indices: &mut BTreeSet<u64>| indices.first() != Some(&self.index);
         drop(
             self.all
                 .ended
-                .wait_while(locked(&self.all.places), has_earlier),
+                .wait_while(locked(&self.all.indices), has_earlier),
         );
     }
 }
 
 impl Drop for OpenRun<'_> {
     fn drop(&mut self) {
-        locked(&self.all.places).remove(&self.place);
+        locked(&self.all.indices).remove(&self.index);
         self.all.ended.notify_all();
     }
 }

@@ -116,7 +116,7 @@ impl Summary {
     }
 
     /// Returns the summary of a search that runs only a few of its seeds.
-    pub(crate) fn of_some_seeds() -> Summary {
+    pub(crate) fn partial() -> Summary {
         Summary {
             is_partial: true,
             ..Summary::default()
@@ -259,8 +259,8 @@ impl Summary {
         if self.results < self.operations {
             let _ = write!(line, " ({} with a result)", grouped(self.results));
         }
-        let struck = self.faults.values().filter(|fault| fault.struck);
-        let began: Vec<(&str, u64)> = struck
+        let effective = self.faults.values().filter(|fault| fault.struck);
+        let began: Vec<(&str, u64)> = effective
             .filter_map(|fault| Some((&*fault.name, fault.began?)))
             .collect();
         if !began.is_empty() {
@@ -346,13 +346,13 @@ impl Summary {
     /// and a set has done its job if any of its faults took effect.
     fn idle_faults(&self) -> impl Iterator<Item = &FaultUse> {
         let is_of_set = |fault: &FaultUse| self.of_set.contains(&fault.name);
-        let set_struck = self
+        let set_took_effect = self
             .faults
             .values()
             .any(|fault| fault.struck && is_of_set(fault));
         let is_asked_for = move |fault: &&FaultUse| {
             (self.role != Role::Replay || fault.began.is_none())
-                && !(set_struck && is_of_set(fault))
+                && !(set_took_effect && is_of_set(fault))
         };
         self.faults
             .values()
@@ -362,13 +362,13 @@ impl Summary {
 
     fn many_inconclusive(&self) -> Option<String> {
         let (runs, total) = (self.inconclusive_runs(), self.total());
-        let (why, most) = self
+        let (why, commonest) = self
             .inconclusive
             .iter()
             .max_by_key(|(_, group)| group.runs)?;
-        let range = match most.setting {
-            (least, most) if least == most => least.to_string(),
-            (least, most) => format!("{least} to {most}"),
+        let range = match commonest.setting {
+            (min, max) if min == max => min.to_string(),
+            (min, max) => format!("{min} to {max}"),
         };
         let remedy: &str = if self.lacks_recovery {
             "raise the recovery time"
@@ -376,21 +376,21 @@ impl Summary {
             "raise the time limit, and set a higher rate"
         };
         let cause = match why {
-            Inconclusive::Outage if most.setting.1 == 0.0 || !self.nodes_talked => {
+            Inconclusive::Outage if commonest.setting.1 == 0.0 || !self.nodes_talked => {
                 format!("faults kept operations from succeeding; {remedy}")
             }
             Inconclusive::Outage => format!(
                 "operations failed under faults, at a mean latency of {range} ms; set a lower latency, or {remedy}"
             ),
-            Inconclusive::Undecided => format!("the checker could not decide: {}", most.reason),
+            Inconclusive::Undecided => format!("the checker could not decide: {}", commonest.reason),
             Inconclusive::NoData | Inconclusive::NoDependencies => format!(
                 "too few operations ran ({range}): {}; raise the rate or the time limit",
-                most.reason
+                commonest.reason
             ),
-            Inconclusive::Refused if most.setting.1 == 0.0 => {
-                format!("nodes refused operations without a fault: {}", most.reason)
+            Inconclusive::Refused if commonest.setting.1 == 0.0 => {
+                format!("nodes refused operations without a fault: {}", commonest.reason)
             }
-            Inconclusive::NoReply if most.setting.1 == 0.0 => {
+            Inconclusive::NoReply if commonest.setting.1 == 0.0 => {
                 "operations failed without a fault and without latency; run that seed alone, and read the files in node-logs of its folder"
                     .to_owned()
             }
@@ -402,7 +402,7 @@ impl Summary {
             1 => format!("the run showed nothing: {cause}"),
             _ => format!(
                 "{runs} of {total} runs showed nothing. In {} of them, first with seed {}, {cause}",
-                most.runs, most.seed
+                commonest.runs, commonest.seed
             ),
         })
     }

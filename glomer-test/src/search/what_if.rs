@@ -29,7 +29,7 @@ pub struct SavingChange {
 
 impl SavingChange {
     /// Returns the change that gives a message the other fate. `number` is its number on its link.
-    fn of(message: &Message<'_>, number: u64) -> SavingChange {
+    fn new(message: &Message<'_>, number: u64) -> SavingChange {
         let (fate, outcome) = if message.is_dropped() {
             (ChangedFate::Deliver, "delivered")
         } else {
@@ -49,7 +49,7 @@ impl SavingChange {
 
     /// Returns the change with this text, which an earlier search found for a stored run.
     pub fn named(run: &Run, plan: &Plan, text: &str) -> Option<SavingChange> {
-        let traffic = Traffic::of(run, plan, |_| true);
+        let traffic = Traffic::new(run, plan, |_| true);
         let all = changes(run, &traffic, 0..traffic.messages.len());
         all.into_iter()
             .find(|saving| saving.change.to_string() == text)
@@ -86,7 +86,7 @@ pub(crate) fn candidates(tested: &Tested) -> Vec<SavingChange> {
     if run.journal.count() > MAX_EVENTS {
         return Vec::new();
     }
-    let traffic = Traffic::of(run, &tested.plan, |_| true);
+    let traffic = Traffic::new(run, &tested.plan, |_| true);
     let cited = why.map(Reason::operations).unwrap_or_default();
     let nodes = why.map(Reason::nodes).unwrap_or_default();
     let invoked = run
@@ -98,8 +98,8 @@ pub(crate) fn candidates(tested: &Tested) -> Vec<SavingChange> {
         .map(|op| op.time)
         .min();
 
-    let mut subjects = traffic.places(&why.map(Reason::named_messages).unwrap_or_default());
-    subjects.extend(traffic.of_operations(cited));
+    let mut subjects = traffic.indices(&why.map(Reason::named_messages).unwrap_or_default());
+    subjects.extend(traffic.for_operations(cited));
     let mut leading = traffic.causes(&subjects);
     leading.extend(subjects);
     let mut related = traffic.with_consequences(&traffic.select(|message| {
@@ -107,7 +107,7 @@ pub(crate) fn candidates(tested: &Tested) -> Vec<SavingChange> {
             .operation
             .is_some_and(|index| cited.is_empty() || cited.contains(&index))
     }));
-    related.extend(traffic.places(why.map(Reason::messages).unwrap_or_default()));
+    related.extend(traffic.indices(why.map(Reason::messages).unwrap_or_default()));
     related.extend(&leading);
 
     let is_near = |message: &Message<'_>| {
@@ -118,22 +118,22 @@ pub(crate) fn candidates(tested: &Tested) -> Vec<SavingChange> {
         .messages
         .iter()
         .enumerate()
-        .filter_map(|(place, message)| {
-            let rank = match (message.is_struck(), related.contains(&place)) {
+        .filter_map(|(index, message)| {
+            let rank = match (message.is_affected(), related.contains(&index)) {
                 // Nothing shows which of the operations of such a run the failure is about.
-                _ if cited.is_empty() && !message.is_dropped() && !leading.contains(&place) => {
+                _ if cited.is_empty() && !message.is_dropped() && !leading.contains(&index) => {
                     return None;
                 }
                 (true, true) => 0,
                 (true, false) if is_near(message) => 1,
-                (false, true) if leading.contains(&place) => 2,
+                (false, true) if leading.contains(&index) => 2,
                 _ => return None,
             };
-            Some((rank, !message.is_dropped(), Reverse(place)))
+            Some((rank, !message.is_dropped(), Reverse(index)))
         });
     let mut ranked: Vec<_> = ranked.collect();
     ranked.sort_unstable();
-    let mut changes = changes(run, &traffic, ranked.into_iter().map(|(.., place)| place.0));
+    let mut changes = changes(run, &traffic, ranked.into_iter().map(|(.., index)| index.0));
     changes.truncate(MAX_TRIED);
     changes
 }
@@ -142,15 +142,15 @@ pub(crate) fn candidates(tested: &Tested) -> Vec<SavingChange> {
 fn changes(
     run: &Run,
     traffic: &Traffic<'_>,
-    places: impl Iterator<Item = usize>,
+    indices: impl Iterator<Item = usize>,
 ) -> Vec<SavingChange> {
     let is_node = |name: &str| run.schedule.nodes.iter().any(|node| node == name);
     let numbers = run.journal.numbers_on_links();
-    let messages = places.map(|place| &traffic.messages[place]);
+    let messages = indices.map(|index| &traffic.messages[index]);
     messages
         .filter(|message| run.epilogue.cut.is_none_or(|cut| message.sent.time <= cut))
         .filter(|message| is_node(&message.sent.src) && is_node(&message.sent.dest))
-        .filter_map(|message| Some(SavingChange::of(message, *numbers.get(&message.sent.id)?)))
+        .filter_map(|message| Some(SavingChange::new(message, *numbers.get(&message.sent.id)?)))
         .collect()
 }
 

@@ -37,7 +37,7 @@ pub struct JournalFile {
     /// The names of senders and receivers, by their numbers in the file.
     names: Vec<Arc<str>>,
     /// The time and the byte offset of every [`STRIDE`]th event.
-    places: Vec<(i64, u64)>,
+    seek_points: Vec<(i64, u64)>,
     count: usize,
     /// The time of the last event.
     last: Option<i64>,
@@ -56,7 +56,7 @@ impl JournalFile {
             bytes: 0,
             numbers: HashMap::new(),
             names: Vec::new(),
-            places: Vec::new(),
+            seek_points: Vec::new(),
             count: 0,
             last: None,
         })
@@ -65,10 +65,10 @@ impl JournalFile {
     /// Adds events, which are not older than the last one. After an error, the file has none of
     /// them.
     pub fn add(&mut self, events: &[NetEvent]) -> io::Result<()> {
-        let (mut bytes, mut places) = (Vec::new(), Vec::new());
-        for (place, event) in events.iter().enumerate() {
-            if (self.count + place).is_multiple_of(STRIDE) {
-                places.push((event.time, self.bytes + bytes.len() as u64));
+        let (mut bytes, mut seek_points) = (Vec::new(), Vec::new());
+        for (index, event) in events.iter().enumerate() {
+            if (self.count + index).is_multiple_of(STRIDE) {
+                seek_points.push((event.time, self.bytes + bytes.len() as u64));
             }
             let kind = KINDS.iter().position(|kind| *kind == event.kind);
             let kind = u8::try_from(kind.unwrap_or_default()).unwrap_or_default();
@@ -83,7 +83,7 @@ impl JournalFile {
         }
         self.file.write_all_at(&bytes, self.bytes)?;
         self.bytes += bytes.len() as u64;
-        self.places.append(&mut places);
+        self.seek_points.append(&mut seek_points);
         self.count += events.len();
         self.last = events.last().map(|event| event.time).or(self.last);
         Ok(())
@@ -111,9 +111,9 @@ impl StoredEvents for JournalFile {
 
     fn since(&self, time: i64) -> Box<dyn Iterator<Item = io::Result<NetEvent>> + '_> {
         // The events before a seek point may have its time, too.
-        let place = self.places.partition_point(|(first, _)| *first < time);
-        let place = place.saturating_sub(1);
-        let at = self.places.get(place).map_or(0, |(_, at)| *at);
+        let index = self.seek_points.partition_point(|(first, _)| *first < time);
+        let index = index.saturating_sub(1);
+        let at = self.seek_points.get(index).map_or(0, |(_, at)| *at);
         let file = ReadAt {
             file: &self.file,
             at,
@@ -121,7 +121,7 @@ impl StoredEvents for JournalFile {
         let mut events = Events {
             file: BufReader::with_capacity(BUFFER, file),
             names: &self.names,
-            left: self.count - place * STRIDE,
+            left: self.count - index * STRIDE,
             body: Vec::new(),
         };
         let events = std::iter::from_fn(move || events.next());
@@ -188,14 +188,14 @@ mod tests {
     fn all_events_are_read_back_from_any_time_on() {
         let folder = tempfile::tempdir().unwrap();
         let mut file = JournalFile::create(folder.path()).unwrap();
-        let event = |place: usize| NetEvent {
+        let event = |index: usize| NetEvent {
             // Many events have the same time.
-            time: (place / 1_000) as i64 - 2,
-            kind: KINDS[place % KINDS.len()],
-            id: place as u64,
-            src: format!("n{}", place % 3).into(),
-            dest: format!("c{}", place % 70).into(),
-            body: "é".repeat(place % 10).into(),
+            time: (index / 1_000) as i64 - 2,
+            kind: KINDS[index % KINDS.len()],
+            id: index as u64,
+            src: format!("n{}", index % 3).into(),
+            dest: format!("c{}", index % 70).into(),
+            body: "é".repeat(index % 10).into(),
         };
         let events: Vec<NetEvent> = (0..3 * STRIDE).map(event).collect();
         for some in events.chunks(1_500) {

@@ -50,7 +50,7 @@ pub struct StoredEpilogue {
 }
 
 impl Observations {
-    pub(crate) fn of(tested: &Tested) -> Observations {
+    pub(crate) fn new(tested: &Tested) -> Observations {
         let run = &tested.run;
         Observations {
             rules: tested.rules(),
@@ -75,7 +75,7 @@ impl Observations {
     }
 
     /// Returns the observations of a run that has no judge, only a failed turn.
-    pub(crate) fn of_turn(violation: Option<Incident>) -> Observations {
+    pub(crate) fn from_turn(violation: Option<Incident>) -> Observations {
         Observations {
             violation,
             ..Observations::default()

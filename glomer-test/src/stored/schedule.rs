@@ -25,10 +25,10 @@ impl StoredSchedule {
     pub fn open(file: &Path) -> io::Result<StoredSchedule> {
         let (schedule, is_shrunk) = open_schedule(file)?;
         // In earlier versions, only the file's path said so.
-        let by_place = || file.ends_with(Path::new(SMALLEST).join(SCHEDULE));
+        let by_path = || file.ends_with(Path::new(SMALLEST).join(SCHEDULE));
         Ok(StoredSchedule {
             schedule,
-            is_shrunk: is_shrunk.unwrap_or_else(by_place),
+            is_shrunk: is_shrunk.unwrap_or_else(by_path),
         })
     }
 }

@@ -133,7 +133,7 @@ impl RunSummary {
             remedy: results.why.remedy.as_ref().map(ToString::to_string),
             missing_replies: run.journal.missing_replies().to_vec(),
             objections: tested.objections.clone(),
-            findings: Some(Observations::of(tested)),
+            findings: Some(Observations::new(tested)),
             impact: Some(run.impact.clone()),
             case: Some(case),
             ..RunSummary::from_results(plan.workload.name(), nodes, &run.history, results)

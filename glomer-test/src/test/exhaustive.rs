@@ -184,8 +184,8 @@ impl Test {
         };
         let (mut level, mut last) = (vec![Vec::<Deviation>::new()], None);
         for left in (0..=deviations).rev() {
-            let inputs = |place: u64| {
-                let deviations = level[place as usize].iter();
+            let inputs = |index: u64| {
+                let deviations = level[index as usize].iter();
                 let schedule = deviations.fold(requests.clone(), |schedule, deviation| {
                     deviation.add_to(schedule)
                 });

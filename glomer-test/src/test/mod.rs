@@ -2,7 +2,7 @@
 
 mod exhaustive;
 mod nodes;
-mod place;
+mod paths;
 mod progress;
 mod results;
 mod run;
@@ -187,7 +187,7 @@ impl Test {
     /// Sets the latency of messages between nodes, and between nodes and services. Default: a mean of
     /// up to 400 ms, which follows from the seed.
     pub fn latency(mut self, latency: Latency) -> Test {
-        self.case.latency_dist = Some(LatencyDist::of(latency));
+        self.case.latency_dist = Some(LatencyDist::from_latency(latency));
         self.case.latency = Some(latency.mean());
         self
     }
@@ -224,8 +224,8 @@ impl Test {
     /// Sets the maximum random delay before a node handles a message. Default: 2, 5 or 10 ms, which
     /// follows from the seed. Nodes in virtual time compute in no time, so without this delay,
     /// operations on a single node would never overlap.
-    pub fn turn_latency(mut self, most: Duration) -> Test {
-        self.case.turn_latency = Some(most);
+    pub fn turn_latency(mut self, max: Duration) -> Test {
+        self.case.turn_latency = Some(max);
         self
     }
 

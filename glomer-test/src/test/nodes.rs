@@ -14,7 +14,7 @@ use glomer_engine::internal::drivers::{Run, in_process};
 use glomer_runtime::internal::{StateBudget, state_budget};
 use glomer_runtime::sim::{Program, catch_failure};
 
-use super::place::place_of_test;
+use super::paths::path_for_test;
 use super::{NewInvariant, Test, Tested};
 use crate::case::Case;
 use crate::checks::FailedCheck;
@@ -34,7 +34,7 @@ const CACHE: &str = "glomer-smallest";
 
 /// The programs of the nodes of one run.
 pub(crate) trait Programs {
-    fn of_node(&self, number: usize) -> Program;
+    fn for_node(&self, number: usize) -> Program;
 
     /// Adds to a run what only its programs know about a failure. `shrinks` says whether experiments are worth
     /// their time.
@@ -42,7 +42,7 @@ pub(crate) trait Programs {
 }
 
 impl<F: Fn(usize) -> Program> Programs for F {
-    fn of_node(&self, number: usize) -> Program {
+    fn for_node(&self, number: usize) -> Program {
         self(number)
     }
 }
@@ -99,7 +99,7 @@ impl Nodes for InProcess<'_> {
     }
 
     fn cache(&self) -> Option<PathBuf> {
-        let mut file = place_of_test(CACHE)?.into_os_string();
+        let mut file = path_for_test(CACHE)?.into_os_string();
         file.push(format!(".{}.json", self.test.workload));
         Some(file.into())
     }
@@ -131,7 +131,7 @@ impl InProcess<'_> {
             let mut run = in_process::run_with(
                 plan.clone(),
                 case.turn_latency_of(plan).unwrap_or_default(),
-                &|node| programs.of_node(node),
+                &|node| programs.for_node(node),
                 changes.unwrap_or_default(),
                 invariants.iter().map(|new| new()).collect(),
                 recorded,
@@ -191,7 +191,7 @@ impl InProcess<'_> {
     /// Applies the checks of [`Test::judge`], which see the run with the verdict of all other checks.
     fn apply_checks(&self, mut tested: Tested) -> Tested {
         let run = &mut tested.run;
-        let before_cut = run.history.0.len();
+        let main_phase_len = run.history.0.len();
         if tested.plan.setting.requires_progress {
             run.history.0.append(&mut run.epilogue.history.0);
         }
@@ -205,7 +205,7 @@ impl InProcess<'_> {
         run.epilogue
             .history
             .0
-            .extend(run.history.0.drain(before_cut..));
+            .extend(run.history.0.drain(main_phase_len..));
         if failed.is_empty() {
             tested
         } else {

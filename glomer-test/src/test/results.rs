@@ -147,7 +147,7 @@ impl Tests {
         let warnings: String = warnings
             .map(|warning| format!("Warning: {warning}\n"))
             .collect();
-        text += &screen.cut(&warnings, WARNING_LINES);
+        text += &screen.truncate(&warnings, WARNING_LINES);
         let report = stored_run::store(|dir| stored_run::write(dir, tested, self.smallest()));
         let _ = writeln!(text, "{report}");
         let shown = self.smallest().map_or(tested, |shrunk| &shrunk.outcome);
@@ -180,7 +180,7 @@ impl Tests {
         let _ = write!(end, "To repeat this run: {}", command_for(tested.seed));
         if shown.run.explains_itself() {
             let room = screen.room(&[&text, &end]).max(WHOLE_REASONS);
-            return text + &screen.cut(&reasons(shown), room) + &end;
+            return text + &screen.truncate(&reasons(shown), room) + &end;
         }
         let way_to_all = match (&self.shrunk, screen.is_endless) {
             (Some(_), false) => "The command below prints all.",
@@ -191,7 +191,7 @@ impl Tests {
         let least = diagram.in_lines(0, way_to_all);
         let mut why = reasons(shown);
         if rows(&why, WIDTH) > WHOLE_REASONS {
-            why = screen.cut(&why, screen.room(&[&text, &least, &end]).max(LEAST_REASONS));
+            why = screen.truncate(&why, screen.room(&[&text, &least, &end]).max(LEAST_REASONS));
         }
         let drawn = diagram.in_lines(screen.room(&[&text, &why, &end]), way_to_all);
         if !drawn.is_empty() {

@@ -55,7 +55,7 @@ impl Test {
         let (mut case, of_schedule) = self.whole_case()?;
         let plan = case.plan(&self.workload, 0)?;
         let mut warnings = Program::stateless_functions(
-            (0..plan.setting.nodes.len()).map(|node| programs().of_node(node)),
+            (0..plan.setting.nodes.len()).map(|node| programs().for_node(node)),
         );
         warnings.extend(self.case.ignored(&plan, Style::Calls));
         warnings.extend(of_schedule.into_iter().chain(self.replaced.clone()));
@@ -134,19 +134,19 @@ impl Test {
             ends_at_failure: true,
             repeats_first: seeds.len() > 1 && chosen.is_none(),
             summary: Mutex::new(match chosen {
-                Some(_) => Summary::of_some_seeds(),
+                Some(_) => Summary::partial(),
                 None => Summary::allowing_unreached(&self.optional_cases)
                     .drawing(&case.nemesis.clone().unwrap_or_default()),
             }),
         };
         // Correct nodes have inconclusive runs, and so do nodes that refuse everything.
-        let goes_on = |place: &u64| {
-            chosen.is_none() || *place == 0 || search.summary().tally.shows_too_little().is_some()
+        let continues = |index: &u64| {
+            chosen.is_none() || *index == 0 || search.summary().tally.shows_too_little().is_some()
         };
-        let places = (0..seeds.len() as u64).take_while(goes_on);
-        let inputs = |place: u64| case.of_seed(&self.workload, seeds[place as usize]);
+        let indices = (0..seeds.len() as u64).take_while(continues);
+        let inputs = |index: u64| case.of_seed(&self.workload, seeds[index as usize]);
         let last = search
-            .run(places, &inputs, &mut ())
+            .run(indices, &inputs, &mut ())
             .map_err(|error| error.to_string())?;
         let summary = search.summary().clone();
         let mut tests = self.conclude(nodes, summary, last, |seed| {
@@ -157,11 +157,11 @@ impl Test {
         }
         if let Some(tested) = &tests.refused {
             let (case, drawn) = (&tested.case, &mut tests.drawn);
-            let most = case
+            let max = case
                 .turn_latency_of(&tested.plan)
                 .filter(|_| case.turn_latency.is_none());
             drawn.clone_from(&case.drawn);
-            drawn.extend(most.map(|most| format!("turn latency up to {} ms", millis(most))));
+            drawn.extend(max.map(|max| format!("turn latency up to {} ms", millis(max))));
             drawn.extend(tested.run.described_choices());
         }
         Ok(tests)

@@ -12,7 +12,7 @@ const ROWS: usize = 38;
 const ROWS_OF_A_LINE: usize = 3;
 
 /// The last line of truncated output.
-const CUT: &str = "… The command below prints the rest.\n";
+const TRUNCATED: &str = "… The command below prints the rest.\n";
 
 /// The room for a failure.
 #[derive(Clone, Copy)]
@@ -34,11 +34,11 @@ impl Screen {
     }
 
     /// Truncates a string to this number of rows: first its long lines, and then its end.
-    pub(super) fn cut(self, text: &str, most: usize) -> String {
-        if self.is_endless || rows(text) <= most {
+    pub(super) fn truncate(self, text: &str, max: usize) -> String {
+        if self.is_endless || rows(text) <= max {
             return text.to_owned();
         }
-        let (mut kept, mut room) = (String::new(), most.saturating_sub(rows(CUT)));
+        let (mut kept, mut room) = (String::new(), max.saturating_sub(rows(TRUNCATED)));
         for line in text.lines() {
             if room == 0 {
                 break;
@@ -52,7 +52,7 @@ impl Screen {
             room -= rows(&line);
             kept += &line;
         }
-        kept + CUT
+        kept + TRUNCATED
     }
 }
 

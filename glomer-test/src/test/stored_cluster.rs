@@ -90,7 +90,7 @@ fn write(dir: &Path, failed: &FailedCluster<'_>) -> io::Result<()> {
         seed: Some(failed.seed),
         seconds: Some(run.end() as f64 / 1e9),
         test_command: Some(replay.clone()),
-        findings: Some(Observations::of_turn(run.violation.clone())),
+        findings: Some(Observations::from_turn(run.violation.clone())),
         ..RunSummary::from_results(WORKLOAD, failed.nodes, &run.history, &results)
     };
     let workload = stand_in::workload(WORKLOAD, Verdict::new(false));
@@ -128,7 +128,7 @@ fn reason(failed: &FailedCluster<'_>, run: &Run) -> Reason {
     if let Some(violation) = failed.violation {
         let (message, place) = (violation.message.clone(), violation.place.clone());
         let problem = Problem::of(&violation.node, ProblemKind::Invariant { message, place });
-        return incident::of_problem(run, &problem);
+        return incident::problem_reason(run, &problem);
     }
     let test = thread::current().name().unwrap_or("test").to_owned();
     let headline = format!("{test} failed at {:?}", failed.now);
@@ -151,7 +151,7 @@ fn described(outage: &OutageKind, nodes: &[String]) -> (&'static str, Vec<Change
             value,
         )
     };
-    let cut = |kind, ways: &[(&[String], &[String])]| {
+    let partition = |kind, ways: &[(&[String], &[String])]| {
         let links = ways
             .iter()
             .flat_map(|(from, to)| to.iter().map(|dest| (dest.clone(), from.to_vec())));
@@ -164,8 +164,10 @@ fn described(outage: &OutageKind, nodes: &[String]) -> (&'static str, Vec<Change
         )
     };
     match outage {
-        OutageKind::OneWay([from, to]) => cut("one-way-partition", &[(from, to)]),
-        OutageKind::Partition([one, other]) => cut("partition", &[(other, one), (one, other)]),
+        OutageKind::OneWay([from, to]) => partition("one-way-partition", &[(from, to)]),
+        OutageKind::Partition([one, other]) => {
+            partition("partition", &[(other, one), (one, other)])
+        }
         OutageKind::Down(index) => node("kill", *index, Condition::Killed),
         OutageKind::Paused(index) => node("pause", *index, Condition::Paused),
     }

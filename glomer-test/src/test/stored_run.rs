@@ -7,7 +7,7 @@ use glomer_runtime::internal::quoted;
 use glomer_runtime::sim::command_for;
 
 use super::Tested;
-use super::place::place_of_test;
+use super::paths::path_for_test;
 use crate::search::shrink::Shrunk;
 use crate::stored::folder::{self, NODE_LOGS, SMALLEST};
 use crate::stored::page_input::{PageWriter, ReportInput};
@@ -27,7 +27,7 @@ pub fn is_installed() -> bool {
 /// Lets `fill` store a run in an empty folder for the test on this thread. Returns the text that leads to
 /// its report, or says why it has none.
 pub(super) fn store(fill: impl FnOnce(&Path) -> io::Result<()>) -> String {
-    let Some(dir) = place_of_test(FOLDER) else {
+    let Some(dir) = path_for_test(FOLDER) else {
         return "The run has no report, because it is not on the thread of a #[test] in Cargo's target folder.".to_owned();
     };
     let stored = folder::make_dir(&dir)

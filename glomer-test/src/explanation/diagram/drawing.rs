@@ -49,8 +49,8 @@ impl Diagram<'_> {
     /// Draws these messages and faults. Returns no text if there is nothing to draw.
     pub(super) fn drawing(&self, shown: &BTreeSet<usize>, faults: &[&FaultPeriod]) -> String {
         let mut rows = self.other_rows(shown);
-        for place in shown {
-            let message = &self.traffic.messages[*place];
+        for index in shown {
+            let message = &self.traffic.messages[*index];
             let row = |time, order: usize, what| Row {
                 time,
                 order: order + 2,
@@ -59,12 +59,12 @@ impl Diagram<'_> {
             rows.push(row(
                 message.sent.time,
                 message.order,
-                What::Sent(*place, None),
+                What::Sent(*index, None),
             ));
             let ends = message.ends.iter().enumerate();
             rows.extend(
                 ends.map(|(before, end)| {
-                    row(end.time, end.order, What::Ended(*place, *end, before))
+                    row(end.time, end.order, What::Ended(*index, *end, before))
                 }),
             );
         }
@@ -116,7 +116,7 @@ impl Diagram<'_> {
         const FEW_NODES: usize = 5;
         let sent = shown
             .iter()
-            .map(|place| &self.traffic.messages[*place].sent);
+            .map(|index| &self.traffic.messages[*index].sent);
         let named = self.why().map(Reason::nodes).unwrap_or_default().iter();
         let taking_part = sent.flat_map(|sent| [&*sent.src, &*sent.dest]);
         let taking_part: Vec<&str> = taking_part.chain(named.map(String::as_str)).collect();
@@ -137,14 +137,14 @@ impl Diagram<'_> {
         let messages = &self.traffic.messages;
         let mut joined: Vec<Row> = Vec::new();
         for row in rows.drain(..) {
-            if let What::Ended(place, end, 0) = row.what
-                && !messages[place].is_late
-                && (!self.is_whole || end.time == messages[place].sent.time)
+            if let What::Ended(index, end, 0) = row.what
+                && !messages[index].is_late
+                && (!self.is_whole || end.time == messages[index].sent.time)
             {
-                let own = &messages[place].sent;
+                let own = &messages[index].sent;
                 let dest = &*own.dest;
                 let last = joined.iter_mut().rev().find(|row| match &row.what {
-                    What::Sent(other, _) if *other == place => true,
+                    What::Sent(other, _) if *other == index => true,
                     What::Note(_) => true,
                     // The receiver does not notice a dropped message.
                     _ if end.kind != EventKind::Recv => false,
@@ -160,7 +160,7 @@ impl Diagram<'_> {
                     Some(Row {
                         what: What::Sent(other, first @ None),
                         ..
-                    }) if *other == place => Some(first),
+                    }) if *other == index => Some(first),
                     _ => None,
                 };
                 if let Some(first) = last {
@@ -180,7 +180,7 @@ impl Diagram<'_> {
         let kinds: HashSet<&str> = shown.iter().map(|index| &*messages[*index].kind).collect();
         let timeouts = self.named_timeouts();
         let (mut last, mut counts) = (HashMap::new(), HashMap::new());
-        for (place, message) in messages.iter().enumerate() {
+        for (index, message) in messages.iter().enumerate() {
             if message.involves_client() || !kinds.contains(&*message.kind) {
                 continue;
             }
@@ -195,8 +195,8 @@ impl Diagram<'_> {
                     .filter(|timeout| **timeout <= sent.time)
                     .count(),
             );
-            if shown.contains(&place) {
-                last.insert(key, place);
+            if shown.contains(&index) {
+                last.insert(key, index);
             } else if let Some(earlier) = last.get(&key) {
                 let (count, until) = counts.entry(*earlier).or_insert((0, 0));
                 *count += 1;
@@ -230,13 +230,13 @@ impl Diagram<'_> {
         match what {
             What::Note(text) => (lanes.row(Mark::Nothing), text.clone()),
             What::Sign(node, sign, text) => (lanes.row(Mark::Sign(node, *sign)), text.clone()),
-            What::Sent(place, end) => {
-                let message = &messages[*place];
+            What::Sent(index, end) => {
+                let message = &messages[*index];
                 let (src, dest) = (&*message.sent.src, &*message.sent.dest);
                 let mut cells = lanes.row(Mark::Sent(src, dest, end.is_some()));
                 let operation = message.operation.filter(|_| is_client(src));
                 let operation = operation.map(|index| format!("operation {index}: "));
-                let content = self.cut(&words::content(message), BODY);
+                let content = self.truncate(&words::content(message), BODY);
                 let text = format!(
                     "{} {}{content}",
                     name(message),
@@ -255,7 +255,7 @@ impl Diagram<'_> {
                 if message.ends.is_empty() {
                     fate.push_str(": still in flight at the end");
                 }
-                if let Some((count, until)) = repetitions.get(place) {
+                if let Some((count, until)) = repetitions.get(index) {
                     let _ = write!(fate, " (and {count} like it until {})", seconds(*until));
                 }
                 let with_ids = format!("{text}{}{fate}", words::ids(message));
@@ -263,8 +263,8 @@ impl Diagram<'_> {
                     self.is_whole || !message.involves_client() && columns(&with_ids) <= room;
                 (cells, if shows_ids { with_ids } else { text + &fate })
             }
-            What::Ended(place, end, before) => {
-                let message = &messages[*place];
+            What::Ended(index, end, before) => {
+                let message = &messages[*index];
                 let (src, dest) = (&*message.sent.src, &*message.sent.dest);
                 let (mark, fate) = match end.kind {
                     EventKind::Drop(why) => {
@@ -296,7 +296,7 @@ impl Diagram<'_> {
             .into_iter()
             .filter_map(|(incident, what)| Some((incident?, what)));
         let failures: Vec<_> = failures.collect();
-        let shown = || shown.iter().map(|place| &self.traffic.messages[*place]);
+        let shown = || shown.iter().map(|index| &self.traffic.messages[*index]);
 
         let timers = run.journal.timers();
         let unasked = shown().filter(|message| !self.traffic.follows_a_delivery(message));
@@ -340,7 +340,7 @@ impl Diagram<'_> {
                 what: What::Sign(sent.src.to_string(), TIMER, text),
             });
         }
-        for timer in ran.into_iter().map(|place| &timers[place]) {
+        for timer in ran.into_iter().map(|index| &timers[index]) {
             if timed_out_request(&timer.what).is_some()
                 && timeouts.contains(&(timer.time, &timer.node))
             {
@@ -349,7 +349,7 @@ impl Diagram<'_> {
             let text = format!(
                 "{}: {}",
                 timer.node,
-                self.cut(without_place(&timer.what), BODY)
+                self.truncate(without_location(&timer.what), BODY)
             );
             let what = What::Sign(timer.node.clone(), TIMER, text);
             rows.push(Row {
@@ -391,7 +391,7 @@ impl Diagram<'_> {
         let mut rows = Vec::new();
         for fault in faults {
             let note = |verb: &str, effect: Option<String>| match effect {
-                Some(effect) => format!("{} {verb}: {}", fault.kind, self.cut(&effect, BODY)),
+                Some(effect) => format!("{} {verb}: {}", fault.kind, self.truncate(&effect, BODY)),
                 None => format!("{} {verb}", fault.kind),
             };
             // The listing has the changes to the network.
@@ -431,7 +431,7 @@ fn name(message: &Message<'_>) -> String {
 }
 
 /// Removes the source location from a timer's description, so that it fits on one line.
-fn without_place(timer: &str) -> &str {
+fn without_location(timer: &str) -> &str {
     let end = timer
         .rfind(" (handler `")
         .or_else(|| Some(timer.rfind("` at ")? + 1));

@@ -35,13 +35,13 @@ impl Diagram<'_> {
         let of_faults = faults.iter().map(|fault| {
             let until = fault.stop.map(|stop| format!(" until {}", seconds(stop)));
             let effect = words::effect(fault).map(|effect| format!(": {effect}"));
-            let effect = self.cut(&effect.unwrap_or_default(), EFFECT);
+            let effect = self.truncate(&effect.unwrap_or_default(), EFFECT);
             let text = format!("{}{}{effect}", fault.kind, until.unwrap_or_default());
             (fault.start, text)
         });
         let changes = self.traffic.changed(&self.tested.run).into_iter();
-        let of_changes = changes.map(|(change, fate, place)| {
-            let message = &self.traffic.messages[place];
+        let of_changes = changes.map(|(change, fate, index)| {
+            let message = &self.traffic.messages[index];
             let (kind, sent) = (&message.kind, &message.sent);
             let fate = match fate {
                 ChangedFate::Drop => "gets lost".to_owned(),
@@ -96,7 +96,7 @@ impl Diagram<'_> {
         let node = node.map(|node| format!(" at {node}")).unwrap_or_default();
         let value = |value: &Edn| match value {
             Edn::Nil => String::new(),
-            _ => format!(" {}", self.cut(&value.to_string(), VALUE)),
+            _ => format!(" {}", self.truncate(&value.to_string(), VALUE)),
         };
         let result = ended.map_or("no result".to_owned(), |ended| {
             let error = || value(ended.error.as_ref().unwrap_or(&Edn::Nil));
@@ -116,7 +116,7 @@ impl Diagram<'_> {
     }
 
     /// Truncates a string, unless the whole run is shown.
-    pub(super) fn cut(&self, text: &str, most: usize) -> String {
-        shortened(text, if self.is_whole { usize::MAX } else { most })
+    pub(super) fn truncate(&self, text: &str, max: usize) -> String {
+        shortened(text, if self.is_whole { usize::MAX } else { max })
     }
 }

@@ -81,7 +81,7 @@ impl<'a> Diagram<'a> {
         let faults = faults.filter(|fault| !fault.changes.is_empty()).collect();
         Diagram {
             tested,
-            traffic: Traffic::of(run, &tested.plan, keep),
+            traffic: Traffic::new(run, &tested.plan, keep),
             faults,
             width,
             is_whole,
@@ -96,7 +96,7 @@ impl<'a> Diagram<'a> {
             mut shown,
             mut spare,
             further,
-        } = Selection::of(self);
+        } = Selection::new(self);
         let with_note = |shown: &BTreeSet<usize>| match self.left_out(shown) {
             Some(note) => format!("{}\n{note} {way_to_all}", self.text(shown)),
             None => self.text(shown),
@@ -111,13 +111,13 @@ impl<'a> Diagram<'a> {
         }
         let mut text = with_note(&shown);
         while rows(&text) > lines + OVERFLOW
-            && let Some(place) = spare.pop()
+            && let Some(index) = spare.pop()
         {
-            shown.remove(&place);
+            shown.remove(&index);
             text = with_note(&shown);
         }
-        for place in further {
-            shown.insert(place);
+        for index in further {
+            shown.insert(index);
             let longer = with_note(&shown);
             if rows(&longer) > lines {
                 break;
@@ -144,24 +144,24 @@ impl<'a> Diagram<'a> {
         }
         let messages = self.traffic.messages.iter().enumerate();
         let hidden = messages
-            .filter(|(place, message)| !shown.contains(place) && !selection::sets_up(message));
-        let (mut types, mut all, mut struck) = (BTreeMap::<&str, usize>::new(), 0, 0);
+            .filter(|(index, message)| !shown.contains(index) && !selection::sets_up(message));
+        let (mut types, mut all, mut affected) = (BTreeMap::<&str, usize>::new(), 0, 0);
         for (_, message) in hidden {
             *types.entry(&message.kind).or_default() += 1;
             all += 1;
-            struck += usize::from(message.is_struck());
+            affected += usize::from(message.is_affected());
         }
         let mut types: Vec<(&str, usize)> = types.into_iter().collect();
         types.sort_by_key(|(_, count)| Reverse(*count));
         let counts = types.iter().map(|(kind, count)| format!("{count} {kind}"));
         let mut counts: Vec<String> = counts.take(MAX_TYPES).collect();
         counts.extend((types.len() > MAX_TYPES).then(|| "…".to_owned()));
-        let struck = match struck {
+        let affected = match affected {
             0 => String::new(),
-            _ => format!(", {struck} of them dropped, copied or late"),
+            _ => format!(", {affected} of them dropped, copied or late"),
         };
         let (count, counts) = (counted(all, "message"), counts.join(", "));
-        (all > 0).then(|| format!("Left out: {count} ({counts}){struck}."))
+        (all > 0).then(|| format!("Left out: {count} ({counts}){affected}."))
     }
 
     /// Returns the faults, or those nearest to these messages if the run has many.
@@ -194,8 +194,8 @@ impl<'a> Diagram<'a> {
     /// Returns the times of the timeouts that the first reason names. No message is folded across them.
     fn named_timeouts(&self) -> Vec<i64> {
         let named = self.why().map(Reason::named_messages).unwrap_or_default();
-        let places = self.traffic.places(&named).into_iter();
-        places
+        let indices = self.traffic.indices(&named).into_iter();
+        indices
             .filter_map(|index| self.traffic.messages[index].timeout)
             .collect()
     }

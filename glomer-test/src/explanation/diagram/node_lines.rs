@@ -31,7 +31,7 @@ impl Diagram<'_> {
         }
         let mut last = None;
         for event in &run.unhandled {
-            let mut messages = shown.iter().map(|place| &self.traffic.messages[*place]);
+            let mut messages = shown.iter().map(|index| &self.traffic.messages[*index]);
             let is_shown = self.is_whole
                 || quoted.contains(event)
                 || messages.any(|message| {
@@ -64,7 +64,7 @@ impl Diagram<'_> {
     /// Returns the crash that the first reason names, and in a small run the last ones that say more than their faults.
     fn crashes(&self) -> Vec<&CrashEvent> {
         let run = &self.tested.run;
-        let most: usize = match (self.is_whole, self.is_small()) {
+        let max: usize = match (self.is_whole, self.is_small()) {
             (true, _) => usize::MAX,
             (false, true) => MAX_FAULTS,
             (false, false) => 0,
@@ -87,7 +87,7 @@ impl Diagram<'_> {
         let mut shown: Vec<&CrashEvent> = all
             .filter(|event| event.crash.undid_something() || event.crash.cause != CrashCause::Kill)
             .collect();
-        shown.drain(..shown.len().saturating_sub(most));
+        shown.drain(..shown.len().saturating_sub(max));
         let named = self.why().and_then(|why| crashes::concerning(why, run));
         shown.extend(named.filter(|event| !shown.contains(event)));
         shown
@@ -96,7 +96,7 @@ impl Diagram<'_> {
     /// Returns the order of the row of the last delivery, for each time and node. The words of the node follow it.
     fn orders_in_turns(&self, shown: &BTreeSet<usize>) -> HashMap<(i64, &str), usize> {
         let mut orders: HashMap<(i64, &str), usize> = HashMap::new();
-        for message in shown.iter().map(|place| &self.traffic.messages[*place]) {
+        for message in shown.iter().map(|index| &self.traffic.messages[*index]) {
             for end in message
                 .ends
                 .iter()

@@ -34,14 +34,14 @@ pub(super) struct Selection {
 }
 
 impl Selection {
-    pub(super) fn of(diagram: &Diagram<'_>) -> Selection {
+    pub(super) fn new(diagram: &Diagram<'_>) -> Selection {
         let (traffic, why) = (&diagram.traffic, diagram.why());
         let messages = &traffic.messages;
-        let news = News::of(diagram);
+        let news = News::new(diagram);
         let operations = diagram.operations().into_iter();
         let operations: Vec<usize> = operations.map(|(begun, _)| begun.index).collect();
-        let requests = traffic.of_operations(&operations);
-        let mut named = traffic.places(&why.map(Reason::named_messages).unwrap_or_default());
+        let requests = traffic.for_operations(&operations);
+        let mut named = traffic.indices(&why.map(Reason::named_messages).unwrap_or_default());
         named.extend(
             traffic
                 .changed(&diagram.tested.run)
@@ -51,7 +51,7 @@ impl Selection {
         let subjects = [named, requests.clone()].concat();
         let mut shown: BTreeSet<usize> = subjects.iter().copied().collect();
 
-        let marked = traffic.places(why.map(Reason::messages).unwrap_or_default());
+        let marked = traffic.indices(why.map(Reason::messages).unwrap_or_default());
         let mut related = traffic.with_consequences(&requests);
         let consequences: Vec<usize> = related.iter().copied().collect();
         related.extend(&marked);
@@ -61,33 +61,30 @@ impl Selection {
             .into_iter()
             .flat_map(|(begun, ended)| diagram.agreeing(begun, ended));
         let agreeing: Vec<usize> = agreeing.map(|op| op.index).collect();
-        let mut repeated = traffic.with_consequences(&traffic.of_operations(&agreeing));
+        let mut repeated = traffic.with_consequences(&traffic.for_operations(&agreeing));
         repeated.retain(|index| !related.contains(index));
         let is_timed_out = |message: &Message<'_>| message.timeout.is_some();
-        let mut struck = traffic
-            .select(|message| (message.is_struck() || is_timed_out(message)) && !sets_up(message));
-        struck.retain(|index| news.is_first[*index] && !repeated.contains(index));
-        sort_by_distance(diagram, &shown, &mut struck);
-        let (struck, stray): (Vec<usize>, Vec<usize>) = struck
+        let mut affected = traffic.select(|message| {
+            (message.is_affected() || is_timed_out(message)) && !sets_up(message)
+        });
+        affected.retain(|index| news.is_first[*index] && !repeated.contains(index));
+        sort_by_distance(diagram, &shown, &mut affected);
+        let (affected, stray): (Vec<usize>, Vec<usize>) = affected
             .into_iter()
             .partition(|index| related.contains(index) || is_small && news.is_notable[*index]);
         // What follows the last cited operation cannot explain it.
-        let cited = traffic.of_operations(why.map(Reason::operations).unwrap_or_default());
+        let cited = traffic.for_operations(why.map(Reason::operations).unwrap_or_default());
         let end = cited.iter().map(|index| messages[*index].last_time()).max();
         let recovery = recovery(diagram, &subjects, end);
         // The recovery says more about a named loss than other losses do.
-        let most_stray = MAX_AFFECTED.saturating_sub(recovery.len());
-        let with_effects = traffic.with_consequences(&[&subjects[..], &struck].concat());
-        let first = |places: Vec<usize>| places.into_iter().filter(|index| news.is_first[*index]);
+        let max_stray = MAX_AFFECTED.saturating_sub(recovery.len());
+        let with_effects = traffic.with_consequences(&[&subjects[..], &affected].concat());
+        let first = |indices: Vec<usize>| indices.into_iter().filter(|index| news.is_first[*index]);
         let links = (traffic.causes(&subjects).into_iter())
-            .chain(struck.iter().copied().take(MAX_LINKS / 3))
-            .chain(
-                stray
-                    .into_iter()
-                    .take(if is_small { most_stray } else { 0 }),
-            )
+            .chain(affected.iter().copied().take(MAX_LINKS / 3))
+            .chain(stray.into_iter().take(if is_small { max_stray } else { 0 }))
             .chain(first(consequences))
-            .chain(traffic.causes(&struck))
+            .chain(traffic.causes(&affected))
             .chain(first(with_effects.into_iter().collect()));
         let links = links.filter(|index| !sets_up(&messages[*index]));
         let mut spare = add(
@@ -105,10 +102,10 @@ impl Selection {
         sort_by_distance(diagram, &shown, &mut further);
         // The diagram has an example of each type, since the lack of a reply may be the cause.
         let mut types: HashSet<&str> = shown.iter().map(|index| &*messages[*index].kind).collect();
-        further.sort_by_key(|place| !news.is_first[*place]);
-        further.retain(|place| {
-            let message = &messages[*place];
-            let is_notable = news.is_notable[*place] && news.is_first[*place];
+        further.sort_by_key(|index| !news.is_first[*index]);
+        further.retain(|index| {
+            let message = &messages[*index];
+            let is_notable = news.is_notable[*index] && news.is_first[*index];
             !message.involves_client() && (types.insert(&message.kind) || is_notable)
         });
         let telling = [last_heard(diagram), recovery].concat();
@@ -118,7 +115,7 @@ impl Selection {
             let room = LEAST_OTHERS - (shown.len() - before) / 2;
             spare.extend(add(&mut shown, further.iter().copied(), room));
         } else {
-            further.retain(|place| related.contains(place));
+            further.retain(|index| related.contains(index));
         }
         // A reason without subjects gets a diagram, too, even if the list of faults fills the screen.
         if shown.is_empty() {
@@ -134,8 +131,8 @@ impl Selection {
         let also = diagram.tested.reasons().skip(1).take(1);
         let also = also.flat_map(|reason| {
             [
-                traffic.of_operations(reason.operations()),
-                traffic.places(&reason.named_messages()),
+                traffic.for_operations(reason.operations()),
+                traffic.indices(&reason.named_messages()),
             ]
         });
         further.splice(0..0, also.flatten());
@@ -161,18 +158,18 @@ fn last_heard(diagram: &Diagram<'_>) -> Vec<usize> {
         });
         heard.sort_by_key(|index| Reverse(traffic.messages[*index].last_time()));
         let mut seen = HashSet::new();
-        let different = heard.into_iter().filter(|place| {
-            let message = &traffic.messages[*place];
+        let different = heard.into_iter().filter(|index| {
+            let message = &traffic.messages[*index];
             seen.insert((&message.sent.src, words::likeness(traffic, message)))
         });
         ranked.extend(different.take(LAST_HEARD).enumerate());
     }
     ranked.sort_by_key(|(rank, _)| *rank);
-    let places = ranked.into_iter().map(|(_, place)| place);
-    let requests = places
+    let indices = ranked.into_iter().map(|(_, index)| index);
+    let requests = indices
         .clone()
         .filter_map(|index| traffic.messages[index].request);
-    places.chain(requests).collect()
+    indices.chain(requests).collect()
 }
 
 /// Returns the first message that arrived in each direction of a link, after the fault that dropped the last
@@ -214,24 +211,24 @@ pub(super) fn sets_up(message: &Message<'_>) -> bool {
 /// Adds up to this number of messages, and returns them.
 fn add(
     shown: &mut BTreeSet<usize>,
-    places: impl Iterator<Item = usize>,
-    most: usize,
+    indices: impl Iterator<Item = usize>,
+    max: usize,
 ) -> Vec<usize> {
-    places
+    indices
         .filter(|index| shown.insert(*index))
-        .take(most)
+        .take(max)
         .collect()
 }
 
 /// Sorts messages by their distance in time from those that are shown, or from the end of a fault.
-fn sort_by_distance(diagram: &Diagram<'_>, shown: &BTreeSet<usize>, places: &mut [usize]) {
+fn sort_by_distance(diagram: &Diagram<'_>, shown: &BTreeSet<usize>, indices: &mut [usize]) {
     let messages = &diagram.traffic.messages;
     let of_messages = shown.iter().map(|index| messages[*index].last_time());
     let of_faults = diagram.faults.iter().filter_map(|fault| fault.stop);
     let of_faults = of_faults.filter(|_| diagram.is_small());
     let times: Vec<i64> = of_messages.chain(of_faults).collect();
-    places.sort_by_cached_key(|place| {
-        let time = messages[*place].last_time();
+    indices.sort_by_cached_key(|index| {
+        let time = messages[*index].last_time();
         times.iter().map(|other| other.abs_diff(time)).min()
     });
 }
@@ -246,7 +243,7 @@ struct News {
 }
 
 impl News {
-    fn of(diagram: &Diagram<'_>) -> News {
+    fn new(diagram: &Diagram<'_>) -> News {
         let Traffic { messages, .. } = &diagram.traffic;
         let end = messages
             .last()

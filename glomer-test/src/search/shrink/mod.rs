@@ -41,7 +41,7 @@ use glomer_runtime::Rng;
 use self::frequency::Frequency;
 use self::race::Race;
 use self::stretch::{draw_stretch, without_stretch};
-use self::suspects::{Cut, Suspects};
+use self::suspects::{Reduction, Suspects};
 use crate::results::tested::Tested;
 
 /// Number of turns that processes take within the default limit.
@@ -201,8 +201,8 @@ fn shrink<T: Send>(
         runs: 0,
     };
     // Each smaller schedule first gets one run, since slow nodes have time for only a few dozen.
-    shrinker.cut_large_parts(suspects);
-    if parts(&shrinker.smallest) > FEW_PARTS && shrinker.is_rare() {
+    shrinker.leave_out_large_parts(suspects);
+    if parts(&shrinker.smallest) > FEW_PARTS && shrinker.check_if_rare() {
         shrinker.shrink_rare_failure();
     } else {
         shrinker.leave_out_all();
@@ -255,9 +255,9 @@ where
     I: Fn() -> bool + Sync,
 {
     /// Leaves out what the reason does not point to, and then large parts of the faults and the operations.
-    fn cut_large_parts(&mut self, suspects: &Suspects) {
-        for cut in Cut::ALL {
-            let smaller = suspects.cut(cut, &self.smallest, self.workload);
+    fn leave_out_large_parts(&mut self, suspects: &Suspects) {
+        for reduction in Reduction::ALL {
+            let smaller = suspects.reduce(reduction, &self.smallest, self.workload);
             if let Some(smaller) = smaller.filter(|schedule| *schedule != self.smallest) {
                 self.fails(&smaller);
             }
@@ -282,7 +282,7 @@ where
             mem::replace(&mut self.smallest, whole.clone()),
             self.outcome.take(),
         );
-        if first.0 != *whole && !self.is_rare() {
+        if first.0 != *whole && !self.check_if_rare() {
             self.end_early();
             for parts in [2, LARGE_PARTS] {
                 self.leave_out_faults(parts);
@@ -297,13 +297,13 @@ where
 
     /// Runs other seeds, and returns whether the failure needs luck with the seed, such as rare
     /// latencies.
-    fn is_rare(&mut self) -> bool {
+    fn check_if_rare(&mut self) -> bool {
         let whole = self.smallest.clone();
-        let other = |place| (place < OTHER_SEEDS).then(|| redrawn(whole.clone(), place + 1));
+        let other = |index| (index < OTHER_SEEDS).then(|| redrawn(whole.clone(), index + 1));
         let Some((first, ..)) = self.race(other) else {
             return true;
         };
-        self.race(|place| other(first + 1 + place)).is_none()
+        self.race(|index| other(first + 1 + index)).is_none()
     }
 
     /// Shrinks a failure that other seeds hardly show, so runs with them would use up the limit.
@@ -313,7 +313,7 @@ where
     fn shrink_rare_failure(&mut self) {
         let (mut fewest, mut last_run) = (usize::MAX, 0);
         loop {
-            self.cut_end();
+            self.bisect_end();
             self.leave_out_all();
             if parts(&self.smallest) < fewest {
                 (fewest, last_run) = (parts(&self.smallest), self.runs + STRETCH_RUNS);
@@ -327,8 +327,8 @@ where
     /// Leaves out a random stretch of time. Tries until the search has had `last_run` runs.
     fn leave_out_stretch(&mut self, last_run: u64) -> bool {
         let (whole, workload, runs) = (self.smallest.clone(), self.workload, self.runs);
-        let found = self.first(|place| {
-            let run = Some(runs + place as u64).filter(|run| *run < last_run)?;
+        let found = self.first(|index| {
+            let run = Some(runs + index as u64).filter(|run| *run < last_run)?;
             let rng = Rng::named(run, &["stretch"]);
             let stretch = draw_stretch(whole.time_limit, &rng);
             let shorter = without_stretch(&whole, stretch, workload);
@@ -370,7 +370,7 @@ where
 
     /// Runs a smaller schedule. If it fails, it becomes the smallest so far.
     fn fails(&mut self, candidate: &Schedule) -> bool {
-        let one = |place| (place == 0).then(|| candidate.clone());
+        let one = |index| (index == 0).then(|| candidate.clone());
         self.first(one).is_some()
     }
 
@@ -378,11 +378,11 @@ where
     /// smallest so far.
     fn first(&mut self, candidate: impl Fn(usize) -> Option<Schedule> + Sync) -> Option<usize> {
         let seeds = if self.keeps_seed { 1 } else { REDRAWS };
-        let (place, schedule, outcome) =
-            self.race(|place| Some(redrawn(candidate(place / seeds)?, place % seeds)))?;
+        let (index, schedule, outcome) =
+            self.race(|index| Some(redrawn(candidate(index / seeds)?, index % seeds)))?;
         self.smallest = schedule;
         self.outcome = Some(outcome);
-        Some(place / seeds)
+        Some(index / seeds)
     }
 
     /// Runs each schedule once, and returns the first that fails, with its index and its result. The runs are
@@ -401,7 +401,7 @@ where
                 // This line holds the lock only while it takes the next run.
                 let next = locked(&race).next();
                 let schedule = next.and_then(&candidate);
-                let (Some(place), Some(schedule)) = (next, schedule) else {
+                let (Some(index), Some(schedule)) = (next, schedule) else {
                     return;
                 };
                 if is_interrupted() {
@@ -409,8 +409,8 @@ where
                     return;
                 }
                 let Tried { turns, outcome } = attempt(thread, &schedule);
-                let found = outcome.map(|outcome| (place, schedule, outcome));
-                locked(&race).end(place, turns, found);
+                let found = outcome.map(|outcome| (index, schedule, outcome));
+                locked(&race).end(index, turns, found);
             }
         };
         match self.limits.threads {
@@ -461,8 +461,8 @@ where
                 let all = count(&whole);
                 // With the same seed, late parts go first, since the run before them stays the same.
                 let is_backwards = self.keeps_seed;
-                let found = self.first(|place| {
-                    let begin = Some(from + place * size).filter(|begin| *begin < all)?;
+                let found = self.first(|index| {
+                    let begin = Some(from + index * size).filter(|begin| *begin < all)?;
                     let end = (begin + size).min(all);
                     let removed = if is_backwards {
                         all - end..all - begin
@@ -471,8 +471,8 @@ where
                     };
                     Some(without(&whole, removed))
                 });
-                let Some(place) = found else { break };
-                from += place * size;
+                let Some(index) = found else { break };
+                from += index * size;
                 any = true;
             }
             if size > 1 || !any {
@@ -485,14 +485,14 @@ where
     /// the limits.
     fn end_early(&mut self) {
         let whole = self.smallest.clone();
-        self.first(|place| {
-            let part = place as u32 + 1;
+        self.first(|index| {
+            let part = index as u32 + 1;
             (part < 8).then(|| whole.until(whole.time_limit * part / 8))
         });
     }
 
     /// Leaves out the end of the run by bisection, which needs the same seed for each run.
-    fn cut_end(&mut self) {
+    fn bisect_end(&mut self) {
         let length = self.smallest.time_limit;
         for part in [2, 4, 8, 16, 32] {
             let end = self.smallest.time_limit - length / part;
@@ -508,12 +508,12 @@ where
             if whole.nodes.len() == 1 {
                 return;
             }
-            let found = self.first(|place| {
-                let node = untried.checked_sub(place + 1)?;
+            let found = self.first(|index| {
+                let node = untried.checked_sub(index + 1)?;
                 Some(whole.without_node(node))
             });
-            let Some(place) = found else { return };
-            untried -= place + 1;
+            let Some(index) = found else { return };
+            untried -= index + 1;
         }
     }
 }
@@ -836,7 +836,7 @@ mod tests {
             (op.f, op.value) = ("write".to_owned(), Edn::vector([number % 5, number]));
         }
         // The reason cites a later operation of the same key and client.
-        let [needed, cited] = [40, 100].map(|place| whole.operations[place].clone());
+        let [needed, cited] = [40, 100].map(|index| whole.operations[index].clone());
         let suspects = Suspects {
             operations: vec![cited.clone()],
             end: Some(cited.at),

@@ -36,14 +36,14 @@ impl<T> Race<T> {
         Some(self.turns.len() - 1)
     }
 
-    pub(super) fn end(&mut self, place: usize, turns: u64, found: Option<(usize, Schedule, T)>) {
+    pub(super) fn end(&mut self, index: usize, turns: u64, found: Option<(usize, Schedule, T)>) {
         // Count a run without turns, too, since it takes time.
-        self.turns[place] = Some(turns.max(1));
+        self.turns[index] = Some(turns.max(1));
         while let Some(Some(turns)) = self.turns.get(self.over) {
             self.spent += turns;
             self.over += 1;
         }
-        let is_first = self.first.as_ref().is_none_or(|first| place < first.0);
+        let is_first = self.first.as_ref().is_none_or(|first| index < first.0);
         if found.is_some() && is_first {
             self.first = found;
         }
@@ -54,13 +54,13 @@ impl<T> Race<T> {
     pub(super) fn result(self) -> (u64, u64, Option<(usize, Schedule, T)>) {
         let last = self.first.as_ref().map_or(usize::MAX, |first| first.0);
         let (mut runs, mut left) = (0, self.limit);
-        for (place, turns) in self.turns.iter().enumerate() {
-            let Some(turns) = turns.filter(|_| left > 0 && place <= last) else {
+        for (index, turns) in self.turns.iter().enumerate() {
+            let Some(turns) = turns.filter(|_| left > 0 && index <= last) else {
                 break;
             };
             runs += 1;
             left = left.saturating_sub(turns);
-            if place == last {
+            if index == last {
                 return (runs, left, self.first);
             }
         }

@@ -118,7 +118,7 @@ impl<'a> Replays<'a> {
         let ends = || failed.get().is_some() || self.nodes.is_interrupted();
         let found = shrink(
             &run.schedule,
-            &Suspects::of(self.whole),
+            &Suspects::new(self.whole),
             &plan.workload,
             limits,
             ends,

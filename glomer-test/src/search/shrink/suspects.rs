@@ -22,7 +22,7 @@ pub(super) struct Suspects {
 
 /// A way to leave out much of a schedule at once.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Cut {
+pub(super) enum Reduction {
     OtherOperations,
     LaterTime,
     /// A later fault may have lost what an operation stored.
@@ -31,19 +31,19 @@ pub(super) enum Cut {
     OtherClients,
 }
 
-impl Cut {
+impl Reduction {
     /// All reductions, the most promising first.
-    pub(super) const ALL: [Cut; 5] = [
-        Cut::OtherOperations,
-        Cut::LaterTime,
-        Cut::LaterOperations,
-        Cut::OtherKeys,
-        Cut::OtherClients,
+    pub(super) const ALL: [Reduction; 5] = [
+        Reduction::OtherOperations,
+        Reduction::LaterTime,
+        Reduction::LaterOperations,
+        Reduction::OtherKeys,
+        Reduction::OtherClients,
     ];
 }
 
 impl Suspects {
-    pub(super) fn of(tested: &Tested) -> Suspects {
+    pub(super) fn new(tested: &Tested) -> Suspects {
         let run = &tested.run;
         let cited = tested.reasons().next().map(Reason::operations);
         let cited: &[usize] = cited.unwrap_or_default();
@@ -61,31 +61,31 @@ impl Suspects {
     }
 
     /// Returns the reduced schedule, or `None` if the reason does not say what to keep.
-    pub(super) fn cut(
+    pub(super) fn reduce(
         &self,
-        cut: Cut,
+        reduction: Reduction,
         schedule: &Schedule,
         workload: &AnyWorkload,
     ) -> Option<Schedule> {
         let only = |keep: &dyn Fn(&Planned) -> bool| {
-            let places = schedule.operations.iter().enumerate();
-            let kept: BTreeSet<usize> = places
+            let indexed = schedule.operations.iter().enumerate();
+            let kept: BTreeSet<usize> = indexed
                 .filter(|(_, op)| keep(op))
                 .map(|(index, _)| index)
                 .collect();
             (!kept.is_empty()).then(|| schedule.with_operations(&kept))
         };
         let end = self.end.map(|end| end + REMAINING_TIME);
-        match cut {
-            Cut::OtherOperations => only(&|op| self.operations.contains(op)),
-            Cut::LaterTime => Some(schedule.until(end?.min(schedule.time_limit))),
-            Cut::LaterOperations => only(&|op| Some(op.at) < end),
-            Cut::OtherKeys => {
+        match reduction {
+            Reduction::OtherOperations => only(&|op| self.operations.contains(op)),
+            Reduction::LaterTime => Some(schedule.until(end?.min(schedule.time_limit))),
+            Reduction::LaterOperations => only(&|op| Some(op.at) < end),
+            Reduction::OtherKeys => {
                 let keys = |op: &Planned| workload.keys(&op.notation());
                 let cited: Vec<_> = self.operations.iter().flat_map(keys).collect();
                 only(&|op| keys(op).iter().any(|key| cited.contains(key)))
             }
-            Cut::OtherClients => only(&|op| {
+            Reduction::OtherClients => only(&|op| {
                 self.operations
                     .iter()
                     .any(|planned| planned.thread == op.thread)

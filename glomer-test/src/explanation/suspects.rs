@@ -14,13 +14,13 @@ use super::{Explanation, MAX_EVENTS, cited_times, is_small, seconds};
 
 impl Explanation {
     /// Adds at most one suspect of each kind to the decisive reason.
-    pub(crate) fn name_mishaps(&mut self, run: &Run, plan: &Plan) {
+    pub(crate) fn name_suspects(&mut self, run: &Run, plan: &Plan) {
         let is_wanted =
             is_small(run) && run.journal.count() <= MAX_EVENTS && !run.explains_itself();
         let Some(reason) = self.reasons.get(self.decisive).filter(|_| is_wanted) else {
             return;
         };
-        let suspects = Suspects::of(reason, run, plan);
+        let suspects = Suspects::new(reason, run, plan);
         let race = suspects
             .lost_update()
             .or_else(|| suspects.overtaken())
@@ -42,7 +42,7 @@ impl Explanation {
 /// The messages that touch a failure.
 struct Suspects<'a> {
     traffic: Traffic<'a>,
-    places: BTreeSet<usize>,
+    indices: BTreeSet<usize>,
     /// The indices of the messages that follow from the operations of the reason.
     cited: BTreeSet<usize>,
     /// The index of the first reply to each request.
@@ -54,26 +54,26 @@ struct Suspects<'a> {
 }
 
 impl<'a> Suspects<'a> {
-    fn of(reason: &Reason, run: &'a Run, plan: &Plan) -> Suspects<'a> {
-        let traffic = Traffic::of(run, plan, |_| true);
+    fn new(reason: &Reason, run: &'a Run, plan: &Plan) -> Suspects<'a> {
+        let traffic = Traffic::new(run, plan, |_| true);
         let end = *cited_times(reason, run).end();
         let scheduled = run.pairs().into_iter().take(run.schedule.operations.len());
         let mut operations: Vec<usize> = scheduled.map(|(begun, _)| begun.index).collect();
         operations.extend(reason.operations());
-        let mut places = traffic.with_consequences(&traffic.of_operations(&operations));
-        places.extend(traffic.places(reason.messages()));
+        let mut indices = traffic.with_consequences(&traffic.for_operations(&operations));
+        indices.extend(traffic.indices(reason.messages()));
         // A timer may write to a store what an operation left in the state.
         let of_clients =
             traffic.with_consequences(&traffic.select(|message| message.operation.is_some()));
         let writes =
             traffic.select(|message| is_service(&message.sent.dest) && message.kind != "read");
-        places.extend(
+        indices.extend(
             writes
                 .into_iter()
                 .filter(|index| !of_clients.contains(index)),
         );
-        places.retain(|place| {
-            let message = &traffic.messages[*place];
+        indices.retain(|index| {
+            let message = &traffic.messages[*index];
             !message.involves_client() && message.sent.time <= end
         });
         // If a value never reached its node, the order of other messages between nodes does not matter.
@@ -85,8 +85,8 @@ impl<'a> Suspects<'a> {
                     && *message.sent.dest == missing.node
                     && message.arrivals().next().is_some()
             });
-            places.retain(|place| {
-                let message = &traffic.messages[*place];
+            indices.retain(|index| {
+                let message = &traffic.messages[*index];
                 is_service(&message.sent.dest)
                     || has_got_it && *message.sent.dest == missing.node
                     || is_marked(message) && message.timeout.is_some()
@@ -94,12 +94,12 @@ impl<'a> Suspects<'a> {
         }
         let replies = traffic.messages.iter().enumerate().rev();
         let replies = replies
-            .filter_map(|(place, message)| Some((message.request?, place)))
+            .filter_map(|(index, message)| Some((message.request?, index)))
             .collect();
         Suspects {
-            cited: traffic.with_consequences(&traffic.of_operations(reason.operations())),
+            cited: traffic.with_consequences(&traffic.for_operations(reason.operations())),
             traffic,
-            places,
+            indices,
             replies,
             end,
             finale: run
@@ -111,7 +111,7 @@ impl<'a> Suspects<'a> {
     }
 
     fn all(&self) -> impl Iterator<Item = (usize, &Message<'a>)> {
-        self.places
+        self.indices
             .iter()
             .map(|index| (*index, &self.traffic.messages[*index]))
     }
@@ -125,12 +125,12 @@ impl<'a> Suspects<'a> {
         let timed_out = self
             .all()
             .filter(|(_, message)| message.timeout.is_some_and(|time| time <= self.end));
-        let (place, request) = timed_out.min_by_key(|(place, message)| {
+        let (index, request) = timed_out.min_by_key(|(index, message)| {
             let is_harmless = message.kind == "read"
-                || self.reply(*place).is_none_or(|reply| reply.kind == "error");
-            (is_harmless, !self.cited.contains(place))
+                || self.reply(*index).is_none_or(|reply| reply.kind == "error");
+            (is_harmless, !self.cited.contains(index))
         })?;
-        let (dest, reply) = (&request.sent.dest, self.reply(place));
+        let (dest, reply) = (&request.sent.dest, self.reply(index));
         let fate = match (request.arrivals().next().map(seconds), reply) {
             (None, _) => "It never arrived".to_owned(),
             (Some(time), None) => format!("{dest} got it at {time}, and sent no reply"),
@@ -182,12 +182,12 @@ impl<'a> Suspects<'a> {
         let mut writes = self
             .all()
             .filter(|(_, message)| is_service(&message.sent.dest) && message.kind == "write");
-        writes.find_map(|(place, write)| {
+        writes.find_map(|(index, write)| {
             let has_key = |message: &Message<'_>| message.sent.dest == write.sent.dest && key(message) == key(write);
-            let mut causes = self.traffic.causes(&[place]).into_iter();
+            let mut causes = self.traffic.causes(&[index]).into_iter();
             let read = causes.find(|cause| has_key(&messages[*cause])).filter(|cause| messages[*cause].kind == "read")?;
-            let (answered, applied) = (self.reply(read)?, self.reply(place)?);
-            let between = messages.get(self.replies[&read]..self.replies[&place])?;
+            let (answered, applied) = (self.reply(read)?, self.reply(index)?);
+            let between = messages.get(self.replies[&read]..self.replies[&index])?;
             let changes = between.iter().filter(|message| matches!(&*message.kind, "write_ok" | "cas_ok"));
             let lost = changes.filter_map(|message| Some(&messages[message.request?])).find(|message| has_key(message))?;
             let text = format!(
@@ -202,7 +202,7 @@ impl<'a> Suspects<'a> {
     /// Describes an answer to an older message, which reached a node after a value that the node never passed on.
     fn outdated_answer(&self, reason: &Reason) -> Option<Sentence> {
         let (traffic, messages) = (&self.traffic, &self.traffic.messages);
-        let carriers = traffic.places(reason.messages());
+        let carriers = traffic.indices(reason.messages());
         if reason.missing().is_none()
             || !carriers
                 .iter()
@@ -214,8 +214,8 @@ impl<'a> Suspects<'a> {
         let (node, added) = (&request.sent.dest, request.arrivals().next()?);
         let to_node =
             traffic.select(|message| message.sent.dest == *node && !message.involves_client());
-        to_node.into_iter().find_map(|place| {
-            let (answer, older) = (&messages[place], &messages[*traffic.causes(&[place]).first()?]);
+        to_node.into_iter().find_map(|index| {
+            let (answer, older) = (&messages[index], &messages[*traffic.causes(&[index]).first()?]);
             let arrived = answer.arrivals().find(|time| (added..self.finale).contains(time))?;
             let text = format!(
                 "The {} arrived at {}, after the value. It answers #{}, which {node} had sent before it got the value.",
@@ -233,9 +233,9 @@ impl<'a> Suspects<'a> {
                 && message.request.is_none()
                 && (message.kind == "write" || !is_service(&message.sent.dest))
         });
-        updates.find_map(|(place, old)| {
+        updates.find_map(|(index, old)| {
             let arrived = old.arrivals().next().filter(|time| *time <= self.end)?;
-            let later = self.traffic.messages[place + 1..].iter();
+            let later = self.traffic.messages[index + 1..].iter();
             let new = later
                 .take_while(|message| message.sent.time <= arrived)
                 .find(|new| {

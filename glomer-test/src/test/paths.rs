@@ -5,7 +5,7 @@ use std::{env, thread};
 
 /// Returns the path for files of the test on this thread, in a folder beside the programs that Cargo
 /// built. Returns `None` for a program that `cargo test` did not build.
-pub(super) fn place_of_test(folder: &str) -> Option<PathBuf> {
+pub(super) fn path_for_test(folder: &str) -> Option<PathBuf> {
     let program = env::current_exe().ok()?;
     let programs = program.parent().filter(|folder| folder.ends_with("deps"))?;
     // Cargo ends the name with a hash.
