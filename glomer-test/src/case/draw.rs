@@ -21,7 +21,7 @@ impl Case {
     pub(super) fn draw(&self, workload: &AnyWorkload, seed: u64) -> Case {
         let mut plan = self.unchecked_plan(workload, seed);
         let settings = SearchSettings::from_seed(seed, plan.time_limit);
-        let mut drawn: Case = if self.swarm {
+        let mut drawn = if self.swarm {
             self.draw_below_limits(&mut plan)
         } else {
             Case::default()
@@ -71,7 +71,7 @@ impl Case {
         if !is_planned || self.swarm {
             plan.faults = settings.faults(&plan.faults);
         }
-        let timing: Option<NemesisTiming> = if settings.faults_share_time {
+        let timing = if settings.faults_share_time {
             (!is_planned).then_some(NemesisTiming::Shared)
         } else {
             has_set.then_some(NemesisTiming::Separate)
@@ -95,7 +95,7 @@ impl Case {
         let rng = |name: &str| Rng::named(plan.seed, &["swarm", name]);
         let mut setting = plan.setting.clone();
         let max = setting.nodes.len();
-        let count: usize = 1 + rng("nodes").below(max as u64) as usize;
+        let count = 1 + rng("nodes").below(max as u64) as usize;
         setting.nodes.truncate(count);
         setting.concurrency = (setting.concurrency * count).div_ceil(max);
         // A workload may need a certain number of nodes.

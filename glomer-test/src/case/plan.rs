@@ -21,7 +21,7 @@ impl Case {
     /// As [`plan`](Case::plan).
     pub fn of_seed(&self, workload: &AnyWorkload, seed: u64) -> Result<(Case, Plan), String> {
         let draws = self.schedule.is_none() && (self.rules.role == Role::Search || self.swarm);
-        let case: Case = if draws {
+        let case = if draws {
             self.draw(workload, seed)
         } else {
             self.clone()

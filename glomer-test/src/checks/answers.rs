@@ -98,7 +98,7 @@ impl Answers {
             let answer = plan.workload.answer(invoked, completed);
             answers.operations += u64::from(completed.is_some());
             answers.results += u64::from(answer.is_result() || answer == Answer::NotAsked);
-            let answer: Answer = match answer {
+            let answer = match answer {
                 // A custom workload may expect these errors without saying so.
                 Answer::Unexamined(_) if is_custom => Answer::NoData,
                 answer => answer,

@@ -30,7 +30,7 @@ pub(super) fn findings(
         return Vec::new();
     }
     let repeated = after_repeated_reads(run, plan, &checked.workload);
-    let workload: &Verdict = repeated.as_ref().unwrap_or(&checked.workload);
+    let workload = repeated.as_ref().unwrap_or(&checked.workload);
     // A checker may not be able to read a history only because it lacks results.
     let is_unreadable = workload.error().is_some()
         && !workload.is_inconclusive()

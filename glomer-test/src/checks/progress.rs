@@ -146,7 +146,7 @@ impl Symptom {
 }
 
 fn stuck_nodes(run: &Run, plan: &Plan) -> Option<Finding> {
-    let stuck: &[Stuck] = &run.epilogue.stuck;
+    let stuck = &run.epilogue.stuck;
     let in_order = plan
         .setting
         .nodes

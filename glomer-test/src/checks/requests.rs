@@ -29,7 +29,7 @@ pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding
             && let Some(node) = cast.node(process)
         {
             let waited = Duration::from_nanos(end.time.abs_diff(invoked.time));
-            let alike: &mut Option<Requests> = match Answer::new(invoked, completed) {
+            let alike = match Answer::new(invoked, completed) {
                 Answer::Timeout
                     if reports_timeouts && end.time < fault_free_until && waited > explained =>
                 {

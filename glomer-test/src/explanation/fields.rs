@@ -54,7 +54,7 @@ impl ValueFields {
             event.kind == EventKind::Send && !is_reply
         });
         let mut nodes: HashSet<Arc<str>> = HashSet::new();
-        let mut room: usize = JournalBody::ROOM;
+        let mut room = JournalBody::ROOM;
         let mut parse = |body: &str| JournalBody::parse_within(body, &mut room);
         let sent: Vec<(bool, JournalBody)> = sent
             .inspect(|event| nodes.extend([event.src.clone(), event.dest.clone()]))

@@ -75,7 +75,7 @@ impl Finding {
             Finding::RefusedMessage(index) => {
                 let (node, error) = (&run.unhandled[*index].node, &run.unhandled[*index].error);
                 let sender = error.sender.as_deref().unwrap_or_default();
-                let how: &str = match error.code {
+                let how = match error.code {
                     Error::NOT_SUPPORTED => "not supported",
                     _ => "malformed",
                 };

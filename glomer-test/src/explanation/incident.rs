@@ -32,7 +32,7 @@ pub(crate) fn problem_reason(run: &Run, problem: &Problem) -> Reason {
         return reason;
     };
     if incident.explains_itself {
-        let reason: Reason = match &problem.kind {
+        let reason = match &problem.kind {
             ProblemKind::Invariant { message, .. } => assertion_reason(message, ""),
             _ => reason,
         };

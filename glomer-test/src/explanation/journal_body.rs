@@ -22,7 +22,7 @@ impl JournalBody {
 
     /// Reads a body, which may be truncated.
     pub fn parse(json: &str) -> Self {
-        let mut room: usize = Self::ROOM;
+        let mut room = Self::ROOM;
         Self::parse_within(json, &mut room)
     }
 

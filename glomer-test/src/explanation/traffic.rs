@@ -141,7 +141,7 @@ impl<'a> Traffic<'a> {
         let mut requests: HashMap<(Arc<str>, Edn), usize> = HashMap::new();
         // The last operation of each client, for a message to it that names no request.
         let mut current: HashMap<Arc<str>, usize> = HashMap::new();
-        let mut room: usize = JournalBody::ROOM;
+        let mut room = JournalBody::ROOM;
         for (order, event) in run.journal.all().enumerate() {
             while let Some(timer) = timers.next_if(|timer| timer.time <= event.time) {
                 turns.retain(|node, (time, _)| **node != timer.node || *time >= timer.time);

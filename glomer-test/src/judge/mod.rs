@@ -161,7 +161,7 @@ fn may_follow_from_early_end(kind: Kind, answers: &Answers) -> bool {
 
 fn weigh(kind: Kind, answers: &Answers, rules: Rules, is_stuck: bool) -> Weight {
     let is_alone = rules.role == Role::Alone;
-    let inconclusive: Weight = match rules.role {
+    let inconclusive = match rules.role {
         Role::Replay if passes_as_replay(answers, rules, is_stuck) => Weight::Caveat,
         _ => Weight::Inconclusive,
     };

@@ -90,7 +90,7 @@ impl Tally {
     pub(crate) fn judge(&self, unreached: Vec<String>) -> (Ending, Option<Shortfall>) {
         let has = |ending: Ending| self.endings[ending as usize] > 0;
         let worst = self.worst.unwrap_or(Ending::Valid);
-        let shortfall: Shortfall = match self.shows_too_little() {
+        let shortfall = match self.shows_too_little() {
             // Further runs could not have undone a violated guarantee.
             _ if self.is_interrupted && has(Ending::Invalid) => return (Ending::Invalid, None),
             _ if self.is_interrupted => return (Ending::Broken, None),
@@ -100,7 +100,7 @@ impl Tally {
             _ if worst == Ending::Valid && !unreached.is_empty() => Shortfall::Unreached(unreached),
             _ => return (worst, None),
         };
-        let ending: Ending = match shortfall {
+        let ending = match shortfall {
             Shortfall::NeverSucceeded {
                 is_blamed: true, ..
             } => Ending::Invalid,

@@ -127,15 +127,15 @@ impl Workload for Edits {
                 "a test of `Test::replicas` needs `run_replicas_with` instead of `run`",
             );
         }
-        match history.iter().any(|op| op.output() == Some(&true)) {
-            true => Verdict::new(true),
-            false if history.iter().all(|op| op.output().is_none()) => {
-                Verdict::inconclusive("no edit succeeded")
-            }
-            false => Verdict::inconclusive(
+        if history.iter().any(|op| op.output() == Some(&true)) {
+            Verdict::new(true)
+        } else if history.iter().all(|op| op.output().is_none()) {
+            Verdict::inconclusive("no edit succeeded")
+        } else {
+            Verdict::inconclusive(
                 "no edit changed the value of its replica; check that `Replica::value` returns what \
                  `Replica::edit` changes",
-            ),
+            )
         }
     }
 }

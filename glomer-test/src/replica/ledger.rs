@@ -101,7 +101,7 @@ impl Ledger {
     /// Returns whether a node and the maker of an update each had an edit that the other did not know.
     pub(super) fn is_concurrent(&self, node: usize, update: Variable) -> bool {
         let (holdings, update) = (&self.nodes[&node], &self.updates[&update]);
-        let of_maker: &Bits = &update.after.known;
+        let of_maker = &update.after.known;
         if update.is_edit() {
             !of_maker.has_all(&holdings.own)
         } else {
@@ -160,7 +160,7 @@ impl Ledger {
                     .updates
                     .get(update)
                     .ok_or("no earlier call returns this update")?;
-                let applied: &Bits = &self.nodes[node].applied;
+                let applied = &self.nodes[node].applied;
                 let takes_copy = !update.is_edit() || order == Order::Any && update.node != *node;
                 if applied.has(update.index) && !takes_copy {
                     Err("the replica has this update, and gets no copy with its `ORDER`")

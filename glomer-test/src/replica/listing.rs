@@ -152,7 +152,7 @@ pub(super) fn message(
 ) -> String {
     let mut lines = compared("Value", &failure.values);
     lines.extend(advice);
-    let index: usize = if code.len() <= SCREEN { 0 } else { lines.len() };
+    let index = if code.len() <= SCREEN { 0 } else { lines.len() };
     lines.splice(index..index, code);
     format!("{}\n\n{}", failure.headline, lines.join("\n"))
 }

@@ -183,7 +183,7 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
             );
             return Err(Failure::new(Kind::Adapter, text));
         }
-        let holdings: &Holdings = &self.ledger.nodes[&node];
+        let holdings = &self.ledger.nodes[&node];
         if !holdings.is_complete() {
             return Ok(());
         }

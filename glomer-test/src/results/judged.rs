@@ -61,21 +61,21 @@ impl Judged {
 
     /// Explains why a function that never succeeded does not make the run invalid.
     fn why_inconclusive(&self, latency: Duration) -> Option<String> {
-        let answers: &Answers = &self.answers;
+        let answers = &self.answers;
         if self.judgement.inconclusive.is_none()
             || answers.failed.is_empty()
             || answers.missing <= Some(Missing::NoData)
         {
             return None;
         }
-        let what: &str = if answers.has_answer {
+        let what = if answers.has_answer {
             "too little"
         } else {
             "nothing"
         };
         let latency =
             (latency > CALM_LATENCY).then(|| format!(" at a latency of {} ms", millis(latency)));
-        let faults: &str = if answers.has_faults {
+        let faults = if answers.has_faults {
             " under these faults"
         } else {
             ""

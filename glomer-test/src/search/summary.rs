@@ -370,7 +370,7 @@ impl Summary {
             (min, max) if min == max => min.to_string(),
             (min, max) => format!("{min} to {max}"),
         };
-        let remedy: &str = if self.lacks_recovery {
+        let remedy = if self.lacks_recovery {
             "raise the recovery time"
         } else {
             "raise the time limit, and set a higher rate"

@@ -91,7 +91,7 @@ impl Test {
     ///     .assert_valid();
     /// ```
     pub fn exhaustive(mut self, deviations: usize) -> Test {
-        let case: &mut Case = &mut self.case;
+        let case = &mut self.case;
         let earlier = [
             ("rate", case.rate.take().is_some()),
             ("time_limit", case.time_limit.take().is_some()),
@@ -174,7 +174,7 @@ impl Test {
                 chosen.value
             )
         }));
-        let requests: &Schedule = &first.run.schedule;
+        let requests = &first.run.schedule;
         let search = Search {
             nodes,
             threads: Threads::New(cores()),

@@ -78,7 +78,7 @@ impl Test {
             changes,
             is_slow: AtomicBool::new(false),
         };
-        let mut tests: Tests = match self.deviations {
+        let mut tests = match self.deviations {
             Some(deviations) => self.explore(
                 &nodes,
                 case,

@@ -46,7 +46,7 @@ impl Suspects {
     pub(super) fn new(tested: &Tested) -> Suspects {
         let run = &tested.run;
         let cited = tested.reasons().next().map(Reason::operations);
-        let cited: &[usize] = cited.unwrap_or_default();
+        let cited = cited.unwrap_or_default();
         // Later operations belong to the final phase.
         let scheduled = run.history.pairs().into_iter();
         let scheduled = scheduled.zip(&run.schedule.operations);
