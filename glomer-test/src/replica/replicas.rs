@@ -14,7 +14,7 @@ use super::applied::Answers;
 use super::bits::Bits;
 use super::calls::{Call, Method, Variable};
 use super::failure::{Failure, Kind};
-use super::ledger::{Holdings, Ledger, Update};
+use super::ledger::{Ledger, Update};
 use super::{Applied, Replica};
 
 /// `converge` ends after this many rounds in a row without a new request or reply. A library may throttle its syncs.

@@ -1,0 +1,487 @@
+//! Describes what happened to a value on its way to a node that lacks it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::internal::{Sentence, Subject, capital, counted, listed};
+use glomer_checkers_core::verdict::Carried;
+use glomer_engine::internal::engine::journal::{EventKind, NetEvent};
+use glomer_engine::internal::period::{Change, FaultPeriod};
+use glomer_runtime::driver::is_client;
+use glomer_runtime::sim::Dropped;
+
+use super::{Messages, ValueMessage, is_request, until};
+use crate::explanation::seconds;
+
+/// Maximum number of messages that are marked for a value. If there are more, the marked ones are
+/// those that first brought the value to a node, and those to the node that lacks it.
+const MAX_MARKED: usize = 1_000;
+
+/// The messages and nodes that sentences speak of.
+#[derive(Default)]
+struct Named {
+    messages: Vec<u64>,
+    nodes: Vec<String>,
+}
+
+impl Named {
+    fn add(&mut self, sent: &NetEvent) {
+        self.messages.push(sent.id);
+        let nodes = [&sent.src, &sent.dest]
+            .into_iter()
+            .filter(|name| !is_client(name));
+        self.nodes.extend(nodes.map(|node| node.to_string()));
+    }
+}
+
+/// The path of a value to a node that lacks it.
+struct Path<'m> {
+    node: &'m str,
+    /// The time of the read that showed that, in ns.
+    until: i64,
+    /// The nodes that clients sent the value to.
+    origins: BTreeSet<&'m str>,
+    /// The messages between nodes and services that carried the value until then.
+    carrying: Vec<&'m ValueMessage<'m>>,
+    /// The first later message that carried the value to the node.
+    too_late: Option<&'m NetEvent>,
+}
+
+impl Messages<'_> {
+    /// Describes what happened to a value on its way to a node that lacks it, if the journal shows
+    /// that. Also returns the numbers of the messages that carried the value, and adds the nodes that the
+    /// sentences speak of to `nodes`.
+    pub(in crate::explanation) fn describe(
+        &self,
+        what: &Carried,
+        nodes: &mut Vec<String>,
+    ) -> (Option<Sentence>, Vec<u64>) {
+        let until = until(what);
+        let Some((_, all)) = self.carrying.iter().find(|(value, _)| value == what) else {
+            return (None, Vec::new());
+        };
+        nodes.push(what.node.clone());
+        let (all, too_late) =
+            all.split_at(all.partition_point(|message| message.sent.time <= until));
+        let (requests, carrying): (Vec<_>, Vec<_>) =
+            all.iter().partition(|message| message.is_request());
+        let origins: BTreeSet<&str> = requests.iter().map(|message| &*message.sent.dest).collect();
+        let ids = marked(&what.node, &requests, &carrying);
+        let Some(first) = requests.first() else {
+            let text = self.journal_end.map(|journal_end| {
+                format!(
+                    "Its fate is unknown: the journal has only the first {} events of the network, \
+                     up to {}.",
+                    self.journal.count(),
+                    seconds(journal_end)
+                )
+            });
+            return (text.map(|text| (text, Vec::new())), ids);
+        };
+        if carrying.is_empty() {
+            // The value may travel in a form that only the nodes understand.
+            let later = self.journal.since(first.sent.time);
+            let mut later = later.take_while(|event| event.time <= until);
+            let elsewhere = later.any(|event| {
+                event.kind == EventKind::Send
+                    && is_client(&event.dest)
+                    && !origins.contains(&*event.src)
+                    && self.has(&event, &what.value)
+            });
+            if elsewhere {
+                return (None, ids);
+            }
+        }
+        let path = Path {
+            node: &what.node,
+            until,
+            origins,
+            carrying,
+            too_late: too_late.first().map(|message| &*message.sent),
+        };
+        let mut named = Named::default();
+        let described = self.describe_path(&what.value, &path, &requests, &mut named);
+        nodes.append(&mut named.nodes);
+        let sentence = described.map(|(text, main)| {
+            let others = named
+                .messages
+                .iter()
+                .filter(|id| Some(**id) != main.message());
+            (
+                text,
+                [main]
+                    .into_iter()
+                    .chain(others.map(|id| Subject::Sent(*id)))
+                    .collect(),
+            )
+        });
+        (sentence, ids)
+    }
+
+    fn describe_path(
+        &self,
+        value: &Edn,
+        path: &Path<'_>,
+        requests: &[&ValueMessage<'_>],
+        named: &mut Named,
+    ) -> Option<(String, Subject)> {
+        let (node, until, carrying) = (path.node, path.until, &path.carrying);
+        let to_node: Vec<&ValueMessage<'_>> = carrying
+            .iter()
+            .copied()
+            .filter(|message| &*message.sent.dest == node && !message.is_reply)
+            .collect();
+        let own = requests
+            .iter()
+            .copied()
+            .filter(|message| &*message.sent.dest == node);
+        let times = |message| {
+            let message: &ValueMessage<'_> = message;
+            let times = message.received.iter().filter(|time| **time <= until);
+            times.map(move |time| (*time, message))
+        };
+        let mut arrivals: Vec<(i64, &ValueMessage<'_>)> =
+            own.chain(to_node.iter().copied()).flat_map(times).collect();
+        arrivals.sort_by_key(|arrival| arrival.0);
+        let Some((last, message)) = arrivals.last().copied() else {
+            return Some(if carrying.is_empty() {
+                (
+                    self.in_no_message(path, requests[0], named),
+                    requests[0].arrival(),
+                )
+            } else if to_node.is_empty() {
+                self.never_sent(path, named)
+            } else {
+                let text = format!(
+                    "{} {}",
+                    self.attempts(node, until, &to_node, named),
+                    self.not_sent_again(path, named)
+                );
+                (text, to_node[0].sending())
+            });
+        };
+        // The node still had the value when it sent it.
+        let was_killed = self.kills(node, last, until).next().is_some();
+        let sent = was_killed.then(|| self.last_sent_by(node, value, last, until));
+        let last_had = sent.flatten().unwrap_or(last);
+        let Some(killed) = self.kills(node, last_had, until).min() else {
+            named.add(&message.sent);
+            let source = &message.sent.src;
+            let text = format!(
+                "{node} received it from {source} at {}, but does not have it.",
+                seconds(last)
+            );
+            return (!message.is_request())
+                .then_some((text, Subject::Ended(message.sent.id, last)));
+        };
+        // An earlier kill may have lost what arrived before it.
+        let since = self.kills(node, i64::MIN, last - 1).max();
+        let first = arrivals
+            .iter()
+            .find(|(time, _)| since.is_none_or(|kill| *time > kill));
+        let (arrived_at, message) = first.copied().unwrap_or((last, message));
+        named.add(&message.sent);
+        let source = if message.is_request() {
+            "a client"
+        } else {
+            &message.sent.src
+        };
+        let mut text = format!(
+            "{node} received it from {source} at {}, and lost it when it was killed at {}. ",
+            seconds(arrived_at),
+            seconds(killed)
+        );
+        let arrival = Subject::Ended(message.sent.id, arrived_at);
+        let in_vain = to_node.into_iter().filter(|message| {
+            let mut dropped = message.dropped.iter();
+            message.received.is_empty() && dropped.all(|(time, _)| *time >= killed)
+        });
+        let in_vain: Vec<&ValueMessage<'_>> = in_vain.collect();
+        if carrying.is_empty() && self.has_other_messages(node, killed, until) {
+            text += &format!("No later message to {node} shows the value in plain form.");
+            return Some((text, arrival));
+        }
+        if !in_vain.is_empty() {
+            text += &format!("{} ", self.attempts(node, until, &in_vain, named));
+        }
+        Some((text + &self.not_sent_again(path, named), arrival))
+    }
+
+    /// Returns whether nodes or services sent anything to a node between two times.
+    fn has_other_messages(&self, node: &str, from: i64, until: i64) -> bool {
+        let later = self.journal.since(from);
+        let mut during = later.take_while(|event| event.time <= until);
+        during.any(|event| &*event.dest == node && !is_request(&event))
+    }
+
+    /// Describes what a node sent after a request with a value that no message between nodes shows.
+    /// The messages may have the value in a form that only the nodes understand.
+    fn in_no_message(
+        &self,
+        path: &Path<'_>,
+        request: &ValueMessage<'_>,
+        named: &mut Named,
+    ) -> String {
+        let (node, until, origin) = (path.node, path.until, &*request.sent.dest);
+        named.add(&request.sent);
+        if let Some(text) = path.sent_too_late("", named) {
+            return text;
+        }
+        let (mut has_sent, mut to_node, mut dropped) = (false, BTreeSet::new(), Vec::new());
+        let later = self.journal.since(request.sent.time);
+        for event in later.take_while(|event| event.time <= until) {
+            if &*event.src != origin || is_client(&event.dest) {
+                continue;
+            }
+            has_sent |= event.kind == EventKind::Send;
+            match event.kind {
+                EventKind::Send if &*event.dest == node => drop(to_node.insert(event.id)),
+                EventKind::Drop(_) if to_node.contains(&event.id) => dropped.push(event.id),
+                _ => {}
+            }
+        }
+        named.messages.extend(dropped.first().or(to_node.first()));
+        let dropped = dropped.len();
+        let sent = match (to_node.len(), dropped) {
+            (0, _) => format!("no message to {node}"),
+            (1, 1) => format!("1 message to {node}, which was dropped"),
+            (count, 0) => format!("{} to {node}", counted(count, "message")),
+            (count, _) => format!("{count} messages to {node}, with {dropped} dropped"),
+        };
+        let mut text = if has_sent {
+            format!(
+                "No message between nodes shows it in plain form. {}",
+                self.within_journal(until, &format!("{origin} then sent {sent}."))
+            )
+        } else {
+            self.within_journal(until, &format!("{origin} sent it to no other node."))
+        };
+        if let Some(killed) = self.kills(origin, request.sent.time, until).max() {
+            text += &format!(" {origin} was killed at {}.", seconds(killed));
+        }
+        text
+    }
+
+    /// Explains that no message carried the value to the node.
+    fn never_sent(&self, path: &Path<'_>, named: &mut Named) -> (String, Subject) {
+        if let Some(lost) = self.lost_on_its_way(path, named) {
+            return lost;
+        }
+        let (node, until, carrying) = (path.node, path.until, &path.carrying);
+        let receivers: BTreeSet<&str> = carrying
+            .iter()
+            .filter(|message| !message.received.is_empty())
+            .map(|message| &*message.sent.dest)
+            .collect();
+        named
+            .nodes
+            .extend(receivers.iter().map(|receiver| (*receiver).to_owned()));
+        let too_late = path.sent_too_late("", named);
+        let nobody = self.within_journal(until, &format!("nobody sent it to {node}."));
+        let text = if receivers.is_empty() {
+            let then = too_late.unwrap_or(capital(&nobody));
+            format!("No other node got it, either. {then}")
+        } else {
+            let nobody = too_late.unwrap_or(nobody);
+            let receivers: Vec<&str> = receivers.iter().copied().collect();
+            format!("{} got it; {nobody}", listed(&receivers))
+        };
+        let arrived = carrying.iter().find(|message| !message.received.is_empty());
+        // Nodes need not follow the topology, so any node that missed the value might have passed it on.
+        let missed = carrying.iter().find(|message| {
+            let dest: &str = &message.sent.dest;
+            !message.dropped.is_empty() && !receivers.contains(dest) && !path.origins.contains(dest)
+        });
+        let Some(missed) = missed else {
+            return (text, arrived.unwrap_or(&carrying[0]).arrival());
+        };
+        let mut in_vain = carrying.clone();
+        in_vain.retain(|message| message.sent.dest == missed.sent.dest);
+        let attempts = self.attempts(&missed.sent.dest, until, &in_vain, named);
+        (format!("{attempts} {text}"), missed.sending())
+    }
+
+    /// Explains that the value did not reach a node which would have passed it on. Returns `None`
+    /// if a neighbour of this node had the value.
+    fn lost_on_its_way(&self, path: &Path<'_>, named: &mut Named) -> Option<(String, Subject)> {
+        let (node, until, carrying) = (path.node, path.until, &path.carrying);
+        let distances = self.neighbours.as_ref()?.distances(node);
+        let mut informed = path.origins.clone();
+        let arrived =
+            |message: &&&ValueMessage<'_>| message.received.iter().any(|time| *time <= until);
+        informed.extend(
+            carrying
+                .iter()
+                .filter(arrived)
+                .map(|message| &*message.sent.dest),
+        );
+        if informed.iter().any(|node| distances.get(node) == Some(&1)) {
+            return None;
+        }
+        let missed = carrying.iter().map(|message| &*message.sent.dest);
+        let missed = missed.filter(|dest| !informed.contains(dest));
+        let (_, nearest) = missed
+            .filter_map(|node| Some((distances.get(node)?, node)))
+            .min()?;
+        let to_nearest = carrying
+            .iter()
+            .copied()
+            .filter(|message| &*message.sent.dest == nearest);
+        let to_nearest: Vec<&ValueMessage<'_>> = to_nearest.collect();
+        let attempts = self.attempts(nearest, until, &to_nearest, named);
+        let text = format!("{attempts} So {nearest} could not pass it on to {node}.");
+        Some((text, to_nearest[0].sending()))
+    }
+
+    /// Describes what happened to messages to the node, none of which arrived.
+    fn attempts(
+        &self,
+        node: &str,
+        until: i64,
+        messages: &[&ValueMessage<'_>],
+        named: &mut Named,
+    ) -> String {
+        let count = messages.len();
+        let (first, last) = (&messages[0].sent, &messages[count - 1].sent);
+        named.add(first);
+        named.add(last);
+        let until_last = seconds(last.time);
+        let more = match count {
+            1 => String::new(),
+            2 if first.src == last.src => format!(" and at {until_last}"),
+            2 => format!(", and {} did at {until_last}", last.src),
+            _ => format!(
+                ", and {} more messages followed until {until_last}",
+                count - 1
+            ),
+        };
+        let mut fates: BTreeMap<usize, (String, usize)> = BTreeMap::new();
+        for message in messages {
+            let (rank, fate) = self.fate(node, until, message);
+            let entry = fates.entry(rank).or_insert((fate, 0));
+            entry.1 += 1;
+        }
+        let fates: Vec<String> = fates
+            .into_values()
+            .map(|(fate, times)| {
+                let what = match (count, times) {
+                    (1, _) => "the message".to_owned(),
+                    (2, 2) => "both messages".to_owned(),
+                    (all, times) if all == times => "all of them".to_owned(),
+                    (_, times) => format!("{times} of them"),
+                };
+                fate.replace("{}", &what)
+            })
+            .collect();
+        let fates: Vec<&str> = fates.iter().map(String::as_str).collect();
+        format!(
+            "{} sent it to {node} at {}{more}, but {}.",
+            first.src,
+            seconds(first.time),
+            listed(&fates)
+        )
+    }
+
+    /// Describes what happened to a message that did not arrive, with `{}` for the message. Also
+    /// returns its rank among such descriptions.
+    fn fate(&self, node: &str, until: i64, message: &ValueMessage<'_>) -> (usize, String) {
+        let ended = message.dropped.iter().find(|(time, _)| *time <= until);
+        let Some((time, why)) = ended else {
+            let text = format!("{{}} had not arrived by {}", seconds(until));
+            return (usize::MAX, text);
+        };
+        let src = &*message.sent.src;
+        let active_fault = |of: &dyn Fn(&FaultPeriod) -> bool, when: i64| {
+            let periods = self.faults.iter();
+            periods
+                .enumerate()
+                .find(|(_, fault)| fault.covers(when) && of(fault))
+        };
+        let partitions = |fault: &FaultPeriod| fault.cuts(src, node);
+        let loses = |fault: &FaultPeriod| fault.changes.contains(&Change::Loss);
+        match why {
+            Dropped::Partition => match active_fault(&partitions, *time) {
+                Some((index, fault)) => (index, format!("{} dropped {{}}", fault.words())),
+                None => (usize::MAX - 3, "a partition dropped {}".to_owned()),
+            },
+            Dropped::Loss if self.journal.is_disconnected(message.sent.id) => {
+                (usize::MAX - 4, "a broken connection lost {}".to_owned())
+            }
+            Dropped::Loss => match active_fault(&loses, message.sent.time) {
+                Some((index, fault)) => (
+                    index,
+                    format!("the network lost {{}} during {}", fault.words()),
+                ),
+                None => (usize::MAX - 2, "the network lost {}".to_owned()),
+            },
+            Dropped::Down => {
+                let killed = self.kills(node, i64::MIN, *time).max();
+                let killed = killed.map(|at| format!(", killed at {},", seconds(at)));
+                let text = format!(
+                    "{node}{} was down when {{}} arrived",
+                    killed.unwrap_or_default()
+                );
+                (usize::MAX - 1, text)
+            }
+        }
+    }
+
+    /// Says that no node sent the value again in time, as far as the journal shows.
+    fn not_sent_again(&self, path: &Path<'_>, named: &mut Named) -> String {
+        let never = format!("nobody sent it to {} again.", path.node);
+        let too_late = path.sent_too_late(" again", named);
+        too_late.unwrap_or_else(|| capital(&self.within_journal(path.until, &never)))
+    }
+
+    /// Returns a sentence about something that did not happen, with the end of the journal if that
+    /// matters.
+    fn within_journal(&self, until: i64, sentence: &str) -> String {
+        match self.journal_end {
+            Some(journal_end) if journal_end < until => {
+                format!(
+                    "up to {}, as far as messages are kept, {sentence}",
+                    seconds(journal_end)
+                )
+            }
+            _ => sentence.to_owned(),
+        }
+    }
+
+    /// Returns when a node was killed between two times.
+    fn kills(&self, node: &str, from: i64, until: i64) -> impl Iterator<Item = i64> {
+        let kills = self.faults.iter().filter(move |fault| fault.killed(node));
+        let times = kills.map(|fault| fault.start);
+        times.filter(move |time| (from..=until).contains(time))
+    }
+}
+
+impl Path<'_> {
+    /// Names the message that carried the value to the node too late, if one did.
+    fn sent_too_late(&self, again: &str, named: &mut Named) -> Option<String> {
+        let sent = self.too_late?;
+        named.add(sent);
+        Some(format!(
+            "{} sent it to {}{again} only at {}, after the read had begun.",
+            sent.src,
+            self.node,
+            seconds(sent.time)
+        ))
+    }
+}
+
+/// Returns the numbers of the messages to mark for a value that a node lacks.
+fn marked(node: &str, requests: &[&ValueMessage<'_>], carrying: &[&ValueMessage<'_>]) -> Vec<u64> {
+    let mut informed: BTreeSet<&str> = BTreeSet::new();
+    let mut ids: Vec<u64> = requests.iter().map(|message| message.sent.id).collect();
+    for message in carrying {
+        let dest = &*message.sent.dest;
+        let matters = carrying.len() <= MAX_MARKED
+            || dest == node
+            || !message.received.is_empty() && informed.insert(dest);
+        if matters {
+            ids.push(message.sent.id);
+        }
+    }
+    ids.truncate(2 * MAX_MARKED);
+    ids
+}

@@ -1,0 +1,84 @@
+//! The result of shrinking, and how it is printed.
+
+use std::fmt;
+use std::time::Duration;
+
+use glomer_checkers_core::internal::counted;
+use glomer_engine::faults::schedule::Schedule;
+
+use super::frequency::Frequency;
+use crate::results::tested::Tested;
+
+/// The smallest run (shrunk counterexample) that shrinking found.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Shrunk<T> {
+    /// Schedule of the smallest run, with the seed that fails.
+    pub schedule: Schedule,
+    /// Result of the smallest run.
+    pub outcome: T,
+    /// Size of the original schedule.
+    pub before: String,
+    /// Number of runs that the search took.
+    pub runs: u64,
+    /// Duration of the search in real time.
+    pub took: Duration,
+    /// Whether no further part can be left out. Otherwise, the search reached its limit.
+    pub is_smallest: bool,
+    /// Whether an earlier run of the same test found it.
+    pub is_remembered: bool,
+    /// Whether the user ended the search.
+    pub(super) is_interrupted: bool,
+    /// How often runs with the schedule failed, if they differ.
+    pub(super) frequency: Option<Frequency>,
+}
+
+/// Shows the size before and after: `412 operations, 14 faults → 3 operations, 1 fault`.
+impl<T> fmt::Display for Shrunk<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (runs, seconds) = (counted(self.runs as usize, "run"), self.took.as_secs_f64());
+        write!(f, "{} → {} (", self.before, self.schedule.size())?;
+        if self.is_remembered {
+            f.write_str("found by an earlier run of this test")?;
+        } else {
+            write!(f, "{runs} in {seconds:.1} s")?;
+        }
+        if self.is_interrupted && !self.is_smallest {
+            f.write_str("; the search was interrupted")?;
+        } else if !self.is_smallest {
+            f.write_str("; the search reached its limit")?;
+        }
+        f.write_str(")")?;
+        self.frequency
+            .map_or(Ok(()), |frequency| write!(f, "\n{frequency}"))
+    }
+}
+
+/// The result of shrinking.
+pub type Smallest = Result<Shrunk<Tested>, NotShrunk>;
+
+/// A search that could leave out no part of a run.
+#[derive(Clone, Debug)]
+pub struct NotShrunk {
+    size: String,
+    /// Whether no part can be left out. Otherwise, the search reached its limit.
+    pub is_smallest: bool,
+}
+
+impl NotShrunk {
+    pub(crate) fn new(schedule: &Schedule, is_smallest: bool) -> NotShrunk {
+        let size = schedule.size();
+        NotShrunk { size, is_smallest }
+    }
+}
+
+impl fmt::Display for NotShrunk {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let why = if self.is_smallest {
+            "Found no smaller run that fails in the same way"
+        } else {
+            "Not shrunk: the search reached its limit before it could remove anything"
+        };
+        write!(f, "{why} ({}).", self.size)
+    }
+}

@@ -1,0 +1,356 @@
+use std::collections::BTreeSet;
+
+use glomer_checkers_core::edn::Edn;
+use glomer_engine::faults::schedule::{NamedEffect, Planned, PlannedFault};
+use glomer_engine::internal::ScheduleExt;
+use glomer_engine::workloads::{Broadcast, Notation, NotedOp};
+
+use super::*;
+use crate::prelude::*;
+
+fn second(number: u64) -> Duration {
+    Duration::from_secs(number)
+}
+
+fn schedule() -> Schedule {
+    let operation = |number: usize| Planned {
+        thread: number % 6,
+        at: second(number as u64),
+        f: "broadcast".to_owned(),
+        value: number.into(),
+        extra: Vec::new(),
+    };
+    let fault = |number: u64| PlannedFault {
+        fault: "kill".to_owned(),
+        value: Edn::Nil,
+        begin: second(10 * number),
+        end: Some(second(10 * number + 5)),
+        effects: vec![NamedEffect::Kill(format!("n{}", number % 3))],
+    };
+    Schedule {
+        workload: "broadcast".to_owned(),
+        seed: 1,
+        nodes: ["n0", "n1", "n2"].map(str::to_owned).to_vec(),
+        concurrency: 6,
+        time_limit: second(500),
+        arguments: Vec::new(),
+        operations: (0..400).map(operation).collect(),
+        faults: (0..14).map(fault).collect(),
+    }
+}
+
+const LIMITS: Limits = Limits {
+    turns: TURNS,
+    time: Duration::MAX,
+    threads: 2,
+};
+
+fn shrunk(fails: impl Fn(&Schedule) -> bool + Sync) -> Option<Shrunk<()>> {
+    shrunk_within(LIMITS, fails)
+}
+
+/// In these tests, each operation takes one turn.
+fn shrunk_within(limits: Limits, fails: impl Fn(&Schedule) -> bool + Sync) -> Option<Shrunk<()>> {
+    let workload = AnyWorkload::new(Broadcast::default());
+    let attempt = |_, schedule: &Schedule| Tried {
+        turns: schedule.operations.len() as u64,
+        outcome: fails(schedule).then_some(()),
+    };
+    let whole = schedule();
+    shrink(
+        &whole,
+        &Suspects::default(),
+        &workload,
+        limits,
+        || false,
+        attempt,
+    )
+    .ok()
+}
+
+/// Clients take locks and return them.
+#[derive(Clone)]
+struct Locks;
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+enum Op {
+    Take(u64),
+    Give(u64),
+}
+
+impl Workload for Locks {
+    const NAME: &'static str = "locks";
+    const ABOUT: &'static str = "Clients take locks and give them back";
+    type Op = Op;
+    type Output = ();
+    type Session = ();
+
+    fn next(&mut self, _: &mut OpContext<'_, Self>) -> Option<Op> {
+        None
+    }
+
+    async fn perform(_: &mut (), _: &Client, _: &Op) -> Result<(), Error> {
+        Ok(())
+    }
+
+    fn goes_with(earlier: &Op, later: &Op) -> bool {
+        matches!((earlier, later), (Op::Take(taken), Op::Give(given)) if taken == given)
+    }
+
+    fn check(&self, _: &TypedHistory<Op, ()>) -> Verdict {
+        Verdict::new(true)
+    }
+}
+
+#[test]
+fn an_operation_is_removed_together_with_the_one_that_it_needs() {
+    // The thread that took a lock returns it after it has taken the next one.
+    let operations = (0..50).flat_map(|lock| [Op::Take(lock), Op::Give(lock.wrapping_sub(1))]);
+    let operations = operations
+        .filter(|op| *op != Op::Give(u64::MAX))
+        .chain([Op::Give(49)]);
+    let operations = operations.enumerate().map(|(number, op)| {
+        let Notation { f, value, extra } = op.note().unwrap();
+        Planned {
+            thread: 0,
+            at: second(number as u64),
+            f,
+            value,
+            extra,
+        }
+    });
+    let schedule = Schedule {
+        operations: operations.collect(),
+        ..schedule()
+    };
+    let operations_of = |schedule: &Schedule| -> Vec<Op> {
+        let operations = schedule.operations.iter();
+        operations
+            .map(|op| Op::read(&op.notation()).unwrap())
+            .collect()
+    };
+    // The run fails only if every lock that was taken is returned, and the reverse.
+    let fails = |schedule: &Schedule| {
+        let operations = operations_of(schedule);
+        let is_whole = operations.iter().all(|op| match op {
+            Op::Take(lock) => operations.contains(&Op::Give(*lock)),
+            Op::Give(lock) => operations.contains(&Op::Take(*lock)),
+        });
+        is_whole && operations.contains(&Op::Take(17))
+    };
+    let workload = AnyWorkload::new(Locks);
+    let attempt = |_, schedule: &Schedule| Tried {
+        turns: 1,
+        outcome: fails(schedule).then_some(()),
+    };
+    let none = Suspects::default();
+    let shrunk = shrink(&schedule, &none, &workload, LIMITS, || false, attempt);
+    let smallest = operations_of(&shrunk.unwrap().schedule);
+    assert_eq!(smallest, [Op::Take(17), Op::Give(17)]);
+}
+
+fn has(schedule: &Schedule, value: i64) -> bool {
+    schedule
+        .operations
+        .iter()
+        .any(|op| op.value == Edn::Int(value))
+}
+
+#[test]
+fn the_parts_that_cause_the_failure_stay_and_all_others_are_removed() {
+    let shrunk = shrunk(|schedule| {
+        let kills = |name: &str| {
+            let kill = NamedEffect::Kill(name.to_owned());
+            let mut faults = schedule.faults.iter();
+            faults.any(|fault| fault.effects.contains(&kill))
+        };
+        has(schedule, 17) && has(schedule, 300) && kills("n1")
+    });
+    let shrunk = shrunk.unwrap();
+    let Schedule {
+        operations,
+        faults,
+        nodes,
+        time_limit,
+        ..
+    } = &shrunk.schedule;
+    let values: Vec<String> = operations.iter().map(|op| op.value.to_string()).collect();
+    assert_eq!(values, ["17", "300"]);
+    assert_eq!(faults.len(), 1);
+    // The client of 17 belongs to n2, and that of 300 to n0.
+    assert_eq!(*nodes, ["n0", "n1", "n2"]);
+    assert_eq!(*time_limit, second(300) + REMAINING_TIME);
+    assert!(shrunk.is_smallest);
+    assert!(
+        shrunk
+            .to_string()
+            .starts_with("400 operations, 14 faults → 2 operations, 1 fault (")
+    );
+}
+
+#[test]
+fn a_smaller_schedule_that_fails_only_with_another_seed_is_found() {
+    let shrunk = shrunk(|schedule| {
+        has(schedule, 5) && (schedule.operations.len() == 400 || schedule.seed == 4)
+    });
+    let schedule = shrunk.unwrap().schedule;
+    assert_eq!((schedule.operations.len(), schedule.seed), (1, 4));
+}
+
+#[test]
+fn a_rare_failure_shrinks_without_the_cost_of_other_seeds() {
+    let needed = [17, 120, 230, 300];
+    let limits = Limits {
+        turns: 15_000,
+        ..LIMITS
+    };
+    let shrunk = shrunk_within(limits, |schedule| {
+        schedule.seed == 1 && needed.iter().all(|value| has(schedule, *value))
+    });
+    let shrunk = shrunk.unwrap();
+    assert_eq!(shrunk.schedule.size(), "4 operations, 0 faults");
+    assert!(shrunk.is_smallest);
+}
+
+#[test]
+fn a_rare_failure_moves_to_the_start_of_the_run_with_any_number_of_threads() {
+    // The operation needs one before it in each second, as if they decided the fates of its messages.
+    let fails = |schedule: &Schedule| {
+        let mut operations = schedule.operations.iter().enumerate();
+        schedule.seed == 1
+            && operations
+                .any(|(before, op)| op.value == Edn::Int(40) && op.at <= second(before as u64))
+    };
+    let [alone, parallel] = [1, 4].map(|threads| {
+        let shrunk = shrunk_within(Limits { threads, ..LIMITS }, fails).unwrap();
+        (shrunk.schedule, shrunk.runs)
+    });
+    assert!(alone.0.operations.len() <= FEW_PARTS, "{}", alone.0.size());
+    assert_eq!(alone, parallel);
+}
+
+#[test]
+fn a_stretch_takes_its_operations_and_faults_with_it_and_shortens_others() {
+    let workload = AnyWorkload::new(Broadcast::default());
+    let shorter = without_stretch(&schedule(), second(12)..second(33), &workload);
+    assert_eq!(shorter.time_limit, second(479));
+    let next = &shorter.operations[12];
+    assert_eq!((next.at, &next.value), (second(12), &Edn::Int(33)));
+    let faults = shorter.faults[..4].iter();
+    let times = faults.map(|fault| (fault.begin.as_secs(), fault.end.unwrap().as_secs()));
+    assert_eq!(
+        Vec::from_iter(times),
+        [(0, 5), (10, 12), (12, 14), (19, 24)]
+    );
+}
+
+#[test]
+fn shrinking_finds_nothing_without_removable_parts_or_time() {
+    let whole = schedule();
+    assert!(shrunk(|schedule| *schedule == whole).is_none());
+    let workload = AnyWorkload::new(Broadcast::default());
+    let attempt = |_, _: &Schedule| Tried {
+        turns: 1,
+        outcome: Some(()),
+    };
+    let none = Suspects::default();
+    let shrunk = shrink(&whole, &none, &workload, LIMITS, || true, attempt);
+    let text = shrunk.unwrap_err().to_string();
+    assert!(
+        text.starts_with("Not shrunk: the search reached its limit"),
+        "{text}"
+    );
+}
+
+#[test]
+fn the_result_depends_on_the_number_of_turns_and_not_on_threads() {
+    let within = |turns, threads| {
+        let limits = Limits {
+            turns,
+            threads,
+            ..LIMITS
+        };
+        let fails = |schedule: &Schedule| {
+            // Some runs take longer than others.
+            (0..schedule.seed % 3 * 9).for_each(|_| thread::yield_now());
+            has(schedule, 17) && has(schedule, 300) && schedule.seed % 3 != 2
+        };
+        let found = shrunk_within(limits, fails);
+        found.map(|found| (found.schedule, found.runs, found.is_smallest))
+    };
+    let mut sizes = BTreeSet::new();
+    for turns in [500, 1_000, 1_500, 2_000, 4_000, TURNS] {
+        let alone = within(turns, 1);
+        assert_eq!(alone, within(turns, 4), "{turns} turns");
+        let Some((schedule, _, is_smallest)) = alone else {
+            continue;
+        };
+        let size = schedule.operations.len();
+        assert!(size == 2 || !is_smallest, "{size} with {turns} turns");
+        assert!(is_smallest || turns < TURNS);
+        sizes.insert(size);
+    }
+    assert!(sizes.len() > 1 && sizes.contains(&2), "{sizes:?}");
+}
+
+#[test]
+fn what_the_reason_does_not_point_to_is_removed_first_with_one_run_each() {
+    let mut whole = schedule();
+    for (number, op) in whole.operations.iter_mut().enumerate() {
+        (op.f, op.value) = ("write".to_owned(), Edn::vector([number % 5, number]));
+    }
+    // The reason cites a later operation of the same key and client.
+    let [needed, cited] = [40, 100].map(|index| whole.operations[index].clone());
+    let suspects = Suspects {
+        operations: vec![cited.clone()],
+        end: Some(cited.at),
+    };
+    let tried = Mutex::new(Vec::new());
+    let attempt = |_, schedule: &Schedule| {
+        let Schedule {
+            operations, faults, ..
+        } = schedule;
+        tried.lock().unwrap().push((operations.len(), faults.len()));
+        let fails = operations.contains(&needed) && operations.contains(&cited);
+        Tried {
+            turns: 1,
+            outcome: fails.then_some(()),
+        }
+    };
+    let workload = AnyWorkload::new(glomer_engine::workloads::LinKv::default());
+    let limits = Limits {
+        threads: 1,
+        ..LIMITS
+    };
+    let shrunk = shrink(&whole, &suspects, &workload, limits, || false, attempt);
+    assert_eq!(shrunk.unwrap().schedule.size(), "2 operations, 0 faults");
+    let sizes = [(1, 14), (101, 11), (21, 11), (4, 11), (4, 0)];
+    assert_eq!(tried.into_inner().unwrap()[..5], sizes);
+}
+
+#[test]
+fn a_node_is_removed_with_its_clients_and_later_nodes_close_the_gap() {
+    let changes = ["drop:n2:n0:3", "drop:n1:n0:4"].map(|text| text.parse().unwrap());
+    let whole = changes.iter().fold(schedule(), Schedule::with_message);
+    let without = whole.without_node(1);
+    assert_eq!(without.nodes, ["n0", "n1"]);
+    assert_eq!(
+        without.messages().unwrap(),
+        ["drop:n1:n0:3".parse().unwrap()]
+    );
+    assert_eq!(without.concurrency, 4);
+    for op in &without.operations {
+        let Edn::Int(number) = op.value else {
+            panic!("{op:?}")
+        };
+        assert_eq!(op.thread % 2, [0, 9, 1][number as usize % 3]);
+    }
+    // These were the kills of n2.
+    let killed = [NamedEffect::Kill("n1".to_owned())];
+    let kills = without
+        .faults
+        .iter()
+        .filter(|fault| fault.effects == killed);
+    let times: Vec<u64> = kills.map(|fault| fault.begin.as_secs()).collect();
+    assert_eq!(times, [20, 50, 80, 110]);
+}
