@@ -183,10 +183,10 @@ impl fmt::Display for Shortfall {
             Shortfall::NeverSucceeded { function, runs, .. } => write!(f, "no `{function}` succeeded in {}", any(runs)),
             Shortfall::NothingJudged { runs, .. } => write!(f, "the checks could not judge {}", any(runs)),
             Shortfall::EmptyBaseline { .. } => f.write_str(
-                "the run without deviations shows nothing; if the nodes are right, choose another seed, or raise \
+                "the run without deviations is inconclusive; if the nodes are right, choose another seed, or raise \
                  the rate or the time limit",
             ),
-            Shortfall::NoValidRun => f.write_str("no run was valid, so the test shows nothing"),
+            Shortfall::NoValidRun => f.write_str("no run was valid, so the test is inconclusive"),
             Shortfall::Unreached(cases) => write!(
                 f,
                 "no run reached {}, which `sometimes` demands; add seeds, time or faults, or name the case in \

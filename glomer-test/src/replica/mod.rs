@@ -242,8 +242,8 @@ pub fn replay<R: Replica<E>, E: DeserializeOwned>(calls: &str) {
     );
     assert!(
         replicas.unsure_checks == 0,
-        "the list shows nothing: `check_value` fails, but asks about too many pairs of which only the library \
-         knows whether one `saw` the other; remove some edits"
+        "inconclusive: `check_value` failed, but it depends on too many edits whose causal order is \
+         unknown; remove some edits"
     );
     if !ends_with_check {
         eprintln!(

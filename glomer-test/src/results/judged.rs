@@ -86,10 +86,10 @@ impl Judged {
         };
         match answers.probes {
             Probes::Passed => Some(format!(
-                "It works on a calm network, but {what} succeeded{cause}. So the run shows nothing."
+                "It works on a healed network, but {what} succeeded{cause}. So the run is inconclusive."
             )),
             Probes::Absent if answers.has_faults => Some(
-                "Faults may be the cause, and no probe examined that. So the run shows nothing."
+                "Inconclusive: the faults may explain this, and no probe retried it on a healed network."
                     .to_owned(),
             ),
             Probes::Absent | Probes::Failed => None,

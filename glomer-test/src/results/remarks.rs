@@ -75,6 +75,7 @@ impl Remarks {
                 "This run was {then} when it was stored{reason}, and is {today} by today's checkers."
             ));
         }
+        // Warnings are matched by their text, so rewording one shows it twice for an older run.
         new.retain(|warning| !self.warnings.contains(warning));
         results.warnings.extend(new);
         match self.verdict {

@@ -13,7 +13,7 @@ use glomer_runtime::driver::NodeName;
 /// The usual sources of nondeterminism, and the remedy.
 pub const CAUSES: &str = "look for random numbers of the system (`thread_rng`, `rand::rng`, \
     `getrandom`), clocks, threads, and iteration over a HashMap or HashSet (in a `Test`, the feature \
-    `seeded-hashes` repeats that). If a library has them, run the \
+    `seeded-hashes` makes that deterministic). If a library has them, run the \
     node with `glomer test --clock virtual --traced`";
 
 /// Describes the first difference between two runs.

@@ -281,7 +281,7 @@ impl Summary {
         if self.inconclusive_runs() > 0 {
             let _ = write!(
                 line,
-                "; {} showed nothing",
+                "; {} inconclusive",
                 amount(self.inconclusive_runs(), "run")
             );
         }
@@ -298,7 +298,7 @@ impl Summary {
         let idle = idle.filter(|fault| self.of_set.contains(&fault.name));
         let idle: Vec<String> = idle.map(|fault| format!("`{}`", fault.name)).collect();
         if !idle.is_empty() && self.role != Role::Replay {
-            let _ = write!(line, "; {} struck nothing", idle.join(", "));
+            let _ = write!(line, "; {} affected nothing", idle.join(", "));
         }
         let left_out = self
             .offered
@@ -399,9 +399,9 @@ impl Summary {
             ),
         };
         (runs * MANY_INCONCLUSIVE >= total).then(|| match total {
-            1 => format!("the run showed nothing: {cause}"),
+            1 => format!("the run was inconclusive: {cause}"),
             _ => format!(
-                "{runs} of {total} runs showed nothing. In {} of them, first with seed {}, {cause}",
+                "{runs} of {total} runs were inconclusive. In {} of them, first with seed {}, {cause}",
                 commonest.runs, commonest.seed
             ),
         })
@@ -438,7 +438,7 @@ impl Summary {
         let stuck = stuck.map(|(_, group)| group).min_by_key(|group| group.seed);
         if stuck.is_none() && self.many_inconclusive().is_some() {
             return Some(format!(
-                "{} of {} runs showed nothing",
+                "{} of {} runs were inconclusive",
                 self.inconclusive_runs(),
                 self.total()
             ));
@@ -453,9 +453,9 @@ impl Summary {
                 .as_ref()
                 .filter(|_| self.role == Role::Search);
             let idle = self.idle_faults().next().map(idle);
-            return idle.or(
-                unrepeatable.map(|group| format!("seed {} may not repeat its run", group.seed))
-            );
+            return idle
+                .or(unrepeatable
+                    .map(|group| format!("seed {} may not reproduce its run", group.seed)));
         };
         Some(match self.total() {
             1 => text.clone(),

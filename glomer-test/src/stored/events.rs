@@ -262,7 +262,8 @@ impl Reader<'_> {
             text.clear();
             // gzip detects a truncated file.
             let read = input.by_ref().take(MAX_BYTES as u64).read_line(&mut text);
-            let damaged = |error| io::Error::other(format!("the file is cut or damaged: {error}"));
+            let damaged =
+                |error| io::Error::other(format!("the file is truncated or damaged: {error}"));
             let in_line =
                 |error: io::Error| io::Error::new(error.kind(), format!("line {number}: {error}"));
             match (number, read.map_err(damaged)?) {

@@ -56,7 +56,7 @@ pub struct Tests {
 
 impl Tests {
     /// Returns one line that says what the runs examined, such as `100 runs: 18,204 operations, 412 faults
-    /// (partition), 96,300 states checked by 2 invariants; 3 runs showed nothing`.
+    /// (partition), 96,300 states checked by 2 invariants; 3 runs inconclusive`.
     pub fn evidence(&self) -> String {
         match self.coverage.as_ref().filter(|_| self.refused.is_none()) {
             Some(coverage) => format!("{}; {coverage}", self.summary.evidence()),

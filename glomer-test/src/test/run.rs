@@ -153,7 +153,7 @@ impl Test {
             case.of_seed(&self.workload, seed)
         })?;
         if let Some(seed) = chosen.filter(|_| tests.summary.total() > 1) {
-            tests.warnings.insert(0, format!("the run of GLOMER_SEED={seed} shows nothing, so the test went on with its other seeds"));
+            tests.warnings.insert(0, format!("the run of GLOMER_SEED={seed} is inconclusive, so the test continued with its other seeds"));
         }
         if let Some(tested) = &tests.refused {
             let (case, drawn) = (&tested.case, &mut tests.drawn);
