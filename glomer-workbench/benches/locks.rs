@@ -44,7 +44,9 @@ impl Model for Locks {
         let acquires = matches!(op, Op::Acquire(_));
         let succeeds = *held != acquires;
         let after = if succeeds { acquires } else { *held };
-        output.is_none_or(|it| *it == succeeds).then_some(after)
+        output
+            .is_none_or(|succeeded| *succeeded == succeeds)
+            .then_some(after)
     }
 }
 

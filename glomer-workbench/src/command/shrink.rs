@@ -218,17 +218,20 @@ fn shrink(job: &Job<'_>, whole: &Tested, dir: &Path) -> io::Result<Option<String
     }
     // A damaged smallest run is not worth keeping.
     let earlier: Option<Schedule> = match settings::schedule(&small) {
-        Ok(it) if replays.fails(&it.schedule)? || job.is_interrupted() => Some(it.schedule),
+        Ok(stored) if replays.fails(&stored.schedule)? || job.is_interrupted() => {
+            Some(stored.schedule)
+        }
         _ => None,
     };
     let found = replays.smallest()?;
     let reached = found
         .as_ref()
-        .map_or(&whole.run.schedule, |it| &it.schedule);
+        .map_or(&whole.run.schedule, |shrunk| &shrunk.schedule);
     // Of two equal runs, the new one has the better page, unless its search was interrupted.
     let wins_tie = is_nested || job.is_interrupted();
-    match earlier.filter(|it| parts(it) < parts(reached) || parts(it) == parts(reached) && wins_tie)
-    {
+    match earlier.filter(|earlier| {
+        parts(earlier) < parts(reached) || parts(earlier) == parts(reached) && wins_tie
+    }) {
         None => {
             if found.is_ok() && stored::has_related(dir, SMALLEST) {
                 job.progress.print(&format!(
@@ -256,7 +259,7 @@ fn shrink(job: &Job<'_>, whole: &Tested, dir: &Path) -> io::Result<Option<String
 fn set_aside(dir: &Path) -> io::Result<PathBuf> {
     let mut names = (1..u64::MAX).map(|number| dir.join(format!("{SMALLEST}-{number}")));
     let free = names
-        .find(|it| it.symlink_metadata().is_err())
+        .find(|path| path.symlink_metadata().is_err())
         .expect("a name is free");
     std::fs::rename(dir.join(SMALLEST), &free).map_err(folder::with_path(&free))?;
     Ok(free)
@@ -264,9 +267,9 @@ fn set_aside(dir: &Path) -> io::Result<PathBuf> {
 
 /// Checks that the command has all faults of a schedule.
 fn check_faults(dir: &Path, schedule: &Schedule) -> io::Result<()> {
-    let faults = schedule.faults.iter().filter(|it| it.is_fault());
+    let faults = schedule.faults.iter().filter(|entry| entry.is_fault());
     match faults
-        .map(|it| &it.fault)
+        .map(|entry| &entry.fault)
         .find(|name| glomer_engine::internal::replayed(name).is_err())
     {
         None => Ok(()),
@@ -288,7 +291,7 @@ fn fails_alike(stored: &Tested, replay: &Tested) -> bool {
     let main = stored.failures().next().map(Finding::identity_anywhere);
     replay
         .failures()
-        .any(|it| Some(it.identity_anywhere()) == main)
+        .any(|finding| Some(finding.identity_anywhere()) == main)
 }
 
 /// Returns the path of a directory without links, since `latest` soon points to another run. The path

@@ -128,13 +128,17 @@ impl NodeLogs {
             return Ok(());
         }
         let running: Vec<&NodeProcess> = running.into_iter().collect();
-        running.iter().for_each(|it| it.signal(Signal::SIGSTOP));
+        running
+            .iter()
+            .for_each(|process| process.signal(Signal::SIGSTOP));
         let cut = self
             .logs
             .iter_mut()
             .filter(|log| is_long(log))
             .try_for_each(NodeLog::cut);
-        running.iter().for_each(|it| it.signal(Signal::SIGCONT));
+        running
+            .iter()
+            .for_each(|process| process.signal(Signal::SIGCONT));
         self.watched = Instant::now();
         cut
     }

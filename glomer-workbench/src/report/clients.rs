@@ -17,14 +17,14 @@ impl ClientNames {
     pub(super) fn of(operations: &[Pair<'_>], journal: &Journal) -> ClientNames {
         let senders = journal.all().filter_map(|event| {
             let index = journal.operation_of(event.id)?;
-            let place = operations.binary_search_by_key(&index, |it| it.invocation.index);
+            let place = operations.binary_search_by_key(&index, |pair| pair.invocation.index);
             Some((
                 operations[place.ok()?].invocation.process,
                 event.src.clone(),
             ))
         });
         let mut names: HashMap<Process, Arc<str>> = senders.collect();
-        for op in operations.iter().map(|it| it.invocation) {
+        for op in operations.iter().map(|pair| pair.invocation) {
             if let Some(client) = op.client() {
                 let name = || match client.name() {
                     Some(name) => format!("client {name}").into(),

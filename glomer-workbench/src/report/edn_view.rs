@@ -205,7 +205,7 @@ pub(super) fn operations(value: &Edn) -> BTreeSet<usize> {
 
 fn inline(value: &Edn, view: View<'_>) -> Markup {
     if let Some(op) = operation(value) {
-        let client = match op.process.as_int().and_then(|it| u64::try_from(it).ok()) {
+        let client = match op.process.as_int().and_then(|id| u64::try_from(id).ok()) {
             Some(process) => view.clients.get(Process::Client(process)),
             None => format!("process {}", op.process),
         };

@@ -24,9 +24,9 @@ class Tabs {
     const tab = this.#all.find(({ hash }) => hash === `#${name}`) ?? this.#all.find(({ dataset }) => dataset.shows.split(" ").includes(name));
     if (!tab) return false;
     this.#current = tab;
-    this.#all.forEach((it) => (it.ariaCurrent = it === tab ? "page" : null));
+    this.#all.forEach((other) => (other.ariaCurrent = other === tab ? "page" : null));
     const shown = tab.dataset.shows.split(" ");
-    document.querySelectorAll(".sections > section").forEach((it) => (it.hidden = !shown.includes(it.id)));
+    document.querySelectorAll(".sections > section").forEach((section) => (section.hidden = !shown.includes(section.id)));
     document.querySelector(".panes").classList.toggle("wide", this.isWide);
     return true;
   }

@@ -60,7 +60,8 @@ pub(super) struct LogTail {
 impl LogTail {
     /// Returns whether this log has the last words of the node that exited.
     pub(super) fn is_traceback_of(&self, exited: Option<&str>) -> bool {
-        exited == Some(self.node.as_str()) && self.tail.as_ref().is_some_and(|it| !it.is_empty())
+        exited == Some(self.node.as_str())
+            && self.tail.as_ref().is_some_and(|tail| !tail.is_empty())
     }
 }
 
@@ -287,7 +288,7 @@ impl Row<'_> {
 
 pub(super) fn history(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
     let operations = shown.operations;
-    let has_keys = operations.iter().any(|it| it.key.is_some());
+    let has_keys = operations.iter().any(|pair| pair.key.is_some());
     let nemesis = run
         .history
         .0
@@ -363,7 +364,11 @@ fn history_row(row: &Row<'_>, clients: &ClientNames, has_keys: bool) -> Markup {
         Row::Nemesis(_) => ("nemesis".to_string(), "nemesis", None, None),
     };
     let (key, value, result) = match row {
-        Row::Client(it) => (it.key, it.value(op), completion.map(|op| it.value(op))),
+        Row::Client(pair) => (
+            pair.key,
+            pair.value(op),
+            completion.map(|op| pair.value(op)),
+        ),
         Row::Nemesis(_) => (None, &op.value, None),
     };
     html! {
@@ -375,7 +380,7 @@ fn history_row(row: &Row<'_>, clients: &ClientNames, has_keys: bool) -> Markup {
             @if has_keys { td.key { (cell(key)) } }
             td.value {
                 (cell((!value.is_nil()).then_some(value)))
-                @if result.is_some_and(|it| it != value) { span.arrow { " → " } (cell(result)) }
+                @if result.is_some_and(|result| result != value) { span.arrow { " → " } (cell(result)) }
                 @if let Some(error) = completion.and_then(|op| op.error.as_ref()) { " " span.fail { (cell(Some(error))) } }
             }
             td id=[completion.map(|op| format!("op-{}", op.index))] { span class=(outcome) { (outcome) } }

@@ -96,7 +96,7 @@ fn keys() -> Markup {
 fn panes(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
     let sections = sections(run, shown);
     let tabs = tabs(&sections);
-    let wanted: Option<&str> = if shown.logs.iter().any(|it| it.is_traceback_of(run.exited)) {
+    let wanted: Option<&str> = if shown.logs.iter().any(|log| log.is_traceback_of(run.exited)) {
         Some("logs")
     } else {
         (!shown.opening.conflict.is_empty()).then_some("operations")
@@ -151,7 +151,11 @@ fn sections(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Vec<(&'static str, 
         sections.push(("history", page::history(run, shown)));
     }
     sections.push(("overview", page::overview(run, shown)));
-    if shown.operations.iter().any(|it| it.completion.is_some()) {
+    if shown
+        .operations
+        .iter()
+        .any(|pair| pair.completion.is_some())
+    {
         let latency = page::plot("Latency", "latency.svg", shown.latency);
         let rate = page::plot("Rate", "rate.svg", shown.rate);
         sections.extend([("latency", latency), ("rate", rate)]);

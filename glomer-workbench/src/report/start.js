@@ -48,7 +48,7 @@
     if (tabs.show(query.get("tab") ?? name)) return;
     const [, what] = /^(moment|event|time|op|follow)-/.exec(name) ?? [];
     if (what === "event" ? find("#messages")?.hidden : what && tabs.isWide) {
-      (what === "op" ? ["operations", "history"] : ["messages", "operations"]).some((it) => tabs.show(it));
+      (what === "op" ? ["operations", "history"] : ["messages", "operations"]).some((tab) => tabs.show(tab));
     }
   }
 

@@ -119,7 +119,10 @@ fn replace_link(link: &Path, target: &Path) -> io::Result<()> {
         _ => {}
     }
     // A copy that follows links, such as an artifact of GitHub, has a folder here. It may be the only copy of its run.
-    if link.symlink_metadata().is_ok_and(|it| it.is_dir()) {
+    if link
+        .symlink_metadata()
+        .is_ok_and(|metadata| metadata.is_dir())
+    {
         let mut names = (1_u64..).map(|number| link.with_extension(format!("copy-{number}")));
         let free = names.find(|name| name.symlink_metadata().is_err());
         fs::rename(link, free.expect("the numbers have no end"))?;

@@ -121,7 +121,9 @@ pub(crate) fn events(dir: &Path) -> io::Result<StoredEvents> {
     let timers = head.timers.iter().map(|(step, ..)| *step);
     Ok(StoredEvents {
         steps: head.steps,
-        of_nodes: timers.chain(head.failure.map(|it| it.step)).collect(),
+        of_nodes: timers
+            .chain(head.failure.map(|failure| failure.step))
+            .collect(),
         events,
     })
 }

@@ -141,7 +141,7 @@ impl CompletedChallenges {
 
 /// Returns the workload of the challenge with this name, such as `broadcast` for `3c`.
 pub(super) fn workload_of(name: &str) -> Option<&'static str> {
-    let challenge = CHALLENGES.iter().find(|it| it.name == name)?;
+    let challenge = CHALLENGES.iter().find(|challenge| challenge.name == name)?;
     Some(challenge.workload)
 }
 
@@ -478,7 +478,11 @@ impl ChallengeResult {
     /// with advice.
     fn in_full(&self, smallest: Option<&str>, advice: Option<String>) -> String {
         let mut lines = self.errors.clone();
-        lines.extend(self.warnings.iter().map(|it| format!("Warning: {it}")));
+        lines.extend(
+            self.warnings
+                .iter()
+                .map(|warning| format!("Warning: {warning}")),
+        );
         lines.push(match &*self.verdict {
             BROKEN => format!("The run of {} could not be completed.", self.challenge),
             verdict => format!("{} is {verdict}.", self.challenge),
@@ -603,7 +607,10 @@ mod tests {
             let words = format!("challenge {name} {given}");
             let args = command.get_matches_from(words.split_whitespace());
             let args = Args::from_arg_matches(&args).unwrap();
-            let challenge = CHALLENGES.iter().find(|it| it.name == name).unwrap();
+            let challenge = CHALLENGES
+                .iter()
+                .find(|challenge| challenge.name == name)
+                .unwrap();
             challenge.advice(&args)
         };
         let text = advice("3c", "--bin node -- --fast").unwrap();

@@ -23,7 +23,7 @@ pub(super) fn ends_split(plan: &Plan, seed: u64) -> bool {
     strikes.last().is_some_and(|(at, last)| {
         let nodes = plan.setting.nodes.len();
         let splits =
-            |effect: &Effect| matches!(effect, Effect::Partition(it) if separates(it, nodes));
+            |effect: &Effect| matches!(effect, Effect::Partition(grudge) if separates(grudge, nodes));
         *at + SHORTEST <= plan.time_limit && last.strike.effects.iter().any(splits)
     })
 }

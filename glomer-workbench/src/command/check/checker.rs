@@ -103,7 +103,9 @@ impl<'a> Checker<'a> {
             ));
         }
         let initial = &given.expected.initial_value;
-        if has(|it| it.name().ends_with("-counter")) && !matches!(initial, Edn::Nil | Edn::Int(0)) {
+        if has(|object| object.name().ends_with("-counter"))
+            && !matches!(initial, Edn::Nil | Edn::Int(0))
+        {
             return Err(format!(
                 "a counter begins with 0, so `--initial-value` does not apply: begin the history \
                  with an `add` of {initial}"
@@ -121,7 +123,7 @@ impl<'a> Checker<'a> {
             (
                 "an option for banks",
                 given.has_bank,
-                has(|it| it.name() == "bank"),
+                has(|object| object.name() == "bank"),
             ),
         ];
         let ignored = ignored.into_iter();

@@ -122,7 +122,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     let then = run
         .and(file.parent())
         .and_then(|dir| RunSummary::read(dir).verdict);
-    if let Some(then) = then.filter(|it| *it != checked.validity().to_string()) {
+    if let Some(then) = then.filter(|verdict| *verdict != checked.validity().to_string()) {
         print_warnings(&[format!(
             "this verdict is only about the history. The whole run, with its nodes and probes, was {then}; \
              see `glomer explain`"
@@ -158,7 +158,8 @@ fn print_answer(
     };
     let why = Explanation::of_history(checked.by_importance());
     let why = if cites_file {
-        why.map_reasons(|it| recording.cite_reason(it)).brief()
+        why.map_reasons(|reason| recording.cite_reason(reason))
+            .brief()
     } else {
         why.brief()
     };

@@ -80,7 +80,7 @@ impl Page<'_> {
         let results = results.with_closed_map();
         let mut run = Run::recorded(history, Journal::default());
         upgrade::add_causes(&mut run, &Faults::none(), &Setting::new(1));
-        let workload = Object::named(self.workload).map_or(self.workload, |it| it.name());
+        let workload = Object::named(self.workload).map_or(self.workload, |object| object.name());
 
         folder::make_dir(dir)?;
         let summary = RunSummary {

@@ -50,7 +50,7 @@ pub(super) fn run_of(args: &Args, workloads: &Workloads) -> io::Result<Option<(P
     if args.needs_other_checker(tested.plan.workload.name()) {
         if tested
             .failures()
-            .all(|it| matches!(it, Finding::Rejected { .. }))
+            .all(|finding| matches!(finding, Finding::Rejected { .. }))
         {
             return Ok(None);
         }
@@ -134,6 +134,8 @@ pub(super) fn excuse(checked: &mut Verdicts) {
     if checked.workload.validity() == Validity::False {
         let unknown = Verdict::unknown("the run ended before the nodes had time to agree");
         let figures = checked.workload.figures().iter().cloned();
-        checked.workload = figures.fold(unknown, |it, (name, value)| it.figure(name, value));
+        checked.workload = figures.fold(unknown, |verdict, (name, value)| {
+            verdict.figure(name, value)
+        });
     }
 }

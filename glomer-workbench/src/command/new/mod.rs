@@ -291,8 +291,9 @@ fn filled(manifest: &str, node: &Node, source: &Source, has_alias: bool) -> Stri
 /// Returns the error of `cargo new`, without its advice to use options that `glomer new` lacks.
 fn refusal(output: &str) -> String {
     // The form of the advice depends on the version of Cargo.
-    let is_advice =
-        |line: &&str| (["note:", "help:", "If you need"].iter()).any(|it| line.starts_with(it));
+    let is_advice = |line: &&str| {
+        (["note:", "help:", "If you need"].iter()).any(|prefix| line.starts_with(prefix))
+    };
     let error: Vec<&str> = output.lines().take_while(|line| !is_advice(line)).collect();
     let error = error.join("\n");
     let error = error.trim().trim_start_matches("error: ");
@@ -341,7 +342,9 @@ debug-assertions = false
 /// Returns whether a manifest sets a level of optimisation for tests.
 fn optimises_tests(manifest: &str) -> bool {
     let mut profiles = manifest.split("[profile.").skip(1);
-    profiles.any(|it| (it.starts_with("dev") || it.starts_with("test")) && it.contains("opt-level"))
+    profiles.any(|profile| {
+        (profile.starts_with("dev") || profile.starts_with("test")) && profile.contains("opt-level")
+    })
 }
 
 fn readme(name: &str, glomer: &str, run: Option<&str>) -> String {

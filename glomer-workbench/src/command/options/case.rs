@@ -286,7 +286,7 @@ impl CaseOptions {
                 "--eventually takes one program; let that program run all checks".to_owned(),
             );
         }
-        let last = |programs: &[PathBuf]| programs.last().map(|it| it.display().to_string());
+        let last = |programs: &[PathBuf]| programs.last().map(|path| path.display().to_string());
         let faults = self.nemesis.iter().flat_map(Faults::iter);
         Ok(Case {
             program: (&self.program).into(),

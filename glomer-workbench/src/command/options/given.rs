@@ -33,7 +33,7 @@ impl FromArgMatches for Given {
         for id in all.ids().map(Id::as_str) {
             if all.value_source(id) != Some(ValueSource::CommandLine) {
                 given.try_clear_id(id).expect("the matches have this id");
-            } else if of_runs.get_arguments().all(|it| it.get_id() != id) {
+            } else if of_runs.get_arguments().all(|arg| arg.get_id() != id) {
                 others.extend(words(all, id));
             }
         }
@@ -96,7 +96,8 @@ mod tests {
             .to_case()
             .unwrap();
         let workload = AnyWorkload::new(TxnListAppend::default());
-        let [shown, mut used] = [of_help, Case::default()].map(|it| it.plan(&workload, 1).unwrap());
+        let [shown, mut used] =
+            [of_help, Case::default()].map(|case| case.plan(&workload, 1).unwrap());
         // An omitted --concurrency or --recovery-time differs from a given default, as their help explains.
         (used.setting.concurrency, used.setting.limits_recovery) = (5, true);
         assert_eq!(format!("{shown:?}"), format!("{used:?}"));

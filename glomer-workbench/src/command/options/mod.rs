@@ -54,21 +54,25 @@ impl TestOptions {
     pub(super) fn unknown_in<'a>(&self, words: &'a [String]) -> impl Iterator<Item = &'a str> {
         let command = Ignored::augment_args(TestOptions::augment_args(Command::new("")));
         let is_known = move |name: &str| {
-            let mut names = command.get_arguments().flat_map(|it| {
-                it.get_all_aliases()
+            let mut names = command.get_arguments().flat_map(|arg| {
+                arg.get_all_aliases()
                     .into_iter()
                     .flatten()
-                    .chain(it.get_long())
+                    .chain(arg.get_long())
             });
-            names.any(|it| it == name)
+            names.any(|known| known == name)
         };
         let options = words
             .iter()
-            .take_while(|it| *it != "--")
-            .filter(|it| !self.given.others.contains(it));
+            .take_while(|word| *word != "--")
+            .filter(|word| !self.given.others.contains(word));
         options
-            .filter_map(|it| it.split('=').next())
-            .filter(move |it| it.strip_prefix("--").is_some_and(|name| !is_known(name)))
+            .filter_map(|option| option.split('=').next())
+            .filter(move |option| {
+                option
+                    .strip_prefix("--")
+                    .is_some_and(|name| !is_known(name))
+            })
     }
 
     /// Returns whether neither the user nor a schedule names the workload.

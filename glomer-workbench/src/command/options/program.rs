@@ -259,7 +259,10 @@ pub(crate) fn of_crate() -> io::Result<ProgramOptions> {
         workspace_default_members: members,
     } = metadata()?;
     let mut binaries = Vec::new();
-    for package in packages.iter().filter(|it| members.contains(&it.id)) {
+    for package in packages
+        .iter()
+        .filter(|package| members.contains(&package.id))
+    {
         let targets = package.targets.iter();
         let targets = targets.filter(|target| target.kind.iter().any(|kind| kind == "bin"));
         binaries.extend(targets.map(|target| (&package.name, &target.name)));

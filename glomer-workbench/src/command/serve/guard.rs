@@ -59,7 +59,10 @@ impl Guard {
 
     fn is_own(&self, host: &str) -> bool {
         let name = without_port(host);
-        let address = match name.strip_prefix('[').and_then(|it| it.strip_suffix(']')) {
+        let address = match name
+            .strip_prefix('[')
+            .and_then(|rest| rest.strip_suffix(']'))
+        {
             Some(address) => address.parse::<Ipv6Addr>().ok().map(IpAddr::V6),
             None => name.parse().ok(),
         };

@@ -87,12 +87,12 @@ fn runs(store: &Path) -> io::Result<Vec<ListedRun>> {
     // In a copy of a store, links may have become folders.
     let dir = |run: &ListedRun| store.join(&run.path[1..]);
     let links: Vec<ListedRun> = runs
-        .extract_if(.., |it| has_name_of_link(&dir(it)))
+        .extract_if(.., |run| has_name_of_link(&dir(run)))
         .collect();
     for link in links {
         let mut alike = runs
             .iter()
-            .filter(|it| it.summary.seed == link.summary.seed);
+            .filter(|run| run.summary.seed == link.summary.seed);
         if !alike.any(|run| is_copy(&dir(&link), &dir(run))) {
             runs.push(link);
         }
@@ -158,8 +158,9 @@ impl From<&str> for Choice {
 
 impl Choice {
     fn shows(&self, run: &ListedRun) -> bool {
-        let is =
-            |wanted: &Option<String>, value: &str| wanted.as_deref().is_none_or(|it| it == value);
+        let is = |wanted: &Option<String>, value: &str| {
+            wanted.as_deref().is_none_or(|wanted| wanted == value)
+        };
         is(&self.workload, &run.workload) && is(&self.verdict, run.verdict())
     }
 

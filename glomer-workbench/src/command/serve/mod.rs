@@ -134,7 +134,7 @@ impl Site<'_> {
         if let Some(response) = self.live(path)? {
             return Ok(response);
         }
-        let extension = Path::new(path).extension().and_then(|it| it.to_str());
+        let extension = Path::new(path).extension().and_then(|ext| ext.to_str());
         if let Some("html" | "js" | "svg") = extension {
             return self.built(path);
         }

@@ -57,7 +57,7 @@ impl<'a> Pages<'a> {
     /// If the run cannot be read, or its pages have no such file.
     pub(super) fn file(&self, dir: &Path, file: &str) -> io::Result<Arc<[u8]>> {
         // The cache may drop a page at any time.
-        if let Some(Ok(content)) = page_cache::find(dir).map(|it| self.cached(dir, &it, file)) {
+        if let Some(Ok(content)) = page_cache::find(dir).map(|copy| self.cached(dir, &copy, file)) {
             return Ok(content.into());
         }
         let source = Source::of(dir, file == compare::FILE)?;

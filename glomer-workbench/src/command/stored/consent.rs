@@ -45,13 +45,13 @@ fn words(case: &Case, path: impl Fn(&Path) -> String) -> Vec<String> {
     if let Some(bin) = path_of_program(case) {
         program.bin = Some(path(Path::new(bin)));
     }
-    let program = program.options().map(|(name, it)| (name, it.clone()));
+    let program = program.options().map(|(name, value)| (name, value.clone()));
     let checks = case
         .state_checks()
-        .map(|(name, it)| (name, path(Path::new(it))));
+        .map(|(name, check)| (name, path(Path::new(check))));
     let words = program
         .chain(checks)
-        .flat_map(|(name, it)| [format!("--{name}"), it]);
+        .flat_map(|(name, value)| [format!("--{name}"), value]);
     words.chain(case.node_arguments()).collect()
 }
 
@@ -125,7 +125,7 @@ fn is_earlier_run_of_user(dir: &Path) -> Option<bool> {
     let dir = dir.canonicalize().ok()?;
     if RunSummary::open(&dir)
         .ok()?
-        .is_some_and(|it| it.glomer.is_some())
+        .is_some_and(|summary| summary.glomer.is_some())
     {
         return Some(false);
     }
@@ -138,7 +138,7 @@ fn is_earlier_run_of_user(dir: &Path) -> Option<bool> {
     let created = folder.created().ok()?;
     let distance = created
         .duration_since(named)
-        .unwrap_or_else(|it| it.duration());
+        .unwrap_or_else(|error| error.duration());
     let schedule = fs::symlink_metadata(dir.join(SCHEDULE)).ok()?;
     let is_unmoved =
         (schedule.ctime(), schedule.ctime_nsec()) == (schedule.mtime(), schedule.mtime_nsec());

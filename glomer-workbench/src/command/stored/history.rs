@@ -106,7 +106,7 @@ fn require_whole(
 ) -> io::Result<()> {
     let counted = recorded
         .get("stats")
-        .and_then(|it| it.get("count")?.as_int());
+        .and_then(|stats| stats.get("count")?.as_int());
     let completed = history
         .client_ops()
         .filter(|op| op.kind != OpType::Invoke)

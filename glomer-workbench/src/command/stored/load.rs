@@ -135,7 +135,7 @@ fn load_folder(folder: Folder<'_>, workload: Option<&str>) -> io::Result<StoredR
         _ if !folder.given.options().is_empty() => {}
         (Some(verdict), reason) => remarks.earlier = Some((verdict, reason)),
         (None, error) => {
-            let warning = error.map(|it| format!("The stored verdict is not known: {it}"));
+            let warning = error.map(|error| format!("The stored verdict is not known: {error}"));
             remarks.warnings.extend(warning);
         }
     }
@@ -163,10 +163,10 @@ impl Folder<'_> {
     /// Reads a run of Glomer. Without a schedule or without its workload, the run keeps its stored results.
     pub(super) fn record(self, summary: RunSummary) -> io::Result<Record> {
         let schedule = upgrade::has_schedule(&summary).then(|| settings::schedule(self.dir));
-        let mut schedule = schedule.transpose()?.map(|it| it.schedule);
+        let mut schedule = schedule.transpose()?.map(|stored| stored.schedule);
         let recorded = results::read(self.dir)?;
         let verdict = results::verdict(&recorded, &summary);
-        let name = schedule.as_ref().map(|it| &it.workload);
+        let name = schedule.as_ref().map(|schedule| &schedule.workload);
         let name = name
             .or(summary.workload.as_ref())
             .cloned()
@@ -194,7 +194,7 @@ impl Folder<'_> {
             ));
         }
         // Only the run itself could check the entries after its cut.
-        let is_refuted = seen.epilogue.is_some_and(|it| it.is_refuted);
+        let is_refuted = seen.epilogue.is_some_and(|epilogue| epilogue.is_refuted);
         let given = self.given.options().join(" ");
         if !given.is_empty() && (!is_known || is_refuted) {
             warnings.push(format!("{given} has no effect, because only the run itself could check all its operations. To check its history alone, name that file."));
@@ -249,7 +249,10 @@ impl Folder<'_> {
             run.journal.add_missing_reply(reply.clone());
         }
         if let Some(seen) = summary.findings.clone() {
-            let probes = seen.epilogue.as_ref().map_or(0, |it| it.entries);
+            let probes = seen
+                .epilogue
+                .as_ref()
+                .map_or(0, |epilogue| epilogue.entries);
             seen.restore(&mut run);
             history::add_probes(self.dir, probes, &mut run)?;
         }
@@ -277,7 +280,7 @@ fn plan_of_schedule(
     // A test may have faults that the command lacks. The journal has them, too.
     known
         .faults
-        .retain(|it| glomer_engine::internal::replayed(&it.fault).is_ok());
+        .retain(|entry| glomer_engine::internal::replayed(&entry.fault).is_ok());
     case.schedule = Some(Arc::new(known));
     let plan = case
         .plan(&workload, schedule.seed)

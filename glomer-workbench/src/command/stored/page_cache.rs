@@ -80,7 +80,7 @@ pub(in crate::command) fn page_files(dir: &Path) -> io::Result<Vec<PathBuf>> {
         for entry in entries {
             let entry = entry?;
             let file = folder.join(entry.file_name());
-            let extension = file.extension().and_then(|it| it.to_str());
+            let extension = file.extension().and_then(|ext| ext.to_str());
             // A link leads to a stored file.
             if entry.file_type()?.is_file() && matches!(extension, Some("html" | "js" | "svg")) {
                 files.push(file);

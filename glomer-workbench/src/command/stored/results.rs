@@ -56,7 +56,8 @@ pub(super) fn verdict(recorded: &Edn, summary: &RunSummary) -> Verdict {
     for (place, stored) in items(recorded, WHY).enumerate() {
         let mut reason = Reason::new(stored.get("what").and_then(Edn::name).unwrap_or_default());
         let operations = items(stored, "operations");
-        reason = reason.citing(operations.filter_map(|it| usize::try_from(it.as_int()?).ok()));
+        reason =
+            reason.citing(operations.filter_map(|index| usize::try_from(index.as_int()?).ok()));
         let mut subjects = summary.subjects.get(place).into_iter().flatten();
         for line in items(stored, "because").filter_map(Edn::name) {
             let own = subjects.next().into_iter().flatten();

@@ -129,8 +129,8 @@ fn maelstrom_command(dir: &Path) -> io::Result<Vec<String>> {
         return Ok(Vec::new());
     }
     let mut start = Vec::new();
-    let read =
-        File::open(dir.join(JEPSEN_LOG)).and_then(|it| it.take(LOG_START).read_to_end(&mut start));
+    let read = File::open(dir.join(JEPSEN_LOG))
+        .and_then(|log| log.take(LOG_START).read_to_end(&mut start));
     read.map_err(|error| in_file(dir, JEPSEN_LOG, error))?;
     let start = String::from_utf8_lossy(&start);
     let mut lines = start

@@ -21,7 +21,7 @@ pub(crate) fn shell_command(words: &[String]) -> String {
     let is_unsafe = |c: char| c.is_control() && !matches!(c, '\n' | '\t');
     let words: Vec<String> = words
         .iter()
-        .map(|it| it.replace(is_unsafe, "\u{fffd}"))
+        .map(|word| word.replace(is_unsafe, "\u{fffd}"))
         .collect();
     shlex::try_join(words.iter().map(String::as_str)).expect("only NUL cannot be quoted")
 }

@@ -64,7 +64,7 @@ pub fn needing_virtual_time(case: &Case) -> Option<&'static str> {
         ("--traced", case.traced == Some(true)),
         (
             "--links",
-            case.links.is_some_and(|it| it != LinkKind::Unordered),
+            case.links.is_some_and(|links| links != LinkKind::Unordered),
         ),
         ("--choose", !case.choices.is_empty()),
         ("--always", case.always.is_some()),

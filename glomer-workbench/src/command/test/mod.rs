@@ -118,9 +118,9 @@ fn prepare(options: &TestOptions, workloads: &Workloads) -> io::Result<(AnyWorkl
     let name = typed
         .workload
         .as_ref()
-        .or(stored.as_ref().map(|it| &it.schedule.workload));
+        .or(stored.as_ref().map(|stored| &stored.schedule.workload));
     let workload = workloads
-        .get(name.map_or(DEFAULT_WORKLOAD, |it| it))
+        .get(name.map_or(DEFAULT_WORKLOAD, |name| name))
         .map_err(in_file)?;
     let (mut case, mut notes) = (given.clone(), Vec::<String>::new());
     if let Some(StoredSchedule {
@@ -135,13 +135,13 @@ fn prepare(options: &TestOptions, workloads: &Workloads) -> io::Result<(AnyWorkl
             &recorded,
             Style::Options,
         );
-        notes.extend(options.unknown_in(schedule.command()).map(|it| format!("{it:?} in \"arguments\" of the schedule has no effect, because it is not an option of a run")));
+        notes.extend(options.unknown_in(schedule.command()).map(|option| format!("{option:?} in \"arguments\" of the schedule has no effect, because it is not an option of a run")));
         case = case.replaying(Arc::new(schedule), recorded.clone());
         case.rules.is_shrunk = is_shrunk;
         notes.extend(case.lacking(&recorded, case.always.is_some(), Style::Options));
         let checks = recorded.state_checks().map(|(name, _)| name);
         case.omitted_checks = checks
-            .filter(|name| given.state_checks().all(|it| it.0 != *name))
+            .filter(|name| given.state_checks().all(|check| check.0 != *name))
             .collect();
         if case.args.is_empty() && !recorded.args.is_empty() {
             notes.push(format!(
@@ -190,7 +190,10 @@ fn runs(
     nodes: NodeKind<'_>,
 ) -> io::Result<ExitCode> {
     let selection = &options.selection;
-    let seeds = Seeds::of(selection, case.schedule.as_ref().map(|it| it.seed))?;
+    let seeds = Seeds::of(
+        selection,
+        case.schedule.as_ref().map(|schedule| schedule.seed),
+    )?;
     let is_parallel = seeds.total() != Some(1) && case.is_virtual();
     let job = Job {
         logs: if is_parallel {

@@ -39,7 +39,7 @@ impl Job<'_> {
             .other_workloads
             .iter()
             .flat_map(|all| all.iter())
-            .filter(|it| it.name() != taken);
+            .filter(|workload| workload.name() != taken);
         let mut spoken: Vec<&str> = Vec::new();
         for plan in others.filter_map(|workload| short.plan(workload, 0).ok()) {
             let trial = self.judged(short.clone(), plan, scratch.path(), false, None)?;

@@ -54,7 +54,7 @@ pub(super) fn show(
         .results
         .warnings
         .iter()
-        .filter(|it| !printed.contains(it))
+        .filter(|warning| !printed.contains(warning))
     {
         progress.print_always(&fitted(warning));
     }

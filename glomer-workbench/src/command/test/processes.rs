@@ -178,7 +178,7 @@ impl Job<'_> {
         run.doubts.extend(
             case.omitted_checks
                 .iter()
-                .map(|it| format!("the replay lacks the recorded --{it}")),
+                .map(|option| format!("the replay lacks the recorded --{option}")),
         );
         if let Some(progress) = progress {
             progress.set_activity("checking the history");

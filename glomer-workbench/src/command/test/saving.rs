@@ -71,7 +71,7 @@ impl Observer for Saver<'_> {
         let described = step
             .smallest
             .take()
-            .map(|it| self.job.store_smallest(&step.tested, it, &self.dir));
+            .map(|smallest| self.job.store_smallest(&step.tested, smallest, &self.dir));
         self.job.progress.clear();
         self.smallest = described
             .transpose()
@@ -129,7 +129,9 @@ impl Job<'_> {
             locked(&self.originals).remove(&thread),
             self.case.rules.is_shrunk,
         );
-        let warning = original.as_ref().and_then(|it| self.changed_verdict(it));
+        let warning = original
+            .as_ref()
+            .and_then(|original| self.changed_verdict(original));
         self.write(tested, &dir, is_shrunk, warning.clone())?;
         let Some(mut original) = original else {
             return Ok((dir, None));
@@ -308,7 +310,7 @@ fn adopt_logs(tested: &mut Tested, from: &Path, dir: &Path) -> io::Result<()> {
     if let Some(problem) = &mut tested.run.problem
         && let Some(node) = nodes
             .iter()
-            .find(|it| problem.node.as_deref() == Some(it.as_str()))
+            .find(|node| problem.node.as_deref() == Some(node.as_str()))
     {
         problem.log = Some(node.file(&to, LOG).display().to_string());
     }

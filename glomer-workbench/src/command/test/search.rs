@@ -217,14 +217,19 @@ fn totals(summary: &Summary, began: Instant) -> Vec<String> {
     // The first failure may have ended the search before a fault could strike.
     if summary.failures.is_empty() {
         lines.push(summary.evidence());
-        lines.extend(summary.warnings().iter().map(|it| format!("Warning: {it}")));
+        lines.extend(
+            summary
+                .warnings()
+                .iter()
+                .map(|warning| format!("Warning: {warning}")),
+        );
     }
     let warnings = summary.warnings_of_runs();
     lines.extend(
         warnings
             .iter()
             .take(WARNINGS_SHOWN)
-            .map(|it| format!("Warning {it}")),
+            .map(|warning| format!("Warning {warning}")),
     );
     if let more @ 1.. = warnings.len().saturating_sub(WARNINGS_SHOWN) {
         lines.push(format!(

@@ -94,11 +94,15 @@ impl Observer for Series<'_> {
                 dir.join("index.html").display()
             )),
             // The problem that ended the run is the first and the last message.
-            tested.run.problem.as_ref().map(|it| it.headline()),
+            tested
+                .run
+                .problem
+                .as_ref()
+                .map(|problem| problem.headline()),
             tested
                 .results
                 .delivery
-                .map(|it| format!("Delivery was {it}.")),
+                .map(|delivery| format!("Delivery was {delivery}.")),
         ];
         for line in lines.into_iter().flatten() {
             job.progress.print_always(&fitted(line));

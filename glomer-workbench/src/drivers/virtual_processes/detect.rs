@@ -213,7 +213,12 @@ const INIT: &str = concat!(
 /// # Errors
 /// If the program needs `glomer-clock`, and this machine cannot run that.
 fn detect(trial: &Trial<'_>) -> io::Result<Result<ClockSupport, ExitStatus>> {
-    let ends_turn = |it: &Response| it.output.split(|byte| *byte == b'\n').any(is_clock_reply);
+    let ends_turn = |response: &Response| {
+        response
+            .output
+            .split(|byte| *byte == b'\n')
+            .any(is_clock_reply)
+    };
     let no_tracer = match trial.traced(CLOCK_TURN)? {
         Ok(response) if ends_turn(&response) => return Ok(Ok(ClockSupport::ClockProtocol)),
         Ok(_) => return Ok(Ok(ClockSupport::None)),

@@ -36,7 +36,10 @@ impl Eventually {
     pub(super) fn start(program: &Path, nodes: &[String]) -> io::Result<Eventually> {
         Ok(Eventually {
             checker: StateChecker::start("--eventually", program)?,
-            states: nodes.iter().map(|it| (it.clone(), String::new())).collect(),
+            states: nodes
+                .iter()
+                .map(|node| (node.clone(), String::new()))
+                .collect(),
             bytes: 0,
             has_checked: false,
             unknown: None,
@@ -91,7 +94,7 @@ impl Eventually {
             message,
             place: self.checker.place(),
             states: kept
-                .map(|(node, it)| (node.clone(), start_of(it)))
+                .map(|(node, state)| (node.clone(), start_of(state)))
                 .collect(),
         });
         Ok(())

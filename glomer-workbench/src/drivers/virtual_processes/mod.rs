@@ -123,8 +123,11 @@ fn run_as(
     let logs = NodeLogs::new(folder, &names)?;
     // The engine uses the seed itself.
     let seed = !plan.seed;
-    let always = states.always.map(|it| StateChecker::start("--always", it));
-    let eventually = (states.eventually).map(|it| Eventually::start(it, &plan.setting.nodes));
+    let always = states
+        .always
+        .map(|program| StateChecker::start("--always", program));
+    let eventually =
+        (states.eventually).map(|program| Eventually::start(program, &plan.setting.nodes));
     let mut nodes = ProcessNodes {
         seed,
         support,
@@ -208,7 +211,7 @@ fn run_as(
     nodes.timers.finish(&mut run);
     if let Some(states) = nodes.states.as_ref().filter(|_| run.fails_in_the_end()) {
         let last = states.last().into_iter();
-        run.last_states = last.map(|(node, it)| (node, start_of(&it))).collect();
+        run.last_states = last.map(|(node, state)| (node, start_of(&state))).collect();
     }
     run.violation = nodes.violation.map(|(now, incident)| Incident {
         time: now.as_nanos() as i64 - origin.as_nanos() as i64,

@@ -85,7 +85,9 @@ impl NodeSlot {
     pub(super) fn backlog(&self) -> usize {
         match &self.process {
             Some(VirtualProcess::ClockProtocol(process)) => process.backlog(),
-            Some(VirtualProcess::Traced(it) | VirtualProcess::TracedProtocol(it)) => it.backlog(),
+            Some(VirtualProcess::Traced(process) | VirtualProcess::TracedProtocol(process)) => {
+                process.backlog()
+            }
             None => 0,
         }
     }
@@ -192,7 +194,8 @@ fn is_too_large(body: &str) -> bool {
         #[serde(borrow)]
         state: &'a RawValue,
     }
-    let state = || serde_json::from_str(body).map_or(0, |it: OnlyState<'_>| it.state.get().len());
+    let state =
+        || serde_json::from_str(body).map_or(0, |reply: OnlyState<'_>| reply.state.get().len());
     body.len() > NOTES_LIMIT && body.len() - state() > NOTES_LIMIT
 }
 

@@ -339,7 +339,9 @@ impl ProcessNodes<'_> {
             .as_mut()
             .filter(|_| self.checks_states && self.failure.is_none());
         let interrupt = self.control.interrupt;
-        let checked = checker.map_or(Ok(None), |it| it.check(now, name, &state, interrupt));
+        let checked = checker.map_or(Ok(None), |checker| {
+            checker.check(now, name, &state, interrupt)
+        });
         if matches!(checked, Ok(Some(_))) {
             let incident = Incident {
                 time: 0,
@@ -353,7 +355,7 @@ impl ProcessNodes<'_> {
         let noted = self
             .eventually
             .as_mut()
-            .map_or(Ok(()), |it| it.note(node, &state));
+            .map_or(Ok(()), |check| check.note(node, &state));
         if let Some(states) = &mut self.states {
             states.record(node, now, state);
         }

@@ -45,7 +45,7 @@ impl SearchNotes {
             *self.sometimes.entry(case).or_default() |= is_reached;
         }
         for (name, chosen) in turn.chosen {
-            let size = |it: &Chosen| name.len() + it.value.len() + OVERHEAD;
+            let size = |chosen: &Chosen| name.len() + chosen.value.len() + OVERHEAD;
             self.bytes = self.bytes + size(&chosen) - self.chosen.get(&name).map_or(0, size);
             self.chosen.insert(name, chosen);
         }

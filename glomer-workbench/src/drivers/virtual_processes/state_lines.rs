@@ -138,7 +138,7 @@ fn is_broken_state(line: &str, takes_bare: bool) -> bool {
     let object = line.find('{').map_or("", |start| &line[start..]);
     let is_wrapped = ["{\"state\":", "{'state':"]
         .iter()
-        .any(|it| object.starts_with(it));
+        .any(|prefix| object.starts_with(prefix));
     (is_wrapped || takes_bare && line.starts_with("{\""))
         && serde_json::from_str::<&RawValue>(object).is_err()
 }

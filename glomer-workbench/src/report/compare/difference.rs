@@ -34,7 +34,7 @@ pub(super) fn first(runs: &[ComparedRun<'_>; 2]) -> io::Result<Option<Difference
         }
         let [one, other] = [0, 1].map(|place| stored[place].events.get(&next[place]?));
         // A page may leave out messages of a large run.
-        let is_known = [one, other].map(|it| it.is_some()) == next.map(|it| it.is_some());
+        let is_known = [one, other].map(|side| side.is_some()) == next.map(|side| side.is_some());
         if !is_known || one.map(what) == other.map(what) {
             continue;
         }

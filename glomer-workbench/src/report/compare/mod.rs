@@ -141,7 +141,7 @@ fn page_of(
     let data = [data_of(&runs[0])?, data_of(&runs[1])?];
     let difference = difference::first(runs)?;
     let step = difference.as_ref().map(|difference| difference.step);
-    let steps = (difference.as_ref()).map(|it| format!("{} {}", it.steps[0], it.steps[1]));
+    let steps = (difference.as_ref()).map(|first| format!("{} {}", first.steps[0], first.steps[1]));
     let said = difference.map_or_else(
         || "Both runs have the same messages.".to_owned(),
         |difference| difference.text,

@@ -106,7 +106,10 @@ pub(super) fn write(
     let places: HashMap<&str, usize> = places.map(|(place, name)| (&**name, place)).collect();
     let last = survey.parts.len() - 1;
     let mut numbers: HashMap<(usize, usize), u64> = HashMap::new();
-    let mut parts: BTreeMap<usize, Part> = wanted.iter().map(|it| (*it, Part::default())).collect();
+    let mut parts: BTreeMap<usize, Part> = wanted
+        .iter()
+        .map(|index| (*index, Part::default()))
+        .collect();
     let mut open: HashMap<u64, Open> = HashMap::new();
     let mut part = 0;
     let of_nodes = survey.of_nodes.iter().map(|(_, event)| *event);
@@ -114,7 +117,7 @@ pub(super) fn write(
         if survey
             .parts
             .get(part + 1)
-            .is_some_and(|it| it.first == step)
+            .is_some_and(|next| next.first == step)
         {
             write_complete(&mut parts, part, &mut write)?;
             part += 1;

@@ -167,7 +167,7 @@ mod tests {
             let values: Vec<u64> = (1..5).flat_map(of).collect();
             format!(r#"{{"type":"read_ok","messages":{values:?},"in_reply_to":{count}}}"#)
         };
-        let reads: Vec<Arc<str>> = [90, 91, 93, 110, 40].map(|it| read(it).into()).into();
+        let reads: Vec<Arc<str>> = [90, 91, 93, 110, 40].map(|size| read(size).into()).into();
         let mut bodies = Bodies::default();
         let src = "n0".into();
         assert_eq!(bodies.add(&src, &reads[0]), None);
@@ -178,7 +178,7 @@ mod tests {
             assert_eq!(whole(&pair[0], &resembling, &texts), *pair[1]);
             let written: usize = texts.iter().map(|text| text.len()).sum();
             assert!(place > 1 || written < 100, "{written}: {texts:?}");
-            let has = |text: &str| texts.iter().any(|it| it.contains(text));
+            let has = |text: &str| texts.iter().any(|stored| stored.contains(text));
             assert!(place > 0 || has("1630") && has("4630"), "{texts:?}");
         }
     }

@@ -161,15 +161,19 @@ impl<'a> Head<'a> {
                     let handled = incident.step.as_deref();
                     let timer = self.timers.iter().rfind(|&&(_, own, at, description)| {
                         (own, at) == (node, time)
-                            && handled
-                                .is_none_or(|it| it.starts_with(self.descriptions[description]))
+                            && handled.is_none_or(|input| {
+                                input.starts_with(self.descriptions[description])
+                            })
                     });
-                    let state = incident.states.iter().find(|it| it.0 == incident.node);
+                    let state = incident
+                        .states
+                        .iter()
+                        .find(|entry| entry.0 == incident.node);
                     self.failure = Some(Failure {
                         step,
                         node,
                         time,
-                        what: if failed.is_some_and(|it| it.breaks_invariant) {
+                        what: if failed.is_some_and(|turn| turn.breaks_invariant) {
                             "breaks an invariant"
                         } else {
                             "reports an error"
@@ -199,10 +203,11 @@ pub(super) fn diagram(
     mut write: impl FnMut(&str, &str) -> io::Result<()>,
 ) -> io::Result<Diagram> {
     let lines = reasons.iter().flat_map(Reason::lines_with_subjects);
-    let named = lines.flat_map(|(_, subjects)| subjects.iter().filter_map(|it| it.message()));
+    let named =
+        lines.flat_map(|(_, subjects)| subjects.iter().filter_map(|subject| subject.message()));
     let cited = reasons.iter().flat_map(Reason::messages);
     let marked: Vec<u64> = named.chain(cited.copied()).collect();
-    let of_nodes = node_events::of(journal, failed.map(|it| &it.incident));
+    let of_nodes = node_events::of(journal, failed.map(|turn| &turn.incident));
     let survey = Survey::of(journal, &of_nodes, faults, &marked);
     let wanted = survey.fitting(&marked, most);
     let mut first = Default::default();
@@ -223,7 +228,7 @@ pub(super) fn diagram(
         survey
             .parts
             .get(part + 1)
-            .map_or(survey.steps, |it| it.first)
+            .map_or(survey.steps, |next| next.first)
     };
     let left_out = missing
         .iter()
@@ -262,7 +267,7 @@ pub(super) fn diagram(
         end: survey.last,
         has_timers: !head.timers.is_empty(),
         timers_end: last_timer.map(|timer| timer.time),
-        failure: head.failure.map(|it| (it.step, it.time)),
+        failure: head.failure.map(|failure| (failure.step, failure.time)),
         faults: survey.faults,
         marks: survey.marks,
         marked: survey.marked,
@@ -287,7 +292,10 @@ impl Diagram {
             Subject::Operation(_) => None,
             Subject::Sent(message) => {
                 let step = self.marked.get(&message)?;
-                self.marks.iter().copied().find(|(it, _)| it == step)
+                self.marks
+                    .iter()
+                    .copied()
+                    .find(|(marked, _)| marked == step)
             }
             Subject::Ended(message, time) => Some((*self.marked_ends.get(&(message, time))?, time)),
             Subject::FailedTurn => self.failure,
@@ -409,7 +417,9 @@ fn steps<'a>(
     of_nodes: impl Iterator<Item = NodeEvent<'a>>,
     with_init: bool,
 ) -> impl Iterator<Item = (usize, Step<'a>)> {
-    let events = journal.all().filter(move |it| with_init || !is_init(it));
+    let events = journal
+        .all()
+        .filter(move |event| with_init || !is_init(event));
     let (mut events, mut of_nodes) = (events.peekable(), of_nodes.peekable());
     let steps = iter::from_fn(move || {
         let next = events.peek().map(|event| event.time);

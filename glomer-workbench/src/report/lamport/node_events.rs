@@ -52,7 +52,9 @@ pub(super) fn of<'a>(journal: &'a Journal, failed: Option<&'a Incident>) -> Vec<
     let is_periodic = |timer: &TimerEvent| timer.what.starts_with(PERIODIC);
     let periodic = journal.timers().iter().filter(|timer| is_periodic(timer));
     let last = periodic.clone().map(|timer| timer.time).max();
-    let mut idle: HashSet<(i64, String)> = periodic.map(|it| (it.time, it.node.clone())).collect();
+    let mut idle: HashSet<(i64, String)> = periodic
+        .map(|timer| (timer.time, timer.node.clone()))
+        .collect();
     let events = journal.all().take_while(|event| Some(event.time) <= last);
     for sent in events.filter(|event| event.kind == EventKind::Send) {
         idle.remove(&(sent.time, sent.src.to_string()));
@@ -60,14 +62,15 @@ pub(super) fn of<'a>(journal: &'a Journal, failed: Option<&'a Incident>) -> Vec<
     if let Some(incident) = failed {
         idle.remove(&(incident.time, incident.node.clone()));
     }
-    let is_idle = |it: &TimerEvent| is_periodic(it) && idle.contains(&(it.time, it.node.clone()));
+    let is_idle =
+        |timer: &TimerEvent| is_periodic(timer) && idle.contains(&(timer.time, timer.node.clone()));
     // Without the messages around them, timers would suggest that the network was silent.
     let is_cut = (journal.count() as u64) < journal.total();
     let end = if is_cut { journal.last() } else { i64::MAX };
     let timers = journal.timers().iter();
     let timers = timers.filter(|timer| timer.time <= end && !is_idle(timer));
     let mut events: Vec<NodeEvent<'_>> = timers.map(NodeEvent::Timer).collect();
-    let crashes = journal.crashes().iter().filter(|it| it.time <= end);
+    let crashes = journal.crashes().iter().filter(|crash| crash.time <= end);
     events.extend(crashes.map(NodeEvent::Crash));
     events.extend(failed.map(NodeEvent::Failure));
     events.sort_by_key(|event| event.time());

@@ -98,8 +98,8 @@ class Parts {
 
   async #beside(number) {
     const beside = [number - 1, number, number + 1];
-    const numbers = beside.filter((it) => this.#starts[it] !== undefined && !this.#missing.has(it));
-    const parts = await Promise.all(numbers.map((it) => this.#get(it)));
+    const numbers = beside.filter((number) => this.#starts[number] !== undefined && !this.#missing.has(number));
+    const parts = await Promise.all(numbers.map((number) => this.#get(number)));
     // An arrow between two parts is in both.
     return [...new Map(parts.flat(2).map((arrow) => [`${arrow.sent}-${arrow.ended}`, arrow])).values()];
   }

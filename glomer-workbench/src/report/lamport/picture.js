@@ -111,7 +111,7 @@ function drawNotes(group, rows, faults, gaps, width) {
       y += NOTE;
     }
     for (const same of Map.groupBy(beginning.get(row) ?? [], ({ fault }) => fault.kind).values()) {
-      same.forEach((it) => (it.top = y));
+      same.forEach((entry) => (entry.top = y));
       const name = faultName(same.at(-1).fault) + (same.length > 1 ? `, after ${same.length - 1} more` : "");
       group.append(svg("text", { class: "fault-name", x: 8, y: y + 13 }, shorten(name, Math.floor(width / LETTER))));
       y += NOTE;

@@ -168,7 +168,8 @@ impl<'a> Survey<'a> {
     /// with the failure of a node and with these messages come next, then their neighbours, then the
     /// others from the start of the run on.
     pub(super) fn fitting(&self, cited: &[u64], most: u64) -> BTreeSet<usize> {
-        let failure = (self.of_nodes.iter()).find(|(_, it)| matches!(it, NodeEvent::Failure(_)));
+        let failure =
+            (self.of_nodes.iter()).find(|(_, event)| matches!(event, NodeEvent::Failure(_)));
         let messages = cited.iter().filter_map(|id| self.marked.get(id));
         let steps = failure.map(|(step, _)| step).into_iter().chain(messages);
         let with_cited: Vec<usize> = steps.map(|step| self.part(*step)).collect();
@@ -207,7 +208,7 @@ impl Bounds {
     fn of(faults: &[FaultPeriod]) -> Bounds {
         let stops = faults.iter().filter_map(|fault| fault.stop);
         let past = stops.map(|stop| stop.saturating_add(1));
-        let mut times: Vec<i64> = faults.iter().map(|it| it.start).chain(past).collect();
+        let mut times: Vec<i64> = faults.iter().map(|fault| fault.start).chain(past).collect();
         times.sort_unstable_by(|one, other| other.cmp(one));
         Bounds {
             times,

@@ -20,7 +20,7 @@ function showDiagram(root, run, player) {
   const hidden = new Set();
   const laneOf = (place) => (isFolded && isClient(place) ? CLIENTS : names[place]);
   const allLanes = () => [...new Set(names.map((_, place) => laneOf(place)))];
-  const isShown = (arrow) => (hasTimers || !isTimer(arrow)) && ![arrow.src, arrow.dest].some((it) => hidden.has(laneOf(it)));
+  const isShown = (arrow) => (hasTimers || !isTimer(arrow)) && ![arrow.src, arrow.dest].some((index) => hidden.has(laneOf(index)));
 
   let rows = [];
   let layout = { heights: [], places: [] };
@@ -107,7 +107,7 @@ function showDiagram(root, run, player) {
       reopen();
     };
     const chips = lanes.map((lane) => button(lane, !hidden.has(lane), "Show or hide this lane", () => {
-      choose((it) => (it === lane ? hidden.has(lane) : !hidden.has(it)));
+      choose((other) => (other === lane ? hidden.has(lane) : !hidden.has(other)));
     }));
     const fold = button(`${clients.length} clients in one lane`, isFolded, "Fold or unfold the clients", () => {
       isFolded = !isFolded;
@@ -146,13 +146,13 @@ function showDiagram(root, run, player) {
 
   // Marks the row of the selected event, its arrows and its node.
   function renderCursor() {
-    picture.querySelectorAll(".here").forEach((it) => it.classList.remove("here"));
+    picture.querySelectorAll(".here").forEach((shape) => shape.classList.remove("here"));
     picture.querySelector(".cursor")?.remove();
-    root.querySelectorAll(".names span").forEach((it) => it.classList.toggle("chosen", it.textContent === player.node));
+    root.querySelectorAll(".names span").forEach((label) => label.classList.toggle("chosen", label.textContent === player.node));
     const row = rows.findIndex(({ step }) => step === player.step);
     if (row < 0) return;
     picture.querySelector(".paper").after(svg("rect", { class: "cursor", x: 0, y: layout.heights[row] - ROW / 2, width: "100%", height: ROW }));
-    picture.querySelectorAll(`[data-sent="${player.step}"], [data-end="${player.step}"]`).forEach((it) => it.classList.add("here"));
+    picture.querySelectorAll(`[data-sent="${player.step}"], [data-end="${player.step}"]`).forEach((shape) => shape.classList.add("here"));
   }
 
   // Returns the row of the selected event, or of the next one if its lane is hidden; -1 after the last row.
@@ -167,7 +167,7 @@ function showDiagram(root, run, player) {
     const [arrow] = rows[row]?.arrows ?? [];
     if (!arrow) return;
     const lanes = allLanes().filter((lane) => !hidden.has(lane));
-    const [src, dest] = [arrow.src, arrow.dest].map((it) => layout.places[lanes.indexOf(laneOf(it))]);
+    const [src, dest] = [arrow.src, arrow.dest].map((index) => layout.places[lanes.indexOf(laneOf(index))]);
     // Both ends of the message are in sight if they fit, or else the end at which the event happens.
     const ends = Math.abs(src - dest) <= clientWidth - NARROWEST ? [src, dest] : [arrow.sent === rows[row].step ? src : dest];
     const [left, right] = [Math.min(...ends) - NARROWEST / 2, Math.max(...ends) + NARROWEST / 2];
@@ -196,7 +196,7 @@ function showDiagram(root, run, player) {
     // The player reports a part that cannot be loaded.
     const arrows = await parts.at(step).catch(() => []);
     if (arrows.every(isShown)) return;
-    for (const { src, dest } of arrows) [src, dest].forEach((it) => hidden.delete(laneOf(it)));
+    for (const { src, dest } of arrows) [src, dest].forEach((index) => hidden.delete(laneOf(index)));
     hasTimers ||= arrows.some(isTimer);
     await reopen();
   }
@@ -241,7 +241,7 @@ function showDiagram(root, run, player) {
         if (own !== searching) return;
         output.value = `searching, ${Math.round((100 * start) / steps)} %`;
         part.forEach((arrows, i) => {
-          const arrow = arrows.find((it) => it.sent === start + i && isFound(it));
+          const arrow = arrows.find((arrow) => arrow.sent === start + i && isFound(arrow));
           if (arrow) found.push({ step: arrow.sent, time: arrow.sentAt });
         });
       }
@@ -259,7 +259,7 @@ function showDiagram(root, run, player) {
   function save() {
     const copy = picture.cloneNode(true);
     copy.querySelector(".cursor")?.remove();
-    copy.querySelectorAll(".here").forEach((it) => it.classList.remove("here"));
+    copy.querySelectorAll(".here").forEach((shape) => shape.classList.remove("here"));
     // XML forbids these characters, even escaped.
     const text = new XMLSerializer().serializeToString(copy).replace(/[\0-\x08\x0b\x0c\x0e-\x1f\ufffe\uffff]/g, "\ufffd");
     return URL.createObjectURL(new Blob([text], { type: "image/svg+xml" }));
@@ -282,13 +282,13 @@ function showDiagram(root, run, player) {
     const step = sent === undefined || end === `${row?.step}` ? row?.step : Number(sent);
     if (step !== undefined) player.look(step);
   });
-  root.querySelectorAll(".window > button").forEach((it) => it.addEventListener("click", async () => {
-    const next = it.value > 0 ? rows.at(-1).step + 1 : (await gather(rows[0].step - 1, -1, WINDOW))[0]?.step ?? 0;
+  root.querySelectorAll(".window > button").forEach((button) => button.addEventListener("click", async () => {
+    const next = button.value > 0 ? rows.at(-1).step + 1 : (await gather(rows[0].step - 1, -1, WINDOW))[0]?.step ?? 0;
     if (await open(next)) view.scrollTop = 0;
   }));
   search.addEventListener("submit", (event) => { event.preventDefault(); nextFound(1); });
   search.addEventListener("input", mark);
-  search.querySelectorAll("button").forEach((it) => it.addEventListener("click", () => nextFound(Number(it.value))));
+  search.querySelectorAll("button").forEach((button) => button.addEventListener("click", () => nextFound(Number(button.value))));
   find("a.save").addEventListener("click", ({ target }) => (target.href = save()));
 
   // Draws the diagram again, for another size or another followed value.

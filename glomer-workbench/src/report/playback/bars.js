@@ -51,12 +51,12 @@ class Bars {
     const { shown } = operations;
     const place = operation ? shown.indexOf(operation) : Math.max(shown.findLastIndex(({ start }) => start <= time), 0);
     const near = shown.slice(Math.max(place - 5, 0), place + 6);
-    const isNew = this.#key !== operations.key || !near.every((it) => this.#drawn.includes(it));
+    const isNew = this.#key !== operations.key || !near.every((op) => this.#drawn.includes(op));
     if (isNew) {
       const first = Math.max(Math.min(place - Bars.WINDOW / 2, shown.length - Bars.WINDOW), 0);
-      const isCited = (it) => this.#conflict.includes(it) && this.#conflict.includes(shown[place]);
+      const isCited = (op) => this.#conflict.includes(op) && this.#conflict.includes(shown[place]);
       this.#key = operations.key;
-      this.#draw(shown.filter((it, i) => (first <= i && i < first + Bars.WINDOW) || isCited(it)));
+      this.#draw(shown.filter((op, i) => (first <= i && i < first + Bars.WINDOW) || isCited(op)));
     }
     this.#showCursor(operation, shown[place], time, isNew);
   }
@@ -85,20 +85,20 @@ class Bars {
   // Returns the operations of the conflict that should be visible together: the first one, and the others
   // that may have taken effect.
   get #together() {
-    return this.#conflict.filter((it, place) => place === 0 || it.outcome !== "fail");
+    return this.#conflict.filter((op, place) => place === 0 || op.outcome !== "fail");
   }
 
   // Returns the layout. If the conflict fits only so, the bars within it give up their labels, the failed
   // ones first. A few bars get more distance.
   #fitted(operations, room) {
-    const letters = (it) => (this.#conflict.includes(it) ? Bars.CONFLICT_LETTERS : Bars.LETTERS);
-    const label = (it) => Math.min(this.#operations.label(it).length, letters(it)) * LETTER + 14;
-    const together = this.#together.filter((it) => operations.includes(it));
+    const letters = (op) => (this.#conflict.includes(op) ? Bars.CONFLICT_LETTERS : Bars.LETTERS);
+    const label = (op) => Math.min(this.#operations.label(op).length, letters(op)) * LETTER + 14;
+    const together = this.#together.filter((op) => operations.includes(op));
     const fits = ({ places }) => together.every((one) => together.every((other) => places.get(one).right - places.get(other).left < room));
     const [first, last] = [Math.min, Math.max].map((pick) => pick(...together.map(({ index }) => index)));
-    const isWithin = (it) => !this.#conflict.includes(it) && it.completion > first && it.index < last;
-    const layouts = [() => false, (it) => isWithin(it) && it.outcome === "fail", isWithin]
-      .map((isBare) => this.#layOut(operations, (it) => (isBare(it) ? Bars.STEP : label(it))));
+    const isWithin = (op) => !this.#conflict.includes(op) && op.completion > first && op.index < last;
+    const layouts = [() => false, (op) => isWithin(op) && op.outcome === "fail", isWithin]
+      .map((isBare) => this.#layOut(operations, (op) => (isBare(op) ? Bars.STEP : label(op))));
     const airy = this.#layOut(operations, label, 4 * Bars.STEP);
     return airy.end <= room ? airy : layouts.find(fits) ?? layouts[0];
   }
@@ -122,17 +122,17 @@ class Bars {
       return [svg("line", { class: "tick", x1: x, x2: x, y1: 6, y2: height }), svg("text", { class: "time", x: x + 4, y: 15 }, moment(time))];
     });
     const [wrong, ...others] = this.#together;
-    const links = others.filter((it) => places.has(wrong) && places.has(it)).map((it) => Bars.#link(places.get(it), places.get(wrong)));
-    const bars = operations.map((it) => {
-      const { left, right, top } = places.get(it);
-      const text = this.#operations.label(it);
+    const links = others.filter((op) => places.has(wrong) && places.has(op)).map((op) => Bars.#link(places.get(op), places.get(wrong)));
+    const bars = operations.map((op) => {
+      const { left, right, top } = places.get(op);
+      const text = this.#operations.label(op);
       const letters = Math.floor((right - left - 13) / LETTER);
-      const bar = svg("g", { class: `operation ${it.outcome}${it === wrong ? " conflict" : it.isCited ? " cited" : ""}`, "data-index": it.index },
-        svg("title", {}, `operation ${it.index}: ${text}, ${it.outcome}, ${moment(it.start)}${it.end === null ? "" : ` to ${moment(it.end)}`}`),
+      const bar = svg("g", { class: `operation ${op.outcome}${op === wrong ? " conflict" : op.isCited ? " cited" : ""}`, "data-index": op.index },
+        svg("title", {}, `operation ${op.index}: ${text}, ${op.outcome}, ${moment(op.start)}${op.end === null ? "" : ` to ${moment(op.end)}`}`),
         svg("rect", { x: left, y: top, width: right - left, height: HEIGHT, rx: 4 }),
         ...(letters >= 4 ? [svg("text", { x: left + 6, y: top + 15 }, shorten(text, letters))] : []),
       );
-      bar.addEventListener("click", () => this.#player.select(it));
+      bar.addEventListener("click", () => this.#player.select(op));
       return bar;
     });
     const picture = this.#view.querySelector("svg");
@@ -152,7 +152,7 @@ class Bars {
   // Shades the selected operation or, without one, draws a line at the time. `last` began last by then.
   #showCursor(operation, last, time, isNew) {
     const places = this.#places;
-    const passed = [...places].flatMap(([it, { left, right }]) => (it.start > time ? [] : [it.end !== null && it.end <= time ? right : left]));
+    const passed = [...places].flatMap(([op, { left, right }]) => (op.start > time ? [] : [op.end !== null && op.end <= time ? right : left]));
     const x = Math.max(...passed, places.get(last).left - Bars.STEP) + 2;
     const { left, right } = places.get(operation) ?? { left: x, right: x + 2 };
     const cursor = this.#view.querySelector(".cursor");
@@ -162,8 +162,8 @@ class Bars {
 
     const view = this.#view;
     const room = view.clientWidth - view.querySelector(".processes").offsetWidth;
-    const cited = this.#together.includes(operation) ? this.#together.map((it) => places.get(it)).filter(Boolean) : [];
-    const all = [Math.min(left, ...cited.map((it) => it.left)), Math.max(right, ...cited.map((it) => it.right))];
+    const cited = this.#together.includes(operation) ? this.#together.map((op) => places.get(op)).filter(Boolean) : [];
+    const all = [Math.min(left, ...cited.map((box) => box.left)), Math.max(right, ...cited.map((box) => box.right))];
     const [from, to] = all[1] - all[0] < room ? all : [left, Math.min(right, left + room - 20)];
     if (isNew || from < view.scrollLeft || to > view.scrollLeft + room) view.scrollLeft = (from + to - room) / 2;
     const { top } = places.get(operation ?? last);

@@ -46,7 +46,7 @@ class Film {
 
   // Returns the faults at a time.
   faults(time) {
-    return this.run.scene.faults.filter((it) => it.start <= time && time <= (it.stop ?? Infinity));
+    return this.run.scene.faults.filter((fault) => fault.start <= time && time <= (fault.stop ?? Infinity));
   }
 
   // Returns whether a message has the followed value, or undefined without such a value.
@@ -86,7 +86,7 @@ class Film {
   // Follows a value, or none for an empty text. Returns the event with which its journey begins, or
   // Infinity.
   async follow(wanted) {
-    const [output, figure] = ["output", ".journey"].map((it) => this.#followed.querySelector(it));
+    const [output, figure] = ["output", ".journey"].map((selector) => this.#followed.querySelector(selector));
     this.#journey = null;
     output.value = "";
     figure.hidden = true;

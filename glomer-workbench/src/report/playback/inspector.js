@@ -64,7 +64,7 @@ class Inspector {
       const what = arrow.sent === step ? "sent" : isLost(arrow) ? "dropped" : arrow.fate;
       const heading = element("h3", saying(arrow)[0]);
       heading.append(element("span", what, `tag ${what === "dropped" ? "fail" : ""}`));
-      const lines = arrows.map((it) => element("p", `${way(it, this.#run.names)}. Message ${it.id}, event ${count(step)}.`));
+      const lines = arrows.map((arrow) => element("p", `${way(arrow, this.#run.names)}. Message ${arrow.id}, event ${count(step)}.`));
       const body = document.createElement("pre");
       const isCut = !arrow.body.endsWith("}");
       body.append(...(isCut || arrow.body.length > Inspector.LONG_BODY ? [arrow.body] : compared(arrow.body, "", 100)));

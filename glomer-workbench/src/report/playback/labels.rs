@@ -16,21 +16,24 @@ const MAX_STEPS: usize = 20;
 /// operations that contradict one another.
 pub(super) fn label(pair: &Pair<'_>, conflict: &[&Pair<'_>]) -> String {
     if let Some(steps) = steps(pair) {
-        let is_own = |it: &&&Pair<'_>| it.invocation.index == pair.invocation.index;
-        let is_cited = conflict.iter().any(|it| is_own(&it));
-        let others = conflict.iter().filter(|it| is_cited && !is_own(it));
-        let others: Vec<&[Edn]> = others.filter_map(|it| self::steps(it)).flatten().collect();
+        let is_own = |other: &&&Pair<'_>| other.invocation.index == pair.invocation.index;
+        let is_cited = conflict.iter().any(|other| is_own(&other));
+        let others = conflict.iter().filter(|other| is_cited && !is_own(other));
+        let others: Vec<&[Edn]> = others
+            .filter_map(|other| self::steps(other))
+            .flatten()
+            .collect();
         return transaction(&steps, &others);
     }
     let argument = pair.value(pair.invocation);
     let result = pair.completion.map(|op| pair.value(op));
     let mut label = pair.invocation.f.clone();
-    match result.filter(|it| !it.is_nil() && *it != argument) {
+    match result.filter(|result| !result.is_nil() && *result != argument) {
         None if argument.is_nil() => {}
         None => label += &format!(" {}", excerpt(argument, LONGEST)),
         Some(result) if argument.is_nil() => label += &format!(" → {}", excerpt(result, LONGEST)),
         Some(result) => {
-            let [argument, result] = [argument, result].map(|it| excerpt(it, LONGEST));
+            let [argument, result] = [argument, result].map(|value| excerpt(value, LONGEST));
             label += &format!(" {argument} → {result}");
         }
     }
@@ -43,7 +46,7 @@ fn steps<'a>(pair: &Pair<'a>) -> Option<Vec<&'a [Edn]>> {
     let steps = ended.unwrap_or(pair.invocation).value.as_seq()?;
     let step = |step: &'a Edn| {
         step.as_seq()
-            .filter(|it| it.first().and_then(Edn::name).is_some())
+            .filter(|fields| fields.first().and_then(Edn::name).is_some())
     };
     // The result of another operation may be a list of such lists, too.
     pair.invocation.value.as_seq()?.first().and_then(step)?;
@@ -75,7 +78,7 @@ fn end_of(value: &Edn) -> String {
     match value.as_seq() {
         Some(all) if all.len() > ELEMENTS => {
             let last = all[all.len() - ELEMENTS..].iter();
-            let last: Vec<String> = last.map(|it| excerpt(it, LONGEST)).collect();
+            let last: Vec<String> = last.map(|item| excerpt(item, LONGEST)).collect();
             format!("[… {}]", last.join(" "))
         }
         _ => excerpt(value, LONGEST),

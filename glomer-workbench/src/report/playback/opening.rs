@@ -36,7 +36,11 @@ impl<'a> Opening<'a> {
         let lines = reason.lines_with_subjects();
         let event_of = |(_, subjects): &(String, &[Subject])| diagram.step_of(*subjects.first()?);
         let on_value = (reason.missing()).and_then(|(_, line)| event_of(lines.get(line?)?));
-        let race = run.results.why.race.and_then(|it| diagram.step_of(it));
+        let race = run
+            .results
+            .why
+            .race
+            .and_then(|subject| diagram.step_of(subject));
         match reason.operations() {
             _ if race.is_some() => at(race),
             _ if on_value.is_some() => at(on_value),
@@ -53,7 +57,9 @@ impl<'a> Opening<'a> {
         let Some(index) = self.conflict.first() else {
             return self.event.map(|(_, time)| time);
         };
-        let pair = operations.iter().find(|it| it.invocation.index == *index)?;
+        let pair = operations
+            .iter()
+            .find(|pair| pair.invocation.index == *index)?;
         Some(pair.completion.unwrap_or(pair.invocation).time)
     }
 
@@ -68,15 +74,15 @@ impl<'a> Opening<'a> {
         if self.event.is_none() && self.conflict.is_empty() {
             return None;
         }
-        let main = || operations.iter().filter(|it| !it.invocation.is_final);
+        let main = || operations.iter().filter(|pair| !pair.invocation.is_final);
         // Without operations, the cause may lie anywhere before the event.
         main().next()?;
-        let needed = main().map(|it| it.invocation.time);
+        let needed = main().map(|pair| pair.invocation.time);
         let needed = needed.chain(self.event.map(|(_, time)| time));
         let (from, to) = (needed.clone().min()?, needed.max()?);
         let latest = from + end / SMALL_PART;
         // Timeouts and the messages of final operations are too late to be in the picture.
-        let ends = main().filter_map(|it| Some(it.completion?.time));
+        let ends = main().filter_map(|pair| Some(pair.completion?.time));
         let wanted = ends.chain(diagram.marks.iter().map(|(_, time)| *time));
         let to = wanted.filter(|time| *time <= latest).fold(to, i64::max);
         (to <= latest).then_some((from, to))

@@ -29,7 +29,7 @@ class Operations {
 
   // Returns the shown operation after or before another one.
   beside({ index }, direction) {
-    return direction > 0 ? this.shown.find((it) => it.index > index) : this.shown.findLast((it) => it.index < index);
+    return direction > 0 ? this.shown.find((op) => op.index > index) : this.shown.findLast((op) => op.index < index);
   }
 
   // Returns the function, argument and result of an operation, without the key that `shown` is limited to.
@@ -40,14 +40,14 @@ class Operations {
   // Returns the step at which the client got the reply to an operation or, without one, sent the request.
   // Returns undefined if the run has no such event.
   async stepOf(operation, { parts, steps, kinds, names }) {
-    const hasReply = (it) => it.end !== null && !/timeout/.test(it.error ?? "");
+    const hasReply = (op) => op.end !== null && !/timeout/.test(op.error ?? "");
     const isReply = hasReply(operation);
     const time = isReply ? operation.end : operation.start;
     const client = names.indexOf(operation.client);
     const isClient = (place) => (client < 0 ? kinds[place] === "client" : place === client);
     // Operations of the same time have the order of their messages.
-    const rank = this.all.filter((it) => client < 0 || it.client === operation.client).filter((it) =>
-      isReply ? hasReply(it) && it.end === time && it.completion < operation.completion : it.start === time && it.index < operation.index).length;
+    const rank = this.all.filter((op) => client < 0 || op.client === operation.client).filter((op) =>
+      isReply ? hasReply(op) && op.end === time && op.completion < operation.completion : op.start === time && op.index < operation.index).length;
     const candidates = [];
     for (let step = await parts.from(time); step < steps && (await parts.time(step)) === time; step = parts.nearest(step + 1)) {
       const isOwn = (arrow) => (isReply ? arrow.ended === step && isClient(arrow.dest) : arrow.sent === step && isClient(arrow.src));

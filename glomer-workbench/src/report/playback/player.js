@@ -79,7 +79,7 @@ class Player extends EventTarget {
     const time = await film.timeOf(step);
     const at = this.#films.map(async (other) => {
       if (other === film) return step;
-      const [own, others] = [film, other].map((it) => this.#differences.get(it));
+      const [own, others] = [film, other].map((side) => this.#differences.get(side));
       // Equal messages have other steps if only one run has timers.
       const isAligned = own === others && (own < Infinity || film.run.steps === other.run.steps);
       if (step === own) return Math.min(others, other.run.steps - 1);
@@ -326,7 +326,7 @@ class Player extends EventTarget {
       const recalled = this.recall(location.hash);
       await (recalled ?? this.#go(decisive(), false));
       if (recalled) this.timeline.reveal();
-      const value = this.#films.map(({ run }) => run.scene.follow).find((it) => it !== undefined && it !== null);
+      const value = this.#films.map(({ run }) => run.scene.follow).find((value) => value !== undefined && value !== null);
       if (value && steps && !this.#following) await this.#follow(value, false);
     } catch (error) {
       this.#fail(error);

@@ -123,14 +123,14 @@ pub(in crate::report) fn scene(
         faults: faults.iter().map(fault).collect(),
         operations: chosen(run, operations, clients, opening.conflict),
         activity: activity(operations, end),
-        whole_until: (operations.get(MAX_OPERATIONS)).map_or(end, |it| it.invocation.time),
+        whole_until: (operations.get(MAX_OPERATIONS)).map_or(end, |pair| pair.invocation.time),
         marks: &diagram.marks,
         reason: first.map(Reason::headline),
         opening: opening.event.map(|(step, _)| step),
         conflict: opening.conflict,
         zoom: opening.zoom(diagram, operations, end),
-        follow: missing.and_then(|it| followed(&it.value)),
-        lacking: missing.map(|it| it.node.as_str()),
+        follow: missing.and_then(|missing| followed(&missing.value)),
+        lacking: missing.map(|missing| missing.node.as_str()),
         fields: ValueFields::new(run.workload.value_fields(), run.journal),
         replay: run.is_virtual.then_some(run.replay),
         logs: logs::timed(dir, &paths, opening.time(operations))?,
@@ -200,7 +200,8 @@ fn chosen<'a>(
             .flatten();
         ops.any(|op| entries.contains(&op.index))
     };
-    let place_of = |index: &usize| operations.partition_point(|it| it.invocation.index < *index);
+    let place_of =
+        |index: &usize| operations.partition_point(|pair| pair.invocation.index < *index);
     let conflict: Vec<usize> = conflict
         .iter()
         .take(MAX_CONFLICTING)
@@ -208,13 +209,15 @@ fn chosen<'a>(
         .collect();
     let conflicting: Vec<&Pair<'_>> = conflict
         .iter()
-        .filter_map(|it| operations.get(*it))
+        .filter_map(|position| operations.get(*position))
         .collect();
     let shown = operations.iter().enumerate().filter(|(place, pair)| {
         *place < MAX_OPERATIONS
             || is_among(&cited, pair)
             || is_among(&in_results, pair)
-            || conflict.iter().any(|it| it.abs_diff(*place) <= AROUND)
+            || conflict
+                .iter()
+                .any(|other| other.abs_diff(*place) <= AROUND)
     });
     shown
         .map(|(_, pair)| operation(pair, clients, is_among(&cited, pair), &conflicting))
@@ -234,7 +237,7 @@ fn operation<'a>(
     };
     let text = |value: Option<&Edn>| {
         let value = value.filter(|value| !value.is_nil());
-        value.map_or_else(String::new, |it| excerpt(it, most))
+        value.map_or_else(String::new, |value| excerpt(value, most))
     };
     let Pair {
         invocation,

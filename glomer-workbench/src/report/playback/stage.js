@@ -113,7 +113,7 @@ class Stage {
     const tops = [0, 1, 2].flatMap((rows) => [y - 6 - (rows + 1) * height, y + 6 + rows * height]);
     const boxes = tops.flatMap((top) => lefts.map((left) => ({ left, right: left + width, top, bottom: top + height })));
     const isFree = (box) => box.left >= 0 && box.right <= STAGE.width && box.top >= 0 && box.bottom <= STAGE.height
-      && !taken.some((it) => box.left < it.right && it.left < box.right && box.top < it.bottom && it.top < box.bottom);
+      && !taken.some((other) => box.left < other.right && other.left < box.right && box.top < other.bottom && other.top < box.bottom);
     const box = boxes.find(isFree);
     if (!box) return [];
     taken.push(box);

@@ -126,7 +126,7 @@ function compared(text, before, width = 40) {
 
   const writeGroup = (group, other, indent) => {
     const { others, gone } = counterparts(group.items, other);
-    const isBroken = group.length > width && group.items.some(({ pieces, name }) => name || pieces.some((it) => typeof it !== "string"));
+    const isBroken = group.length > width && group.items.some(({ pieces, name }) => name || pieces.some((piece) => typeof piece !== "string"));
     const inner = `${indent}  `;
     const [begin, between, end] = isBroken ? [`\n${inner}`, `,\n${inner}`, `\n${indent}`] : [group.padding, ", ", group.padding];
     const kind = other === null ? "mark" : "";

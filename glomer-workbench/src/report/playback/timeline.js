@@ -54,7 +54,7 @@ class Timeline {
     root.addEventListener("wheel", (event) => {
       event.preventDefault();
       // Some browsers count lines instead of pixels.
-      const [x, y] = [event.deltaX, event.deltaY].map((it) => it * (event.deltaMode ? 30 : 1));
+      const [x, y] = [event.deltaX, event.deltaY].map((delta) => delta * (event.deltaMode ? 30 : 1));
       if (Math.abs(x) > Math.abs(y)) this.#centre((this.#from + this.#to) / 2 + (x * this.#span) / this.#width);
       else this.zoomBy(2 ** (-y / 150), this.#timeAt(event));
     }, { passive: false });
@@ -66,7 +66,7 @@ class Timeline {
     const seek = (event) => player.lookNear(this.#timeAt(event));
     if (start.target.closest(".strip")) return { move: (event) => this.#centre(this.#shareAt(event) * this.#end) };
     if (!start.target.closest(".axis")) return { move: seek };
-    const range = (event) => [start, event].map((it) => this.#timeAt(it)).sort((a, b) => a - b);
+    const range = (event) => [start, event].map((pointer) => this.#timeAt(pointer)).sort((a, b) => a - b);
     const unmark = () => this.#root.querySelector(".chosen")?.remove();
     return {
       move: (event) => {
@@ -162,22 +162,22 @@ class Timeline {
           svg("title", {}, `${count(past - from)} events are not on this page`))),
       ...faults.flatMap(([kind, periods], row) => {
         const y = AXIS + MARKS + FAULT * row;
-        const band = (it) => this.#band({ class: "fault", y: y + 1, height: FAULT - 3, rx: 2 }, it.start, it.stop ?? this.#end,
-          svg("title", {}, `${faultName(it)}, ${moment(it.start)} to ${it.stop === null ? "the end" : moment(it.stop)}`));
-        return [name(kind, y + 10, "fault-name"), ...periods.filter((it) => this.#shows(it.start, it.stop ?? Infinity)).map(band)];
+        const band = (fault) => this.#band({ class: "fault", y: y + 1, height: FAULT - 3, rx: 2 }, fault.start, fault.stop ?? this.#end,
+          svg("title", {}, `${faultName(fault)}, ${moment(fault.start)} to ${fault.stop === null ? "the end" : moment(fault.stop)}`));
+        return [name(kind, y + 10, "fault-name"), ...periods.filter((fault) => this.#shows(fault.start, fault.stop ?? Infinity)).map(band)];
       }),
       name("operations", top + 15),
       ...(hasBars ? this.#bars(shown, top) : this.#activity(scene.activity, top)),
-      ...shown.filter(({ isCited }) => isCited).slice(0, 200).map((it) =>
-        svg("circle", { class: "cited", cx: this.#x(it.start), cy: top + OPERATIONS / 2, r: 4, "data-operation": it.index },
-          svg("title", {}, `operation ${it.index}: ${this.#operations.label(it)}`))),
+      ...shown.filter(({ isCited }) => isCited).slice(0, 200).map((op) =>
+        svg("circle", { class: "cited", cx: this.#x(op.start), cy: top + OPERATIONS / 2, r: 4, "data-operation": op.index },
+          svg("title", {}, `operation ${op.index}: ${this.#operations.label(op)}`))),
       svg("g", { class: "marks" }),
       ...(isWhole ? [] : [name("whole run", height + STRIP - 1), this.#strip(height + 3)]),
       svg("path", { class: "cursor" }),
     );
     const [closer, ...wider] = this.#buttons;
     closer.disabled = this.#span <= Timeline.SHORTEST;
-    wider.forEach((it) => (it.disabled = isWhole));
+    wider.forEach((button) => (button.disabled = isWhole));
     this.#drawMarks();
     this.#drawCursor();
   }
@@ -196,7 +196,7 @@ class Timeline {
   #ticks(height) {
     const least = Math.max((this.#span * 90) / this.#width, 1);
     const power = 10 ** Math.floor(Math.log10(least));
-    const step = [1, 2, 5, 10].map((it) => it * power).find((it) => it >= least);
+    const step = [1, 2, 5, 10].map((size) => size * power).find((size) => size >= least);
     const [unit, size] = this.#to >= 1e9 ? ["s", 1e9] : ["ms", 1e6];
     const first = Math.ceil(this.#from / step);
     return Array.from({ length: Math.floor(this.#to / step) - first + 1 }, (_, i) => (first + i) * step).flatMap((time) => [
@@ -215,7 +215,7 @@ class Timeline {
       const y = top + (Timeline.OPERATIONS - lanes * height) / 2 + (clients.get(client) % lanes) * height;
       return `M${this.#x(start)} ${y}h${Math.max(this.#x(end ?? this.#end) - this.#x(start), 3)}v${height - 1}H${this.#x(start)}z`;
     };
-    return ["info", "fail", "ok"].map((outcome) => svg("path", { class: outcome, d: shown.filter((it) => it.outcome === outcome).map(bar).join("") }));
+    return ["info", "fail", "ok"].map((outcome) => svg("path", { class: outcome, d: shown.filter((op) => op.outcome === outcome).map(bar).join("") }));
   }
 
   // Returns columns with the numbers of operations by outcome, for runs with too many for bars.

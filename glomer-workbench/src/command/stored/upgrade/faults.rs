@@ -48,7 +48,7 @@ pub(super) fn periods<'a>(
                     kind: kind.to_owned(),
                     start: invoked.time,
                     changes: changes(kind, &last.value),
-                    detail: Some(last.value.clone()).filter(|it| !it.is_nil()),
+                    detail: Some(last.value.clone()).filter(|value| !value.is_nil()),
                     ..FaultPeriod::default()
                 });
             }

@@ -29,7 +29,7 @@ const FORMER_DOUBTS: [&str; 7] = [
 pub(in crate::command::stored) fn findings(dir: &Path, mut record: Record) -> io::Result<Record> {
     let (summary, remarks) = (&record.summary, &mut record.remarks);
     let seen = summary.findings.as_ref();
-    if seen.is_some_and(|it| it.epilogue.is_some()) {
+    if seen.is_some_and(|seen| seen.epilogue.is_some()) {
         return Ok(record);
     }
     let mut doubts = results::warnings(&remarks.results);
@@ -42,7 +42,7 @@ pub(in crate::command::stored) fn findings(dir: &Path, mut record: Record) -> io
     if then > Some(today) && !folder::has_file(dir, RunSummary::FILE)? {
         return Err(folder::missing(dir, RunSummary::FILE));
     }
-    if seen.is_none_or(|it| it.of_test.is_none()) {
+    if seen.is_none_or(|seen| seen.of_test.is_none()) {
         // One list had the failed checks and the notes, and repeated the problem and the errors of nodes.
         let objections = summary.objections.iter().cloned();
         if then == Some(Validity::False) && today != Validity::False {
@@ -50,7 +50,11 @@ pub(in crate::command::stored) fn findings(dir: &Path, mut record: Record) -> io
             remarks.failed_checks = objections.map(check).collect();
         } else {
             let repeated = usize::from(trial.run.problem.is_some())
-                + usize::from(trial.failures().any(|it| it.kind() == Kind::NodeError));
+                + usize::from(
+                    trial
+                        .failures()
+                        .any(|finding| finding.kind() == Kind::NodeError),
+                );
             remarks.notes = objections.skip(repeated).collect();
         }
     }

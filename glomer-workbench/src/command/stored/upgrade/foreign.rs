@@ -50,7 +50,7 @@ pub(super) fn record(folder: Folder<'_>, workload: Option<&str>) -> io::Result<R
     let stored = CheckOptions::of_folder(dir)?;
     let has_messages = folder::has_file(dir, messages::FILE)?;
     let parent = dir.canonicalize()?;
-    let parent = parent.parent().and_then(|it| it.file_name()?.to_str());
+    let parent = parent.parent().and_then(|dir| dir.file_name()?.to_str());
     let guessed = objects::guess(&history).map(str::to_owned);
     let name = workload
         .or(stored.workload.as_deref())

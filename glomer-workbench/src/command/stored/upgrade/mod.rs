@@ -81,8 +81,8 @@ pub fn add_causes(run: &mut Run, nemesis: &Faults, setting: &Setting) {
         period.changes = faults::changes(&period.kind, period.detail.as_ref().unwrap_or(&Edn::Nil));
         let same = derived
             .iter()
-            .find(|it| it.start == period.start && it.kind == period.kind);
-        period.repair = same.and_then(|it| it.repair.clone());
+            .find(|other| other.start == period.start && other.kind == period.kind);
+        period.repair = same.and_then(|other| other.repair.clone());
     }
     if stored.is_empty() {
         *stored = derived;

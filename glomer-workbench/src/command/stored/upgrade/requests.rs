@@ -23,13 +23,13 @@ struct Request {
 /// the threads are not known.
 pub(super) fn operations(run: &Run, setting: &Setting) -> Vec<(u64, usize)> {
     let requests: Vec<Request> = (run.journal.all())
-        .filter(|it| it.kind == EventKind::Send && is_client(&it.src))
-        .filter(|it| JournalBody::parse(&it.body).kind != "init")
-        .map(|it| Request {
-            id: it.id,
-            time: it.time,
-            client: it.src.clone(),
-            node: it.dest.clone(),
+        .filter(|event| event.kind == EventKind::Send && is_client(&event.src))
+        .filter(|event| JournalBody::parse(&event.body).kind != "init")
+        .map(|event| Request {
+            id: event.id,
+            time: event.time,
+            client: event.src.clone(),
+            node: event.dest.clone(),
         })
         .collect();
     let cast = setting.cast();
@@ -43,14 +43,14 @@ pub(super) fn operations(run: &Run, setting: &Setting) -> Vec<(u64, usize)> {
             continue;
         };
         let thread = process.checked_rem(setting.concurrency as u64);
-        let end = requests[..later].partition_point(|it| it.time <= op.time);
+        let end = requests[..later].partition_point(|request| request.time <= op.time);
         let mut at_once = (0..end)
             .rev()
-            .take_while(|it| requests[*it].time == op.time);
+            .take_while(|index| requests[*index].time == op.time);
         let Some(last) = at_once.find(|place| {
             let Request { client, node, .. } = &requests[*place];
             cast.node(process).is_none_or(|own| own == &**node)
-                && threads.get(&**client).is_none_or(|it| *it == thread)
+                && threads.get(&**client).is_none_or(|owner| *owner == thread)
         }) else {
             continue;
         };
@@ -58,14 +58,20 @@ pub(super) fn operations(run: &Run, setting: &Setting) -> Vec<(u64, usize)> {
         let client = &requests[last].client;
         later = last
             - at_once
-                .take_while(|it| requests[*it].client == *client)
+                .take_while(|index| requests[*index].client == *client)
                 .count();
         threads.insert(client, thread);
-        firsts.insert(later, (op.index, ended.map_or(i64::MAX, |it| it.time)));
+        firsts.insert(
+            later,
+            (
+                op.index,
+                ended.map_or(i64::MAX, |completion| completion.time),
+            ),
+        );
     }
     let mut current: HashMap<&str, (usize, i64)> = HashMap::new();
     let found = requests.iter().enumerate().filter_map(|(place, request)| {
-        current.extend(firsts.get(&place).map(|it| (&*request.client, *it)));
+        current.extend(firsts.get(&place).map(|op| (&*request.client, *op)));
         let (index, end) = *current.get(&*request.client)?;
         (request.time <= end).then_some((request.id, index))
     });
