@@ -46,12 +46,12 @@ struct Cpu {
 impl Cpu {
     /// Returns the processor time of this process and of its ended children.
     fn now() -> io::Result<Cpu> {
-        let (own, nodes) = (UsageWho::RUSAGE_SELF, UsageWho::RUSAGE_CHILDREN);
-        let (own, nodes) = (getrusage(own)?, getrusage(nodes)?);
+        let (workbench, nodes) = (UsageWho::RUSAGE_SELF, UsageWho::RUSAGE_CHILDREN);
+        let (workbench, nodes) = (getrusage(workbench)?, getrusage(nodes)?);
         Ok(Cpu {
-            workbench: duration(own.user_time()),
+            workbench: duration(workbench.user_time()),
             nodes: duration(nodes.user_time()),
-            kernel: duration(own.system_time()) + duration(nodes.system_time()),
+            kernel: duration(workbench.system_time()) + duration(nodes.system_time()),
         })
     }
 

@@ -62,7 +62,7 @@ struct Load {
     latency: Duration,
 }
 
-fn loads(broadcast: PathBuf, echo: &Path, most: usize) -> [Load; 3] {
+fn loads(broadcast: PathBuf, echo: &Path, max_nodes: usize) -> [Load; 3] {
     let echoes = |nodes| Load {
         program: echo.to_owned(),
         workload: AnyWorkload::new(Echo),
@@ -79,7 +79,7 @@ fn loads(broadcast: PathBuf, echo: &Path, most: usize) -> [Load; 3] {
             latency: Duration::from_millis(100),
         },
         echoes(25),
-        echoes(most),
+        echoes(max_nodes),
     ]
 }
 
@@ -113,7 +113,7 @@ fn measure(args: &Args, load: &Load) -> io::Result<(Ending, String)> {
     let plan = load.plan(Duration::from_secs(args.time_limit));
     let dir = RunDir::create(&args.store, "bench", &Zoned::now())?;
     let mut progress = Progress::new(args.quiet);
-    let (start, own, nodes) = (
+    let (start, workbench, nodes) = (
         Instant::now(),
         cpu(UsageWho::RUSAGE_SELF)?,
         cpu(UsageWho::RUSAGE_CHILDREN)?,
@@ -122,9 +122,9 @@ fn measure(args: &Args, load: &Load) -> io::Result<(Ending, String)> {
     let run = processes::run(plan, &launch, &dir.logs(), false, &interrupt, &mut progress)?;
     progress.clear();
     let wall = start.elapsed().as_secs_f64();
-    let own = (cpu(UsageWho::RUSAGE_SELF)? - own).as_secs_f64() / wall;
+    let workbench = (cpu(UsageWho::RUSAGE_SELF)? - workbench).as_secs_f64() / wall;
     let nodes = (cpu(UsageWho::RUSAGE_CHILDREN)? - nodes).as_secs_f64() / wall;
-    Ok(load.row(&run, own, nodes))
+    Ok(load.row(&run, workbench, nodes))
 }
 
 /// Returns the processor time of these processes.
@@ -149,7 +149,7 @@ impl Load {
         }
     }
 
-    fn row(&self, run: &Run, own: f64, nodes: f64) -> (Ending, String) {
+    fn row(&self, run: &Run, workbench: f64, nodes: f64) -> (Ending, String) {
         let expected = Expectations {
             workload: self.workload.clone(),
             setting: Setting::new(self.nodes),
@@ -177,7 +177,7 @@ impl Load {
             late(0.5),
             late(0.99),
             late(1.0),
-            100.0 * own,
+            100.0 * workbench,
             100.0 * nodes,
         );
         (ending, row)

@@ -143,8 +143,8 @@ fn manual(command: Option<&str>, workloads: &Workloads) -> io::Result<ExitCode> 
 }
 
 fn run(workloads: &Workloads) -> ExitCode {
-    let mut own = env::args().skip(1).take_while(|arg| arg != "--");
-    if let Some(wrong) = own.find_map(|arg| usage::wrong_option(&arg)) {
+    let mut glomer_args = env::args().skip(1).take_while(|arg| arg != "--");
+    if let Some(wrong) = glomer_args.find_map(|arg| usage::wrong_option(&arg)) {
         print_error(&format!("error: {wrong}"));
         return ExitCode::from(FAILURE);
     }

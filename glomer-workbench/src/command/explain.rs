@@ -64,7 +64,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         print_error(warning);
     }
     print(&brief(&tested))?;
-    let paint = Paint::of_stdout();
+    let paint = Paint::for_stdout();
     let why = &tested.results.why;
     if let Some(problems) = tested.problems() {
         print(&problems)?;

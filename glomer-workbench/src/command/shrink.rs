@@ -97,7 +97,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
             schedule.workload
         )));
     }
-    let (workload, recorded) = settings::of_run(dir, &schedule, workloads)?;
+    let (workload, recorded) = settings::workload_and_case(dir, &schedule, workloads)?;
     let was_virtual = recorded.is_virtual();
     // The schedule has the changes to messages.
     let mut case = Case {
@@ -108,7 +108,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     };
     check_faults(dir, &schedule)?;
     let is_of_test = case.program.is_empty();
-    let is_own = consent::is_own(dir, &case);
+    let is_trusted = consent::is_trusted(dir, &case);
     // An argument may name a program, too, as for `python3`.
     let names_program = if args.program.is_empty() {
         !is_of_test
@@ -126,7 +126,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         }
         None => None,
     };
-    if names_program && !is_own && !args.yes {
+    if names_program && !is_trusted && !args.yes {
         consent::ask(dir, &case)?;
     }
     let advise = |error: io::Error| {
@@ -164,11 +164,11 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     if tested.ending() == Ending::Valid {
         let is_unsettled = stored.is_some_and(|stored| stored.run.unsettled.is_some());
         let unsettled = summary.reason.as_ref().filter(|_| is_unsettled);
-        let objection = summary.objections.first().or(unsettled);
-        if let Some(objection) = objection.filter(|_| is_of_test) {
+        let failure = summary.objections.first().or(unsettled);
+        if let Some(failure) = failure.filter(|_| is_of_test) {
             return Err(io::Error::other(format!(
                 "{}: the checkers accept this run with the program. Only the test objected, and the \
-                 command cannot run its code: {objection}",
+                 command cannot run its code: {failure}",
                 dir.display()
             )));
         }

@@ -59,8 +59,8 @@ pub(super) fn bare_program(error: &clap::Error) -> Option<String> {
 /// Says how to test a program that the command line has without `--bin`.
 pub(super) fn with_bin(program: &str) -> String {
     let mut words: Vec<String> = env::args().skip(1).collect();
-    if let Some(place) = words.iter().rposition(|word| word == program) {
-        words.insert(place, "--bin".to_owned());
+    if let Some(index) = words.iter().rposition(|word| word == program) {
+        words.insert(index, "--bin".to_owned());
     }
     let command = shell_command(&[this_program(), words].concat());
     format!(
@@ -92,10 +92,10 @@ pub(super) fn unknown_workload(error: &clap::Error, workloads: &Workloads) -> Op
         return Some("\nFor a protocol of your own, type -w own".to_owned());
     }
     let known = Workloads::default();
-    let has_own = workloads
+    let has_custom = workloads
         .iter()
         .any(|workload| known.get(workload.name()).is_err());
-    (!has_own).then(|| {
+    (!has_custom).then(|| {
         "\nA workload of your own? Type `cargo glomer` instead, in the crate that defines the workload."
             .to_owned()
     })

@@ -6,13 +6,13 @@ use glomer_engine::internal::engine::problem::ProblemKind;
 /// Returns the problem if the backlog of a node has grown to `own` bytes, and those of `all` exceed the limit.
 pub(super) fn check(
     node: &str,
-    own: usize,
+    bytes: usize,
     all: impl ExactSizeIterator<Item = usize>,
 ) -> Option<ProblemKind> {
     let limit = memory_limit(all.len());
-    (own > PER_NODE && all.sum::<usize>() > limit).then(|| {
+    (bytes > PER_NODE && all.sum::<usize>() > limit).then(|| {
         let headline = format!(
-            "unread input and unfinished lines exceed their limit of {} MiB, with {own} bytes of {node}; \
+            "unread input and unfinished lines exceed their limit of {} MiB, with {bytes} bytes of {node}; \
              each node must read its standard input, and end each message with a line break",
             limit >> 20
         );

@@ -31,7 +31,7 @@ impl Disks {
     ///
     /// # Errors
     /// If the folder cannot be created.
-    pub(super) fn of(&self, node: usize) -> io::Result<&Path> {
+    pub(super) fn prepare(&self, node: usize) -> io::Result<&Path> {
         let folder = &self.folders[node];
         fs::create_dir_all(folder).map_err(|error| named(folder, error))?;
         Ok(folder)

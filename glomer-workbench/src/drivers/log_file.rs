@@ -70,23 +70,27 @@ impl LogFile {
 
     /// Returns up to `most` bytes from a position on, and moves the position to their end. Skips all up to the last cut,
     /// and then also returns `true`.
-    pub(super) fn read_on(&self, position: &mut u64, most: u64) -> io::Result<(Vec<u8>, bool)> {
+    pub(super) fn read_on(
+        &self,
+        position: &mut u64,
+        max_bytes: u64,
+    ) -> io::Result<(Vec<u8>, bool)> {
         let has_gap = *position < self.tail_position;
         *position = self.tail_position.max(*position);
-        let bytes = self.read(self.offset(*position), most)?;
+        let bytes = self.read(self.offset(*position), max_bytes)?;
         *position += bytes.len() as u64;
         Ok((bytes, has_gap))
     }
 
-    fn read(&self, offset: u64, most: u64) -> io::Result<Vec<u8>> {
-        let mut bytes = vec![0; self.length()?.saturating_sub(offset).min(most) as usize];
+    fn read(&self, offset: u64, max_bytes: u64) -> io::Result<Vec<u8>> {
+        let mut bytes = vec![0; self.length()?.saturating_sub(offset).min(max_bytes) as usize];
         self.file.read_exact_at(&mut bytes, offset)?;
         Ok(bytes)
     }
 
     /// Keeps a quarter of the limit at each end of a log that has exceeded the limit. The result does not
     /// depend on earlier cuts. Bytes that the node writes meanwhile are lost.
-    pub(super) fn cut(&mut self) -> io::Result<()> {
+    pub(super) fn truncate(&mut self) -> io::Result<()> {
         let (length, quarter) = (self.length()?, self.limit / 4);
         if self.missing() == 0 {
             let last = self.read(quarter - LINE, LINE)?;
@@ -143,7 +147,7 @@ mod tests {
     const LIMIT: u64 = 64 << 10;
 
     /// Returns a log of 100,000 lines that was cut after each `period` of them, and at its end.
-    fn cut_log(period: usize) -> String {
+    fn truncated_log(period: usize) -> String {
         let mut node = tempfile::Builder::new().append(true).tempfile().unwrap();
         let mut log = LogFile::open(node.path(), LIMIT).unwrap();
         let line = |number: usize| match number % 1_000 {
@@ -153,7 +157,7 @@ mod tests {
         let lines: Vec<String> = (0..100_000).map(line).collect();
         for some in lines.chunks(period) {
             node.write_all(some.concat().as_bytes()).unwrap();
-            log.cut().unwrap();
+            log.truncate().unwrap();
         }
         let written = log.written().unwrap();
         assert_eq!(written, lines.concat().len() as u64);
@@ -164,14 +168,14 @@ mod tests {
     }
 
     #[test]
-    fn a_cut_log_has_its_ends_and_its_errors_whenever_it_was_cut() {
-        let log = cut_log(100_000);
+    fn a_log_keeps_its_ends_and_its_errors_whenever_it_is_truncated() {
+        let log = truncated_log(100_000);
         assert!(log.len() as u64 <= LIMIT);
         assert!(log.starts_with("line 0\n") && log.ends_with("line 99999\n"));
         assert_eq!(log.matches("\nglomer error: ").count(), 100);
         assert_eq!(log.matches("bytes are cut here").count(), 1);
         for period in [7_001, 33_333, 99_999] {
-            assert!(cut_log(period) == log, "{period}");
+            assert!(truncated_log(period) == log, "{period}");
         }
     }
 }

@@ -61,9 +61,9 @@ impl NodeLog {
         length.is_some_and(|length| length > bytes)
     }
 
-    fn cut(&mut self) -> io::Result<()> {
-        let cut = self.file.as_mut().map_or(Ok(()), LogFile::cut);
-        cut.map_err(with_path(&self.path))
+    fn truncate(&mut self) -> io::Result<()> {
+        let result = self.file.as_mut().map_or(Ok(()), LogFile::truncate);
+        result.map_err(with_path(&self.path))
     }
 }
 
@@ -106,7 +106,7 @@ impl NodeLogs {
     pub(super) fn limit(&mut self, node: usize) -> io::Result<()> {
         let log = &mut self.logs[node];
         if log.exceeds(self.limit) {
-            log.cut()
+            log.truncate()
         } else {
             Ok(())
         }
@@ -131,16 +131,16 @@ impl NodeLogs {
         running
             .iter()
             .for_each(|process| process.signal(Signal::SIGSTOP));
-        let cut = self
+        let result = self
             .logs
             .iter_mut()
             .filter(|log| is_long(log))
-            .try_for_each(NodeLog::cut);
+            .try_for_each(NodeLog::truncate);
         running
             .iter()
             .for_each(|process| process.signal(Signal::SIGCONT));
         self.watched = Instant::now();
-        cut
+        result
     }
 
     /// Cuts long logs after the end of their nodes, and writes the times to files beside the logs, measured from
@@ -149,7 +149,7 @@ impl NodeLogs {
     /// # Errors
     /// If a file cannot be written.
     pub(super) fn finish(&mut self, origin: Duration) -> io::Result<Option<String>> {
-        let mut cut: Vec<&str> = Vec::new();
+        let mut truncated: Vec<&str> = Vec::new();
         for NodeLog {
             node,
             path,
@@ -160,20 +160,20 @@ impl NodeLogs {
         {
             let Some(file) = file else { continue };
             if file.written()? > self.limit {
-                file.cut().map_err(with_path(path))?;
+                file.truncate().map_err(with_path(path))?;
                 marks
                     .iter_mut()
                     .for_each(|(_, end)| *end = file.offset(*end));
-                cut.push(node);
+                truncated.push(node);
             }
             if !marks.is_empty() {
                 fs::write(path.with_extension(TIMES), times_text(marks, origin))?;
             }
         }
-        Ok((!cut.is_empty()).then(|| {
+        Ok((!truncated.is_empty()).then(|| {
             format!(
                 "{}: the log exceeds its limit of {:.1} MiB, so its middle is cut",
-                cut.join(", "),
+                truncated.join(", "),
                 self.limit as f64 / f64::from(1 << 20)
             )
         }))

@@ -65,10 +65,10 @@ pub fn fits(plan: &Plan, provided: Needs) -> io::Result<()> {
         (fault.needs(), text)
     });
     let schedule = plan.schedule.as_ref();
-    let strikes = schedule.map(|schedule| schedule.strikes(plan)).transpose();
-    let strikes = strikes.map_err(io::Error::other)?.unwrap_or_default();
-    let scheduled = strikes.iter().flat_map(|(_, fault, strike)| {
-        let effects = strike.iter().flat_map(|strike| &strike.effects);
+    let injections = schedule.map(|schedule| schedule.strikes(plan)).transpose();
+    let injections = injections.map_err(io::Error::other)?.unwrap_or_default();
+    let scheduled = injections.iter().flat_map(|(_, fault, injection)| {
+        let effects = injection.iter().flat_map(|injection| &injection.effects);
         effects.map(|effect| {
             let text = format!(
                 "fault {} of the schedule has the effect {effect:?}",

@@ -309,9 +309,9 @@ pub fn allow_open_files(nodes: usize) {
 pub fn stay_on_one_core(number: usize) {
     let cores = allowed_cores();
     // Another command may bind its threads at the same time.
-    let place = number.wrapping_add(std::process::id() as usize) % cores.len().max(1);
+    let index = number.wrapping_add(std::process::id() as usize) % cores.len().max(1);
     let mut one = CpuSet::new();
-    if cores.get(place).is_some_and(|core| one.set(*core).is_ok()) {
+    if cores.get(index).is_some_and(|core| one.set(*core).is_ok()) {
         // This only saves time, so a failure does not matter.
         let _ = sched_setaffinity(Pid::from_raw(0), &one);
     }

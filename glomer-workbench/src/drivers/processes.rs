@@ -171,13 +171,13 @@ impl ProcessDriver<'_> {
     }
 
     fn timeout(&self, soon: bool) -> Duration {
-        let most = if soon {
+        let max_wait = if soon {
             Duration::from_millis(10)
         } else {
             WATCH_INTERVAL
         };
         let due = self.engine.deadline().unwrap_or(Duration::MAX);
-        due.saturating_sub(self.clock.elapsed()).min(most)
+        due.saturating_sub(self.clock.elapsed()).min(max_wait)
     }
 
     fn read(&mut self, node: usize) -> Option<ReadState> {
@@ -190,9 +190,13 @@ impl ProcessDriver<'_> {
     }
 
     fn check_backlog(&mut self, node: usize) {
-        let of = |process: &Option<NodeProcess>| process.as_ref().map_or(0, NodeProcess::backlog);
-        let (own, all) = (of(&self.processes[node]), self.processes.iter().map(of));
-        if let Some(problem) = backlog::check(self.engine.node_name(node), own, all) {
+        let backlog_of =
+            |process: &Option<NodeProcess>| process.as_ref().map_or(0, NodeProcess::backlog);
+        let (bytes, all) = (
+            backlog_of(&self.processes[node]),
+            self.processes.iter().map(backlog_of),
+        );
+        if let Some(problem) = backlog::check(self.engine.node_name(node), bytes, all) {
             self.engine.failed(node, problem);
         }
     }
@@ -240,7 +244,7 @@ impl ProcessDriver<'_> {
     fn spawn(&mut self, node: usize) {
         let tokens = [Token(2 * node), Token(2 * node + 1)];
         let process = self.logs.open(node).and_then(|log| {
-            let disk = self.disks.of(node)?;
+            let disk = self.disks.prepare(node)?;
             let mut process = NodeProcess::spawn(self.launch, disk, log)?;
             process.register(self.poll.registry(), tokens)?;
             Ok(process)

@@ -14,12 +14,12 @@ pub(super) struct ClientNames(HashMap<Process, Arc<str>>);
 
 impl ClientNames {
     /// `operations` has the order of the invocations.
-    pub(super) fn of(operations: &[Pair<'_>], journal: &Journal) -> ClientNames {
+    pub(super) fn new(operations: &[Pair<'_>], journal: &Journal) -> ClientNames {
         let senders = journal.all().filter_map(|event| {
             let index = journal.operation_of(event.id)?;
-            let place = operations.binary_search_by_key(&index, |pair| pair.invocation.index);
+            let position = operations.binary_search_by_key(&index, |pair| pair.invocation.index);
             Some((
-                operations[place.ok()?].invocation.process,
+                operations[position.ok()?].invocation.process,
                 event.src.clone(),
             ))
         });

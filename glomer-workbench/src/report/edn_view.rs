@@ -25,7 +25,7 @@ const LONGEST_SCALAR: usize = 2_000;
 #[derive(Clone, Copy)]
 struct View<'a> {
     /// Maximum number of elements of nested collections.
-    most: usize,
+    max_items: usize,
     /// A collection with more elements than this starts folded.
     folded: usize,
     clients: &'a ClientNames,
@@ -34,7 +34,7 @@ struct View<'a> {
 /// Returns the view of a value.
 pub(super) fn view(value: &Edn, clients: &ClientNames) -> Markup {
     let whole = View {
-        most: MAX_ITEMS,
+        max_items: MAX_ITEMS,
         folded: FOLDED,
         clients,
     };
@@ -45,7 +45,7 @@ pub(super) fn view(value: &Edn, clients: &ClientNames) -> Markup {
 /// only its first elements, each of them whole.
 pub(super) fn evidence(value: &Edn, clients: &ClientNames) -> Markup {
     let sample = View {
-        most: SAMPLES,
+        max_items: SAMPLES,
         folded: usize::MAX,
         clients,
     };
@@ -61,10 +61,10 @@ fn block(value: &Edn, view: View<'_>) -> Markup {
         _ => return inline(value, view),
     };
     let flowing = elements.iter().all(is_inline);
-    let most = if flowing { MAX_ITEMS } else { view.most };
-    let left = entries.len().saturating_sub(MAX_ITEMS) + elements.len().saturating_sub(most);
+    let max_items = if flowing { MAX_ITEMS } else { view.max_items };
+    let left = entries.len().saturating_sub(MAX_ITEMS) + elements.len().saturating_sub(max_items);
     let part = View {
-        most: MAX_ITEMS,
+        max_items: MAX_ITEMS,
         ..view
     };
     html! {
@@ -75,7 +75,7 @@ fn block(value: &Edn, view: View<'_>) -> Markup {
                     li { @for element in elements.iter().take(MAX_ITEMS) { (inline(element, view)) " " } }
                 }
             } @else {
-                @for element in elements.iter().take(most) {
+                @for element in elements.iter().take(max_items) {
                     li.element { @if fits(element) { (inline(element, view)) } @else { (block(element, part)) } }
                 }
             }

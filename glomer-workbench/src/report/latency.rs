@@ -25,8 +25,8 @@ pub(super) fn svg(operations: &[Pair<'_>], faults: &[FaultPeriod], until: f64) -
     let (low, high) = scale(&latencies);
     let mut functions = functions(operations);
     functions.retain(|function| {
-        let mut own = operations.iter().filter(|o| o.invocation.f == *function);
-        own.any(|operation| latency_ms(operation).is_some())
+        let mut matching = operations.iter().filter(|o| o.invocation.f == *function);
+        matching.any(|operation| latency_ms(operation).is_some())
     });
     let marks = Ended::ALL.map(|outcome| (outcome.name(), points(outcome, [(0.0, 0.0)])));
     let lines = QUANTILES.map(|(_, name)| (name, line_symbol(name)));
@@ -44,23 +44,23 @@ pub(super) fn svg(operations: &[Pair<'_>], faults: &[FaultPeriod], until: f64) -
         legend: &legend,
     };
     frame.draw(|function, at| {
-        let own = || operations.iter().filter(|o| o.invocation.f == function);
+        let matching = || operations.iter().filter(|o| o.invocation.f == function);
         let cells = |outcome| -> BTreeSet<(i64, i64)> {
-            let own = own().filter(|operation| operation.outcome() == outcome);
-            let cells = own.filter_map(|operation| {
+            let matching = matching().filter(|operation| operation.outcome() == outcome);
+            let cells = matching.filter_map(|operation| {
                 let x = seconds(operation.invocation.time) / until * GRID.0;
                 let y = (latency_ms(operation)? / low).log(high / low) * GRID.1;
                 Some((x.round() as i64, y.round() as i64))
             });
             cells.collect()
         };
-        let place = |(x, y): (i64, i64)| {
+        let position = |(x, y): (i64, i64)| {
             let value = low * (high / low).powf(y as f64 / GRID.1);
             at(x as f64 / GRID.0 * until, value)
         };
-        let summed = summed(own(), until);
+        let summed = summed(matching(), until);
         html! {
-            @for outcome in Ended::ALL { (points(outcome, cells(outcome).into_iter().map(place))) }
+            @for outcome in Ended::ALL { (points(outcome, cells(outcome).into_iter().map(position))) }
             @for busy in &summed {
                 @for (q, name) in QUANTILES {
                     (line(name, busy.iter().filter_map(|(time, latencies)| {
@@ -92,20 +92,20 @@ fn summed<'a>(
 /// Returns the ends of the scale for these latencies: 1, 2 or 5 times a power of ten, far enough
 /// apart for some powers of ten between them.
 fn scale(latencies: &[f64]) -> (f64, f64) {
-    let least = latencies.iter().copied().reduce(f64::min).unwrap_or(1.0) * 0.9;
-    let most = latencies.iter().copied().reduce(f64::max).unwrap_or(10.0) * 1.1;
+    let min = latencies.iter().copied().reduce(f64::min).unwrap_or(1.0) * 0.9;
+    let max = latencies.iter().copied().reduce(f64::max).unwrap_or(10.0) * 1.1;
     let round = |figure: f64| {
         let power = 10f64.powf(figure.log10().floor());
         [power, 2.0 * power, 5.0 * power, 10.0 * power]
     };
-    let low = round(least)
+    let low = round(min)
         .into_iter()
-        .rfind(|step| *step <= least)
-        .unwrap_or(least);
-    let high = round(most)
+        .rfind(|step| *step <= min)
+        .unwrap_or(min);
+    let high = round(max)
         .into_iter()
-        .find(|step| *step >= most)
-        .unwrap_or(most);
+        .find(|step| *step >= max)
+        .unwrap_or(max);
     if high / low >= 100.0 {
         return (low, high);
     }

@@ -56,10 +56,10 @@ pub fn write(dir: &Path, run: &ReportInput<'_>) -> io::Result<()> {
 ///
 /// # Errors
 /// If a file cannot be written, or an existing log cannot be read.
-pub fn write_within(most_messages: u64, dir: &Path, run: &ReportInput<'_>) -> io::Result<()> {
+pub fn write_within(max_message_bytes: u64, dir: &Path, run: &ReportInput<'_>) -> io::Result<()> {
     let (faults, failed) = (run.journal.faults(), run.failed.as_ref());
     let mut operations = operations::operations(run.history);
-    let cut = operations.len();
+    let main_phase_len = operations.len();
     operations.extend(operations::operations(run.probes));
     // The plots end a little after the last operation.
     let end = run.history.0.last().map_or(0, |op| op.time);
@@ -77,23 +77,23 @@ pub fn write_within(most_messages: u64, dir: &Path, run: &ReportInput<'_>) -> io
         faults,
         reasons,
         failed,
-        most_messages,
+        max_message_bytes,
         write_part,
     )?;
     // Without an error, the explanation has read all messages, too.
     run.journal.readable()?;
-    let latency = latency::svg(&operations[..cut], faults, until);
-    let rate = rate::svg(&operations[..cut], faults, until);
+    let latency = latency::svg(&operations[..main_phase_len], faults, until);
+    let rate = rate::svg(&operations[..main_phase_len], faults, until);
     folder::write(&dir.join("latency.svg"), &latency)?;
     folder::write(&dir.join("rate.svg"), &rate)?;
-    let opening = playback::Opening::of(run, &diagram);
-    let clients = clients::ClientNames::of(&operations, run.journal);
+    let opening = playback::Opening::new(run, &diagram);
+    let clients = clients::ClientNames::new(&operations, run.journal);
     let scene = playback::scene(dir, run, &operations, &clients, faults, &diagram, &opening)?;
     let shown = page::PageParts {
         scene: &scene,
         opening: &opening,
         operations: &operations,
-        cut,
+        main_phase_len,
         clients: &clients,
         faults,
         diagram: &diagram,

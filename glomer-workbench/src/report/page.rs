@@ -35,7 +35,7 @@ const MAX_TAILS: usize = 50;
 pub(super) struct PageParts<'a> {
     pub(super) operations: &'a [Pair<'a>],
     /// Number of the operations before the cut.
-    pub(super) cut: usize,
+    pub(super) main_phase_len: usize,
     pub(super) clients: &'a ClientNames,
     pub(super) faults: &'a [FaultPeriod],
     pub(super) diagram: &'a Diagram,
@@ -152,7 +152,7 @@ pub(super) fn end(run: &ReportInput<'_>, diagram: &Diagram) -> i64 {
 }
 
 fn tiles(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
-    let (operations, probes) = shown.operations.split_at(shown.cut);
+    let (operations, probes) = shown.operations.split_at(shown.main_phase_len);
     let ok = operations
         .iter()
         .filter(|o| o.outcome() == Ended::Ok)
@@ -216,13 +216,13 @@ fn by_function(operations: &[Pair<'_>]) -> Markup {
                 } }
                 tbody {
                     @for function in functions(operations) {
-                        @let own = || operations.iter().filter(|o| o.invocation.f == function);
-                        @let sorted = latencies(own());
+                        @let matching = || operations.iter().filter(|o| o.invocation.f == function);
+                        @let sorted = latencies(matching());
                         tr {
                             th { (function) }
-                            td.figure { (count(own().count())) }
+                            td.figure { (count(matching().count())) }
                             @for outcome in Ended::ALL {
-                                @let n = own().filter(|o| o.outcome() == outcome).count();
+                                @let n = matching().filter(|o| o.outcome() == outcome).count();
                                 td.figure { span class=[(n > 0).then_some(outcome.name())] { (count(n)) } }
                             }
                             @for q in [0.5, 0.95, 0.99, 1.0] {

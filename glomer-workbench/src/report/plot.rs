@@ -57,13 +57,13 @@ impl Scale {
 }
 
 /// Returns 0 and at most `most` multiples of a round number, up to `high`.
-fn round_values(high: f64, most: f64) -> Vec<f64> {
-    let power = 10f64.powf((high / most).log10().floor());
+fn round_values(high: f64, max_count: f64) -> Vec<f64> {
+    let power = 10f64.powf((high / max_count).log10().floor());
     let steps = [1.0, 2.0, 5.0].map(|factor| factor * power);
-    let step = steps.into_iter().find(|step| high / step <= most);
+    let step = steps.into_iter().find(|step| high / step <= max_count);
     let step = step.unwrap_or(10.0 * power);
     let count = (high / step) as usize;
-    (0..=count).map(|place| place as f64 * step).collect()
+    (0..=count).map(|index| index as f64 * step).collect()
 }
 
 /// The common settings of all panels.
@@ -90,7 +90,7 @@ impl Frame<'_> {
         let top = HEADER + LANE * kinds.len() as f64;
         let bottom = top + PANEL * self.functions.len().max(1) as f64;
         let height = bottom + TIME_AXIS;
-        let tops = (0..).map(|place| top + PANEL * f64::from(place));
+        let tops = (0..).map(|index| top + PANEL * f64::from(index));
         let svg = html! {
             svg.glomer-plot xmlns="http://www.w3.org/2000/svg" width=(WIDTH) height=(height) viewBox={ "0 0 " (WIDTH) " " (height) } {
                 style { (PreEscaped(STYLE)) }

@@ -11,7 +11,7 @@ use super::{STYLE, lamport, playback, why};
 /// The scripts of this page alone. The last one needs all others.
 pub(super) const SCRIPT: &str = include_str!("page.js");
 pub(super) const START: &str = include_str!("start.js");
-const OWN_STYLE: &str = include_str!("screen.css");
+const SCREEN_STYLE: &str = include_str!("screen.css");
 
 /// Policy of all pages. They load only messages, so that the texts of nodes cannot load anything.
 pub(super) const POLICY: &str =
@@ -42,7 +42,7 @@ pub(super) fn html(run: &ReportInput<'_>, shown: &PageParts<'_>) -> String {
                 meta name="color-scheme" content="light dark";
                 meta http-equiv="Content-Security-Policy" content=(POLICY);
                 title { (run.workload) ": " (verdict) " · glomer" }
-                style { (PreEscaped(STYLE)) (PreEscaped(playback::STYLE)) (PreEscaped(OWN_STYLE)) }
+                style { (PreEscaped(STYLE)) (PreEscaped(playback::STYLE)) (PreEscaped(SCREEN_STYLE)) }
             }
             body {
                 header class=(verdict) {

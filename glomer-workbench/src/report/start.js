@@ -22,9 +22,9 @@
     bars?.follow();
     diagram?.follow();
     showRow();
-    const places = [`#${player.place}`, `#moment-${player.step}`];
+    const anchors = [`#${player.place}`, `#moment-${player.step}`];
     for (const sentence of document.querySelectorAll(".because")) {
-      sentence.classList.toggle("current", [...sentence.querySelectorAll("a")].some(({ hash }) => places.includes(hash)));
+      sentence.classList.toggle("current", [...sentence.querySelectorAll("a")].some(({ hash }) => anchors.includes(hash)));
     }
   });
   player.addEventListener("follow", () => diagram?.redraw());
@@ -73,8 +73,8 @@
     // These keys scroll a text that has the focus.
     const isScrolling = /^(ArrowUp|ArrowDown|Home|End| )$/.test(key) && (tabs.isWide || target.closest?.(".table-view"));
     if (isScrolling) return undefined;
-    const own = { ArrowDown: stepOn(1), ArrowUp: stepOn(-1), n: () => diagram?.nextFound(1), N: () => diagram?.nextFound(-1) };
-    return own[key] ?? player.actionOf(pressed);
+    const shortcuts = { ArrowDown: stepOn(1), ArrowUp: stepOn(-1), n: () => diagram?.nextFound(1), N: () => diagram?.nextFound(-1) };
+    return shortcuts[key] ?? player.actionOf(pressed);
   });
 
   recallTab();

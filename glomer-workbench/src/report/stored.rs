@@ -164,9 +164,9 @@ fn part(script: &str) -> Result<PartTexts, String> {
 fn unquoted(text: &str) -> Option<(String, &str)> {
     let mut read = String::new();
     let mut chars = text.char_indices();
-    while let Some((place, c)) = chars.next() {
+    while let Some((offset, c)) = chars.next() {
         match c {
-            '\'' => return Some((read, &text[place + 1..])),
+            '\'' => return Some((read, &text[offset + 1..])),
             '\\' => read.push(match chars.next()?.1 {
                 'n' => '\n',
                 'r' => '\r',
@@ -203,7 +203,7 @@ fn add_events(
             None => line.into(),
         };
         bodies.push(body.clone());
-        let name = |place: usize| names.get(place).cloned();
+        let name = |index: usize| names.get(index).cloned();
         let (Some(src), Some(dest)) = (name(src), name(dest)) else {
             return Err("a message has an unknown sender or receiver".to_owned());
         };
@@ -227,8 +227,8 @@ fn add_events(
 
 /// Returns a body that has parts in common with an earlier one, as `resembling` in `parts.js` does.
 fn resembling(bodies: &[Arc<str>], numbers: &[usize], line: &str) -> Option<String> {
-    let (place, common) = numbers.split_first()?;
-    let other = bodies.get(*place)?;
+    let (index, common) = numbers.split_first()?;
+    let other = bodies.get(*index)?;
     if let [begin, end] = common {
         let end = other.get(other.len().checked_sub(*end)?..)?;
         return Some([other.get(..*begin)?, line, end].concat());

@@ -27,13 +27,13 @@ pub(crate) fn address(path: &str) -> String {
 }
 
 /// Returns the first `most` characters of `text`. The last one is `…` if `text` is longer.
-pub(super) fn shorten(text: &str, most: usize) -> Cow<'_, str> {
-    match text.char_indices().nth(most) {
+pub(super) fn shorten(text: &str, max_chars: usize) -> Cow<'_, str> {
+    match text.char_indices().nth(max_chars) {
         None => text.into(),
         Some(_) => {
             let kept = text
                 .char_indices()
-                .nth(most.saturating_sub(1))
+                .nth(max_chars.saturating_sub(1))
                 .map_or(0, |(i, _)| i);
             format!("{}…", &text[..kept]).into()
         }
@@ -41,7 +41,7 @@ pub(super) fn shorten(text: &str, most: usize) -> Cow<'_, str> {
 }
 
 /// Returns the start of a value like [`shorten`], and does not format the rest of a large value.
-pub(super) fn excerpt(value: &impl Display, most: usize) -> String {
+pub(super) fn excerpt(value: &impl Display, max_chars: usize) -> String {
     /// A text, and the length in bytes after which it ends the formatting.
     struct Start(String, usize);
 
@@ -53,9 +53,9 @@ pub(super) fn excerpt(value: &impl Display, most: usize) -> String {
     }
 
     // A character has at most four bytes.
-    let mut start = Start(String::new(), 4 * most);
+    let mut start = Start(String::new(), 4 * max_chars);
     let _ = write!(start, "{value}");
-    shorten(&start.0, most).into_owned()
+    shorten(&start.0, max_chars).into_owned()
 }
 
 /// Formats a count with separators: `1,234,567`.

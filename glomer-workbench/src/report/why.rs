@@ -19,7 +19,7 @@ use super::text::{count, printable};
 use super::{edn_view, lamport};
 
 /// Maximum number of parts of the results that are shown as not valid.
-const MAX_DOUBTS: usize = 5;
+const MAX_FAILED_PARTS: usize = 5;
 /// Maximum number of functions, and of kinds of faults, in the evidence.
 const MAX_KINDS: usize = 20;
 
@@ -27,14 +27,14 @@ const MAX_KINDS: usize = 20;
 pub(super) fn view(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
     let results = run.results;
     let why = &results.why;
-    let mut doubts = Vec::new();
+    let mut failed_parts = Vec::new();
     if results.validity != Validity::True {
-        find_doubts(
+        find_failed_parts(
             run.workload,
             shown.clients,
             &results.map,
             &mut Vec::new(),
-            &mut doubts,
+            &mut failed_parts,
         );
     }
     let mut reasons: Vec<Markup> = Vec::new();
@@ -48,13 +48,13 @@ pub(super) fn view(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
         @if let Some(problem) = &run.problem {
             div.problem { h2 { "Problem" } pre { (printable(problem)) } }
         }
-        @if results.validity != Validity::True && !(doubts.is_empty() && why.is_empty()) {
+        @if results.validity != Validity::True && !(failed_parts.is_empty() && why.is_empty()) {
             div.problem {
                 h2 { "Why the run is not valid" }
                 (limited(reasons))
-                @if why.is_empty() { (limited(doubts)) }
-                @else if !doubts.is_empty() {
-                    details.figures { summary { "Figures" } (limited(doubts)) }
+                @if why.is_empty() { (limited(failed_parts)) }
+                @else if !failed_parts.is_empty() {
+                    details.figures { summary { "Figures" } (limited(failed_parts)) }
                 }
             }
         }
@@ -82,7 +82,7 @@ pub(super) fn view(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
 
 /// Returns what a valid run examined: the operations of each function, the faults and the messages.
 fn evidence(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
-    let (operations, probes) = shown.operations.split_at(shown.cut);
+    let (operations, probes) = shown.operations.split_at(shown.main_phase_len);
     let mut functions: BTreeMap<String, (usize, usize)> = BTreeMap::new();
     for operation in operations {
         let (ok, all) = functions
@@ -110,9 +110,9 @@ fn evidence(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
 /// Returns the first of these parts.
 fn limited(parts: Vec<Markup>) -> Markup {
     html! {
-        @for part in parts.iter().take(MAX_DOUBTS) { (part) }
-        @if parts.len() > MAX_DOUBTS {
-            p { "And " (count(parts.len() - MAX_DOUBTS)) " more, in the " a href="#results" { "results" } "." }
+        @for part in parts.iter().take(MAX_FAILED_PARTS) { (part) }
+        @if parts.len() > MAX_FAILED_PARTS {
+            p { "And " (count(parts.len() - MAX_FAILED_PARTS)) " more, in the " a href="#results" { "results" } "." }
         }
     }
 }
@@ -163,8 +163,8 @@ fn linked(text: &str, moment: Option<&str>) -> Markup {
     }
     parts.push((&text[done..], None));
     html! {
-        @for (place, (text, operation)) in parts.into_iter().enumerate() {
-            @match moment.filter(|_| place == 0 && !text.is_empty()) {
+        @for (position, (text, operation)) in parts.into_iter().enumerate() {
+            @match moment.filter(|_| position == 0 && !text.is_empty()) {
                 Some(moment) => a.moment href=(moment) title="Show this moment" { (printable(text)) },
                 None => { (printable(text)) }
             }
@@ -191,12 +191,12 @@ fn node_errors(causes: &[Cause]) -> Markup {
 
 /// Returns the parts of the results that are not valid by themselves, and not only because of a
 /// part within them. Each has its path and its figures that are not empty.
-fn find_doubts(
+fn find_failed_parts(
     workload: &AnyWorkload,
     clients: &ClientNames,
     value: &Edn,
     path: &mut Vec<String>,
-    doubts: &mut Vec<Markup>,
+    failed_parts: &mut Vec<Markup>,
 ) {
     let Edn::Map(entries) = value else {
         return;
@@ -205,13 +205,13 @@ fn find_doubts(
     if verdict == Some(Validity::True) {
         return;
     }
-    let before = doubts.len();
+    let before = failed_parts.len();
     for (key, value) in entries {
         path.push(key.to_string());
-        find_doubts(workload, clients, value, path, doubts);
+        find_failed_parts(workload, clients, value, path, failed_parts);
         path.pop();
     }
-    if doubts.len() > before || path.is_empty() || verdict.is_none() {
+    if failed_parts.len() > before || path.is_empty() || verdict.is_none() {
         return;
     }
     let is_relevant = |value: &Edn| match value {
@@ -225,7 +225,7 @@ fn find_doubts(
         .into_iter()
         .filter_map(|name| Some((name, workload.meaning(name)?)))
         .collect();
-    doubts.push(html! {
+    failed_parts.push(html! {
         p { code { (path.join(" ")) } " is not valid:" }
         dl.facts {
             @for (key, value) in facts() {

@@ -324,17 +324,17 @@ impl Challenge {
             saver: Saver::new(&job),
             runs: 0,
             turns: 0,
-            most_runs: args.runs.unwrap_or(if many { RUNS } else { 1 }),
-            most_turns: match (args.runs, self.has_faults()) {
+            max_runs: args.runs.unwrap_or(if many { RUNS } else { 1 }),
+            max_turns: match (args.runs, self.has_faults()) {
                 (Some(_), _) => u64::MAX,
                 (None, true) => TURNS,
                 (None, false) => TURNS_WITHOUT_FAULTS,
             },
         };
         let search = job.search(Summary::default(), true);
-        let inputs = |place: u64| {
+        let inputs = |index: u64| {
             job.input(
-                place
+                index
                     .checked_sub(1)
                     .map_or(seed, |later| second.wrapping_add(later)),
             )
@@ -430,16 +430,16 @@ struct Runs<'a> {
     saver: Saver<'a>,
     runs: u64,
     turns: u64,
-    most_runs: u64,
-    most_turns: u64,
+    max_runs: u64,
+    max_turns: u64,
 }
 
 impl Observer for Runs<'_> {
     fn ends_with(&mut self, tested: &Tested) -> bool {
         self.runs += 1;
         self.turns += tested.run.timing.turns();
-        self.runs == self.most_runs
-            || self.turns + self.turns / self.runs > self.most_turns
+        self.runs == self.max_runs
+            || self.turns + self.turns / self.runs > self.max_turns
             || self.challenge.ending(tested) != Ending::Valid
     }
 
@@ -551,7 +551,7 @@ fn programs(args: &Args, wanted: &[&Challenge]) -> io::Result<Vec<PathBuf>> {
     if let Some(program) = &args.program {
         return Ok(vec![program.find()?; wanted.len()]);
     }
-    let found = program::of_workspace()?;
+    let found = program::workspace_programs()?;
     let mut chosen = Vec::new();
     let mut missing = Vec::new();
     for challenge in wanted {
@@ -566,7 +566,7 @@ fn programs(args: &Args, wanted: &[&Challenge]) -> io::Result<Vec<PathBuf>> {
         }
     }
     if chosen.is_empty()
-        && let Ok(program) = program::of_crate()
+        && let Ok(program) = program::current_binary()
     {
         return Ok(vec![program.find()?; wanted.len()]);
     }

@@ -16,11 +16,11 @@ const TRIES: u64 = 1_000;
 
 /// Returns whether the nodes of this seed are split when the clients stop.
 pub(super) fn ends_split(plan: &Plan, seed: u64) -> bool {
-    let strikes = Engine::planned_strikes(Plan {
+    let faults = Engine::planned_strikes(Plan {
         seed,
         ..plan.clone()
     });
-    strikes.last().is_some_and(|(at, last)| {
+    faults.last().is_some_and(|(at, last)| {
         let nodes = plan.setting.nodes.len();
         let splits =
             |effect: &Effect| matches!(effect, Effect::Partition(grudge) if separates(grudge, nodes));

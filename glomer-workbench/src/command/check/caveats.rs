@@ -11,9 +11,9 @@ use glomer_checkers_core::verdict::{Reason, Validity, Verdict};
 pub(super) fn stats_of_log(stats: &Verdict, history: &History) -> Verdict {
     let succeeded = || history.client_ops().filter(|op| op.kind == OpType::Ok);
     let is_read = |f: &str| ["read", "get", "dequeue", "drain", "poll"].contains(&f);
-    let shows_nothing = succeeded().next().is_none()
+    let is_inconclusive = succeeded().next().is_none()
         || history.client_ops().any(|op| is_read(&op.f)) && !succeeded().any(|op| is_read(&op.f));
-    let mut verdict = Verdict::new(if shows_nothing {
+    let mut verdict = Verdict::new(if is_inconclusive {
         Validity::Unknown
     } else {
         Validity::True
@@ -22,7 +22,7 @@ pub(super) fn stats_of_log(stats: &Verdict, history: &History) -> Verdict {
         verdict = verdict.figure(name, figure.clone());
     }
     for reason in stats.reasons() {
-        verdict = if shows_nothing {
+        verdict = if is_inconclusive {
             verdict.because(reason.clone())
         } else {
             verdict.warn(reason.headline())
@@ -34,7 +34,7 @@ pub(super) fn stats_of_log(stats: &Verdict, history: &History) -> Verdict {
     for (f, base) in without_shared_keys(history) {
         verdict = verdict.warn(format!("no `{f}` has a key that any `{base}` has"));
     }
-    if shows_nothing && stats.reasons().is_empty() {
+    if is_inconclusive && stats.reasons().is_empty() {
         verdict.because(Reason::new("no read or other result is in the log"))
     } else {
         verdict

@@ -48,7 +48,7 @@ enum Subject<'a> {
 pub(super) struct Checker<'a> {
     subject: Subject<'a>,
     requirements: Requirements,
-    is_own_log: bool,
+    is_custom_log: bool,
     ignored_options: Vec<String>,
 }
 
@@ -78,7 +78,7 @@ impl<'a> Checker<'a> {
         let mut checker = Checker {
             subject,
             requirements,
-            is_own_log: recording.is_own_log(),
+            is_custom_log: recording.is_own_log(),
             ignored_options: Vec::new(),
         };
         checker.ignored_options = checker.find_ignored_options(name)?;
@@ -196,12 +196,12 @@ impl<'a> Checker<'a> {
                 check_history(workload, &setting, history, *availability)
             }
         };
-        let is_own_workload =
+        let is_custom_workload =
             matches!(self.subject, Subject::Both(workload, _) if workload.is_own());
-        if self.object().is_some() && !is_own_workload && !self.requirements.is_run {
+        if self.object().is_some() && !is_custom_workload && !self.requirements.is_run {
             checked.workload = requiring_reads(history, checked.workload);
         }
-        if self.is_own_log {
+        if self.is_custom_log {
             checked.stats = stats_of_log(&checked.stats, history);
         }
         checked
@@ -277,7 +277,7 @@ impl<'a> Checker<'a> {
             return Ok(None);
         }
         if validity == Validity::False && recording.is_cut() {
-            return Err(CUT_WRITE.to_owned());
+            return Err(TRUNCATED_WRITE.to_owned());
         }
         if given.expected.unknown_initial_values
             || given.has_initial_value && validity != Validity::True
@@ -288,7 +288,7 @@ impl<'a> Checker<'a> {
         other.requirements.expected.unknown_initial_values = true;
         let not_empty = |history: &History| other.check(history).workload.validity();
         match (validity, not_empty(history)) {
-            (Validity::False, Validity::True) if !self.is_own_log || keys == 1 => Ok(Some(
+            (Validity::False, Validity::True) if !self.is_custom_log || keys == 1 => Ok(Some(
                 format!("{UNWRITTEN}. If the store was not empty at the start, add {NOT_EMPTY}"),
             )),
             (Validity::False, Validity::True) => Err(format!(
@@ -314,7 +314,7 @@ const NULLS: &str =
     "reads return only null. Add `-w pn-counter` for a counter, or `-w g-set` for a set.";
 const UNWRITTEN: &str = "a read returned a value that no operation wrote";
 const NOT_EMPTY: &str = "`--unknown-initial-values` or `--initial-value VALUE`";
-const CUT_WRITE: &str = "no verdict, because the cut line may have written a value that a read returned. \
+const TRUNCATED_WRITE: &str = "no verdict, because the cut line may have written a value that a read returned. \
     Complete the line, or delete it if it wrote nothing";
 
 /// Confirms the verdict that the checker of a workload gave to the history in a file, if that is

@@ -189,7 +189,7 @@ fn print_answer(
         return Ok(());
     }
     let caveat = checked.stats.warnings().first().map(String::as_str);
-    print(&Paint::of_stdout().verdict(ending, caveat.or(recording.caveat())))
+    print(&Paint::for_stdout().verdict(ending, caveat.or(recording.caveat())))
 }
 
 /// Returns the workload that fits the operations. Any workload fits a history without operations.
@@ -226,7 +226,7 @@ fn workload_of_run<'a>(file: &Path, workloads: &'a Workloads) -> Option<&'a str>
     let summary = RunSummary::open(dir).ok().flatten().unwrap_or_default();
     let name = (summary.workload.clone())
         .or_else(|| Some(settings::schedule(dir).ok()?.schedule.workload))
-        .or_else(|| CheckOptions::of_folder(dir).ok()?.workload)?;
+        .or_else(|| CheckOptions::from_dir(dir).ok()?.workload)?;
     let workload = workloads.get(&name).ok()?;
     (summary.has_workload(&name, workloads)).then_some(workload.name())
 }

@@ -90,12 +90,12 @@ pub(in crate::command) fn with_names(
     command: clap::Command,
     workloads: &Workloads,
 ) -> clap::Command {
-    let own = workloads.iter();
-    let own = own.map(|workload| (workload.name(), workload.about()));
+    let registered = workloads.iter();
+    let registered = registered.map(|workload| (workload.name(), workload.about()));
     let others = Object::all().iter();
     let others = others.map(|object| (object.name(), object.about()));
     let others = others.filter(|(name, _)| workloads.get(name).is_err());
-    let names = own.chain(others).map(|(name, about)| {
+    let names = registered.chain(others).map(|(name, about)| {
         let value = PossibleValue::new(name).help(about);
         match Object::named(name) {
             Ok(object) => value.aliases(object.other_names()),
@@ -129,7 +129,7 @@ impl Args {
 
     /// Adds the options of the run in a folder that the user did not give, and prints them.
     pub(super) fn with_options_of_run(mut self, dir: &Path) -> io::Result<Args> {
-        let mut stored = CheckOptions::of_folder(dir)?;
+        let mut stored = CheckOptions::from_dir(dir)?;
         stored
             .consistency_models
             .take_if(|_| !self.has_default_models);

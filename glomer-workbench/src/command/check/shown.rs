@@ -9,15 +9,18 @@ const CASES: usize = 8;
 ///
 /// A case is a collection of its own, such as a transaction. Lists of plain values stay whole.
 pub(super) fn shorten(results: &mut Edn) -> Option<String> {
-    let left_out = cut(results);
+    let left_out = truncate_lists(results);
     let cases = if left_out == 1 { "case" } else { "cases" };
     (left_out > 0).then(|| format!("Left out {left_out} {cases}; `--json` prints all."))
 }
 
-fn cut(value: &mut Edn) -> usize {
+fn truncate_lists(value: &mut Edn) -> usize {
     match value {
-        Edn::Map(fields) => fields.iter_mut().map(|(_, value)| cut(value)).sum(),
-        Edn::Tagged(_, value) => cut(value),
+        Edn::Map(fields) => fields
+            .iter_mut()
+            .map(|(_, value)| truncate_lists(value))
+            .sum(),
+        Edn::Tagged(_, value) => truncate_lists(value),
         Edn::List(items) | Edn::Vector(items) => {
             let is_case = |item: &Edn| matches!(item, Edn::Map(_) | Edn::Tagged(..));
             let mut left_out = 0;
@@ -26,7 +29,7 @@ fn cut(value: &mut Edn) -> usize {
                 items.truncate(CASES);
                 items.push(Edn::Symbol("...".to_owned()));
             }
-            left_out + items.iter_mut().map(cut).sum::<usize>()
+            left_out + items.iter_mut().map(truncate_lists).sum::<usize>()
         }
         _ => 0,
     }

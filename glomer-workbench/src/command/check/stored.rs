@@ -90,7 +90,7 @@ pub(super) fn check(dir: &Path, tested: &Tested, args: &Args) -> io::Result<Exit
     }
     let summary = Summary::from_run(tested);
     if is_for_person {
-        print(&Paint::of_stdout().closing(&summary))?;
+        print(&Paint::for_stdout().closing(&summary))?;
     } else if let (Ending::Valid, Some(caveat)) = (summary.ending(), summary.caveat()) {
         print_error(&Ending::Valid.closing(Some(&caveat), Reader::Script));
     }

@@ -85,7 +85,7 @@ macro_rules! node {
     };
 }
 
-const OWN: &str = "own";
+const CUSTOM: &str = "own";
 
 const NODES: [Node; 12] = [
     node!("echo", &[SERDE_JSON], "challenge 1"),
@@ -115,7 +115,7 @@ const NODES: [Node; 12] = [
     ),
     node!("txn-rw-register", &[], "challenge 6a"),
     Node {
-        workload: OWN,
+        workload: CUSTOM,
         path: "src/lib.rs",
         solution: include_str!("custom/lib.rs"),
         skeleton: include_str!("skeletons/custom.rs"),
@@ -150,7 +150,7 @@ pub fn run(args: &Args) -> io::Result<ExitCode> {
     let (folder, name) = (&args.folder, name(&args.folder)?);
     let node = NODES.iter().find(|node| node.workload == args.workload);
     let node = node.ok_or_else(|| io::Error::other("unknown workload"))?;
-    let source = Source::of(args.path.as_deref(), args.git.as_deref())?;
+    let source = Source::new(args.path.as_deref(), args.git.as_deref())?;
     if folder.exists() {
         return Err(io::Error::other(format!(
             "{} exists already; choose another name, or delete it",
@@ -173,7 +173,7 @@ pub fn run(args: &Args) -> io::Result<ExitCode> {
     }
     let manifest = folder.join("Cargo.toml");
     let begun = fs::read_to_string(&manifest)?;
-    let has_alias = node.workload == OWN || !is_installed();
+    let has_alias = node.workload == CUSTOM || !is_installed();
     let mut text = filled(&begun, node, &source, has_alias);
     let workspace = enclosing_workspace(&manifest)?;
     match &workspace {

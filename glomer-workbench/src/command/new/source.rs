@@ -24,7 +24,7 @@ impl Source {
     ///
     /// # Errors
     /// If the folder is not a clone, or neither the options nor the installation name a source.
-    pub(super) fn of(path: Option<&Path>, git: Option<&str>) -> io::Result<Source> {
+    pub(super) fn new(path: Option<&Path>, git: Option<&str>) -> io::Result<Source> {
         if let Some(path) = path {
             if !is_clone(path) {
                 return Err(io::Error::other(format!(

@@ -253,7 +253,7 @@ fn metadata() -> io::Result<Metadata> {
 ///
 /// # Errors
 /// If the current directory is not in a crate, or the crate has no binary or several.
-pub(crate) fn of_crate() -> io::Result<ProgramOptions> {
+pub(crate) fn current_binary() -> io::Result<ProgramOptions> {
     let Metadata {
         packages,
         workspace_default_members: members,
@@ -283,7 +283,7 @@ pub(crate) fn of_crate() -> io::Result<ProgramOptions> {
 ///
 /// # Errors
 /// If the current directory is not in a workspace.
-pub(crate) fn of_workspace() -> io::Result<BTreeMap<String, ProgramOptions>> {
+pub(crate) fn workspace_programs() -> io::Result<BTreeMap<String, ProgramOptions>> {
     let metadata = metadata()?;
     let mut found = BTreeMap::new();
     for package in metadata.packages {

@@ -45,7 +45,7 @@ impl Guard {
         let hosts = headers(request, "Host");
         match hosts[..] {
             [] => Ok(()),
-            [host] if self.is_own(host) => Ok(()),
+            [host] if self.is_this_server(host) => Ok(()),
             [host] => {
                 let name = without_port(host);
                 Err(format!(
@@ -57,7 +57,7 @@ impl Guard {
         }
     }
 
-    fn is_own(&self, host: &str) -> bool {
+    fn is_this_server(&self, host: &str) -> bool {
         let name = without_port(host);
         let address = match name
             .strip_prefix('[')
@@ -68,7 +68,10 @@ impl Guard {
         };
         name.eq_ignore_ascii_case("localhost")
             || address.is_some_and(|address| address.is_loopback())
-            || self.names.iter().any(|own| own.eq_ignore_ascii_case(name))
+            || self
+                .names
+                .iter()
+                .any(|allowed| allowed.eq_ignore_ascii_case(name))
     }
 
     /// Checks that a request comes from a page of this server.
@@ -80,12 +83,12 @@ impl Guard {
             return Err("the request names no host");
         };
         let origins = headers(request, "Origin");
-        let is_own = |origin: &str| {
+        let is_same_origin = |origin: &str| {
             let rest = origin.strip_prefix("http");
             let rest = rest.map(|rest| rest.strip_prefix('s').unwrap_or(rest));
             rest.and_then(|rest| rest.strip_prefix("://")) == Some(host)
         };
-        if !matches!(origins[..], [origin] if is_own(origin)) {
+        if !matches!(origins[..], [origin] if is_same_origin(origin)) {
             return Err("the request comes from another site");
         }
         if token != self.token {

@@ -239,7 +239,7 @@ fn list(runs: &[ListedRun], choice: &Choice) -> String {
 /// group was shrunk, it comes first.
 fn group_failures<'a>(runs: impl Iterator<Item = &'a ListedRun>) -> Vec<Vec<&'a ListedRun>> {
     let mut groups: Vec<Vec<&ListedRun>> = Vec::new();
-    let mut places: HashMap<String, usize> = HashMap::new();
+    let mut group_indices: HashMap<String, usize> = HashMap::new();
     for run in runs {
         let RunSummary {
             reason,
@@ -271,8 +271,10 @@ fn group_failures<'a>(runs: impl Iterator<Item = &'a ListedRun>) -> Vec<Vec<&'a 
             // Each test has an entry of its own.
             run.summary.test_command.as_ref().map(|_| &run.name),
         );
-        let place = *places.entry(format!("{kind:?}")).or_insert(groups.len());
-        match groups.get_mut(place) {
+        let index = *group_indices
+            .entry(format!("{kind:?}"))
+            .or_insert(groups.len());
+        match groups.get_mut(index) {
             None => groups.push(vec![run]),
             Some(group) if run.has_smallest && !group[0].has_smallest => group.insert(0, run),
             Some(group) => group.push(run),

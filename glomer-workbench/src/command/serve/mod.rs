@@ -187,9 +187,9 @@ impl Site<'_> {
     /// Returns the response with a page of a run, or with a file that the page loads.
     fn built(&self, path: &str) -> io::Result<ResponseBox> {
         let (dir, file) = self.run_of(path)?;
-        if let Some(own) = file.strip_prefix(&format!("{EXPLAINED}/")) {
+        if let Some(rest) = file.strip_prefix(&format!("{EXPLAINED}/")) {
             let run = &path[..path.len() - file.len()];
-            return Ok(redirect(302, &format!("{run}{own}")));
+            return Ok(redirect(302, &format!("{run}{rest}")));
         }
         let content = self.pages.file(&dir, file)?;
         Ok(match file.rsplit('.').next() {

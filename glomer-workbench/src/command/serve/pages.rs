@@ -60,7 +60,7 @@ impl<'a> Pages<'a> {
         if let Some(Ok(content)) = page_cache::find(dir).map(|copy| self.cached(dir, &copy, file)) {
             return Ok(content.into());
         }
-        let source = Source::of(dir, file == compare::FILE)?;
+        let source = Source::new(dir, file == compare::FILE)?;
         let built = || self.built.lock().unwrap_or_else(PoisonError::into_inner);
         let of_page = |page: &BuiltPage| {
             let found = page.files.get(Path::new(file)).cloned();
@@ -145,7 +145,7 @@ impl<'a> Pages<'a> {
 }
 
 impl Source {
-    fn of(dir: &Path, is_comparison: bool) -> io::Result<Source> {
+    fn new(dir: &Path, is_comparison: bool) -> io::Result<Source> {
         let mut files = Vec::new();
         for entry in fs::read_dir(dir)? {
             let entry = entry?;

@@ -86,7 +86,7 @@ pub(super) fn run(
     let stored = settings::schedule(dir)?;
     let schedule = Arc::new(stored.schedule);
     let seed = schedule.seed;
-    let (workload, recorded) = settings::of_run(dir, &schedule, workloads)?;
+    let (workload, recorded) = settings::workload_and_case(dir, &schedule, workloads)?;
     let mut case = Case {
         schedule: Some(schedule),
         ..recorded
@@ -96,7 +96,7 @@ pub(super) fn run(
     let programs = consent::programs(&case);
     // As JSON, since a form changes line breaks.
     let agreed = serde_json::to_string(&programs)?;
-    let is_allowed = form.agreed.as_ref() == Some(&agreed) || consent::is_own(dir, &case);
+    let is_allowed = form.agreed.as_ref() == Some(&agreed) || consent::is_trusted(dir, &case);
     if !is_allowed && !case.program.is_empty() {
         return Ok(Rerun::Question(question(form, &programs, &agreed)));
     }

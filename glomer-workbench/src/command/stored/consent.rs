@@ -114,7 +114,7 @@ fn move_to_end(folder: &Path, entry: &str) -> io::Result<()> {
 }
 
 /// Returns whether the user has named the programs of the run in `dir`, which has this case.
-pub(crate) fn is_own(dir: &Path, case: &Case) -> bool {
+pub(crate) fn is_trusted(dir: &Path, case: &Case) -> bool {
     is_listed(&entry(case)) || is_earlier_run_of_user(dir).unwrap_or(false)
 }
 

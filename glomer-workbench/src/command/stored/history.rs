@@ -27,8 +27,8 @@ pub(super) fn read(
     recorded: &Edn,
     plan: Option<&Plan>,
 ) -> io::Result<(History, Option<Verdict>)> {
-    let is_own = |file: &PathBuf| file.parent() == Some(dir) && !file.ends_with(JEPSEN_LOG);
-    let file = history_in(dir).ok().filter(is_own);
+    let belongs_to_run = |file: &PathBuf| file.parent() == Some(dir) && !file.ends_with(JEPSEN_LOG);
+    let file = history_in(dir).ok().filter(belongs_to_run);
     let file = file.ok_or_else(|| folder::missing(dir, HISTORIES[0]))?;
     folder::has_file(dir, file.file_name().unwrap_or_default())?;
     let (history, verdict) = match plan {

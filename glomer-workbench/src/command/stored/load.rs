@@ -124,10 +124,10 @@ fn load_folder(folder: Folder<'_>, workload: Option<&str>) -> io::Result<StoredR
         run,
         mut remarks,
     } = record;
-    let own = plan.workload.name();
-    if let Some(given) = workload.filter(|given| *given != own) {
+    let recorded = plan.workload.name();
+    if let Some(given) = workload.filter(|given| *given != recorded) {
         let warning =
-            format!("-w {given} has no effect, because the run names its workload: {own}.");
+            format!("-w {given} has no effect, because the run names its workload: {recorded}.");
         remarks.warnings.push(warning);
     }
     let listed = RunSummary::read(dir);
@@ -270,7 +270,7 @@ fn plan_of_schedule(
     given: &Case,
     workloads: &Workloads,
 ) -> io::Result<(Case, Plan)> {
-    let (workload, mut case) = settings::of_run(dir, schedule, workloads)?;
+    let (workload, mut case) = settings::workload_and_case(dir, schedule, workloads)?;
     case.availability = given.availability.or(case.availability);
     case.consistency_models = given.consistency_models.clone().or(case.consistency_models);
     // Nothing follows this plan, so it needs no second copy of the operations.
@@ -311,13 +311,13 @@ fn test_command(summary: &RunSummary) -> String {
     let words = summary.test_command.as_deref().and_then(shlex::split);
     let words = words.unwrap_or_default();
     let mut quoted = Vec::new();
-    for (place, word) in words.iter().enumerate() {
+    for (index, word) in words.iter().enumerate() {
         match word.split_once('=') {
             Some((name @ ("GLOMER_SEED" | "GLOMER_WHAT_IF"), value)) => {
                 quoted.push(format!("{name}={}", shell_command(&[value.to_owned()])));
             }
-            _ if words[place..].starts_with(&["cargo", "test"].map(str::to_owned)) => {
-                quoted.push(shell_command(&words[place..]));
+            _ if words[index..].starts_with(&["cargo", "test"].map(str::to_owned)) => {
+                quoted.push(shell_command(&words[index..]));
                 return quoted.join(" ");
             }
             _ => break,

@@ -24,9 +24,9 @@ const MAX_BYTES: u64 = 512 << 20;
 /// Copies the page that this process has just written to `dir`, if the run is large. Without the copy,
 /// the server builds the page, so errors do not matter.
 pub(in crate::command) fn keep(dir: &Path) {
-    let Some(place) = place(dir) else { return };
+    let Some(cached) = cache_dir(dir) else { return };
     let copy = || {
-        let pages = place.parent().unwrap_or(&place);
+        let pages = cached.parent().unwrap_or(&cached);
         let mut private = DirBuilder::new();
         private.recursive(true).mode(0o700).create(pages)?;
         // A server must not find half a page.
@@ -36,7 +36,7 @@ pub(in crate::command) fn keep(dir: &Path) {
             fs::create_dir_all(to.parent().unwrap_or(new.path()))?;
             fs::copy(dir.join(file), to)?;
         }
-        fs::rename(new.path(), &place)?;
+        fs::rename(new.path(), &cached)?;
         delete_oldest(pages, MAX_BYTES)
     };
     let _ = copy();
@@ -45,12 +45,12 @@ pub(in crate::command) fn keep(dir: &Path) {
 /// Returns the folder with the page of the run in `dir`, if this program wrote the page and the data
 /// of the run is unchanged.
 pub(in crate::command) fn find(dir: &Path) -> Option<PathBuf> {
-    place(dir).filter(|place| place.is_dir())
+    cache_dir(dir).filter(|cached| cached.is_dir())
 }
 
 /// Returns the folder for the page of a large run. Its name follows from the inodes of this program and
 /// of the run's data, and from the times of their last changes. No archive or copy can set these.
-fn place(dir: &Path) -> Option<PathBuf> {
+fn cache_dir(dir: &Path) -> Option<PathBuf> {
     let (mut name, mut bytes) = (DefaultHasher::new(), 0);
     let data = [RunSummary::FILE, events::FILE].into_iter();
     for file in data.chain(save::FILES) {
@@ -91,7 +91,7 @@ pub(in crate::command) fn page_files(dir: &Path) -> io::Result<Vec<PathBuf>> {
 }
 
 /// Deletes the oldest pages until the others have at most this size.
-fn delete_oldest(pages: &Path, most: u64) -> io::Result<()> {
+fn delete_oldest(pages: &Path, max_bytes: u64) -> io::Result<()> {
     let mut all = Vec::new();
     for entry in fs::read_dir(pages)? {
         let entry = entry?;
@@ -103,7 +103,7 @@ fn delete_oldest(pages: &Path, most: u64) -> io::Result<()> {
         for file in page_files(page)? {
             bytes += page.join(file).metadata()?.len();
         }
-        if bytes > most {
+        if bytes > max_bytes {
             fs::remove_dir_all(page)?;
         }
     }

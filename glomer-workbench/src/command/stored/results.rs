@@ -32,11 +32,11 @@ pub(super) fn timing(recorded: &Edn, summary: &RunSummary) -> Timing {
         let lateness = Histogram::new(1).expect("one digit is enough");
         return Timing::Real { lateness };
     }
-    let most = clock.and_then(|clock| clock.get("turn-latency-ms")?.as_seq()?.last());
-    let most: f64 = most.map_or(0.0, |most| most.to_string().parse().unwrap_or(0.0));
+    let max_ms = clock.and_then(|clock| clock.get("turn-latency-ms")?.as_seq()?.last());
+    let max_ms: f64 = max_ms.map_or(0.0, |max_ms| max_ms.to_string().parse().unwrap_or(0.0));
     let turns = clock.and_then(|clock| clock.get("turns")?.as_int());
     Timing::Virtual {
-        turn_latency: Duration::try_from_secs_f64(most / 1_000.0).unwrap_or_default(),
+        turn_latency: Duration::try_from_secs_f64(max_ms / 1_000.0).unwrap_or_default(),
         turns: turns.unwrap_or_default().unsigned_abs(),
         unrepeatable: text("unrepeatable").map(str::to_owned),
     }
@@ -53,18 +53,18 @@ fn items<'a>(map: &'a Edn, key: &str) -> impl Iterator<Item = &'a Edn> + use<'a>
 /// Returns the verdict and the reasons in stored results.
 pub(super) fn verdict(recorded: &Edn, summary: &RunSummary) -> Verdict {
     let mut verdict = Verdict::new(Validity::of(recorded).unwrap_or(Validity::Unknown));
-    for (place, stored) in items(recorded, WHY).enumerate() {
+    for (index, stored) in items(recorded, WHY).enumerate() {
         let mut reason = Reason::new(stored.get("what").and_then(Edn::name).unwrap_or_default());
         let operations = items(stored, "operations");
         reason =
             reason.citing(operations.filter_map(|index| usize::try_from(index.as_int()?).ok()));
-        let mut subjects = summary.subjects.get(place).into_iter().flatten();
+        let mut subjects = summary.subjects.get(index).into_iter().flatten();
         for line in items(stored, "because").filter_map(Edn::name) {
-            let own = subjects.next().into_iter().flatten();
-            reason = reason.because(line, []).about(own.copied());
+            let line_subjects = subjects.next().into_iter().flatten();
+            reason = reason.because(line, []).about(line_subjects.copied());
         }
         reason.name_nodes(items(stored, "nodes").filter_map(Edn::name));
-        reason.mark(summary.marked.get(place).into_iter().flatten().copied());
+        reason.mark(summary.marked.get(index).into_iter().flatten().copied());
         verdict = verdict.because(reason);
     }
     verdict

@@ -36,7 +36,7 @@ pub(crate) fn schedule(dir: &Path) -> io::Result<StoredSchedule> {
 ///
 /// # Errors
 /// If the run has none, or a wrong one. The error names the file.
-pub(crate) fn of_run(
+pub(crate) fn workload_and_case(
     dir: &Path,
     schedule: &Schedule,
     workloads: &Workloads,
@@ -76,7 +76,7 @@ impl CheckOptions {
     ///
     /// # Errors
     /// If a file is damaged, or has a wrong value. The error names the file.
-    pub(crate) fn of_folder(dir: &Path) -> io::Result<CheckOptions> {
+    pub(crate) fn from_dir(dir: &Path) -> io::Result<CheckOptions> {
         let summary = RunSummary::open(dir)?.unwrap_or_default();
         if let Some(case) = summary.case {
             return Ok(CheckOptions {

@@ -20,7 +20,7 @@ pub(crate) struct Paint {
 }
 
 impl Paint {
-    pub(crate) fn of_stdout() -> Paint {
+    pub(crate) fn for_stdout() -> Paint {
         let is_unwanted = env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty())
             || env::var_os("TERM").is_some_and(|value| value == "dumb");
         let is_terminal = io::stdout().is_terminal();
@@ -83,11 +83,11 @@ pub(crate) fn brief(tested: &Tested) -> String {
             OpType::Info => 2,
         };
         let known = functions.iter().position(|(name, _)| *name == op.f);
-        let place = known.unwrap_or_else(|| {
+        let index = known.unwrap_or_else(|| {
             functions.push((&op.f, [0; 3]));
             functions.len() - 1
         });
-        functions[place].1[outcome] += 1;
+        functions[index].1[outcome] += 1;
     }
     let mut text = String::new();
     let width = functions.iter().map(|(name, _)| name.len()).max();
@@ -127,10 +127,10 @@ pub(crate) fn brief(tested: &Tested) -> String {
         );
     }
     let stable = |quantile| set_full::latency(&tested.results.checked.workload, quantile);
-    if let (Some(median), Some(most)) = (stable(0.5), stable(1.0)) {
+    if let (Some(median), Some(max)) = (stable(0.5), stable(1.0)) {
         let _ = writeln!(
             text,
-            "  {:width$}  {median:>6} ms median, {most} ms maximum, until a value is in every read",
+            "  {:width$}  {median:>6} ms median, {max} ms maximum, until a value is in every read",
             "latency"
         );
     }

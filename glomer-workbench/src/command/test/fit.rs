@@ -87,14 +87,14 @@ pub(super) fn size_warning(plan: &Plan) -> Option<String> {
         .map_or(0.0, |mean| seconds / mean.as_secs_f64());
     // Half of the operations read the values that the other half added before them.
     let bytes = operations / 2.0 * (operations / 4.0) * VALUE_BYTES;
-    let most = plan.history_limits.files as f64;
-    if plan.workload.outputs_grow() && bytes > most {
+    let max_bytes = plan.history_limits.files as f64;
+    if plan.workload.outputs_grow() && bytes > max_bytes {
         return Some(format!(
             "Each read of {} returns all values, so {operations:.0} operations would make a \
              history of {:.0} GB. The run ends at {:.0} GB: lower --rate or --time-limit.",
             plan.workload,
             bytes / 1e9,
-            most / 1e9
+            max_bytes / 1e9
         ));
     }
     let memory = operations * OPERATION_BYTES;

@@ -64,7 +64,7 @@ impl Logs {
     }
 
     /// Returns the folder for the last run of a thread.
-    pub(super) fn of_thread(&self, thread: usize) -> PathBuf {
+    pub(super) fn thread_dir(&self, thread: usize) -> PathBuf {
         match self {
             Logs::InStore(dir) => locked(dir).join(NODE_LOGS),
             Logs::Temporary(scratch) => scratch.path().join(thread.to_string()),
@@ -72,13 +72,13 @@ impl Logs {
     }
 
     /// Returns the folder for that run without its changes to messages.
-    pub(super) fn of_original(&self, thread: usize) -> PathBuf {
-        self.of_thread(thread).with_extension("original")
+    pub(super) fn original_dir(&self, thread: usize) -> PathBuf {
+        self.thread_dir(thread).with_extension("original")
     }
 
     /// Returns the folder for the runs of shrinking. In the end, it has the logs of the smallest one.
-    pub(super) fn of_shrinking(&self) -> PathBuf {
-        self.of_thread(0).with_extension("shrink")
+    pub(super) fn shrinking_dir(&self) -> PathBuf {
+        self.thread_dir(0).with_extension("shrink")
     }
 }
 

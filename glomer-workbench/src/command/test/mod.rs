@@ -58,7 +58,7 @@ pub fn run(args: Args, workloads: &Workloads) -> io::Result<ExitCode> {
     match (given.program.is_empty(), given.bare.first()) {
         (true, Some(word)) => return Err(io::Error::other(usage::with_bin(word))),
         (true, None) => {
-            given.program = program::of_crate()
+            given.program = program::current_binary()
                 .map_err(|error| io::Error::other(format!("{error}\n{EXAMPLE}")))?
         }
         (false, Some(_)) => print_error(&format!(
@@ -190,7 +190,7 @@ fn runs(
     nodes: NodeKind<'_>,
 ) -> io::Result<ExitCode> {
     let selection = &options.selection;
-    let seeds = Seeds::of(
+    let seeds = Seeds::new(
         selection,
         case.schedule.as_ref().map(|schedule| schedule.seed),
     )?;

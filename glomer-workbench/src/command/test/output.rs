@@ -103,7 +103,7 @@ pub(super) fn show(
 /// Prints the reasons of a run, and the closing line.
 pub(super) fn explain(tested: &Tested) -> io::Result<()> {
     let why = tested.results.why.brief();
-    let paint = Paint::of_stdout();
+    let paint = Paint::for_stdout();
     if !why.is_empty() {
         print(&format!("{}\n", paint.why(&why)))?;
     }

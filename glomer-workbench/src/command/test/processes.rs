@@ -31,9 +31,9 @@ impl Nodes for Job<'_> {
             Purpose::Search(thread) => return self.run_seed(case, plan, thread),
             Purpose::Verdict(thread) => {
                 stay_on_one_core(thread);
-                self.logs.of_shrinking().join(thread.to_string())
+                self.logs.shrinking_dir().join(thread.to_string())
             }
-            Purpose::Page => self.logs.of_shrinking(),
+            Purpose::Page => self.logs.shrinking_dir(),
         };
         self.judged(case, plan, &logs, purpose == Purpose::Page, None)
     }
@@ -44,7 +44,7 @@ impl Nodes for Job<'_> {
         }
         self.progress_of(tested.seed)
             .set_activity("repeating the run");
-        match self.difference(&tested, &self.logs.of_thread(thread)) {
+        match self.difference(&tested, &self.logs.thread_dir(thread)) {
             Ok(None) => tested,
             Ok(Some(difference)) => tested.unrepeatable(format!(
                 "a second run with this seed was different, so the nodes are not deterministic; {CAUSES}. In other \
@@ -104,7 +104,7 @@ impl Job<'_> {
         let tested = self.judged(
             case,
             plan,
-            &self.logs.of_thread(thread),
+            &self.logs.thread_dir(thread),
             self.jobs.is_none(),
             Some(&mut progress),
         )?;
@@ -122,7 +122,7 @@ impl Job<'_> {
             what_if: Vec::new(),
             ..case.clone()
         };
-        let (logs, kept) = (self.logs.of_thread(thread), self.logs.of_original(thread));
+        let (logs, kept) = (self.logs.thread_dir(thread), self.logs.original_dir(thread));
         let original = self.judged(unchanged, plan.clone(), &logs, self.jobs.is_none(), None)?;
         remove(&kept)?;
         fs::rename(logs, kept)?;

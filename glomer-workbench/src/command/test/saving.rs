@@ -121,7 +121,7 @@ impl Job<'_> {
             Logs::InStore(dir) => locked(dir).clone(),
             Logs::Temporary(_) => {
                 let dir = self.create_dir()?;
-                adopt_logs(tested, &self.logs.of_thread(thread), &dir)?;
+                adopt_logs(tested, &self.logs.thread_dir(thread), &dir)?;
                 dir
             }
         };
@@ -138,7 +138,7 @@ impl Job<'_> {
         };
         let (inner, logs) = (
             RunDir::within(dir.join(compare::ORIGINAL))?,
-            self.logs.of_original(thread),
+            self.logs.original_dir(thread),
         );
         adopt_logs(&mut original, &logs, inner.path())?;
         self.write(&original, inner.path(), is_shrunk, None)?;
@@ -177,7 +177,7 @@ impl Job<'_> {
                 self.command(whole, dir)
             )),
         };
-        remove(&self.logs.of_shrinking())?;
+        remove(&self.logs.shrinking_dir())?;
         Ok(text)
     }
 
@@ -185,7 +185,7 @@ impl Job<'_> {
         let (size, mut tested) = (found.to_string(), found.outcome);
         let small = RunDir::within(dir.join(SMALLEST))?;
         let small = small.path();
-        adopt_logs(&mut tested, &self.logs.of_shrinking(), small)?;
+        adopt_logs(&mut tested, &self.logs.shrinking_dir(), small)?;
         self.write(&tested, small, true, None)?;
         report::link_smallest(dir, &size)?;
         let mut text = format!(

@@ -38,8 +38,8 @@ pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Re
     let is_in_vain = |runs: &Summary| {
         runs.total() >= RUNS_WITHOUT_SUCCESS && runs.tally.shows_too_little().is_some()
     };
-    let places = seeds
-        .places()
+    let indices = seeds
+        .indices()
         .take_while(|_| !selection.until_failure || !is_in_vain(&search.summary()));
     let mut printer = Printer {
         saver: Saver::new(job),
@@ -49,7 +49,7 @@ pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Re
         shown: Instant::now(),
         needs_advice: false,
     };
-    let ended = search.run(places, &|place| job.input(seeds.at(place)), &mut printer);
+    let ended = search.run(indices, &|index| job.input(seeds.at(index)), &mut printer);
     job.progress.clear();
     ended?;
     let summary = search.summary();
@@ -67,7 +67,7 @@ pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Re
         job.advise_on_workload()?;
     }
     if !job.output.json {
-        print(&Paint::of_stdout().closing(&summary))?;
+        print(&Paint::for_stdout().closing(&summary))?;
     }
     Ok(ending)
 }
@@ -126,7 +126,7 @@ impl Printer<'_> {
             },
             tested,
         ) = (&self.saver, &step.tested);
-        let place = is_stored(step).then(|| format!(", in {}", dir.display()));
+        let location = is_stored(step).then(|| format!(", in {}", dir.display()));
         let problem = tested
             .run
             .problem
@@ -147,7 +147,7 @@ impl Printer<'_> {
                     "{}: {}{}",
                     seed(tested),
                     tested.main_failure(),
-                    place.unwrap_or_default()
+                    location.unwrap_or_default()
                 )
             }),
             smallest

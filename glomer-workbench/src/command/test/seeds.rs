@@ -25,7 +25,7 @@ impl Seeds {
     ///
     /// # Errors
     /// If the file of seeds cannot be read, or is invalid.
-    pub(super) fn of(options: &Selection, scheduled: Option<u64>) -> io::Result<Seeds> {
+    pub(super) fn new(options: &Selection, scheduled: Option<u64>) -> io::Result<Seeds> {
         let listed = match &options.seeds {
             Some(file) => read(file)?,
             None => Vec::new(),
@@ -56,15 +56,15 @@ impl Seeds {
             .map(|left| left.saturating_add(self.listed.len() as u64))
     }
 
-    pub(super) fn places(&self) -> Range<u64> {
+    pub(super) fn indices(&self) -> Range<u64> {
         0..self.total().unwrap_or(u64::MAX)
     }
 
     /// Returns the seed at a place.
-    pub(super) fn at(&self, place: u64) -> u64 {
-        match place.checked_sub(self.listed.len() as u64) {
+    pub(super) fn at(&self, index: u64) -> u64 {
+        match index.checked_sub(self.listed.len() as u64) {
             Some(offset) => self.first.wrapping_add(offset),
-            None => self.listed[place as usize],
+            None => self.listed[index as usize],
         }
     }
 }

@@ -29,8 +29,8 @@ pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Re
             || job.case.schedule.is_some(),
     };
     search.run(
-        seeds.places(),
-        &|place| job.input(seeds.at(place)),
+        seeds.indices(),
+        &|index| job.input(seeds.at(index)),
         &mut series,
     )?;
     let summary = search.summary();
@@ -74,7 +74,7 @@ impl Observer for Series<'_> {
             return Ok(());
         }
         if let Some(smallest) = &self.saver.smallest {
-            let paint = Paint::of_stdout();
+            let paint = Paint::for_stdout();
             print(&format!("{}\n", paint.why(smallest)))?;
             print(&paint.closing(&Summary::from_run(tested)))?;
         } else if step.is_shrunk {

@@ -92,7 +92,7 @@ impl Eventually {
         let kept = shown.take(KEPT_STATES);
         self.unsettled = wrong.map(|message| Unsettled {
             message,
-            place: self.checker.place(),
+            place: self.checker.program_name(),
             states: kept
                 .map(|(node, state)| (node.clone(), start_of(state)))
                 .collect(),

@@ -199,7 +199,7 @@ fn run_as(
     if let Some(node) = nodes
         .lines
         .as_ref()
-        .and_then(StateLines::cut)
+        .and_then(StateLines::truncated_node)
         .filter(|_| states.are_checked())
     {
         let node: &str = &nodes.slots[node].name;

@@ -96,7 +96,8 @@ impl VirtualNodes for ProcessNodes<'_> {
         let slot = &self.slots[node];
         let seed = node_seed(self.seed, &slot.name, slot.incarnation);
         let spawned = self.logs.open(node).and_then(|log| {
-            let (launch, disk, directory) = (self.launch, self.disks.of(node)?, self.directory);
+            let (launch, disk, directory) =
+                (self.launch, self.disks.prepare(node)?, self.directory);
             Ok(match self.support {
                 ClockSupport::ClockProtocol | ClockSupport::Unknown => {
                     VirtualProcess::ClockProtocol(NodeProcess::spawn_in(
@@ -362,7 +363,7 @@ impl ProcessNodes<'_> {
         match checked {
             Ok(None) => noted.map_err(|kind| Box::new(Problem::of(name, kind))),
             Ok(Some(message)) => {
-                let place = self.checker.as_ref().map(StateChecker::place);
+                let place = self.checker.as_ref().map(StateChecker::program_name);
                 let place = place.unwrap_or_default();
                 let kind = ProblemKind::Invariant { message, place };
                 Err(Box::new(Problem::of(name, kind)))

@@ -119,7 +119,7 @@ impl StateChecker {
     }
 
     /// Returns the program, as the user named it.
-    pub(super) fn place(&self) -> String {
+    pub(super) fn program_name(&self) -> String {
         self.program.display().to_string()
     }
 
@@ -135,7 +135,7 @@ impl StateChecker {
              error as a line of JSON, such as {{\"state\": {{\"term\": 3}}}}; a node written with \
              Glomer needs a state that is `Debug` or `Serialize`{}",
             self.option,
-            self.place(),
+            self.program_name(),
             closest.unwrap_or_default()
         ))
     }
@@ -170,7 +170,7 @@ impl StateChecker {
             return Err(io::Error::other(format!(
                 "{} {}: the program wrote several lines for one state. It must {RULE}",
                 self.option,
-                self.place()
+                self.program_name()
             )));
         }
         Ok(wrong)
@@ -248,7 +248,7 @@ impl StateChecker {
         if interrupt.load(Ordering::Relaxed) {
             return Ok(None);
         }
-        let name = format!("{} {}", self.option, self.place());
+        let name = format!("{} {}", self.option, self.program_name());
         if error.kind() == io::ErrorKind::TimedOut {
             return Err(io::Error::other(match self.input {
                 Some(_) => format!(

@@ -22,7 +22,7 @@ pub(super) struct StateLines {
     /// The first line that looks like a state and is not one, and whether it has the word `state`.
     closest: Option<(String, bool)>,
     /// The first node whose log was cut before its states were read.
-    cut: Option<usize>,
+    truncated_node: Option<usize>,
 }
 
 #[derive(Clone, Default)]
@@ -48,7 +48,7 @@ impl StateLines {
     pub(super) fn new(nodes: usize, takes_bare: bool) -> StateLines {
         StateLines {
             logs: vec![NodeLog::default(); nodes],
-            cut: None,
+            truncated_node: None,
             takes_bare,
             closest: None,
         }
@@ -69,10 +69,10 @@ impl StateLines {
             unread,
             broken,
         } = &mut self.logs[node];
-        let most = PIECE.min(end.saturating_sub(*position));
-        let (bytes, has_gap) = log.read_on(position, most)?;
+        let max_bytes = PIECE.min(end.saturating_sub(*position));
+        let (bytes, has_gap) = log.read_on(position, max_bytes)?;
         if has_gap || unread.len() as u64 > log.limit {
-            self.cut.get_or_insert(node);
+            self.truncated_node.get_or_insert(node);
             unread.clear();
         }
         let end = memchr::memrchr(b'\n', &bytes).map(|end| unread.len() + end);
@@ -112,8 +112,8 @@ impl StateLines {
     }
 
     /// Returns a node whose log was cut before its states were read.
-    pub(super) fn cut(&self) -> Option<usize> {
-        self.cut
+    pub(super) fn truncated_node(&self) -> Option<usize> {
+        self.truncated_node
     }
 
     /// Notes that a node shows its states in another way, so its log has none without a wrapper.

@@ -20,7 +20,7 @@ const PATH_LENGTH: usize = 256;
 
 /// Returns the same path with more separators. Some runtimes order data by its addresses in memory,
 /// which depend on the length of the environment. So a seed gives the same run in any folder.
-fn of_fixed_length(path: &Path) -> PathBuf {
+fn padded(path: &Path) -> PathBuf {
     let (Some(folder), Some(name)) = (path.parent(), path.file_name()) else {
         return path.to_owned();
     };
@@ -51,7 +51,7 @@ impl Traced {
         log: File,
         seed: u64,
     ) -> io::Result<Traced> {
-        let command = launch.command(directory, &of_fixed_length(disk));
+        let command = launch.command(directory, &padded(disk));
         let spawned = Program::spawn_with(command, seed, Stdio::from(log));
         let program = spawned.map_err(|error| match error {
             Error::NotStarted { error } => explained(&launch.program, error),

@@ -32,18 +32,17 @@ pub(super) fn first(runs: &[ComparedRun<'_>; 2]) -> io::Result<Option<Difference
         if next == [None, None] {
             return Ok(None);
         }
-        let [one, other] = [0, 1].map(|place| stored[place].events.get(&next[place]?));
+        let [one, other] = [0, 1].map(|side| stored[side].events.get(&next[side]?));
         // A page may leave out messages of a large run.
         let is_known = [one, other].map(|side| side.is_some()) == next.map(|side| side.is_some());
         if !is_known || one.map(what) == other.map(what) {
             continue;
         }
-        let steps = [0, 1].map(|place| next[place].unwrap_or(stored[place].steps));
+        let steps = [0, 1].map(|side| next[side].unwrap_or(stored[side].steps));
         let step = steps[usize::from(stored[1].steps > stored[0].steps)];
         let time = text::moment(one.or(other).map_or(0, |event| event.time));
         let described = [one, other].map(|event| event.map_or("ended".to_owned(), describe));
-        let [one, other] =
-            [0, 1].map(|place| format!("{}: {}", runs[place].name, described[place]));
+        let [one, other] = [0, 1].map(|side| format!("{}: {}", runs[side].name, described[side]));
         let text = format!("The runs differ from {time} on. {one}. {other}.");
         return Ok(Some(Difference { steps, step, text }));
     }

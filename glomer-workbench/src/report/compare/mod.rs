@@ -22,7 +22,7 @@ pub(crate) const FILE: &str = "compare.html";
 pub(crate) const ORIGINAL: &str = "original";
 
 const SCRIPT: &str = include_str!("compare.js");
-const OWN_STYLE: &str = include_str!("compare.css");
+const COMPARE_STYLE: &str = include_str!("compare.css");
 /// Names of the data on a page. The new page adds a prefix for each run.
 const DATA: [&str; 3] = ["messages-head", "messages-part", "scene"];
 const PREFIXES: [&str; 2] = ["left-", "right-"];
@@ -162,7 +162,7 @@ fn page_of(
                 meta name="color-scheme" content="light dark";
                 meta http-equiv="Content-Security-Policy" content=(super::screen::POLICY);
                 title { (title) " · glomer" }
-                style { (PreEscaped(STYLE)) (PreEscaped(playback::STYLE)) (PreEscaped(OWN_STYLE)) }
+                style { (PreEscaped(STYLE)) (PreEscaped(playback::STYLE)) (PreEscaped(COMPARE_STYLE)) }
             }
             body {
                 header {

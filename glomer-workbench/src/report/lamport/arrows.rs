@@ -102,8 +102,9 @@ pub(super) fn write(
     wanted: &BTreeSet<usize>,
     mut write: impl FnMut(usize, [String; 2]) -> io::Result<()>,
 ) -> io::Result<()> {
-    let places = survey.names.iter().enumerate();
-    let places: HashMap<&str, usize> = places.map(|(place, name)| (&**name, place)).collect();
+    let name_indices = survey.names.iter().enumerate();
+    let name_indices: HashMap<&str, usize> =
+        name_indices.map(|(index, name)| (&**name, index)).collect();
     let last = survey.parts.len() - 1;
     let mut numbers: HashMap<(usize, usize), u64> = HashMap::new();
     let mut parts: BTreeMap<usize, Part> = wanted
@@ -151,7 +152,7 @@ pub(super) fn write(
             }
             continue;
         }
-        let message = Rc::new(sent(step, &event, &places, &mut numbers));
+        let message = Rc::new(sent(step, &event, &name_indices, &mut numbers));
         let left = survey.ends.get(&event.id).copied().unwrap_or(1);
         if left > 0 {
             if let Some(part) = parts.get_mut(&part) {
@@ -207,10 +208,10 @@ fn write_complete(
 fn sent(
     step: usize,
     event: &NetEvent,
-    places: &HashMap<&str, usize>,
+    name_indices: &HashMap<&str, usize>,
     numbers: &mut HashMap<(usize, usize), u64>,
 ) -> Sent {
-    let way = (places[&*event.src], places[&*event.dest]);
+    let way = (name_indices[&*event.src], name_indices[&*event.dest]);
     let number = if involves_client(&event.src, &event.dest) {
         0
     } else {

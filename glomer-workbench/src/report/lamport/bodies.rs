@@ -17,7 +17,7 @@ const ALIKE: usize = 12;
 /// Limits of the search for them: the number of characters, and the number of places in the earlier
 /// body.
 const WINDOW: usize = 4_096;
-const PLACES: usize = 8;
+const MAX_OFFSETS: usize = 8;
 /// Separates the texts of a body.
 pub(in crate::report) const BETWEEN: char = '\u{1}';
 
@@ -50,8 +50,8 @@ impl Bodies {
         if self.count > 0 {
             self.lines.push('\n');
         }
-        for (place, text) in texts.iter().enumerate() {
-            if place > 0 {
+        for (index, text) in texts.iter().enumerate() {
+            if index > 0 {
                 self.lines.push(BETWEEN);
             }
             self.bytes += text.len();
@@ -74,7 +74,7 @@ impl Bodies {
         }
         let kind = body.as_bytes().first_chunk().copied().unwrap_or_default();
         let last = (self.count, body.clone());
-        let Some((place, other)) = self.last.insert((src.clone(), kind), last) else {
+        let Some((index, other)) = self.last.insert((src.clone(), kind), last) else {
             return (vec![body], None);
         };
         let begin = same(body, &other);
@@ -83,10 +83,10 @@ impl Bodies {
         let end = rest[rest.len() - end..].trim_start_matches(is_word).len();
         let mut rest = &rest[..rest.len() - end];
         if rest.len() < SHORTEST {
-            return (vec![rest], Some(Resembling(vec![place, begin, end])));
+            return (vec![rest], Some(Resembling(vec![index, begin, end])));
         }
         let mut others = &others[..others.len() - end];
-        let mut numbers = vec![place, 0, begin];
+        let mut numbers = vec![index, 0, begin];
         let mut texts = Vec::new();
         while let Some((text, skipped)) = next_alike(rest, others) {
             texts.push(&rest[..text]);
@@ -111,28 +111,28 @@ fn same(one: &str, other: &str) -> usize {
 /// Returns the greatest length at which `part`, the start or the end, of two texts is equal. This crate is not
 /// optimised, so a binary search with whole slices is much faster than a loop over bytes.
 fn equal_length(one: &str, other: &str, part: fn(&[u8], usize) -> &[u8]) -> usize {
-    let (mut least, mut most) = (0, one.len().min(other.len()));
-    while least < most {
-        let length = (least + most).div_ceil(2);
+    let (mut low, mut high) = (0, one.len().min(other.len()));
+    while low < high {
+        let length = (low + high).div_ceil(2);
         if part(one.as_bytes(), length) == part(other.as_bytes(), length) {
-            least = length;
+            low = length;
         } else {
-            most = length - 1;
+            high = length - 1;
         }
     }
-    least
+    low
 }
 
 /// Returns the places from which two texts with different starts continue in the same way. Such a
 /// place is at the end of a word or number.
 fn next_alike(one: &str, other: &str) -> Option<(usize, usize)> {
     let window = &one.as_bytes()[..one.len().min(WINDOW)];
-    let places = other.bytes().enumerate();
-    let ends = places.filter(|(_, byte)| !is_word(char::from(*byte)));
-    let mut ends = ends.map(|(place, _)| place).take(PLACES);
-    ends.find_map(|place| {
-        let alike = other.as_bytes().get(place..place + ALIKE)?;
-        Some((memmem::find(window, alike)?, place))
+    let bytes = other.bytes().enumerate();
+    let ends = bytes.filter(|(_, byte)| !is_word(char::from(*byte)));
+    let mut ends = ends.map(|(offset, _)| offset).take(MAX_OFFSETS);
+    ends.find_map(|offset| {
+        let alike = other.as_bytes().get(offset..offset + ALIKE)?;
+        Some((memmem::find(window, alike)?, offset))
     })
 }
 
@@ -151,8 +151,8 @@ mod tests {
             return [&other[..begin], texts[0], &other[other.len() - end..]].concat();
         }
         let copies = numbers[1..].chunks(2).enumerate();
-        let parts = copies.flat_map(|(place, copy)| {
-            let text = texts.get(place).copied().unwrap_or_default();
+        let parts = copies.flat_map(|(index, copy)| {
+            let text = texts.get(index).copied().unwrap_or_default();
             [&other[copy[0]..copy[0] + copy[1]], text]
         });
         parts.collect()
@@ -171,15 +171,15 @@ mod tests {
         let mut bodies = Bodies::default();
         let src = "n0".into();
         assert_eq!(bodies.add(&src, &reads[0]), None);
-        for (place, pair) in reads.windows(2).enumerate() {
+        for (index, pair) in reads.windows(2).enumerate() {
             let resembling = bodies.add(&src, &pair[1]).unwrap();
-            let texts = bodies.lines.lines().nth(place + 1).unwrap();
+            let texts = bodies.lines.lines().nth(index + 1).unwrap();
             let texts: Vec<&str> = texts.split(BETWEEN).collect();
             assert_eq!(whole(&pair[0], &resembling, &texts), *pair[1]);
             let written: usize = texts.iter().map(|text| text.len()).sum();
-            assert!(place > 1 || written < 100, "{written}: {texts:?}");
+            assert!(index > 1 || written < 100, "{written}: {texts:?}");
             let has = |text: &str| texts.iter().any(|stored| stored.contains(text));
-            assert!(place > 0 || has("1630") && has("4630"), "{texts:?}");
+            assert!(index > 0 || has("1630") && has("4630"), "{texts:?}");
         }
     }
 }

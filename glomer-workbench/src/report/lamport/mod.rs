@@ -87,7 +87,7 @@ enum Kind {
 impl Kind {
     /// Returns the kind of the participant with this name. A node cannot have the name of a client
     /// or a service.
-    fn of(name: &str) -> Kind {
+    fn from_name(name: &str) -> Kind {
         if is_client(name) {
             Kind::Client
         } else if is_service(name) {
@@ -141,10 +141,10 @@ struct Failure<'a> {
 
 impl<'a> Head<'a> {
     fn add_node_events(&mut self, events: &[(usize, NodeEvent<'a>)], failed: Option<&FailedTurn>) {
-        let places: HashMap<&str, usize> = self.names.iter().copied().zip(0..).collect();
+        let name_indices: HashMap<&str, usize> = self.names.iter().copied().zip(0..).collect();
         let mut described: HashMap<&str, usize> = HashMap::new();
         for &(step, event) in events {
-            let (node, time) = (places[event.node()], event.time());
+            let (node, time) = (name_indices[event.node()], event.time());
             match event {
                 NodeEvent::Timer(timer) => {
                     let description = described.entry(&timer.what).or_insert_with(|| {
@@ -159,8 +159,8 @@ impl<'a> Head<'a> {
                 }
                 NodeEvent::Failure(incident) => {
                     let handled = incident.step.as_deref();
-                    let timer = self.timers.iter().rfind(|&&(_, own, at, description)| {
-                        (own, at) == (node, time)
+                    let timer = self.timers.iter().rfind(|&&(_, owner, at, description)| {
+                        (owner, at) == (node, time)
                             && handled.is_none_or(|input| {
                                 input.starts_with(self.descriptions[description])
                             })
@@ -199,7 +199,7 @@ pub(super) fn diagram(
     faults: &[FaultPeriod],
     reasons: &[Reason],
     failed: Option<&FailedTurn>,
-    most: u64,
+    max_bytes: u64,
     mut write: impl FnMut(&str, &str) -> io::Result<()>,
 ) -> io::Result<Diagram> {
     let lines = reasons.iter().flat_map(Reason::lines_with_subjects);
@@ -207,9 +207,9 @@ pub(super) fn diagram(
         lines.flat_map(|(_, subjects)| subjects.iter().filter_map(|subject| subject.message()));
     let cited = reasons.iter().flat_map(Reason::messages);
     let marked: Vec<u64> = named.chain(cited.copied()).collect();
-    let of_nodes = node_events::of(journal, failed.map(|turn| &turn.incident));
-    let survey = Survey::of(journal, &of_nodes, faults, &marked);
-    let wanted = survey.fitting(&marked, most);
+    let of_nodes = node_events::from_journal(journal, failed.map(|turn| &turn.incident));
+    let survey = Survey::new(journal, &of_nodes, faults, &marked);
+    let wanted = survey.fitting(&marked, max_bytes);
     let mut first = Default::default();
     arrows::write(journal, &survey, &wanted, |number, texts| {
         if number == 0 {
@@ -239,7 +239,11 @@ pub(super) fn diagram(
     let shown = kept + not_network.count() - left_out.sum::<usize>();
     let mut head = Head {
         names: survey.names.iter().map(|name| &**name).collect(),
-        kinds: survey.names.iter().map(|name| Kind::of(name)).collect(),
+        kinds: survey
+            .names
+            .iter()
+            .map(|name| Kind::from_name(name))
+            .collect(),
         steps: survey.steps,
         starts: parts.clone().map(|part| part.first).collect(),
         times: parts.map(|part| part.time).collect(),
@@ -400,7 +404,7 @@ fn quoted(text: &str) -> String {
 }
 
 /// Returns whether the journal has only the start of a body.
-fn is_cut(body: &str) -> bool {
+fn is_truncated(body: &str) -> bool {
     body.ends_with(" bytes)") && body.contains("… (")
 }
 

@@ -48,7 +48,10 @@ impl<'a> NodeEvent<'a> {
 ///
 /// Most runs of a periodic function do nothing, and would push the messages apart. So the diagram has
 /// only those in whose moment the node sent a message or failed.
-pub(super) fn of<'a>(journal: &'a Journal, failed: Option<&'a Incident>) -> Vec<NodeEvent<'a>> {
+pub(super) fn from_journal<'a>(
+    journal: &'a Journal,
+    failed: Option<&'a Incident>,
+) -> Vec<NodeEvent<'a>> {
     let is_periodic = |timer: &TimerEvent| timer.what.starts_with(PERIODIC);
     let periodic = journal.timers().iter().filter(|timer| is_periodic(timer));
     let last = periodic.clone().map(|timer| timer.time).max();
@@ -65,8 +68,12 @@ pub(super) fn of<'a>(journal: &'a Journal, failed: Option<&'a Incident>) -> Vec<
     let is_idle =
         |timer: &TimerEvent| is_periodic(timer) && idle.contains(&(timer.time, timer.node.clone()));
     // Without the messages around them, timers would suggest that the network was silent.
-    let is_cut = (journal.count() as u64) < journal.total();
-    let end = if is_cut { journal.last() } else { i64::MAX };
+    let is_truncated = (journal.count() as u64) < journal.total();
+    let end = if is_truncated {
+        journal.last()
+    } else {
+        i64::MAX
+    };
     let timers = journal.timers().iter();
     let timers = timers.filter(|timer| timer.time <= end && !is_idle(timer));
     let mut events: Vec<NodeEvent<'_>> = timers.map(NodeEvent::Timer).collect();

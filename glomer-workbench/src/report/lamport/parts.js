@@ -4,7 +4,7 @@
 // has for a step are the arrows that begin or end there.
 class Parts {
   // Of so many parts the steps are kept. The texts of all parts are, once they were loaded.
-  static MOST = 30;
+  static MAX_KEPT = 30;
   // While one part is read, so many after it are loaded.
   static AHEAD = 16;
   // The newest version of the files that this page reads; files without one are of version 1.
@@ -144,7 +144,7 @@ class Parts {
     // The one that was not wanted for the longest time is let go.
     this.#kept.delete(number);
     this.#kept.set(number, part);
-    if (this.#kept.size > Parts.MOST) this.#kept.delete(this.#kept.keys().next().value);
+    if (this.#kept.size > Parts.MAX_KEPT) this.#kept.delete(this.#kept.keys().next().value);
     return part;
   }
 
@@ -187,10 +187,10 @@ class Parts {
     const isText = typeof content[0] === "string";
     const arrows = isText ? JSON.parse(content[0]) : content;
     const bodies = isText ? content[1].split("\n") : [];
-    for (const [place, [id, [src, dest], [sent, sentAt], end, fate, text, number]] of arrows.entries()) {
+    for (const [index, [id, [src, dest], [sent, sentAt], end, fate, text, number]] of arrows.entries()) {
       const [ended, endedAt] = end ?? [null, null];
-      if (text) bodies[place] = isText ? resembling(bodies, text, bodies[place]) : text;
-      const body = bodies[place];
+      if (text) bodies[index] = isText ? resembling(bodies, text, bodies[index]) : text;
+      const body = bodies[index];
       const arrow = { id, src, dest, sent, sentAt, ended, endedAt, fate: FORMER_FATES[fate] ?? fate, body, number };
       steps[sent - first]?.push(arrow);
       if (ended !== null) steps[ended - first]?.push(arrow);
@@ -202,8 +202,8 @@ class Parts {
 
 // A body that has parts in common with an earlier one: its beginning and end around a text, or
 // several, given by place and length, with a text between each.
-function resembling(bodies, [place, ...common], text) {
-  const other = bodies[place];
+function resembling(bodies, [index, ...common], text) {
+  const other = bodies[index];
   if (common.length === 2) return other.slice(0, common[0]) + text + other.slice(other.length - common[1]);
   const texts = text.split("\u0001");
   let body = "";

@@ -44,9 +44,9 @@ function count(number) {
   return number.toLocaleString("en");
 }
 
-function shorten(text, most) {
-  const letters = [...text.slice(0, 2 * most + 2)];
-  return letters.length > most ? letters.slice(0, Math.max(most - 1, 0)).join("") + "…" : text;
+function shorten(text, maxLength) {
+  const letters = [...text.slice(0, 2 * maxLength + 2)];
+  return letters.length > maxLength ? letters.slice(0, Math.max(maxLength - 1, 0)).join("") + "…" : text;
 }
 
 function way(arrow, names) {
@@ -223,6 +223,6 @@ function label(text, [x, y], across, width, isAtNode) {
   const [left, right] = [x - GUTTER, width - x].map((room) => Math.floor((room - margin) / LETTER));
   const wanted = Math.min(text.length, LONGEST);
   const isLeft = across < 0 ? left >= Math.min(wanted, right) : right < Math.min(wanted, left);
-  const place = { class: isLeft ? "left" : undefined, x: x + (isLeft ? -margin : margin), y: y + (isAtNode ? 4 : -4) };
-  return svg("text", place, shorten(text, Math.min(isLeft ? left : right, LONGEST)));
+  const position = { class: isLeft ? "left" : undefined, x: x + (isLeft ? -margin : margin), y: y + (isAtNode ? 4 : -4) };
+  return svg("text", position, shorten(text, Math.min(isLeft ? left : right, LONGEST)));
 }

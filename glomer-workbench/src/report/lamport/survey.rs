@@ -9,7 +9,7 @@ use glomer_engine::internal::period::FaultPeriod;
 
 use super::bodies::Bodies;
 use super::node_events::NodeEvent;
-use super::{Kind, Step, is_cut, steps};
+use super::{Kind, Step, is_truncated, steps};
 
 /// Maximum number of steps in a part, and size of its bodies after which a part ends.
 const MAX_STEPS: usize = 2_000;
@@ -58,7 +58,7 @@ pub(super) struct Survey<'a> {
 impl<'a> Survey<'a> {
     /// Like Maelstrom's diagram, this one leaves out `init` and its reply, unless the run ended
     /// before that.
-    pub(super) fn of(
+    pub(super) fn new(
         journal: &'a Journal,
         of_nodes: &[NodeEvent<'a>],
         faults: &[FaultPeriod],
@@ -87,7 +87,7 @@ impl<'a> Survey<'a> {
         // The messages in flight, each with the part in which it was sent.
         let mut open: HashMap<u64, usize> = HashMap::new();
         let mut bodies = Bodies::default();
-        let mut bounds = Bounds::of(faults);
+        let mut bounds = Bounds::new(faults);
         for (step, event) in steps(journal, of_nodes.iter().copied(), with_init) {
             let time = match &event {
                 Step::Network(event) => event.time,
@@ -127,7 +127,7 @@ impl<'a> Survey<'a> {
                 bodies.add(&event.src, &event.body);
                 part.bytes += ARROW_BYTES + bodies.bytes - before;
                 open.insert(event.id, number);
-                survey.cut += usize::from(is_cut(&event.body));
+                survey.cut += usize::from(is_truncated(&event.body));
                 if marked.contains(&event.id) {
                     survey.marked.insert(event.id, step);
                     survey.marks.push((step, event.time));
@@ -167,7 +167,7 @@ impl<'a> Survey<'a> {
     /// Returns the parts that fit into this size in bytes. The first part always does. The parts
     /// with the failure of a node and with these messages come next, then their neighbours, then the
     /// others from the start of the run on.
-    pub(super) fn fitting(&self, cited: &[u64], most: u64) -> BTreeSet<usize> {
+    pub(super) fn fitting(&self, cited: &[u64], max_bytes: u64) -> BTreeSet<usize> {
         let failure =
             (self.of_nodes.iter()).find(|(_, event)| matches!(event, NodeEvent::Failure(_)));
         let messages = cited.iter().filter_map(|id| self.marked.get(id));
@@ -182,7 +182,7 @@ impl<'a> Survey<'a> {
             .chain(beside)
             .chain(0..self.parts.len());
         let mut fitting = BTreeSet::from([0]);
-        let mut left = most;
+        let mut left = max_bytes;
         for part in wanted.filter(|part| *part < self.parts.len()) {
             if fitting.contains(&part) {
                 continue;
@@ -205,7 +205,7 @@ struct Bounds {
 }
 
 impl Bounds {
-    fn of(faults: &[FaultPeriod]) -> Bounds {
+    fn new(faults: &[FaultPeriod]) -> Bounds {
         let stops = faults.iter().filter_map(|fault| fault.stop);
         let past = stops.map(|stop| stop.saturating_add(1));
         let mut times: Vec<i64> = faults.iter().map(|fault| fault.start).chain(past).collect();
@@ -242,7 +242,12 @@ fn in_order(names: HashSet<Arc<str>>) -> Vec<Arc<str>> {
         let (letters, rest) = name.split_at(name.find(is_digit).unwrap_or(name.len()));
         let digits = rest.split(|c| !is_digit(c)).next().unwrap_or_default();
         let number = digits.parse::<u64>().ok();
-        (Kind::of(name), letters.to_owned(), number, name.clone())
+        (
+            Kind::from_name(name),
+            letters.to_owned(),
+            number,
+            name.clone(),
+        )
     });
     names
 }

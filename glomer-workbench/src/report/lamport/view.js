@@ -13,13 +13,13 @@ function showDiagram(root, run, player) {
   const find = (selector) => root.querySelector(selector);
   const [search, view, picture, status] = [".search", ".lamport-view", ".lamport", ".window output"].map(find);
 
-  const isClient = (place) => kinds[place] === "client";
-  const clients = names.filter((_, place) => isClient(place));
+  const isClient = (index) => kinds[index] === "client";
+  const clients = names.filter((_, index) => isClient(index));
   let isFolded;
   let hasTimers = true;
   const hidden = new Set();
-  const laneOf = (place) => (isFolded && isClient(place) ? CLIENTS : names[place]);
-  const allLanes = () => [...new Set(names.map((_, place) => laneOf(place)))];
+  const laneOf = (index) => (isFolded && isClient(index) ? CLIENTS : names[index]);
+  const allLanes = () => [...new Set(names.map((_, index) => laneOf(index)))];
   const isShown = (arrow) => (hasTimers || !isTimer(arrow)) && ![arrow.src, arrow.dest].some((index) => hidden.has(laneOf(index)));
 
   let rows = [];
@@ -28,10 +28,10 @@ function showDiagram(root, run, player) {
   let found = [];
 
   // Returns at most `most` events from a step on, or before it, whose lanes are shown.
-  async function gather(step, direction, most) {
+  async function gather(step, direction, maxEvents) {
     const gathered = [];
     if (allLanes().every((lane) => hidden.has(lane))) return gathered;
-    for (; gathered.length < most && step >= 0 && step < steps; step += direction) {
+    for (; gathered.length < maxEvents && step >= 0 && step < steps; step += direction) {
       step = parts.nearest(step, direction);
       if (step >= steps) break;
       const arrows = (await parts.at(step)).filter(isShown);
@@ -46,13 +46,13 @@ function showDiagram(root, run, player) {
   // Returns whether it shows the window.
   let turn = 0;
   async function open(step, before = 0) {
-    const own = ++turn;
+    const ticket = ++turn;
     isFolded ??= clients.length > 1 && (view.clientWidth - GUTTER < CROWDED * names.length || innerWidth < PHONE);
     const late = setTimeout(() => (status.value = "loading …"), 300);
     try {
       const after = await gather(step, 1, WINDOW);
       const earlier = await gather(step - 1, -1, Math.max(before, WINDOW - after.length));
-      if (own !== turn) return false;
+      if (ticket !== turn) return false;
       rows = [...earlier, ...after].slice(0, WINDOW);
     } catch (error) {
       status.value = error.message;
@@ -74,7 +74,7 @@ function showDiagram(root, run, player) {
       faults: scene.faults,
       gaps: parts.gaps,
       room: view.clientWidth,
-      lane: (place) => lanes.indexOf(laneOf(place)),
+      lane: (index) => lanes.indexOf(laneOf(index)),
       isClients: (arrow) => isClient(arrow.src) || isClient(arrow.dest),
       mark: (arrow) => [isCited(arrow) && "cited", isFound(arrow) && "found", isAside(arrow) && "aside"],
     });
@@ -225,7 +225,7 @@ function showDiagram(root, run, player) {
   // search replaces an earlier one.
   let searching = 0;
   async function mark() {
-    const own = ++searching;
+    const ticket = ++searching;
     const wanted = find(".search input").value.trim();
     const output = find(".search output");
     const matches = wanted ? matcher(wanted) : () => false;
@@ -238,7 +238,7 @@ function showDiagram(root, run, player) {
     try {
       const [, , value = wanted] = /^([\w-]+)[ :=]+(\S+)$/.exec(wanted) ?? [];
       for await (const [start, part] of parts.all(0, value)) {
-        if (own !== searching) return;
+        if (ticket !== searching) return;
         output.value = `searching, ${Math.round((100 * start) / steps)} %`;
         part.forEach((arrows, i) => {
           const arrow = arrows.find((arrow) => arrow.sent === start + i && isFound(arrow));
@@ -249,7 +249,7 @@ function showDiagram(root, run, player) {
       output.value = error.message;
       return;
     }
-    if (own !== searching) return;
+    if (ticket !== searching) return;
     const number = (n, name) => `${count(n)} ${name}${n === 1 ? "" : "s"}`;
     output.value = number(found.length, "message") + (cut ? `; of ${number(cut, "long one")} only the beginning is kept` : "") + (parts.isWhole ? "" : ", as far as the page has them");
     player.timeline.mark("found", found);

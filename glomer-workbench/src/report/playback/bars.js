@@ -19,7 +19,7 @@ class Bars {
   #conflict;
   #drawn = [];
   #key;
-  #places = new Map();
+  #boxes = new Map();
 
   // `conflict` has the entries of the operations that the first reason cites. The first one is wrong.
   constructor(root, operations, conflict, player) {
@@ -49,16 +49,16 @@ class Bars {
     operations.key = isLimited ? operation?.key ?? operations.key ?? operations.at(time).key : null;
     this.#root.querySelector(".only-key span").textContent = isLimited ? `Only key ${operations.key}` : "Only one key";
     const { shown } = operations;
-    const place = operation ? shown.indexOf(operation) : Math.max(shown.findLastIndex(({ start }) => start <= time), 0);
-    const near = shown.slice(Math.max(place - 5, 0), place + 6);
+    const position = operation ? shown.indexOf(operation) : Math.max(shown.findLastIndex(({ start }) => start <= time), 0);
+    const near = shown.slice(Math.max(position - 5, 0), position + 6);
     const isNew = this.#key !== operations.key || !near.every((op) => this.#drawn.includes(op));
     if (isNew) {
-      const first = Math.max(Math.min(place - Bars.WINDOW / 2, shown.length - Bars.WINDOW), 0);
-      const isCited = (op) => this.#conflict.includes(op) && this.#conflict.includes(shown[place]);
+      const first = Math.max(Math.min(position - Bars.WINDOW / 2, shown.length - Bars.WINDOW), 0);
+      const isCited = (op) => this.#conflict.includes(op) && this.#conflict.includes(shown[position]);
       this.#key = operations.key;
       this.#draw(shown.filter((op, i) => (first <= i && i < first + Bars.WINDOW) || isCited(op)));
     }
-    this.#showCursor(operation, shown[place], time, isNew);
+    this.#showCursor(operation, shown[position], time, isNew);
   }
 
   // Returns the entries of the history that belong to operations, in order, each with its place on the axis.
@@ -67,25 +67,25 @@ class Bars {
       { operation, order: operation.index, time: operation.start },
       ...(operation.end === null ? [] : [{ operation, order: operation.completion, time: operation.end, isEnd: true }]),
     ]).sort((a, b) => a.order - b.order);
-    const places = new Map();
+    const boxes = new Map();
     let x = 8;
     for (const entry of entries) {
       const { operation, isEnd } = entry;
-      x = Math.max(x + step, isEnd ? places.get(operation).left + widthOf(operation) : 0);
+      x = Math.max(x + step, isEnd ? boxes.get(operation).left + widthOf(operation) : 0);
       entry.x = x;
-      if (isEnd) places.get(operation).right = x;
-      else places.set(operation, { left: x });
+      if (isEnd) boxes.get(operation).right = x;
+      else boxes.set(operation, { left: x });
     }
     // An operation without a completion may take effect at any later time.
-    const end = Math.max(x, ...[...places].map(([operation, { left }]) => left + widthOf(operation))) + 2 * Bars.STEP;
-    places.forEach((place) => (place.right ??= end));
-    return { entries, places, end };
+    const end = Math.max(x, ...[...boxes].map(([operation, { left }]) => left + widthOf(operation))) + 2 * Bars.STEP;
+    boxes.forEach((box) => (box.right ??= end));
+    return { entries, boxes, end };
   }
 
   // Returns the operations of the conflict that should be visible together: the first one, and the others
   // that may have taken effect.
   get #together() {
-    return this.#conflict.filter((op, place) => place === 0 || op.outcome !== "fail");
+    return this.#conflict.filter((op, position) => position === 0 || op.outcome !== "fail");
   }
 
   // Returns the layout. If the conflict fits only so, the bars within it give up their labels, the failed
@@ -94,7 +94,7 @@ class Bars {
     const letters = (op) => (this.#conflict.includes(op) ? Bars.CONFLICT_LETTERS : Bars.LETTERS);
     const label = (op) => Math.min(this.#operations.label(op).length, letters(op)) * LETTER + 14;
     const together = this.#together.filter((op) => operations.includes(op));
-    const fits = ({ places }) => together.every((one) => together.every((other) => places.get(one).right - places.get(other).left < room));
+    const fits = ({ places }) => together.every((one) => together.every((other) => boxes.get(one).right - boxes.get(other).left < room));
     const [first, last] = [Math.min, Math.max].map((pick) => pick(...together.map(({ index }) => index)));
     const isWithin = (op) => !this.#conflict.includes(op) && op.completion > first && op.index < last;
     const layouts = [() => false, (op) => isWithin(op) && op.outcome === "fail", isWithin]
@@ -111,9 +111,9 @@ class Bars {
     const room = this.#view.clientWidth - names.offsetWidth;
     const { entries, places, end } = this.#fitted(operations, room - 30);
     const [width, height] = [Math.max(end + 8, room), AXIS + lanes.length * LANE];
-    places.forEach((place, { client }) => (place.top = AXIS + lanes.indexOf(client) * LANE + (LANE - HEIGHT) / 2));
+    boxes.forEach((box, { client }) => (box.top = AXIS + lanes.indexOf(client) * LANE + (LANE - HEIGHT) / 2));
     this.#drawn = operations;
-    this.#places = places;
+    this.#boxes = boxes;
 
     let free = 0;
     const ticks = entries.flatMap(({ x, time }) => {
@@ -122,9 +122,9 @@ class Bars {
       return [svg("line", { class: "tick", x1: x, x2: x, y1: 6, y2: height }), svg("text", { class: "time", x: x + 4, y: 15 }, moment(time))];
     });
     const [wrong, ...others] = this.#together;
-    const links = others.filter((op) => places.has(wrong) && places.has(op)).map((op) => Bars.#link(places.get(op), places.get(wrong)));
+    const links = others.filter((op) => boxes.has(wrong) && boxes.has(op)).map((op) => Bars.#link(boxes.get(op), boxes.get(wrong)));
     const bars = operations.map((op) => {
-      const { left, right, top } = places.get(op);
+      const { left, right, top } = boxes.get(op);
       const text = this.#operations.label(op);
       const letters = Math.floor((right - left - 13) / LETTER);
       const bar = svg("g", { class: `operation ${op.outcome}${op === wrong ? " conflict" : op.isCited ? " cited" : ""}`, "data-index": op.index },
@@ -151,10 +151,10 @@ class Bars {
 
   // Shades the selected operation or, without one, draws a line at the time. `last` began last by then.
   #showCursor(operation, last, time, isNew) {
-    const places = this.#places;
-    const passed = [...places].flatMap(([op, { left, right }]) => (op.start > time ? [] : [op.end !== null && op.end <= time ? right : left]));
-    const x = Math.max(...passed, places.get(last).left - Bars.STEP) + 2;
-    const { left, right } = places.get(operation) ?? { left: x, right: x + 2 };
+    const boxes = this.#boxes;
+    const passed = [...boxes].flatMap(([op, { left, right }]) => (op.start > time ? [] : [op.end !== null && op.end <= time ? right : left]));
+    const x = Math.max(...passed, boxes.get(last).left - Bars.STEP) + 2;
+    const { left, right } = boxes.get(operation) ?? { left: x, right: x + 2 };
     const cursor = this.#view.querySelector(".cursor");
     cursor.setAttribute("x", left);
     cursor.setAttribute("width", right - left);
@@ -162,11 +162,11 @@ class Bars {
 
     const view = this.#view;
     const room = view.clientWidth - view.querySelector(".processes").offsetWidth;
-    const cited = this.#together.includes(operation) ? this.#together.map((op) => places.get(op)).filter(Boolean) : [];
+    const cited = this.#together.includes(operation) ? this.#together.map((op) => boxes.get(op)).filter(Boolean) : [];
     const all = [Math.min(left, ...cited.map((box) => box.left)), Math.max(right, ...cited.map((box) => box.right))];
     const [from, to] = all[1] - all[0] < room ? all : [left, Math.min(right, left + room - 20)];
     if (isNew || from < view.scrollLeft || to > view.scrollLeft + room) view.scrollLeft = (from + to - room) / 2;
-    const { top } = places.get(operation ?? last);
+    const { top } = boxes.get(operation ?? last);
     if (top < view.scrollTop || top + Bars.LANE > view.scrollTop + view.clientHeight) view.scrollTop = top - view.clientHeight / 2;
   }
 }

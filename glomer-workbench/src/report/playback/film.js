@@ -66,7 +66,7 @@ class Film {
     if (!arrow) return null;
     const { names, kinds } = this.run;
     const ends = arrow.sent === this.at ? [arrow.src, arrow.dest] : [arrow.dest, arrow.src];
-    return names[ends.find((place) => kinds[place] === "node")] ?? null;
+    return names[ends.find((index) => kinds[index] === "node")] ?? null;
   }
 
   // Shows the details of the event at this time. `chosen` is the node that the user has picked, if any.

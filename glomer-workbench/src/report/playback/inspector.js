@@ -17,7 +17,7 @@ class Inspector {
     this.#run = run;
     this.#states = new States(this.#find(".state-now"), run.scene.states, run.folder);
     const nodes = this.#find(".node select");
-    const named = run.names.filter((_, place) => run.kinds[place] !== "client");
+    const named = run.names.filter((_, index) => run.kinds[index] !== "client");
     nodes.append(...named.map((name) => new Option(name, name)));
     nodes.addEventListener("input", () => choose(nodes.value || null));
   }
@@ -134,19 +134,19 @@ class Inspector {
 
   #lastMessages(name, arrows, last) {
     const { names } = this.#run;
-    const place = names.indexOf(name);
-    const own = arrows
-      .filter((arrow) => (arrow.src === place || arrow.dest === place) && isMessage(arrow))
+    const index = names.indexOf(name);
+    const events = arrows
+      .filter((arrow) => (arrow.src === index || arrow.dest === index) && isMessage(arrow))
       .flatMap((arrow) => [
-        ...(arrow.src === place ? [{ step: arrow.sent, at: arrow.sentAt, text: `to ${names[arrow.dest]}`, arrow }] : []),
-        ...(arrow.dest === place && arrow.ended !== null && !isLost(arrow) ? [{ step: arrow.ended, at: arrow.endedAt, text: `from ${names[arrow.src]}`, arrow }] : []),
+        ...(arrow.src === index ? [{ step: arrow.sent, at: arrow.sentAt, text: `to ${names[arrow.dest]}`, arrow }] : []),
+        ...(arrow.dest === index && arrow.ended !== null && !isLost(arrow) ? [{ step: arrow.ended, at: arrow.endedAt, text: `from ${names[arrow.src]}`, arrow }] : []),
       ])
       .filter(({ step }) => step <= last)
       .sort((a, b) => b.step - a.step)
       .slice(0, Inspector.MESSAGES);
-    if (!own.length) return [];
+    if (!events.length) return [];
     const list = document.createElement("ul");
-    list.append(...own.map(({ step, at, text, arrow }) => {
+    list.append(...events.map(({ step, at, text, arrow }) => {
       const item = document.createElement("li");
       item.title = `${text}: ${shorten(saying(arrow)[1], 80)}${isLost(arrow) ? ` (${FATES[arrow.fate]})` : ""}`;
       item.classList.toggle("lost", isLost(arrow));

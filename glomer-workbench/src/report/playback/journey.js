@@ -33,7 +33,7 @@ class Journey {
     this.#hasText = matcher(wanted);
     this.#fields = { ...fields, counting: new Set(fields.counting) };
     this.#run = run;
-    this.#nodes = run.names.filter((_, place) => run.kinds[place] === "node");
+    this.#nodes = run.names.filter((_, index) => run.kinds[index] === "node");
   }
 
   // Whether a message has the value.

@@ -16,9 +16,9 @@ const MAX_STEPS: usize = 20;
 /// operations that contradict one another.
 pub(super) fn label(pair: &Pair<'_>, conflict: &[&Pair<'_>]) -> String {
     if let Some(steps) = steps(pair) {
-        let is_own = |other: &&&Pair<'_>| other.invocation.index == pair.invocation.index;
-        let is_cited = conflict.iter().any(|other| is_own(&other));
-        let others = conflict.iter().filter(|other| is_cited && !is_own(other));
+        let is_same = |other: &&&Pair<'_>| other.invocation.index == pair.invocation.index;
+        let is_cited = conflict.iter().any(|other| is_same(&other));
+        let others = conflict.iter().filter(|other| is_cited && !is_same(other));
         let others: Vec<&[Edn]> = others
             .filter_map(|other| self::steps(other))
             .flatten()

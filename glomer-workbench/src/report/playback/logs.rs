@@ -48,9 +48,9 @@ pub(super) fn timed<'a>(
         };
         let count = lines.len();
         let middle = decisive.map(|time| lines.partition_point(|(at, _)| *at <= time));
-        let mut kept = (0..count).map(|place| {
-            place + MAX_LINES >= count
-                || middle.is_some_and(|middle| middle.abs_diff(place) <= AROUND)
+        let mut kept = (0..count).map(|index| {
+            index + MAX_LINES >= count
+                || middle.is_some_and(|middle| middle.abs_diff(index) <= AROUND)
         });
         lines.retain(|_| kept.next() == Some(true));
         lines.shrink_to_fit();

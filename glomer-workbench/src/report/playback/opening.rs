@@ -20,7 +20,7 @@ pub(in crate::report) struct Opening<'a> {
 }
 
 impl<'a> Opening<'a> {
-    pub(in crate::report) fn of(run: &ReportInput<'a>, diagram: &Diagram) -> Opening<'a> {
+    pub(in crate::report) fn new(run: &ReportInput<'a>, diagram: &Diagram) -> Opening<'a> {
         let at = |event: Option<(usize, i64)>| Opening {
             event,
             conflict: &[],

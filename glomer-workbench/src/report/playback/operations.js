@@ -44,7 +44,7 @@ class Operations {
     const isReply = hasReply(operation);
     const time = isReply ? operation.end : operation.start;
     const client = names.indexOf(operation.client);
-    const isClient = (place) => (client < 0 ? kinds[place] === "client" : place === client);
+    const isClient = (lane) => (client < 0 ? kinds[lane] === "client" : lane === client);
     // Operations of the same time have the order of their messages.
     const rank = this.all.filter((op) => client < 0 || op.client === operation.client).filter((op) =>
       isReply ? hasReply(op) && op.end === time && op.completion < operation.completion : op.start === time && op.index < operation.index).length;

@@ -152,8 +152,8 @@ class Player extends EventTarget {
     const time = next ? this.time + (next.time - this.time) * share : this.time;
     this.#films.forEach((film, i) => film.show(next ? film.at + Math.min(next.at[i] - film.at, 1) * share : film.at, time));
     const faults = new Set(this.#films.flatMap((film) => film.faults(time)).map(({ kind }) => kind));
-    const place = this.step < 0 && this.operation ? `operation ${this.operation.index}` : `event ${count(Math.max(this.step, 0))} of ${count(this.#lead.run.steps)}`;
-    const text = [moment(time), place, ...faults].join(" · ");
+    const position = this.step < 0 && this.operation ? `operation ${this.operation.index}` : `event ${count(Math.max(this.step, 0))} of ${count(this.#lead.run.steps)}`;
+    const text = [moment(time), position, ...faults].join(" · ");
     if (this.#find(".now").value !== text) this.#find(".now").value = text;
     this.#find(".timeline").setAttribute("aria-valuetext", text);
     this.timeline.show(time);
@@ -169,16 +169,16 @@ class Player extends EventTarget {
   async #go(finding, isRemembered = true) {
     this.pause();
     clearTimeout(this.#resting);
-    const own = ++this.#turn;
+    const ticket = ++this.#turn;
     try {
       const target = await finding;
-      if (own !== this.#turn) return;
+      if (ticket !== this.#turn) return;
       if (target) this.#enter(target);
       await Promise.all(this.#films.map((film) => film.load()));
     } catch (error) {
       return this.#fail(error);
     }
-    if (own !== this.#turn) return;
+    if (ticket !== this.#turn) return;
     this.#render();
     if (isRemembered) this.#rest();
   }
@@ -234,8 +234,8 @@ class Player extends EventTarget {
   async #play() {
     this.#isPlaying = true;
     this.#find("[name=play]").textContent = "Pause";
-    const own = ++this.#turn;
-    const isCurrent = () => this.#isPlaying && own === this.#turn;
+    const ticket = ++this.#turn;
+    const isCurrent = () => this.#isPlaying && ticket === this.#turn;
     // Browsers draw few or no frames of a hidden page.
     const frame = () => new Promise((resolve) => {
       requestAnimationFrame(() => resolve(performance.now()));
@@ -258,11 +258,11 @@ class Player extends EventTarget {
         next = await this.#next();
       }
       await Promise.all(this.#films.map((film) => film.load()));
-      if (own !== this.#turn) return;
+      if (ticket !== this.#turn) return;
       if (hasMoved) this.#render();
       if (next && next.time >= this.time) this.#animate(next, Math.min(passed / length(), 1));
     }
-    if (own !== this.#turn) return;
+    if (ticket !== this.#turn) return;
     this.pause();
     this.#rest();
   }
@@ -288,10 +288,10 @@ class Player extends EventTarget {
   // Follows a value in all runs. `isLed` also selects the first message with the value.
   async #follow(value, isLed) {
     const films = this.#films;
-    const own = ++this.#following;
+    const ticket = ++this.#following;
     this.#find(".follow input").value = value;
     const begins = await Promise.all(films.map((film) => film.follow(value)));
-    if (own !== this.#following) return;
+    if (ticket !== this.#following) return;
     const times = await Promise.all(films.map((film, i) => film.timeOf(begins[i])));
     const first = times.indexOf(Math.min(...times));
     if (isLed && times[first] < Infinity) await this.#go(this.#momentOf(begins[first], films[first]), false);

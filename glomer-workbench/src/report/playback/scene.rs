@@ -200,24 +200,24 @@ fn chosen<'a>(
             .flatten();
         ops.any(|op| entries.contains(&op.index))
     };
-    let place_of =
+    let position_of =
         |index: &usize| operations.partition_point(|pair| pair.invocation.index < *index);
     let conflict: Vec<usize> = conflict
         .iter()
         .take(MAX_CONFLICTING)
-        .map(place_of)
+        .map(position_of)
         .collect();
     let conflicting: Vec<&Pair<'_>> = conflict
         .iter()
         .filter_map(|position| operations.get(*position))
         .collect();
-    let shown = operations.iter().enumerate().filter(|(place, pair)| {
-        *place < MAX_OPERATIONS
+    let shown = operations.iter().enumerate().filter(|(position, pair)| {
+        *position < MAX_OPERATIONS
             || is_among(&cited, pair)
             || is_among(&in_results, pair)
             || conflict
                 .iter()
-                .any(|other| other.abs_diff(*place) <= AROUND)
+                .any(|other| other.abs_diff(*position) <= AROUND)
     });
     shown
         .map(|(_, pair)| operation(pair, clients, is_among(&cited, pair), &conflicting))
@@ -230,14 +230,14 @@ fn operation<'a>(
     is_cited: bool,
     conflict: &[&Pair<'_>],
 ) -> Operation<'a> {
-    let most = if is_cited {
+    let max_chars = if is_cited {
         LONGEST_CITED
     } else {
         LONGEST_VALUE
     };
     let text = |value: Option<&Edn>| {
         let value = value.filter(|value| !value.is_nil());
-        value.map_or_else(String::new, |value| excerpt(value, most))
+        value.map_or_else(String::new, |value| excerpt(value, max_chars))
     };
     let Pair {
         invocation,

@@ -15,7 +15,7 @@ class Stage {
   #letter;
   #kinds;
   #open;
-  #places = new Map();
+  #positions = new Map();
   #home = new Map();
   #nodes;
   #size;
@@ -32,18 +32,18 @@ class Stage {
     // The style sheet enlarges the text on narrow pages.
     this.#letter = (LETTER * parseFloat(getComputedStyle(into).fontSize)) / 11;
     into.setAttribute("viewBox", `0 0 ${width} ${height}`);
-    const of = (kind) => names.filter((_, place) => kinds[place] === kind);
+    const of = (kind) => names.filter((_, index) => kinds[index] === kind);
     const [nodes, services] = [of("node"), of("service")];
     const around = (i, count, r) => {
       const angle = (2 * Math.PI * i) / Math.max(count, 1) - Math.PI / 2;
       return [width / 2 + r * Math.cos(angle), height / 2 + r * Math.sin(angle)];
     };
-    nodes.forEach((name, i) => this.#places.set(name, around(i, nodes.length, nodes.length === 1 ? 0 : radius)));
-    services.forEach((name, i) => this.#places.set(name, around(i, services.length, services.length === 1 ? 0 : 50)));
+    nodes.forEach((name, i) => this.#positions.set(name, around(i, nodes.length, nodes.length === 1 ? 0 : radius)));
+    services.forEach((name, i) => this.#positions.set(name, around(i, services.length, services.length === 1 ? 0 : 50)));
     const size = Math.max(Math.min(26, (radius * 2.4) / Math.max(nodes.length, 1)), 5);
     this.#size = Math.max(size, services.length ? SERVICE : 0);
     this.#nodes = new Map([...nodes, ...services].map((name) => {
-      const [x, y] = this.#places.get(name);
+      const [x, y] = this.#positions.get(name);
       const group = svg("g", { class: nodes.includes(name) ? "node" : "service", transform: `translate(${x} ${y})` },
         svg("title", {}, name),
         svg("circle", { r: nodes.includes(name) ? size : SERVICE }),
@@ -57,11 +57,11 @@ class Stage {
   }
 
   // A client has its place outside, behind the node that it asks.
-  #place(name, other) {
-    const fixed = this.#places.get(name);
+  #position(name, other) {
+    const fixed = this.#positions.get(name);
     if (fixed) return fixed;
     if (!this.#home.has(name)) {
-      const [x, y] = this.#places.get(other) ?? [STAGE.width / 2, 0];
+      const [x, y] = this.#positions.get(other) ?? [STAGE.width / 2, 0];
       const [dx, dy] = [x - STAGE.width / 2, y - STAGE.height / 2];
       const length = Math.hypot(dx, dy) || 1;
       const out = STAGE.clients / length;
@@ -84,7 +84,7 @@ class Stage {
     // Labels keep clear of the nodes, the names of their faults, and one another.
     const size = this.#size + 2;
     const conditions = new Map(faults.flatMap(({ struck }) => struck));
-    const taken = [...this.#places].map(([name, [x, y]]) =>
+    const taken = [...this.#positions].map(([name, [x, y]]) =>
       ({ left: x - size, right: x + size, top: y - size, bottom: y + size + (conditions.has(name) ? 18 : 0) }));
     const drawn = flying.map((arrow) => this.#message(arrow, at, time, cited, flying.length <= LABELLED, taken));
     this.#moving.replaceChildren(...drawn.reverse());
@@ -97,11 +97,11 @@ class Stage {
 
   // Returns the ends of the line between two participants, outside their circles.
   #between(src, dest) {
-    const [from, to] = [this.#place(src, dest), this.#place(dest, src)];
+    const [from, to] = [this.#position(src, dest), this.#position(dest, src)];
     const [dx, dy] = [to[0] - from[0], to[1] - from[1]];
     const length = Math.hypot(dx, dy);
     if (length === 0) return [0, 0].map(() => [from[0], from[1] - this.#size - 7]);
-    const rim = (name) => (this.#places.has(name) ? Math.min((this.#size + 7) / length, 0.5) : 0);
+    const rim = (name) => (this.#positions.has(name) ? Math.min((this.#size + 7) / length, 0.5) : 0);
     return [rim(src), 1 - rim(dest)].map((share) => [from[0] + dx * share, from[1] + dy * share]);
   }
 
@@ -131,7 +131,7 @@ class Stage {
     const done = Math.min(Math.max(share, 0), 1) * reach;
     const [x, y] = [from[0] + (to[0] - from[0]) * done, from[1] + (to[1] - from[1]) * done];
     const hasDied = isLost(arrow) && arrow.ended !== null && at >= arrow.ended;
-    const isClients = [arrow.src, arrow.dest].some((place) => this.#kinds[place] === "client");
+    const isClients = [arrow.src, arrow.dest].some((index) => this.#kinds[index] === "client");
     const [kind, text] = saying(arrow);
     const sort = kind === "error" ? "error" : isClients ? "client" : "server";
     const flight = svg("g", { class: `flight ${sort}${cited.has(arrow.id) ? " cited" : ""}${hasDied ? " dropped" : ""}`, "data-sent": arrow.sent },
@@ -156,7 +156,7 @@ class Stage {
       }
     }
     const lines = [...pairs.values()].flatMap(([src, dest]) => {
-      if (!this.#places.has(src) || !this.#places.has(dest)) return [];
+      if (!this.#positions.has(src) || !this.#positions.has(dest)) return [];
       const [[x1, y1], [x2, y2]] = this.#between(src, dest);
       return [svg("line", { x1, y1, x2, y2 })];
     });

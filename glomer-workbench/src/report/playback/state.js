@@ -27,19 +27,19 @@ class States {
     this.#wanted = [name, time, failed];
     const states = this.#known.get(name);
     if (states === undefined && this.#files[name]) return this.#load(name);
-    const place = typeof states === "object" ? States.#last(states.changes, time) : -1;
+    const index = typeof states === "object" ? States.#last(states.changes, time) : -1;
     const isLeftOut = (states?.leftOut ?? Infinity) <= time;
-    const key = [name, place, isLeftOut, failed].join();
+    const key = [name, index, isLeftOut, failed].join();
     if (key === this.#shown) return;
     this.#shown = key;
     if (typeof states === "string") return this.#box.replaceChildren(states);
-    const text = States.#text(states, place);
+    const text = States.#text(states, index);
     if (!text) return this.#box.replaceChildren();
     const isOther = failed && !text.startsWith(failed.replace(/….*$/s, ""));
     const heading = document.createElement("h3");
-    heading.textContent = isOther ? "State at the failure" : `State, changed at ${moment(states.changes[place][0])}`;
+    heading.textContent = isOther ? "State at the failure" : `State, changed at ${moment(states.changes[index][0])}`;
     const shown = document.createElement("pre");
-    shown.append(...(isOther ? compared(failed, text) : compared(text, States.#text(states, place - 1))));
+    shown.append(...(isOther ? compared(failed, text) : compared(text, States.#text(states, index - 1))));
     const note = isLeftOut ? [`Too large to be kept: what changed after ${moment(states.leftOut)} is left out.`] : [];
     this.#box.replaceChildren(heading, shown, ...note);
     const mark = shown.querySelector("mark, del");
@@ -70,13 +70,13 @@ class States {
   }
 
   // The text after the change with this number; none before the first.
-  static #text(states, place) {
-    if (place < 0) return "";
+  static #text(states, index) {
+    if (index < 0) return "";
     const { changes, texts } = states;
     const after = (from, past) => changes.slice(from * States.STRIDE, past).reduce(States.#changed, texts[from - 1] ?? "");
-    const kept = Math.floor(place / States.STRIDE);
+    const kept = Math.floor(index / States.STRIDE);
     while (texts.length < kept) texts.push(after(texts.length, (texts.length + 1) * States.STRIDE));
-    return after(kept, place + 1);
+    return after(kept, index + 1);
   }
 
   // The number of the last change by a time, or -1.
@@ -161,13 +161,13 @@ function counterparts(items, other) {
     left.get(key(item)).push(i);
   });
   const taken = new Set();
-  const places = items.map((item) => {
-    const place = left.get(key(item))?.shift();
-    taken.add(place);
-    return place;
+  const indices = items.map((item) => {
+    const index = left.get(key(item))?.shift();
+    taken.add(index);
+    return index;
   });
-  const others = places.map((place, i) => {
-    if (place !== undefined) return other.items[place];
+  const others = indices.map((index, i) => {
+    if (index !== undefined) return other.items[index];
     const isFree = other.items[i] && !taken.has(i) && items[i].name === undefined && other.items[i].name === undefined;
     if (!isFree) return null;
     taken.add(i);

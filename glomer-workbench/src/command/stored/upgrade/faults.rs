@@ -53,8 +53,8 @@ pub(super) fn periods<'a>(
                 });
             }
             Some(Boundary::End(kind)) => {
-                if let Some(place) = stop_active(&mut periods, kind, last.time) {
-                    periods[place].repair = Some((invoked.time, changes("", &last.value)));
+                if let Some(index) = stop_active(&mut periods, kind, last.time) {
+                    periods[index].repair = Some((invoked.time, changes("", &last.value)));
                 }
             }
             None => {}

@@ -14,7 +14,7 @@ use crate::command::stored::load::Record;
 use crate::command::stored::results;
 
 /// Parts of the warnings with which versions without probes doubted a valid run.
-const FORMER_DOUBTS: [&str; 7] = [
+const FORMER_CAVEATS: [&str; 7] = [
     " replied to no request; ",
     " gave no result for any of its ",
     " completed nothing after ",
@@ -32,9 +32,9 @@ pub(in crate::command::stored) fn findings(dir: &Path, mut record: Record) -> io
     if seen.is_some_and(|seen| seen.epilogue.is_some()) {
         return Ok(record);
     }
-    let mut doubts = results::warnings(&remarks.results);
-    doubts.retain(|warning| FORMER_DOUBTS.iter().any(|part| warning.contains(part)));
-    record.run.epilogue.former_doubts = Some(doubts);
+    let mut caveats = results::warnings(&remarks.results);
+    caveats.retain(|warning| FORMER_CAVEATS.iter().any(|part| warning.contains(part)));
+    record.run.epilogue.former_doubts = Some(caveats);
 
     let trial = Tested::of(record.case.clone(), record.plan.clone(), record.run);
     let (then, today) = (Validity::of(&remarks.results), trial.validity());
@@ -44,10 +44,10 @@ pub(in crate::command::stored) fn findings(dir: &Path, mut record: Record) -> io
     }
     if seen.is_none_or(|seen| seen.of_test.is_none()) {
         // One list had the failed checks and the notes, and repeated the problem and the errors of nodes.
-        let objections = summary.objections.iter().cloned();
+        let sentences = summary.objections.iter().cloned();
         if then == Some(Validity::False) && today != Validity::False {
             let check = |text: String| FailedCheck { text, place: None };
-            remarks.failed_checks = objections.map(check).collect();
+            remarks.failed_checks = sentences.map(check).collect();
         } else {
             let repeated = usize::from(trial.run.problem.is_some())
                 + usize::from(
@@ -55,7 +55,7 @@ pub(in crate::command::stored) fn findings(dir: &Path, mut record: Record) -> io
                         .failures()
                         .any(|finding| finding.kind() == Kind::NodeError),
                 );
-            remarks.notes = objections.skip(repeated).collect();
+            remarks.notes = sentences.skip(repeated).collect();
         }
     }
     // If the checker still agrees, another verdict came from the rules of progress of that version.

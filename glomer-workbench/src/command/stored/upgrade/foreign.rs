@@ -47,7 +47,7 @@ pub(super) fn record(folder: Folder<'_>, workload: Option<&str>) -> io::Result<R
         let text = "the history has no entries, so the run cannot be checked";
         return Err(folder::with_path(&file)(io::Error::other(text)));
     }
-    let stored = CheckOptions::of_folder(dir)?;
+    let stored = CheckOptions::from_dir(dir)?;
     let has_messages = folder::has_file(dir, messages::FILE)?;
     let parent = dir.canonicalize()?;
     let parent = parent.parent().and_then(|dir| dir.file_name()?.to_str());

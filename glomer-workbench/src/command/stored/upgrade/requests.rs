@@ -47,9 +47,10 @@ pub(super) fn operations(run: &Run, setting: &Setting) -> Vec<(u64, usize)> {
         let mut at_once = (0..end)
             .rev()
             .take_while(|index| requests[*index].time == op.time);
-        let Some(last) = at_once.find(|place| {
-            let Request { client, node, .. } = &requests[*place];
-            cast.node(process).is_none_or(|own| own == &**node)
+        let Some(last) = at_once.find(|index| {
+            let Request { client, node, .. } = &requests[*index];
+            cast.node(process)
+                .is_none_or(|assigned| assigned == &**node)
                 && threads.get(&**client).is_none_or(|owner| *owner == thread)
         }) else {
             continue;
@@ -70,8 +71,8 @@ pub(super) fn operations(run: &Run, setting: &Setting) -> Vec<(u64, usize)> {
         );
     }
     let mut current: HashMap<&str, (usize, i64)> = HashMap::new();
-    let found = requests.iter().enumerate().filter_map(|(place, request)| {
-        current.extend(firsts.get(&place).map(|op| (&*request.client, *op)));
+    let found = requests.iter().enumerate().filter_map(|(index, request)| {
+        current.extend(firsts.get(&index).map(|op| (&*request.client, *op)));
         let (index, end) = *current.get(&*request.client)?;
         (request.time <= end).then_some((request.id, index))
     });
