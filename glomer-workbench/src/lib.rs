@@ -5,7 +5,7 @@
 //! and the report. The other items come from [`glomer-test`](https://docs.rs/glomer-test). A crate that
 //! only tests its nodes with [`Test`] builds faster with that crate.
 //!
-//! [`guide`] explains the command, and [`workloads`] how to write a workload of your own.
+//! [`guide`] explains the command, and [`workloads`] how to write a custom workload.
 //!
 //! # Stability
 //!
@@ -38,7 +38,7 @@ pub use glomer_test::{
     verdict, workloads,
 };
 
-/// The items that a file with a workload of your own needs.
+/// The items that a file with a custom workload needs.
 ///
 /// `Message` and `Error` come from the runtime, `Serialize` and `Deserialize` from serde.
 pub mod prelude {

@@ -54,7 +54,7 @@ enum Command {
     },
 }
 
-/// The `glomer` command, with Maelstrom's workloads and your own.
+/// The `glomer` command, with Maelstrom's workloads and custom ones.
 ///
 /// This `main` is the whole command with one more workload:
 ///

@@ -1,4 +1,4 @@
-//! `glomer explain`: explains a stored run again, also one of another version or machine.
+//! `glomer explain`: explains a stored run again, even one from another version or machine.
 
 use std::fs::{self, Permissions};
 use std::io::{self, ErrorKind};
@@ -21,7 +21,7 @@ use crate::command::terminal::shell::{shell_command, this_program};
 use crate::drivers::terminal;
 use crate::report::store::RunDir;
 
-/// Folder of today's page, in that of the run.
+/// Subdirectory of a run for the page that this version builds.
 pub(super) const EXPLAINED: &str = "explained";
 
 /// Number of lines up to which further messages fill a diagram.
@@ -168,8 +168,8 @@ fn is_refused_write(error: &io::Error) -> bool {
     )
 }
 
-/// The pages of a run. They get a folder of their own: the page of an earlier version is the only place of
-/// its messages.
+/// The pages of a run. They go into a separate directory, because an earlier version's page may be
+/// the only record of the run's messages.
 struct Pages<'a> {
     dir: &'a Path,
     workload: Option<&'a str>,

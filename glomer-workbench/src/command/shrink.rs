@@ -45,7 +45,7 @@ pub struct Args {
     #[command(flatten)]
     pub program: ProgramOptions,
 
-    /// Start the programs that the run names without a question, also if another person made the run
+    /// Start the programs that the run names without a question, even if another person made the run
     #[arg(short, long)]
     pub yes: bool,
 
@@ -58,7 +58,7 @@ pub struct Args {
     pub quiet: bool,
 }
 
-/// Repeats a stored run in virtual time, and searches for the smallest run that fails in the same
+/// Replays a stored run in virtual time, and searches for the smallest run that fails in the same
 /// way.
 ///
 /// # Errors
@@ -283,11 +283,11 @@ fn check_faults(dir: &Path, schedule: &Schedule) -> io::Result<()> {
 
 /// Returns whether a replay has the main failure of the stored run.
 fn fails_alike(stored: &Tested, replay: &Tested) -> bool {
-    // Of a promise that broke after the cut, a folder has only the verdict and its words.
+    // For a safety violation after the main phase, a stored run has only the verdict and its text.
     if let Some(Finding::Stored(_)) = stored.failures().next() {
         return replay.run.epilogue.refuted.is_some();
     }
-    // The place of a panic moves with each change of the program.
+    // A panic's source location moves whenever the program changes.
     let main = stored.failures().next().map(Finding::identity_anywhere);
     replay
         .failures()

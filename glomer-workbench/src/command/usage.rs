@@ -1,4 +1,4 @@
-//! Corrects mistakes in the arguments of the command.
+//! Suggests corrections for wrong command-line arguments.
 
 use std::env;
 
@@ -68,8 +68,8 @@ pub(super) fn with_bin(program: &str) -> String {
     )
 }
 
-/// Returns a hint for an unknown workload: the workload of a challenge with that name, or how to use
-/// a workload of the user's own.
+/// Returns a hint for an unknown workload: the workload of a challenge with that name, or how to
+/// use a custom workload.
 pub(super) fn unknown_workload(error: &clap::Error, workloads: &Workloads) -> Option<String> {
     let (Some(ContextValue::String(option)), Some(ContextValue::String(name))) = (
         error.get(ContextKind::InvalidArg),

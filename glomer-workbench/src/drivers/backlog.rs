@@ -3,7 +3,8 @@
 use glomer_engine::internal::engine::limits::{PER_NODE, memory_limit};
 use glomer_engine::internal::engine::problem::ProblemKind;
 
-/// Returns the problem if the backlog of a node has grown to `own` bytes, and those of `all` exceed the limit.
+/// Returns a problem if one node's backlog has grown to `bytes` and the sum of `all` backlogs
+/// exceeds the limit.
 pub(super) fn check(
     node: &str,
     bytes: usize,

@@ -1,6 +1,6 @@
 //! A log that loses its middle when it grows too long.
 //!
-//! The node appends to the file itself. A pipe would block the node at moments that no seed repeats.
+//! The node appends to the file itself. A pipe would block the node at nondeterministic moments.
 
 use std::fs::File;
 use std::io;
@@ -9,14 +9,14 @@ use std::path::Path;
 
 use memchr::{memchr, memmem, memrchr};
 
-/// The starts of the lines that a cut spares, because verdicts depend on them.
+/// Prefixes of the lines that survive truncation, because verdicts depend on them.
 const REPORTS: [&str; 2] = ["\nglomer error: ", "\nglomer warn: "];
-/// Maximum length of a spared line, and maximum distance by which a cut moves to the end of a line.
+/// Maximum length of a spared line, and how far truncation may move to reach the end of a line.
 const LINE: u64 = 4 << 10;
 /// Number of bytes that are read at once.
 pub(super) const PIECE: u64 = 256 << 10;
 
-/// A log. After a cut it has its beginning, the spared lines, a note, and its end.
+/// A log. Once truncated, it consists of its head, the spared lines, a note, and its tail.
 ///
 /// A *position* counts the bytes that the node wrote, and an *offset* those of the file.
 pub(super) struct LogFile {
@@ -54,12 +54,12 @@ impl LogFile {
         Ok(self.tail_position + self.length()?.saturating_sub(self.tail_offset))
     }
 
-    /// Returns the number of bytes that were cut.
+    /// Returns the number of bytes that truncation removed.
     fn missing(&self) -> u64 {
         self.tail_position - self.head
     }
 
-    /// Converts a position. One that was cut moves to the end of the note.
+    /// Converts a position to an offset. A removed position maps to the end of the note.
     pub(super) fn offset(&self, position: u64) -> u64 {
         if position <= self.head {
             position
@@ -68,8 +68,8 @@ impl LogFile {
         }
     }
 
-    /// Returns up to `most` bytes from a position on, and moves the position to their end. Skips all up to the last cut,
-    /// and then also returns `true`.
+    /// Reads up to `max_bytes` from `position`, and advances it. If the log was truncated after
+    /// `position`, skips to the tail and also returns `true`.
     pub(super) fn read_on(
         &self,
         position: &mut u64,
@@ -88,8 +88,8 @@ impl LogFile {
         Ok(bytes)
     }
 
-    /// Keeps a quarter of the limit at each end of a log that has exceeded the limit. The result does not
-    /// depend on earlier cuts. Bytes that the node writes meanwhile are lost.
+    /// Keeps a quarter of the limit at each end of a log that has exceeded the limit. The result
+    /// does not depend on earlier truncations. Bytes that the node writes meanwhile are lost.
     pub(super) fn truncate(&mut self) -> io::Result<()> {
         let (length, quarter) = (self.length()?, self.limit / 4);
         if self.missing() == 0 {
@@ -118,7 +118,7 @@ impl LogFile {
         self.file.set_len(self.head + rest.len() as u64)
     }
 
-    /// Collects the errors and warnings that begin between the last cut and this offset.
+    /// Collects the errors and warnings that begin between the last truncation and this offset.
     fn spare_reports(&mut self, end: u64) -> io::Result<()> {
         for from in (self.tail_offset..end).step_by(PIECE as usize) {
             let length = PIECE.min(end - from);
@@ -146,7 +146,8 @@ mod tests {
 
     const LIMIT: u64 = 64 << 10;
 
-    /// Returns a log of 100,000 lines that was cut after each `period` of them, and at its end.
+    /// Returns a log of 100,000 lines that was truncated after each `period` of them, and at its
+    /// end.
     fn truncated_log(period: usize) -> String {
         let mut node = tempfile::Builder::new().append(true).tempfile().unwrap();
         let mut log = LogFile::open(node.path(), LIMIT).unwrap();

@@ -102,7 +102,7 @@ impl NodeLogs {
         (length > before).then_some(length)
     }
 
-    /// Cuts the log of a node between its turns, if the log exceeds the limit.
+    /// Truncates the log of a node between its turns, if the log exceeds the limit.
     pub(super) fn limit(&mut self, node: usize) -> io::Result<()> {
         let log = &mut self.logs[node];
         if log.exceeds(self.limit) {
@@ -112,8 +112,8 @@ impl NodeLogs {
         }
     }
 
-    /// Cuts the logs that exceed twice the limit while their nodes run. Stops the `running` processes meanwhile,
-    /// because together they can write faster than this thread cuts.
+    /// Truncates the logs that exceed twice the limit while their nodes run. Pauses the `running`
+    /// processes meanwhile, because together they can write faster than this thread truncates.
     pub(super) fn watch<'a>(
         &mut self,
         running: impl IntoIterator<Item = &'a NodeProcess>,
@@ -143,8 +143,8 @@ impl NodeLogs {
         result
     }
 
-    /// Cuts long logs after the end of their nodes, and writes the times to files beside the logs, measured from
-    /// `origin`. Returns a warning if a log was cut.
+    /// Truncates long logs once their nodes have exited, and writes the times, measured from
+    /// `origin`, to files beside the logs. Returns a warning if a log was truncated.
     ///
     /// # Errors
     /// If a file cannot be written.

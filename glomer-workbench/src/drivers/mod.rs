@@ -1,6 +1,6 @@
 //! The drivers of the command: nodes that are processes, their files, and the terminal.
 //!
-//! The module also offers the engine's drivers, which run nodes in this process.
+//! The drivers that run nodes in this process are in `glomer_engine`.
 
 mod alarm;
 mod backlog;

@@ -65,7 +65,7 @@ impl Spool {
         }
     }
 
-    /// Writes the messages that wait. If that fails, the run goes on without them.
+    /// Writes the messages that wait. If that fails, the run continues without them.
     fn write_messages(&mut self, engine: &mut Engine) {
         let events = engine.take_messages();
         let file = match self.messages.take() {

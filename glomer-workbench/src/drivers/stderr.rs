@@ -28,7 +28,7 @@ const LINE_LIMIT: usize = 64 << 10;
 /// Maximum number of bytes of a log that the terminal shows at once.
 pub(super) const FOLLOWED: u64 = 1 << 20;
 
-/// Takes the whole lines out of a text, and puts the name of their node before each.
+/// Drains the complete lines from a buffer, and prefixes each with its node's name.
 pub(super) fn take_lines(node: &str, text: &mut Vec<u8>) -> Vec<String> {
     let end = memchr::memrchr(b'\n', text).map_or(0, |end| end + 1);
     let end = if text.len() - end > LINE_LIMIT {

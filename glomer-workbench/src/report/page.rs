@@ -34,7 +34,7 @@ const MAX_TAILS: usize = 50;
 /// The parts of the page that are computed from the run.
 pub(super) struct PageParts<'a> {
     pub(super) operations: &'a [Pair<'a>],
-    /// Number of the operations before the cut.
+    /// Number of operations in the main phase. The rest are probes.
     pub(super) main_phase_len: usize,
     pub(super) clients: &'a ClientNames,
     pub(super) faults: &'a [FaultPeriod],

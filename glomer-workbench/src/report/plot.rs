@@ -36,7 +36,7 @@ pub(super) struct Scale {
 }
 
 impl Scale {
-    /// Returns the place of a value between the ends, from 0 to 1.
+    /// Returns the position of a value between the ends, from 0 to 1.
     fn share(&self, value: f64) -> f64 {
         if self.is_logarithmic {
             (value / self.low).log(self.high / self.low)
@@ -56,7 +56,7 @@ impl Scale {
     }
 }
 
-/// Returns 0 and at most `most` multiples of a round number, up to `high`.
+/// Returns 0 and at most `max_count` multiples of a round number, up to `high`.
 fn round_values(high: f64, max_count: f64) -> Vec<f64> {
     let power = 10f64.powf((high / max_count).log10().floor());
     let steps = [1.0, 2.0, 5.0].map(|factor| factor * power);

@@ -1,4 +1,4 @@
-//! `index.html`: one screen with the time line, the explanation, a main pane with tabs, and the details of
+//! `index.html`: one screen with the timeline, the explanation, a main pane with tabs, and the details of
 //! the selected moment.
 
 use glomer_test::internal::judge::ending::Reader;

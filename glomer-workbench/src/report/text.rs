@@ -26,7 +26,8 @@ pub(crate) fn address(path: &str) -> String {
     utf8_percent_encode(path, ENCODED).to_string()
 }
 
-/// Returns the first `most` characters of `text`. The last one is `…` if `text` is longer.
+/// Truncates `text` to `max_chars` characters. Unlike in terminal output, the closing `…` counts
+/// towards the limit.
 pub(super) fn shorten(text: &str, max_chars: usize) -> Cow<'_, str> {
     match text.char_indices().nth(max_chars) {
         None => text.into(),
@@ -42,7 +43,7 @@ pub(super) fn shorten(text: &str, max_chars: usize) -> Cow<'_, str> {
 
 /// Returns the start of a value like [`shorten`], and does not format the rest of a large value.
 pub(super) fn excerpt(value: &impl Display, max_chars: usize) -> String {
-    /// A text, and the length in bytes after which it ends the formatting.
+    /// A buffer, and the length in bytes after which it aborts the formatting.
     struct Start(String, usize);
 
     impl Write for Start {

@@ -94,13 +94,13 @@ const AFTER_HELP: &str = "\
 /// The value of the argument for all challenges.
 const ALL: &str = "all";
 
-/// The verdict of a run that was cut short.
+/// The verdict of a run that was aborted.
 const BROKEN: &str = "broken";
 
 /// Maximum number of runs in virtual time, unless the user gives a number.
 const RUNS: u64 = 20;
-/// Maximum number of turns of nodes in all runs of a challenge with faults. The number of runs depends
-/// on this work and not on the machine, so that a seed repeats the result.
+/// Maximum number of node turns in all runs of a challenge with faults. The number of runs depends
+/// on this work and not on the machine, so that a seed reproduces the result.
 const TURNS: u64 = 40_000;
 /// The maximum without faults, where runs differ less.
 const TURNS_WITHOUT_FAULTS: u64 = 10_000;
@@ -153,7 +153,6 @@ struct ChallengeRun {
     ending: Ending,
 }
 
-/// The result of a challenge.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 struct ChallengeResult {
     challenge: String,
@@ -179,7 +178,7 @@ struct ChallengeResult {
     /// What the runs examined.
     #[serde(default)]
     evidence: String,
-    /// The command that repeats the run.
+    /// The command that reproduces the run.
     command: String,
     /// Path to the report of the run.
     results: String,
@@ -283,7 +282,8 @@ impl Challenge {
             },
             args: args.args.clone(),
             clock: Some(args.clock),
-            // With these two, a stuck node and a late value fail a run, also when the user repeats it.
+            // With these two, a stuck node or a late value fails the run, including when the user
+            // reproduces it.
             require_progress: Some(true),
             recovery_time: Some(Duration::from_secs(10)),
             examines_replication: true,

@@ -1,6 +1,6 @@
 //! Chooses seeds, so that the first runs of a challenge include one that ends under a partition.
 //!
-//! Only such a run shows a node that repairs nothing unless new requests arrive.
+//! Only such a run exposes a node that repairs its state only when new requests arrive.
 
 use std::time::Duration;
 

@@ -8,7 +8,6 @@ use glomer_engine::faults::Partition;
 use glomer_test::internal::case::{Case, Concurrency};
 use glomer_test::internal::results::tested::Tested;
 
-/// A challenge.
 pub(super) struct Challenge {
     pub(super) name: &'static str,
     pub(super) about: &'static str,

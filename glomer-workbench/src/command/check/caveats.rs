@@ -1,4 +1,4 @@
-//! Says how much somebody's own log shows, so that a check of nothing is not green.
+//! Finds the caveats of a custom log, so that a check that examined nothing is inconclusive.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,8 +6,8 @@ use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{History, OpType};
 use glomer_checkers_core::verdict::{Reason, Validity, Verdict};
 
-/// Returns the verdict on the counts of somebody's own log. Unlike a workload, such a log does not
-/// promise that each function succeeds: its only `cas` may rightly fail.
+/// Returns the verdict on a custom log's operation counts. Unlike a workload, such a log does not
+/// guarantee that each function succeeds: its only `cas` may rightly fail.
 pub(super) fn stats_of_log(stats: &Verdict, history: &History) -> Verdict {
     let succeeded = || history.client_ops().filter(|op| op.kind == OpType::Ok);
     let is_read = |f: &str| ["read", "get", "dequeue", "drain", "poll"].contains(&f);

@@ -317,9 +317,8 @@ const NOT_EMPTY: &str = "`--unknown-initial-values` or `--initial-value VALUE`";
 const TRUNCATED_WRITE: &str = "no verdict, because the cut line may have written a value that a read returned. \
     Complete the line, or delete it if it wrote nothing";
 
-/// Confirms the verdict that the checker of a workload gave to the history in a file, if that is
-/// somebody's own log. Only `glomer check` has the options for such logs.
-/// Returns the reasons in the terms of such a log.
+/// Confirms a workload checker's verdict on a history file, if the file is a custom log. Only
+/// `glomer check` has the options for such logs. Returns the reasons in the log's terms.
 ///
 /// # Errors
 /// If `glomer check` gives another verdict, or none.

@@ -5,9 +5,9 @@ use glomer_checkers_core::edn::Edn;
 /// The maximum number of items in a list of cases.
 const CASES: usize = 8;
 
-/// Cuts long lists of cases in the results, and returns a note if it cut any.
+/// Truncates long lists of cases in the results. Returns a note if any cases were dropped.
 ///
-/// A case is a collection of its own, such as a transaction. Lists of plain values stay whole.
+/// A case is itself a collection, such as a transaction. Lists of plain values stay whole.
 pub(super) fn shorten(results: &mut Edn) -> Option<String> {
     let left_out = truncate_lists(results);
     let cases = if left_out == 1 { "case" } else { "cases" };

@@ -26,7 +26,7 @@ use crate::drivers::terminal;
 /// Returns the run and its folder, unless the user asks for another check of its history.
 ///
 /// # Errors
-/// If the run is half-written, or one of its files is missing, cut or damaged.
+/// If the run is half-written, or one of its files is missing, truncated or damaged.
 pub(super) fn run_of(args: &Args, workloads: &Workloads) -> io::Result<Option<(PathBuf, Tested)>> {
     let folders = [args.history.clone(), args.history.join("latest")];
     let Some(dir) = folders.into_iter().find(|dir| stored::is_run(dir)) else {
@@ -129,7 +129,7 @@ pub(super) fn lacks_final_phase(file: &Path, history: &History) -> io::Result<bo
     }
 }
 
-/// Takes back the blame of the workload's checker: without a final phase, values may still be in flight.
+/// Withdraws the checker's invalid verdict: without a final phase, values may still be in flight.
 pub(super) fn excuse(checked: &mut Verdicts) {
     if checked.workload.validity() == Validity::False {
         let unknown = Verdict::unknown("the run ended before the nodes had time to agree");

@@ -5,7 +5,6 @@ use std::{env, fs, io};
 
 use serde_json::Value;
 
-/// The source of Glomer's crates.
 #[derive(Debug, PartialEq)]
 pub(super) enum Source {
     /// A clone of the repository.

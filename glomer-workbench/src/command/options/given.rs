@@ -12,7 +12,7 @@ pub struct Given {
     /// Those that describe a run.
     pub case: CaseOptions,
     /// The words of those that neither describe nor select runs, such as `--store`, or `--server` of
-    /// `glomer-nats`. The command that repeats a run keeps them.
+    /// `glomer-nats`. The command that reproduces a run keeps them.
     pub others: Vec<String>,
 }
 

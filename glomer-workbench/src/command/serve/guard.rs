@@ -1,7 +1,7 @@
 //! Answers only requests that name this server, and allows only its own pages to run a program.
 //!
-//! Any web page can have its own name lead to this machine. The browser then lets that page read
-//! the responses, but it still sends the name of the page as `Host`.
+//! This prevents DNS rebinding: any site can make its name resolve to this machine. The browser
+//! then lets the site's pages read the responses, but still sends the site's name as `Host`.
 
 use std::fs::File;
 use std::io::{self, Read};

@@ -83,7 +83,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         for _ in 0..THREADS {
             scope.spawn(|| {
                 for mut request in server.incoming_requests() {
-                    // One run must not take the server from the others.
+                    // A panic on one run must not stop the server from serving the others.
                     let response = catch_unwind(AssertUnwindSafe(|| site.respond(&mut request)));
                     let response = response.unwrap_or_else(|_| {
                         let error =
@@ -281,7 +281,7 @@ impl Site<'_> {
         Ok(Path::new("/").join(within).join("").display().to_string())
     }
 
-    /// Repeats a run with a change to one message, if a page of this server asks for it. Redirects
+    /// Replays a run with a change to one message, if a page of this server asks for it. Redirects
     /// to the page that compares the two runs.
     fn rerun(&self, request: &mut Request) -> io::Result<ResponseBox> {
         if request.url() != WHAT_IF {

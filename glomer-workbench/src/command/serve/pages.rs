@@ -19,11 +19,10 @@ use crate::report::compare;
 /// Size of the files in memory, in bytes, above which the oldest page is dropped.
 const MAX_BYTES: usize = 512 << 20;
 
-/// The pages of runs.
 pub(super) struct Pages<'a> {
     workloads: &'a Workloads,
     built: Mutex<VecDeque<BuiltPage>>,
-    /// A build holds a whole run in memory, so only one goes on at a time.
+    /// A build holds a whole run in memory, so only one runs at a time.
     building: Mutex<()>,
 }
 

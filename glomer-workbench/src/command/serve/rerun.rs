@@ -1,4 +1,4 @@
-//! Repeats a run with a change to one message.
+//! Replays a run with a change to one message.
 
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
@@ -68,7 +68,7 @@ pub(super) enum Rerun {
     Question(String),
 }
 
-/// Repeats the run in `dir` with the change, if the user knows its programs.
+/// Replays the run in `dir` with the change, if the user knows its programs.
 ///
 /// # Errors
 /// If the run or the message does not exist, or the program cannot be run.

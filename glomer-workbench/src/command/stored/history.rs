@@ -19,8 +19,9 @@ use glomer_test::internal::stored::summary::RunSummary;
 
 use super::upgrade;
 
-/// Reads the history in `dir`, which must have the size that the other files state. With the `plan` of the run,
-/// may cut off long values, and then also returns the verdict of the workload on the whole ones.
+/// Reads the history in `dir`, which must have the size that the other files state. With the `plan`
+/// of the run, may truncate long values, and then also returns the verdict of the workload on the
+/// whole ones.
 pub(super) fn read(
     dir: &Path,
     summary: &RunSummary,
@@ -32,7 +33,7 @@ pub(super) fn read(
     let file = file.ok_or_else(|| folder::missing(dir, HISTORIES[0]))?;
     folder::has_file(dir, file.file_name().unwrap_or_default())?;
     let (history, verdict) = match plan {
-        // Readers of histories take an empty file for a mistake.
+        // The history readers reject an empty file.
         _ if summary.entries == Some(0) => (History::default(), None),
         Some(plan) if file.ends_with(HISTORIES[0]) => {
             let (history, verdict) = checked(&file, plan).map_err(folder::with_path(&file))?;
@@ -57,7 +58,7 @@ fn checked(file: &Path, plan: &Plan) -> io::Result<(History, Verdict)> {
     Ok((history, checker.verdict()))
 }
 
-/// Adds the entries after the cut to a run, which had this number of them.
+/// Adds the entries after the main phase to a run. `entries` is their expected number.
 pub(super) fn add_probes(dir: &Path, entries: usize, run: &mut Run) -> io::Result<()> {
     if entries == 0 {
         return Ok(());
@@ -85,7 +86,7 @@ pub(super) fn add_probes(dir: &Path, entries: usize, run: &mut Run) -> io::Resul
 /// run ended before its final phase was over.
 ///
 /// # Errors
-/// If the history is cut, or another file is damaged. The error names the file.
+/// If the history is truncated, or another file is damaged. The error names the file.
 pub(in crate::command) fn confirm(dir: &Path, file: &Path, history: &History) -> io::Result<bool> {
     let summary = RunSummary::open(dir)?.unwrap_or_default();
     let recorded = if folder::has_file(dir, results::FILE)? {

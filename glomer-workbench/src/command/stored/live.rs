@@ -1,5 +1,5 @@
-//! The data for the page of a run in real time, while the run goes on. `glomer serve` asks for it by a
-//! file in the directory of the run.
+//! The page data of a real-time run in progress. `glomer serve` requests it by creating a file in
+//! the run's directory.
 
 use std::path::Path;
 use std::thread::{self, JoinHandle};
@@ -32,8 +32,8 @@ const RUNNING: &str = "running";
 pub(in crate::command) const LIVE: &str = "live";
 const NEXT: &str = "live.next";
 
-/// Number of network events after which the page is no longer written anew, since that would take
-/// too long.
+/// Number of network events after which the page is no longer rewritten, since that would take too
+/// long.
 const MAX_EVENTS: usize = 20_000;
 
 /// The thread that writes a page.
@@ -70,7 +70,7 @@ pub(in crate::command) fn begin(case: &Case, dir: &Path) -> io::Result<RunFollow
             return;
         }
         let (case, plan, dir) = (case.clone(), engine.plan().clone(), dir.clone());
-        // The run must not wait for the page. Without the page, it goes on.
+        // The run must not wait for the page, and continues if the page cannot be written.
         writer.0 = Some(thread::spawn(move || {
             let _ = write(plan, case, &dir, history, journal);
         }));

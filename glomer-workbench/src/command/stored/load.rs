@@ -29,7 +29,7 @@ use crate::command::test::saving::command;
 pub(in crate::command) struct StoredRun {
     pub(in crate::command) tested: Tested,
     options: Vec<(String, String)>,
-    /// The command that repeats the run; empty if it is not known.
+    /// The command that reproduces the run; empty if it is not known.
     replay: String,
     is_running: bool,
 }
@@ -43,7 +43,7 @@ impl StoredRun {
     }
 }
 
-/// The folder of a run, with the known workloads and a place to unpack its logs.
+/// The folder of a run, with the known workloads and a directory for its unpacked logs.
 #[derive(Clone, Copy)]
 pub(super) struct Folder<'a> {
     pub(super) dir: &'a Path,
@@ -69,7 +69,7 @@ pub(super) struct Record {
 /// its own.
 ///
 /// # Errors
-/// If a file is missing, cut, damaged or of a newer version. The error names the file.
+/// If a file is missing, truncated, damaged or of a newer version. The error names the file.
 pub(in crate::command) fn load(
     dir: &Path,
     workload: Option<&str>,
@@ -193,7 +193,7 @@ impl Folder<'_> {
                  the run again, use `cargo glomer explain` in the crate of the workload."
             ));
         }
-        // Only the run itself could check the entries after its cut.
+        // Only the run itself could check the entries after its main phase.
         let is_refuted = seen.epilogue.is_some_and(|epilogue| epilogue.is_refuted);
         let given = self.given.options().join(" ");
         if !given.is_empty() && (!is_known || is_refuted) {
@@ -306,7 +306,8 @@ pub(super) fn plan_of_history(
     Ok((case, plan))
 }
 
-/// Returns the stored command of a test with each word quoted. Returns an empty text for anything else.
+/// Returns the stored command of a test with each word quoted. Returns an empty string for anything
+/// else.
 fn test_command(summary: &RunSummary) -> String {
     let words = summary.test_command.as_deref().and_then(shlex::split);
     let words = words.unwrap_or_default();

@@ -20,7 +20,7 @@ use glomer_test::internal::stored::summary::RunSummary;
 
 pub(super) use self::load::{StoredRun, load, recheck};
 
-/// Returns whether `dir` has the files of a run, also of one of Maelstrom or of a damaged one.
+/// Returns whether `dir` has the files of a run, including a Maelstrom run or a damaged one.
 pub(super) fn is_run(dir: &Path) -> bool {
     let files = [
         RunSummary::FILE,

@@ -59,7 +59,7 @@ fn cache_dir(dir: &Path) -> Option<PathBuf> {
         (file.ctime(), file.ctime_nsec()).hash(&mut name);
         bytes += file.len();
     }
-    // Cargo links a program anew for each `cargo run`, which changes its `ctime`.
+    // Cargo relinks a program for each `cargo run`, which changes its `ctime`.
     let program = env::current_exe().ok()?.metadata().ok()?;
     (program.len(), program.modified().ok()?).hash(&mut name);
     let pages = home::cache().filter(|_| bytes >= LARGE)?.join("pages");

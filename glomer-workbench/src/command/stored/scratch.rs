@@ -25,7 +25,6 @@ impl Scratch {
         })
     }
 
-    /// Returns the path of the folder.
     pub(crate) fn path(&self) -> &Path {
         &self.folder
     }

@@ -65,7 +65,7 @@ fn fit_line(line: &str, width: usize, program: &str) -> String {
     let end = if is_command { " \\" } else { "" };
     let indent = &line[..line.len() - words.len()];
     let room = width.saturating_sub(indent.len() + INDENT + end.len());
-    // The code that repeats a run in `cargo test` has hardly any spaces.
+    // The code that reproduces a run in `cargo test` has hardly any spaces.
     let is_code = words.starts_with("Test::new(");
     let lines = wrap(words, room, if is_code { &[')'] } else { &[' '] });
     indent.to_owned() + &lines.join(&format!("{end}\n{indent}{:INDENT$}", ""))

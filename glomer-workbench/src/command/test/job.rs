@@ -46,7 +46,7 @@ pub(crate) struct Job<'a> {
     pub(crate) originals: Mutex<BTreeMap<usize, Tested>>,
 }
 
-/// The place where nodes write their logs and disks.
+/// Where nodes write their logs and disks.
 pub(crate) enum Logs {
     /// Each run gets its folder in the store before it begins. This is the folder of the current run.
     InStore(Mutex<PathBuf>),

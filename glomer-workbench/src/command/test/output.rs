@@ -32,7 +32,7 @@ pub(super) fn print_verdict(tested: &Tested, progress: &Progress) {
     progress.print_unless_empty(&fitted(tested.why()));
 }
 
-/// Prints why the seed may not repeat a run, if there is a reason.
+/// Prints why the seed may not reproduce a run, if there is a reason.
 pub(crate) fn warn_of_unrepeatable(timing: &Timing, progress: &Progress) {
     if let Some(why) = timing.unrepeatable() {
         progress.print_always(&fitted(format!("The seed may not repeat this run: {why}")));

@@ -137,7 +137,7 @@ impl Job<'_> {
         Arc::new(schedule).plan(&plan).map_err(io::Error::other)
     }
 
-    /// Repeats a run, and describes the first difference.
+    /// Checks determinism: runs the plan again, and describes the first difference.
     fn difference(&self, tested: &Tested, logs: &Path) -> io::Result<Option<String>> {
         // Nodes may use or print the path of their disk, so both runs have the same one.
         let (first, again) = (logs.with_extension("first"), logs.with_extension("again"));

@@ -1,4 +1,4 @@
-//! Stores a run of the command, with the command that repeats it.
+//! Stores a run of the command, with the command that reproduces it.
 
 use std::path::{Path, PathBuf};
 use std::{fs, io};
@@ -221,7 +221,7 @@ impl Job<'_> {
         format!("\nTo shrink it with a higher limit:\n  {command}")
     }
 
-    /// Returns the command that repeats the run in `dir`.
+    /// Returns the command that reproduces the run in `dir`.
     pub(crate) fn command(&self, tested: &Tested, dir: &Path) -> String {
         command(tested, dir, &self.kept_options)
     }
@@ -255,8 +255,8 @@ impl Job<'_> {
     }
 }
 
-/// Returns the command that repeats the run in `dir`, with further options. The seed alone does not repeat a
-/// replay, whose schedule has all but its programs.
+/// Returns the command that reproduces the run in `dir`, with further options. A replay needs more
+/// than its seed: its schedule, which has everything but the programs.
 pub(crate) fn command(tested: &Tested, dir: &Path, kept: &[String]) -> String {
     let case = with_drawn_choices(tested);
     let (case, source) = match case.schedule {

@@ -19,7 +19,7 @@ use crate::command::terminal::layout::{fitted, print};
 use crate::drivers::progress::Progress;
 use crate::drivers::terminal;
 
-/// Maximum number of runs in the store for each kind of failure. The others can be repeated from
+/// Maximum number of runs in the store for each kind of failure. The others can be reproduced from
 /// their seeds.
 const MAX_PER_KIND: u64 = 10;
 
@@ -132,7 +132,7 @@ impl Printer<'_> {
             .problem
             .as_ref()
             .filter(|_| tested.fails_with_any_seed());
-        // The first run of each kind has its reason, also if it could not be shrunk.
+        // The first run of each kind has its reason, even if it could not be shrunk.
         let why = (step.of_its_kind == 1 && problem.is_none()).then(|| {
             format!(
                 "{}\nTo repeat this run:\n  {}",
@@ -214,7 +214,7 @@ fn totals(summary: &Summary, began: Instant) -> Vec<String> {
         format!("{summary} ({seconds:.1} s, {rate:.1} per s)"),
         format!("Faults struck: {}", summary.hits),
     ];
-    // The first failure may have ended the search before a fault could strike.
+    // The first failure may have ended the search before a fault could take effect.
     if summary.failures.is_empty() {
         lines.push(summary.evidence());
         lines.extend(

@@ -60,7 +60,6 @@ impl Seeds {
         0..self.total().unwrap_or(u64::MAX)
     }
 
-    /// Returns the seed at a place.
     pub(super) fn at(&self, index: u64) -> u64 {
         match index.checked_sub(self.listed.len() as u64) {
             Some(offset) => self.first.wrapping_add(offset),

@@ -22,7 +22,8 @@ pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Re
     );
     let mut series = Series {
         saver: Saver::new(job),
-        // A search draws settings that its seed alone does not repeat, and remote nodes keep the data of a run.
+        // A search draws settings that its seed alone does not reproduce, and remote nodes keep the
+        // data of a run.
         prints_command: selection.is_series()
             || selection.seed.is_some()
             || matches!(job.nodes, NodeKind::Remote(_))
@@ -48,7 +49,7 @@ pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Re
 
 struct Series<'a> {
     saver: Saver<'a>,
-    /// Whether each run ends with the whole command that repeats it, and not only with its seed.
+    /// Whether each run ends with the whole command that reproduces it, and not only with its seed.
     prints_command: bool,
 }
 

@@ -141,7 +141,7 @@ fn refusal(end: &ProblemKind, first_turn: &FirstTurnFailure) -> Option<FirstTurn
     }
 }
 
-/// Runs a plan like [`run_any`], under `glomer-clock` also if the programs speak the clock protocol.
+/// Runs a plan like [`run_any`], under `glomer-clock` even if the programs speak the clock protocol.
 ///
 /// # Errors
 /// See [`run`](super::run).

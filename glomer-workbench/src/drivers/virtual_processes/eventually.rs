@@ -1,4 +1,4 @@
-//! The check of `--eventually`: what must hold after the faults have ended.
+//! The check of `--eventually`: a liveness property that must hold after the faults have ended.
 
 use std::io;
 use std::path::Path;

@@ -201,7 +201,8 @@ impl VirtualNodes for ProcessNodes<'_> {
             let seed = node_seed(self.seed, &slot.name, slot.incarnation - 1);
             slot.begin_turn(now, seed, self.lines.is_some(), &self.chooser);
         }
-        // All these nodes have begun their turns, so the record needs their output also after a failed check.
+        // All these nodes have begun their turns, so the record needs their output even after a
+        // failed check.
         let mut checked = Ok(());
         for node in &due {
             let ended = self.end_turn(now, *node, sent);

@@ -1,4 +1,4 @@
-//! Checks the states of nodes with a program of the user.
+//! Checks node states with a user-supplied program.
 
 use std::collections::BTreeMap;
 use std::io::{self, Read, Write};
@@ -21,7 +21,7 @@ const REPLY_LIMIT: Duration = Duration::from_secs(10);
 const LOOK_INTERVAL: u8 = 10;
 /// The number of bytes that a pipe with free space takes without blocking, on any system.
 const PIPE_BUF: usize = 512;
-/// Maximum length of a reply in bytes. A longer one is cut off.
+/// Maximum length of a reply in bytes. A longer one is truncated.
 const LONGEST_REPLY: usize = 64 << 10;
 
 const RULE: &str = "reply to each line with a line, which is empty if nothing is wrong";
@@ -293,7 +293,7 @@ impl StateChecker {
         }
     }
 
-    /// Waits for the end of a program that closed a pipe. Returns `None` if it goes on.
+    /// Waits for the end of a program that closed a pipe. Returns `None` if it keeps running.
     fn status(&mut self) -> io::Result<Option<ExitStatus>> {
         let deadline = Instant::now() + REPLY_LIMIT;
         while Instant::now() < deadline {

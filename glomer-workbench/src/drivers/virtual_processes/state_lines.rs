@@ -21,7 +21,7 @@ pub(super) struct StateLines {
     takes_bare: bool,
     /// The first line that looks like a state and is not one, and whether it has the word `state`.
     closest: Option<(String, bool)>,
-    /// The first node whose log was cut before its states were read.
+    /// The first node whose log was truncated before its states were read.
     truncated_node: Option<usize>,
 }
 
@@ -111,7 +111,7 @@ impl StateLines {
         Ok(Some(states))
     }
 
-    /// Returns a node whose log was cut before its states were read.
+    /// Returns a node whose log was truncated before its states were read.
     pub(super) fn truncated_node(&self) -> Option<usize> {
         self.truncated_node
     }

@@ -18,8 +18,8 @@ use crate::drivers::process::{LINE_LIMIT, Launch, describe, explained};
 /// Minimum length of the path of a disk, in bytes.
 const PATH_LENGTH: usize = 256;
 
-/// Returns the same path with more separators. Some runtimes order data by its addresses in memory,
-/// which depend on the length of the environment. So a seed gives the same run in any folder.
+/// Pads a path with separators, so that a seed reproduces its run in any directory. Some runtimes
+/// order data by memory address, and addresses depend on the size of the environment.
 fn padded(path: &Path) -> PathBuf {
     let (Some(folder), Some(name)) = (path.parent(), path.file_name()) else {
         return path.to_owned();
@@ -76,7 +76,8 @@ impl Traced {
     /// the program wants its next turn, or the problem of the node.
     ///
     /// # Errors
-    /// If `glomer-clock` runs out of open files, or a log cannot be cut. Neither is the fault of the node.
+    /// If `glomer-clock` runs out of open files, or a log cannot be truncated. Neither is the fault
+    /// of the node.
     pub(super) fn end_turn(
         &mut self,
         name: &str,
@@ -150,7 +151,7 @@ impl Traced {
         &self.unfinished
     }
 
-    /// Returns the reason why the program may behave differently the next time.
+    /// Returns why the program may be nondeterministic.
     pub(super) fn unrepeatable(&self) -> Option<&str> {
         self.program.unrepeatable()
     }

@@ -39,7 +39,7 @@ struct Sent {
     id: u64,
     step: usize,
     time: i64,
-    /// The places of sender and receiver among the names.
+    /// The indices of sender and receiver among the names.
     way: (usize, usize),
     src: Arc<str>,
     body: Arc<str>,

@@ -14,8 +14,8 @@ const BEGINNING: usize = 20;
 /// After a difference, this number of equal characters shows where the bodies continue in the same
 /// way.
 const ALIKE: usize = 12;
-/// Limits of the search for them: the number of characters, and the number of places in the earlier
-/// body.
+/// Limits of the search for them: the number of characters, and the number of offsets in the
+/// earlier body.
 const WINDOW: usize = 4_096;
 const MAX_OFFSETS: usize = 8;
 /// Separates the texts of a body.
@@ -23,7 +23,7 @@ pub(in crate::report) const BETWEEN: char = '\u{1}';
 
 /// The common parts of a body and an earlier one. The first number is the index of the earlier
 /// message. Two more numbers are the lengths of equal parts at the start and at the end, around one
-/// text. Further numbers are the places and lengths of several parts, with a text between each.
+/// text. Further numbers are the offsets and lengths of several parts, with a text between each.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(super) struct Resembling(Vec<usize>);
 
@@ -123,8 +123,8 @@ fn equal_length(one: &str, other: &str, part: fn(&[u8], usize) -> &[u8]) -> usiz
     low
 }
 
-/// Returns the places from which two texts with different starts continue in the same way. Such a
-/// place is at the end of a word or number.
+/// Returns the offsets at which two strings with different starts match again. Such an offset is at
+/// the end of a word or number.
 fn next_alike(one: &str, other: &str) -> Option<(usize, usize)> {
     let window = &one.as_bytes()[..one.len().min(WINDOW)];
     let bytes = other.bytes().enumerate();

@@ -113,7 +113,7 @@ struct Head<'a> {
     missing: Vec<usize>,
     /// The numbers of marked messages, each with the step at which it was sent.
     marked: Vec<(u64, usize)>,
-    /// Number of messages whose bodies are cut off.
+    /// Number of messages whose bodies are truncated.
     cut: usize,
     /// The step, the index among the names, the time and the index of the description of each timer.
     timers: Vec<(usize, usize, i64, usize)>,
@@ -189,8 +189,8 @@ impl<'a> Head<'a> {
 }
 
 /// Returns the diagram of a journal, and marks the messages of these reasons. `write` writes the
-/// files beside the page, which have a name and a content. If they would exceed `most` bytes, the
-/// files with the failed turn and with the messages of the reasons come first.
+/// files beside the page, which have a name and a content. If they would exceed `max_bytes` bytes,
+/// the files with the failed turn and with the messages of the reasons come first.
 ///
 /// # Errors
 /// If `write` fails.
@@ -387,7 +387,7 @@ pub(super) fn json(value: &impl Serialize) -> String {
     text.replace('<', "\\u003c")
 }
 
-/// Returns a text as a JavaScript string. JSON needs fewer escapes in single quotes.
+/// Quotes `text` as a JavaScript string. JSON needs fewer escapes in single quotes.
 fn quoted(text: &str) -> String {
     let mut quoted = String::with_capacity(text.len() + 2);
     quoted.push('\'');

@@ -105,7 +105,7 @@ class Parts {
   }
 
   // All parts from that of a step on, one after the other: the first step, and the arrows of each
-  // step. Parts without a text that a reader looks for are left out.
+  // step. Parts without the search string are left out.
   async *all(from = 0, wanted = "") {
     // In bodies that resemble one another, only single words and numbers stay whole.
     const word = /^[\w.-]+$/.test(wanted) ? wanted : "";
@@ -201,7 +201,7 @@ class Parts {
 }
 
 // A body that has parts in common with an earlier one: its beginning and end around a text, or
-// several, given by place and length, with a text between each.
+// several, given by offset and length, with a text between each.
 function resembling(bodies, [index, ...common], text) {
   const other = bodies[index];
   if (common.length === 2) return other.slice(0, common[0]) + text + other.slice(other.length - common[1]);
@@ -266,7 +266,7 @@ function kindsOf({ names, kinds }) {
   return kinds ?? names.map((name) => (/^c(\d+$|:)/.test(name) ? "client" : services.includes(name) ? "service" : "node"));
 }
 
-// The fields of a JSON object as text, a name and a value each, up to where it was cut. Numbers
+// The fields of a JSON object as text, a name and a value each, up to where it was truncated. Numbers
 // keep all their digits.
 function fields(json) {
   const tokens = /"(?:[^"\\]|\\.)*"|[{}[\]:,]|[^\s{}[\]:,"]+/gy;

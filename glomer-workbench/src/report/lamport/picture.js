@@ -61,7 +61,7 @@ function way(arrow, names) {
 // Returns the type of a message, and a line with its fields beside those of the protocol. The line of
 // an error has its text.
 function saying(arrow) {
-  // The place in the source is too long for a label.
+  // The source location is too long for a label.
   if (isTimer(arrow)) return ["timer", arrow.body.replace(/^the | \(handler `.*|(?<=`) at .*/g, "")];
   if (!isMessage(arrow)) return [arrow.body, arrow.body];
   const all = fields(arrow.body);
@@ -74,7 +74,7 @@ function saying(arrow) {
   return [kind, [kind, ...others.map(({ name, value }) => `${name}=${value}`)].join(" ")];
 }
 
-// Returns the kind of a fault with the nodes that it strikes, or with the two sides of a partition.
+// Returns the kind of a fault with the nodes that it targets, or with the two sides of a partition.
 function faultName({ kind, cuts, struck }) {
   const sides = Map.groupBy(cuts, ([, sources]) => [...sources].sort().join());
   const named = sides.size === 2 ? [...sides.values()] : [struck];
@@ -129,7 +129,7 @@ function drawNotes(group, rows, faults, gaps, width) {
 // Draws the rows, each with the step, time and arrows of an event, into the picture `into`. `lane`
 // returns the column of a participant, `isClients` whether a message is from or to a client, and `mark`
 // the classes of an arrow. `room` is the preferred width, and `gaps` are the steps that the page leaves
-// out. Returns the width, and the places of columns and rows.
+// out. Returns the width, and the positions of columns and rows.
 function draw(into, rows, { names, lanes, lane, faults, gaps, isClients, mark, room }) {
   const fitting = Math.floor((room - GUTTER) / Math.max(lanes.length, 1));
   const pitch = Math.min(Math.max(fitting, NARROWEST), WIDEST);

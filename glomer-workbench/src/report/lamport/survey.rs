@@ -49,7 +49,7 @@ pub(super) struct Survey<'a> {
     pub(super) marked_ends: HashMap<(u64, i64), usize>,
     /// For each fault, its first step, if an event took place during it.
     pub(super) faults: Vec<Option<usize>>,
-    /// Number of messages whose bodies are cut off.
+    /// Number of messages whose bodies are truncated.
     pub(super) cut: usize,
     /// The events of nodes, with their steps.
     pub(super) of_nodes: Vec<(usize, NodeEvent<'a>)>,

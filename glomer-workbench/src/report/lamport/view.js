@@ -27,7 +27,7 @@ function showDiagram(root, run, player) {
   let isFound = () => false;
   let found = [];
 
-  // Returns at most `most` events from a step on, or before it, whose lanes are shown.
+  // Returns at most `maxEvents` events from a step on, or before it, whose lanes are shown.
   async function gather(step, direction, maxEvents) {
     const gathered = [];
     if (allLanes().every((lane) => hidden.has(lane))) return gathered;

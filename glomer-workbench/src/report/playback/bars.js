@@ -61,7 +61,7 @@ class Bars {
     this.#showCursor(operation, shown[position], time, isNew);
   }
 
-  // Returns the entries of the history that belong to operations, in order, each with its place on the axis.
+  // Returns the entries of the history that belong to operations, in order, each with its position on the axis.
   #layOut(operations, widthOf, step = Bars.STEP) {
     const entries = operations.flatMap((operation) => [
       { operation, order: operation.index, time: operation.start },

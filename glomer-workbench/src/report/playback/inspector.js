@@ -83,7 +83,7 @@ class Inspector {
     return [heading, line, ...(handled ? [element("pre", handled)] : [])];
   }
 
-  // Shows the commands that repeat the run with another fate of a message.
+  // Shows the commands that replay the run with another fate of a message.
   #showChanges(arrow) {
     const { names, scene, folder } = this.#run;
     const box = this.#find(".changes");

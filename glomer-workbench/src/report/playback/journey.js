@@ -135,7 +135,7 @@ class Journey {
 }
 
 // Whether a body has this value in a field that holds values: one that the workload names or, in
-// messages of other types, one that does not count something. Of a body that was cut, its text
+// messages of other types, one that does not count something. Of a body that was truncated, its text
 // decides.
 function holds(body, wanted, { named, counting, asking }) {
   if (/^[\w-]+[ :=]+\S+$/.test(wanted)) return true;

@@ -1,4 +1,4 @@
-//! The player of a page, and the panes that follow its moment: the time line, the film of the cluster, the
+//! The player of a page, and the panes that follow its moment: the timeline, the film of the cluster, the
 //! path of a value, the operations of clients, and the details of an event.
 //!
 //! This module has their HTML. The scripts beside it draw them from the messages of the
@@ -33,7 +33,7 @@ pub(super) const STYLE: &str = include_str!("playback.css");
 
 const SVG: &str = "http://www.w3.org/2000/svg";
 
-/// Returns the time line with the buttons of the player. `marked` says what its orange marks mean.
+/// Returns the timeline with the buttons of the player. `marked` says what its orange marks mean.
 pub(super) fn controls(marked: &str) -> Markup {
     html! {
         div.controls {

@@ -6,10 +6,10 @@ use glomer_test::internal::stored::page_input::ReportInput;
 use crate::report::lamport::Diagram;
 use crate::report::operations::Pair;
 
-/// The time line opens zoomed if all that matters lies within this part of the run: a fifth.
+/// The timeline opens zoomed if all that matters lies within this part of the run: a fifth.
 const SMALL_PART: i64 = 5;
 
-/// The place at which the page opens. Default: the start of the run.
+/// The moment at which the page opens. Default: the start of the run.
 #[derive(Default)]
 pub(in crate::report) struct Opening<'a> {
     /// The decisive event, with its time.
@@ -52,7 +52,7 @@ impl<'a> Opening<'a> {
         }
     }
 
-    /// Returns the time of this place, unless it is the start of the run.
+    /// Returns the time of this moment, unless it is the start of the run.
     pub(super) fn time(&self, operations: &[Pair<'_>]) -> Option<i64> {
         let Some(index) = self.conflict.first() else {
             return self.event.map(|(_, time)| time);
@@ -63,7 +63,7 @@ impl<'a> Opening<'a> {
         Some(pair.completion.unwrap_or(pair.invocation).time)
     }
 
-    /// Returns the times between which the time line opens, if they are only a small part of a run that
+    /// Returns the times between which the timeline opens, if they are only a small part of a run that
     /// lasts until `end`. In a smallest run, all but the final operations often take a few milliseconds.
     pub(super) fn zoom(
         &self,

@@ -1,11 +1,11 @@
-// What repeats a run: its command, and a button that runs it with another fate of a message.
+// Reproduces a run: its command, and a button that runs it with another fate of a message.
 
-// An element with a text.
+// An element with text content.
 function element(tag, textContent, className = "") {
   return Object.assign(document.createElement(tag), { textContent, className });
 }
 
-// A button that copies a text, which `shown` has. Browsers may refuse, and then select it.
+// A button that copies the string that `shown` displays. Browsers may refuse, and then select it.
 function copyButton(shown, text = "Copy") {
   const button = Object.assign(element("button", text), { type: "button" });
   button.addEventListener("click", async () => {
@@ -20,7 +20,7 @@ function copyButton(shown, text = "Copy") {
   return button;
 }
 
-// A row with the command that repeats a run with a change to a message. On a page of `glomer serve`,
+// A row with the command that reproduces a run with a change to a message. On a page of `glomer serve`,
 // which knows the secret of its server, a button does it. `folder` leads to the run.
 function whatIf(change, replay, folder = "") {
   const command = element("pre", withChange(replay, change), "replay");

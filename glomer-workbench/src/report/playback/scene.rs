@@ -25,14 +25,14 @@ use crate::report::{edn_view, page};
 
 /// Maximum number of operations in the page, without those that the verdict refers to.
 const MAX_OPERATIONS: usize = 10_000;
-/// Number of operations before and after each operation of the conflict that the page has, too, and the
-/// maximum number of such places.
+/// Number of operations before and after each operation of the conflict that the page has, too, and
+/// the maximum number of such windows.
 const AROUND: usize = 200;
 const MAX_CONFLICTING: usize = 20;
 /// Maximum length of a value on the page, and of one in an operation that the explanation cites.
 const LONGEST_VALUE: usize = 60;
 const LONGEST_CITED: usize = 1_000;
-/// With more operations, the time line has columns with their numbers instead of bars.
+/// With more operations, the timeline has columns with their numbers instead of bars.
 const MAX_BARS: usize = 1_000;
 const COLUMNS: usize = 300;
 
@@ -56,13 +56,13 @@ struct Scene<'a> {
     /// The step at which the page opens, unless it has a conflict.
     opening: Option<usize>,
     conflict: &'a [usize],
-    /// The times between which the time line opens. Default: the whole run.
+    /// The times between which the timeline opens. Default: the whole run.
     zoom: Option<(i64, i64)>,
     /// The value that a node lacks, which the page follows, and that node.
     follow: Option<String>,
     lacking: Option<&'a str>,
     fields: ValueFields,
-    /// The command that repeats the run, if messages have stable names, as in virtual time.
+    /// The command that reproduces the run, if messages have stable names, as in virtual time.
     replay: Option<&'a str>,
     logs: Vec<TimedLog<'a>>,
     /// The files with the states of nodes, by the names of the nodes.
@@ -140,7 +140,7 @@ pub(in crate::report) fn scene(
 }
 
 /// Returns the numbers of operations by outcome in equal parts of the time up to `end`. Returns nothing if
-/// the time line has room for a bar for each operation.
+/// the timeline has room for a bar for each operation.
 fn activity(operations: &[Pair<'_>], end: i64) -> Vec<[usize; 3]> {
     if operations.len() <= MAX_BARS {
         return Vec::new();

@@ -5,7 +5,7 @@ const STAGE = { width: 640, height: 540, radius: 185, clients: 255 };
 const LABELLED = 8;
 // The cross of a dropped message stays for so many events.
 const CROSS_EVENTS = 6;
-// More cuts than these are drawn as a haze.
+// More partitioned links than these are drawn as a haze.
 const CLEAR_CUTS = 12;
 // Radius of a service.
 const SERVICE = 26;
@@ -56,7 +56,7 @@ class Stage {
     into.replaceChildren(this.#cuts, ...this.#nodes.values(), this.#moving);
   }
 
-  // A client has its place outside, behind the node that it asks.
+  // A client is drawn outside, behind the node that it asks.
   #position(name, other) {
     const fixed = this.#positions.get(name);
     if (fixed) return fixed;
@@ -105,7 +105,7 @@ class Stage {
     return [rim(src), 1 - rim(dest)].map((share) => [from[0] + dx * share, from[1] + dy * share]);
   }
 
-  // Returns the label of a message at a point, in the first free place around it, if there is one.
+  // Returns the label of a message at a point, in the first free position around it, if there is one.
   // `taken` has the boxes that labels must not cover, and gets that of the label.
   #label(text, x, y, taken) {
     const [width, height] = [text.length * this.#letter, 2.3 * this.#letter];
@@ -146,7 +146,7 @@ class Stage {
     return flight;
   }
 
-  // Cuts are drawn between nodes that drop one another's messages; a node that a fault struck says
+  // Partitions are drawn between nodes that drop one another's messages; a node that a fault affects says
   // by which.
   #showFaults(faults, conditions) {
     const pairs = new Map();

@@ -151,7 +151,7 @@ function compared(text, before, width = 40) {
 }
 
 // For each item of a group, the item of another group that it is to be compared with: that with the
-// same name, with the same text, or else at the same place. And those that are left.
+// same name, with the same text, or else at the same index. And those that are left.
 function counterparts(items, other) {
   if (!other) return { others: items.map(() => other), gone: [] };
   const key = ({ name, text }) => name ?? `= ${text}`;
@@ -207,7 +207,7 @@ function parsed(text) {
     } else if (typeof pieces.at(-1) === "string") pieces.push(pieces.pop() + token);
     else pieces.push(token);
   }
-  // Of a text that is cut, groups are open still.
+  // A truncated string leaves groups open.
   for (const unfinished of open) endItem(unfinished, text.length);
   return root.items[0] ?? { text: "", pieces: [] };
 }

@@ -121,7 +121,7 @@ class Timeline {
     this.#showPart(0, this.#end);
   }
 
-  // Magnifies the axis. The time `fixed` keeps its place. Default: the cursor if it is in sight.
+  // Magnifies the axis. The time `fixed` keeps its position. Default: the cursor if it is in sight.
   zoomBy(factor, fixed = this.#shows(this.#time) ? Math.max(this.#time, 0) : (this.#from + this.#to) / 2) {
     const scale = Math.max(1 / factor, Timeline.SHORTEST / this.#span);
     this.#showPart(fixed - (fixed - this.#from) * scale, fixed + (this.#to - fixed) * scale);

@@ -1,4 +1,4 @@
-//! Unique ids, challenge 2: no id comes twice in the cluster, also during a partition.
+//! Unique ids, challenge 2: no id comes twice in the cluster, even during a partition.
 //!
 //! `cx.node_id()` returns the name of the node, and `cx.rng()` gives random numbers.
 

@@ -13,7 +13,7 @@ use glomer_test::internal::stored::summary::RunSummary;
 use crate::command::stored::load::Record;
 use crate::command::stored::results;
 
-/// Parts of the warnings with which versions without probes doubted a valid run.
+/// Fragments of the warnings that were caveats on a valid run in versions without probes.
 const FORMER_CAVEATS: [&str; 7] = [
     " replied to no request; ",
     " gave no result for any of its ",
@@ -38,7 +38,7 @@ pub(in crate::command::stored) fn findings(dir: &Path, mut record: Record) -> io
 
     let trial = Tested::of(record.case.clone(), record.plan.clone(), record.run);
     let (then, today) = (Validity::of(&remarks.results), trial.validity());
-    // Only the first versions had no such file. It has the objections of a test.
+    // Only the first versions had no such file. It has a test's failed checks.
     if then > Some(today) && !folder::has_file(dir, RunSummary::FILE)? {
         return Err(folder::missing(dir, RunSummary::FILE));
     }

@@ -76,7 +76,7 @@ pub fn add_causes(run: &mut Run, nemesis: &Faults, setting: &Setting) {
     }
     let derived = faults::periods(run.entries(), nemesis);
     let stored = run.journal.faults_mut();
-    // Version 1 of the events has periods without changes, also for faults that this program lacks.
+    // Version 1 of the events has periods without changes, even for faults that this program lacks.
     for period in stored.iter_mut() {
         period.changes = faults::changes(&period.kind, period.detail.as_ref().unwrap_or(&Edn::Nil));
         let same = derived

@@ -34,7 +34,7 @@ pub(super) fn operations(run: &Run, setting: &Setting) -> Vec<(u64, usize)> {
         .collect();
     let cast = setting.cast();
     let mut threads: HashMap<&str, Option<u64>> = HashMap::new();
-    // The index and the end of each operation, by the place of its first request.
+    // The index and the end of each operation, by the position of its first request.
     let mut firsts: HashMap<usize, (usize, i64)> = HashMap::new();
     let mut later = requests.len();
     // The search goes backwards, since the set-up of nodes may have the time of the first operation.
