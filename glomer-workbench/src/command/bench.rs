@@ -28,11 +28,11 @@ use crate::report::store::RunDir;
 /// The options of `glomer bench`.
 #[derive(Clone, Debug, clap::Args)]
 pub struct Args {
-    /// Path to a broadcast node. Default: the package broadcast of this workspace
+    /// Path to a broadcast node. Default: this workspace's `broadcast` package
     #[arg(long, value_name = "PATH")]
     pub broadcast: Option<PathBuf>,
 
-    /// Path to an echo node. Default: the example echo of this workspace
+    /// Path to an echo node. Default: this workspace's `echo` example
     #[arg(long, value_name = "PATH")]
     pub echo: Option<PathBuf>,
 
@@ -44,7 +44,7 @@ pub struct Args {
     #[arg(long, value_name = "SECONDS", default_value_t = 20)]
     pub time_limit: u64,
 
-    /// Directory for the logs of the nodes
+    /// Directory for the node logs
     #[arg(long, value_name = "DIR", default_value = "store")]
     pub store: PathBuf,
 

@@ -31,17 +31,17 @@ enum Command {
     New(command::new::Args),
     /// Run a Gossip Glomers challenge with its official options and targets
     Challenge(command::challenge::Args),
-    /// Shrink a failed run: search for the smallest one that fails in the same way
+    /// Shrink a failed run to the smallest counterexample that fails in the same way
     Shrink(command::shrink::Args),
-    /// Explain a stored run again, also one from another version or machine
+    /// Explain a stored run, even one from another version or machine
     Explain(command::explain::Args),
-    /// Check a recorded history, also one from another tool
+    /// Check a history recorded by Glomer or another tool
     Check(command::check::Args),
-    /// Show the results of runs in a browser
+    /// Show stored runs in a browser
     Serve(command::serve::Args),
     /// Measure the overhead of the workbench on this machine
     Bench(command::bench::Args),
-    /// Print a script with which a shell completes commands and options
+    /// Print a shell completion script
     Completions {
         /// Shell. Example: `glomer completions bash >
         /// ~/.local/share/bash-completion/completions/glomer`

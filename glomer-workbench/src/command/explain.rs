@@ -31,11 +31,13 @@ const DIAGRAM_LINES: usize = 40;
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = Ending::EXIT_CODES)]
 pub struct Args {
-    /// Directory of the run, of any version of Glomer or of Maelstrom. The program of the nodes is not needed
+    /// Run directory, written by any version of Glomer or by Maelstrom. The node program is not
+    /// needed
     #[arg(value_name = "DIR", default_value = "store/latest")]
     pub dir: PathBuf,
 
-    /// Workload of a run that another tool recorded: a history, and perhaps its messages in messages.jsonl
+    /// Workload of a run that another tool recorded. Such a run consists of a history and,
+    /// optionally, messages.jsonl
     #[arg(short, long, value_name = "NAME")]
     pub workload: Option<String>,
 

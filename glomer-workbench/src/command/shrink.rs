@@ -32,12 +32,10 @@ const OTHER_PROGRAM: &str = "To name the program of the nodes, add --bin, --pack
 
 /// The options of `glomer shrink`.
 #[derive(Clone, Debug, clap::Args)]
-#[command(
-    after_help = "Without --bin, --package and --example, nodes run the program of the stored run."
-)]
+#[command(after_help = "Without --bin, --package or --example, nodes run the recorded program.")]
 #[command(mut_group(program::GROUP, |group| group.required(false)))]
 pub struct Args {
-    /// Directory of the failed run, in real or in virtual time
+    /// Directory of the failed run, recorded in real or virtual time
     #[arg(value_name = "DIR", default_value = "store/latest")]
     pub dir: PathBuf,
 
@@ -45,11 +43,11 @@ pub struct Args {
     #[command(flatten)]
     pub program: ProgramOptions,
 
-    /// Start the programs that the run names without a question, even if another person made the run
+    /// Run the recorded programs without asking, even if someone else recorded the run
     #[arg(short, long)]
     pub yes: bool,
 
-    /// Limit of the search, in seconds. It works like --shrink-limit of `glomer test`
+    /// Budget for shrinking, in seconds, like --shrink-limit in `glomer test`
     #[arg(long, value_name = "SECONDS", default_value_t = SHRINK_LIMIT, value_parser = glomer_test::internal::case::forms::positive::<u64>)]
     pub limit: u64,
 
@@ -69,7 +67,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     let summary = RunSummary::read(dir);
     if stored::is_run(dir) && summary.case.is_none() && !dir.join(SCHEDULE).exists() {
         return Err(io::Error::other(format!(
-            "{}: this run has no {SCHEDULE}, so it cannot be repeated. Only `glomer test` and `Test` \
+            "{}: this run has no {SCHEDULE}, so it cannot be replayed. Only `glomer test` and `Test` \
              record one; a `Cluster`, `glomer check` and other tools do not",
             dir.display()
         )));
@@ -274,7 +272,7 @@ fn check_faults(dir: &Path, schedule: &Schedule) -> io::Result<()> {
     {
         None => Ok(()),
         Some(name) => Err(io::Error::other(format!(
-            "{}: the command cannot inject the fault {name:?}. Faults of disks and faults of your own \
+            "{}: the command cannot inject the fault {name:?}. Disk faults and custom faults \
              need nodes in the process of a `Test`, which shrinks its runs itself",
             dir.join(SCHEDULE).display()
         ))),

@@ -89,14 +89,14 @@ pub(super) fn unknown_workload(error: &clap::Error, workloads: &Workloads) -> Op
         return None;
     }
     if env::args_os().nth(1).is_some_and(|word| word == "new") {
-        return Some("\nFor a protocol of your own, type -w own".to_owned());
+        return Some("\nFor a custom protocol, type -w own".to_owned());
     }
     let known = Workloads::default();
     let has_custom = workloads
         .iter()
         .any(|workload| known.get(workload.name()).is_err());
     (!has_custom).then(|| {
-        "\nA workload of your own? Type `cargo glomer` instead, in the crate that defines the workload."
+        "\nFor a custom workload, type `cargo glomer` instead, in the crate that defines the workload."
             .to_owned()
     })
 }

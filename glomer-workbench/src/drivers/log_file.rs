@@ -106,7 +106,7 @@ impl LogFile {
         self.spare_reports(start)?;
         self.tail_position += start - self.tail_offset;
         let note = format!(
-            "\nglomer: {} bytes are cut here, except for their first errors and warnings, because the \
+            "\nglomer: {} bytes are omitted here, except for their first errors and warnings, because the \
              log exceeds {} bytes\n",
             self.missing(),
             self.limit
@@ -174,7 +174,7 @@ mod tests {
         assert!(log.len() as u64 <= LIMIT);
         assert!(log.starts_with("line 0\n") && log.ends_with("line 99999\n"));
         assert_eq!(log.matches("\nglomer error: ").count(), 100);
-        assert_eq!(log.matches("bytes are cut here").count(), 1);
+        assert_eq!(log.matches("bytes are omitted here").count(), 1);
         for period in [7_001, 33_333, 99_999] {
             assert!(truncated_log(period) == log, "{period}");
         }

@@ -172,7 +172,7 @@ impl NodeLogs {
         }
         Ok((!truncated.is_empty()).then(|| {
             format!(
-                "{}: the log exceeds its limit of {:.1} MiB, so its middle is cut",
+                "{}: the log exceeds its limit of {:.1} MiB, so its middle is omitted",
                 truncated.join(", "),
                 self.limit as f64 / f64::from(1 << 20)
             )
@@ -191,7 +191,7 @@ impl NodeLogs {
             };
             if has_gap {
                 log.unfinished =
-                    b"glomer: lines are left out here, because the log was cut\n".into();
+                    b"glomer: lines are left out here, because the log was truncated\n".into();
             }
             log.unfinished.extend(bytes);
             take_lines(&log.node, &mut log.unfinished)

@@ -43,7 +43,7 @@ use crate::drivers::{NodeKind, terminal};
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = AFTER_HELP)]
 pub struct Args {
-    /// Number of the challenge, or all. Default: list the challenges
+    /// Challenge to run, such as 3c, or `all`. Default: list the challenges
     #[arg(value_name = "CHALLENGE", value_parser = PossibleValuesParser::new(names()))]
     challenge: Option<String>,
 
@@ -55,8 +55,8 @@ pub struct Args {
     #[arg(long, value_name = "CLOCK", default_value = "real")]
     clock: ClockKind,
 
-    /// Random seed of the run. Operations, latencies and faults follow from it. Default: a new seed
-    /// for each run
+    /// Random seed that determines operations, latencies and faults. Default: a new seed for each
+    /// run
     #[arg(long, value_name = "NUM")]
     seed: Option<u64>,
 

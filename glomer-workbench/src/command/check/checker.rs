@@ -314,7 +314,7 @@ const NULLS: &str =
     "reads return only null. Add `-w pn-counter` for a counter, or `-w g-set` for a set.";
 const UNWRITTEN: &str = "a read returned a value that no operation wrote";
 const NOT_EMPTY: &str = "`--unknown-initial-values` or `--initial-value VALUE`";
-const TRUNCATED_WRITE: &str = "no verdict, because the cut line may have written a value that a read returned. \
+const TRUNCATED_WRITE: &str = "no verdict, because the truncated line may have written a value that a read returned. \
     Complete the line, or delete it if it wrote nothing";
 
 /// Confirms a workload checker's verdict on a history file, if the file is a custom log. Only

@@ -64,7 +64,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     let mut recording = args.reader().map_err(io::Error::other)?.open(&file)?;
     let run = workload_of_run(&file, workloads).filter(|_| !recording.is_own_log());
     if run.is_some() && recording.is_cut() {
-        let error = "the history of this run is cut: copy the whole file";
+        let error = "the history of this run is truncated: copy the whole file";
         return Err(refusal(error.to_owned()));
     }
     let lacks_final_phase = stored::lacks_final_phase(&file, &recording.history)?;

@@ -21,7 +21,7 @@ use crate::command::terminal::layout::print_error;
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = Ending::EXIT_CODES)]
 pub struct Args {
-    /// Workload of the history. Default: the one that fits its operations
+    /// Workload to check against. Default: inferred from the operations
     #[arg(short, long, value_name = "NAME")]
     pub workload: Option<String>,
 
@@ -38,15 +38,15 @@ pub struct Args {
     )]
     pub consistency_models: Vec<ConsistencyModel>,
 
-    /// Total of all accounts of a bank. Default: the total that most reads have
+    /// Expected sum of all bank balances. Default: the sum that most reads return
     #[arg(long, value_name = "AMOUNT", allow_negative_numbers = true)]
     pub total_amount: Option<i64>,
 
-    /// Allow balances below zero in a bank
+    /// Allow negative bank balances
     #[arg(long)]
     pub allow_negative_balances: bool,
 
-    /// Value of each register at the start. Default: none
+    /// Initial value of each register. Default: none
     #[arg(long, value_name = "VALUE", allow_negative_numbers = true)]
     pub initial_value: Option<String>,
 
@@ -54,15 +54,15 @@ pub struct Args {
     #[arg(long, conflicts_with = "initial_value")]
     pub unknown_initial_values: bool,
 
-    /// Read only the strict form, a line of JSON for each whole operation, and guess nothing
+    /// Accept only the strict format, one JSON line per whole operation, and guess nothing
     #[arg(long, conflicts_with_all = ["field", "word"])]
     pub(super) strict: bool,
 
-    /// Key of a field in the entries of the file, such as f=action or value=request.body
+    /// Map a field to its key in the file's entries, such as f=action or value=request.body
     #[arg(long, value_name = "NAME=KEY")]
     pub field: Vec<String>,
 
-    /// Word of the file for an operation or an outcome, such as read=GET or ok=200
+    /// Map an operation or outcome to the file's word for it, such as read=GET or ok=200
     #[arg(long, value_name = "NAME=WORD")]
     pub word: Vec<String>,
 
@@ -70,12 +70,12 @@ pub struct Args {
     #[arg(long)]
     pub json: bool,
 
-    /// Write a page with the explanation and the operations of each client to this folder
+    /// Write an HTML report with the explanation and each client's operations to this directory
     #[arg(long, value_name = "DIR")]
     pub report: Option<PathBuf>,
 
-    /// File with the history: operations in EDN, JSON or CSV, or a log of Jepsen, also compressed with
-    /// gzip. A folder with such a file works, too; - reads standard input
+    /// History file: EDN, JSON, CSV or a Jepsen log, optionally gzipped. May also be a directory
+    /// that contains such a file, or - for standard input
     #[arg(value_name = "FILE")]
     pub history: PathBuf,
 

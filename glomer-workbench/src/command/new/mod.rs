@@ -16,11 +16,11 @@ use crate::drivers::terminal::{print, print_error};
 /// The options of `glomer new`.
 #[derive(Clone, Debug, clap::Args)]
 pub struct Args {
-    /// Folder to create. The crate gets its name
+    /// Directory to create. The crate is named after it
     #[arg(value_name = "NAME")]
     folder: PathBuf,
 
-    /// Workload of the node: one of Maelstrom's, own for a protocol of your own, or replica for
+    /// Workload of the node: one of Maelstrom's, `own` for a custom protocol, or `replica` for
     /// replicated data such as a CRDT
     #[arg(short, long, value_name = "NAME", default_value = "echo")]
     #[arg(value_parser = clap::builder::PossibleValuesParser::new(NODES.map(|node| node.workload)))]

@@ -24,7 +24,7 @@ pub(in crate::command) const DEFAULT_WORKLOAD: &str = "lin-kv";
 /// The options that describe a run. Their defaults only serve the help: an option that the user omits is `None`.
 #[derive(Clone, Debug, clap::Args)]
 pub struct CaseOptions {
-    /// Workload: the requests that clients send, and the check of the results
+    /// Workload: which requests clients send, and how the results are checked
     #[arg(short, long, value_name = "NAME", default_value = DEFAULT_WORKLOAD)]
     #[arg(help_heading = "What to run")]
     pub workload: Option<String>,
@@ -40,7 +40,7 @@ pub struct CaseOptions {
     #[arg(help_heading = "What to run")]
     pub node_count: Option<usize>,
 
-    /// Names of the nodes, separated by commas. --node-count overrides them
+    /// Node names, separated by commas. --node-count overrides them
     #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = node_name)]
     #[arg(help_heading = "What to run", hide_short_help = true)]
     pub nodes: Vec<String>,
@@ -50,7 +50,7 @@ pub struct CaseOptions {
     #[arg(help_heading = "What to run", hide_short_help = true)]
     pub node: Vec<String>,
 
-    /// File with the names of the nodes, one per line
+    /// File of node names, one per line
     #[arg(long, value_name = "FILE")]
     #[arg(help_heading = "What to run", hide_short_help = true)]
     pub nodes_file: Option<PathBuf>,
@@ -67,9 +67,10 @@ pub struct CaseOptions {
     #[arg(help_heading = "Load")]
     pub concurrency: Option<Concurrency>,
 
-    /// Time for which clients send requests, in seconds
+    /// How long clients send requests, in seconds
     ///
-    /// The whole run is longer: nodes start before it, and recover from faults after it.
+    /// The whole run takes longer, because nodes first start up, and recover from faults
+    /// afterwards.
     #[arg(long, value_name = "SECONDS", default_value = "60", value_parser = positive::<u64>)]
     #[arg(help_heading = "Load")]
     pub time_limit: Option<u64>,
@@ -89,16 +90,17 @@ pub struct CaseOptions {
     #[arg(help_heading = "Network", hide_short_help = true)]
     pub latency_dist: Option<LatencyDist>,
 
-    /// How messages wait for their latency to pass
+    /// Order in which delayed messages are delivered
     #[arg(long, value_name = "HOW", default_value = "in-turn")]
     #[arg(help_heading = "Network", hide_short_help = true)]
     pub delivery: Option<DeliveryOrder>,
 
     /// What links between nodes guarantee, in virtual time: unordered, ordered or tcp
     ///
-    /// On an unordered link, messages may overtake each other. An ordered link delivers them in order and
-    /// once. If a fault drops one, the link loses all messages until the nodes connect again. tcp is like
-    /// ordered, and both nodes also get {"type":"reconnected"} for each new connection.
+    /// On an unordered link, messages may overtake each other. An ordered link delivers them in
+    /// order and without duplicates. If a fault drops one, the link loses all messages until the
+    /// nodes reconnect. tcp is like ordered, and both nodes also get {"type":"reconnected"} for
+    /// each new connection.
     #[arg(long, value_name = "KIND", default_value = "unordered")]
     #[arg(help_heading = "Network", hide_short_help = true)]
     pub links: Option<LinkKind>,
@@ -109,12 +111,12 @@ pub struct CaseOptions {
     #[arg(help_heading = "Faults")]
     pub nemesis: Vec<Faults>,
 
-    /// Average time until a fault begins or ends again, in seconds
+    /// Average time until a fault next starts or stops, in seconds
     #[arg(long, value_name = "SECONDS", default_value = "10", value_parser = forms::INTERVAL.read)]
     #[arg(help_heading = "Faults")]
     pub nemesis_interval: Option<Duration>,
 
-    /// Nodes that a fault such as kill or pause strikes at a time
+    /// Nodes that a fault such as kill or pause targets at once
     #[arg(long, value_name = "NODES", default_value = "any")]
     #[arg(help_heading = "Faults", hide_short_help = true)]
     pub nemesis_targets: Option<NemesisTargets>,
@@ -126,7 +128,7 @@ pub struct CaseOptions {
     #[arg(help_heading = "Faults", hide_short_help = true)]
     pub nemesis_timing: Option<NemesisTiming>,
 
-    /// Arrangement of the nodes that the broadcast workload suggests to them
+    /// Topology that the broadcast workload suggests to the nodes
     #[arg(long, value_name = "SPEC", default_value = "grid")]
     #[arg(help_heading = "Load", hide_short_help = true)]
     pub topology: Option<Topology>,
@@ -136,7 +138,8 @@ pub struct CaseOptions {
     #[arg(help_heading = "Checks", hide_short_help = true)]
     pub availability: Option<Availability>,
 
-    /// End each run on a calm network: repeat final reads that lack something, and probe each node
+    /// End each run with a liveness check on a healed network: retry incomplete final reads, and
+    /// probe each node
     #[arg(long, value_name = "BOOL", action = ArgAction::Set, default_value = "true")]
     #[arg(help_heading = "Checks", hide_short_help = true)]
     pub probes: Option<bool>,
@@ -146,7 +149,7 @@ pub struct CaseOptions {
     #[arg(help_heading = "Checks", hide_short_help = true)]
     pub init_timeout: Option<Duration>,
 
-    /// Fail a run in which a node is stuck: it passes no probe for 30 s
+    /// Require liveness: fail the run if a node is stuck, that is, passes no probe for 30 s
     #[arg(long, value_name = "BOOL", action = ArgAction::Set, num_args = 0..=1)]
     #[arg(default_value = "false", default_missing_value = "true")]
     #[arg(help_heading = "Checks", hide_short_help = true)]
@@ -162,7 +165,7 @@ pub struct CaseOptions {
     #[arg(help_heading = "Checks", hide_short_help = true)]
     pub consistency_models: Option<Vec<ConsistencyModel>>,
 
-    /// Program that checks the state of each node after its turns, in virtual time
+    /// Program that checks a safety invariant on each node's state after its turns, in virtual time
     ///
     /// The program reads a line for each new state, such as {"time":1.2,"node":"n1","state":{"term":3}}. It
     /// replies with an empty line, or with a line that describes the violation.
@@ -172,8 +175,9 @@ pub struct CaseOptions {
 
     /// Program that checks the states of all nodes after the faults, in virtual time
     ///
-    /// Nodes first get the --recovery-time on a calm network. The program gets one line of JSON, such as
-    /// {"time":30.0,"states":{"n1":{"term":3}}}, and replies with a line: what is wrong, or nothing.
+    /// Nodes first get the --recovery-time on a healed network. The program then reads one JSON
+    /// line, such as {"time":30.0,"states":{"n1":{"term":3}}}. It replies with an empty line, or
+    /// with a line that describes the violation.
     #[arg(long, value_name = "PROGRAM")]
     #[arg(help_heading = "Checks", hide_short_help = true)]
     pub eventually: Vec<PathBuf>,
@@ -189,7 +193,7 @@ pub struct CaseOptions {
     #[arg(help_heading = "Load", hide_short_help = true)]
     pub max_txn_length: Option<usize>,
 
-    /// Maximum number of writes to a key, by transactions and in kafka
+    /// Maximum number of writes per key in the transaction and kafka workloads
     #[arg(long, value_name = "INT", default_value = "16", value_parser = forms::POSITIVE.read)]
     #[arg(help_heading = "Load", hide_short_help = true)]
     pub max_writes_per_key: Option<u64>,
@@ -199,11 +203,11 @@ pub struct CaseOptions {
     #[arg(help_heading = "What to run")]
     pub clock: Option<ClockKind>,
 
-    /// Take the time and the random numbers of a Glomer node from the seed, in virtual time
+    /// Make a Glomer node's system clock and random numbers deterministic, in virtual time
     ///
-    /// Use this if a library in the node calls Instant::now or thread_rng, or iterates over a HashMap, so
-    /// that a seed does not repeat its run. The node then runs under glomer-clock, which is slower, and
-    /// needs Linux and the permission to use ptrace.
+    /// Use this if a seed does not reproduce its run because a library in the node calls
+    /// Instant::now or thread_rng, or iterates over a HashMap. The node then runs under
+    /// glomer-clock, which is slower, and needs Linux and permission to use ptrace.
     #[arg(long, value_name = "BOOL", action = ArgAction::Set, num_args = 0..=1)]
     #[arg(default_value = "false", default_missing_value = "true")]
     #[arg(help_heading = "What to run", hide_short_help = true)]
@@ -211,24 +215,24 @@ pub struct CaseOptions {
 
     /// Maximum random delay before a node handles a message, in ms, in virtual time
     ///
-    /// It lets messages of different senders race, as they do in real time. Default: the seed draws 2, 5 or
-    /// 10.
+    /// The delay lets messages from different senders race, as they do in real time. Default: the
+    /// seed draws 2, 5 or 10.
     #[arg(long, value_name = "MILLIS", value_parser = forms::MILLIS.read)]
     #[arg(help_heading = "Network", hide_short_help = true)]
     pub turn_latency: Option<Duration>,
 
     /// Probability that a message between nodes gets lost
     ///
-    /// It applies during the whole run, or only during the fault with --nemesis loss. Default with that
-    /// fault: 0.5.
+    /// Applies during the whole run. With --nemesis loss, applies only while that fault is active.
+    /// Default with that fault: 0.5.
     #[arg(long, value_name = "P", value_parser = forms::PROBABILITY.read)]
     #[arg(help_heading = "Network", hide_short_help = true)]
     pub p_loss: Option<f64>,
 
     /// Probability that a message between nodes arrives twice
     ///
-    /// It applies during the whole run, or only during the fault with --nemesis duplicate. Default with
-    /// that fault: 0.5.
+    /// Applies during the whole run. With --nemesis duplicate, applies only while that fault is
+    /// active. Default with that fault: 0.5.
     #[arg(long, value_name = "P", value_parser = forms::PROBABILITY.read)]
     #[arg(help_heading = "Network", hide_short_help = true)]
     pub p_duplicate: Option<f64>,
@@ -242,26 +246,27 @@ pub struct CaseOptions {
 
     /// Value of an option that nodes ask for with cx.choose, in virtual time
     ///
-    /// May be repeated. Default: a value that the seed draws in a search, otherwise the first one.
+    /// May be repeated. Default: in a search, the seed draws a value; otherwise, nodes get the
+    /// first value that they offer.
     #[arg(long, value_name = "NAME=VALUE", value_parser = choice)]
     #[arg(help_heading = "Seeds and searches", hide_short_help = true)]
     pub choose: Vec<(String, String)>,
 
-    /// Replay the operations and faults of this file, such as schedule.json
+    /// Replay the operations and faults in this file, such as schedule.json
     ///
-    /// The workload, the seed and each other setting that you do not give have their recorded values. Glomer never
+    /// The workload, the seed and all other settings default to their recorded values. Glomer never
     /// takes a program from the file.
     #[arg(long, value_name = "FILE")]
-    #[arg(help_heading = "Repeat a run")]
+    #[arg(help_heading = "Reproduce a run")]
     pub schedule: Option<PathBuf>,
 
-    /// Change the fate of one message in virtual time, such as drop:n0:n1:3
+    /// Drop, deliver or delay one message in virtual time, such as drop:n0:n1:3
     ///
-    /// That example loses the third message from n0 to n1. deliver:n0:n1:3 delivers it despite a fault, and
-    /// delay:n0:n1:3:0.5 delays it by 0.5 s. The operations and faults of the run stay the same. May be
-    /// repeated.
+    /// That example drops the third message from n0 to n1. deliver:n0:n1:3 delivers it despite a
+    /// fault, and delay:n0:n1:3:0.5 delays it by 0.5 s. The run's operations and faults stay the
+    /// same. May be repeated.
     #[arg(long, value_name = "CHANGE")]
-    #[arg(help_heading = "Repeat a run", hide_short_help = true)]
+    #[arg(help_heading = "Reproduce a run", hide_short_help = true)]
     pub what_if: Vec<MessageChange>,
 
     /// Words that are not options. As under Maelstrom, they are arguments for the program.
@@ -270,7 +275,8 @@ pub struct CaseOptions {
 
     /// Arguments for the program
     ///
-    /// Nodes run in the temporary directory, or in virtual time in an empty one, so paths must be absolute.
+    /// Paths must be absolute, because nodes run in the temporary directory (in virtual time, in an
+    /// empty directory).
     #[arg(last = true, value_name = "ARGS")]
     pub args: Vec<String>,
 }
@@ -381,8 +387,8 @@ fn faults_to_choose_from() -> String {
     let faults = Faults::built_in();
     let faults: Vec<&str> = faults.iter().map(|fault| fault.name()).collect();
     format!(
-        "Faults to inject, separated by commas: {}. The set network has all faults of the network, and the \
-         set all adds pause and kill",
+        "Faults to inject, separated by commas: {}. `network` selects all network faults, and \
+         `all` adds pause and kill",
         faults.join(", ")
     )
 }

@@ -86,15 +86,16 @@ impl TestOptions {
 pub struct Selection {
     /// Random seed of the run
     ///
-    /// Operations, latencies, loss and faults follow from it. Default: a new seed for each run.
+    /// The seed determines operations, latencies, message loss and faults. Default: a new seed for
+    /// each run.
     #[arg(long, value_name = "NUM", value_parser = seed)]
     #[arg(help_heading = "Seeds and searches")]
     pub seed: Option<u64>,
 
     /// Number of runs, each with the next seed
     ///
-    /// In virtual time, each seed takes a few of the faults. It also draws load, latency and the times of
-    /// faults, unless you set them.
+    /// In virtual time, each seed enables a subset of the faults. It also draws the load, latency
+    /// and fault timing, unless you set them.
     #[arg(long, visible_alias = "test-count", value_name = "NUM", value_parser = positive::<u64>)]
     #[arg(help_heading = "Seeds and searches")]
     pub runs: Option<u64>,
@@ -104,14 +105,14 @@ pub struct Selection {
     #[arg(help_heading = "Seeds and searches")]
     pub until_failure: bool,
 
-    /// Let a search pass although no run reaches this case of `sometimes`
+    /// Let a search pass even if no run reaches this `sometimes` case
     ///
     /// May be repeated.
     #[arg(long, value_name = "CASE")]
     #[arg(help_heading = "Seeds and searches", hide_short_help = true)]
     pub allow_unreached: Vec<String>,
 
-    /// Run the seeds of this file first, one per line
+    /// First run the seeds in this file, one per line
     ///
     /// Without --runs and --until-failure, run only these seeds.
     #[arg(long, value_name = "FILE")]
@@ -148,22 +149,23 @@ fn seed(text: &str) -> Result<u64, String> {
 /// The options that change no run.
 #[derive(Clone, Debug, Default, clap::Args)]
 pub struct Output {
-    /// Do not search for the smallest run that fails in the same way
+    /// Do not shrink a failed run to a smaller counterexample
     #[arg(long)]
     #[arg(help_heading = "Seeds and searches", hide_short_help = true)]
     pub no_shrink: bool,
 
-    /// Limit of the search for the smallest run, in seconds
+    /// Budget for shrinking a failed run, in seconds
     ///
-    /// Raise it if the output says that the search reached its limit. Glomer measures work instead of time,
-    /// so that a seed has the same smallest run on every machine. The default allows a million turns of
-    /// nodes, which take about 30 s. Programs under glomer-clock are slower, so their search also stops
-    /// after this many seconds of real time.
+    /// Raise it if the output says that the search reached its limit. Glomer measures work instead
+    /// of time, so that a seed shrinks to the same run on every machine. The default allows a
+    /// million node turns (event loop iterations), which take about 30 s. Programs under
+    /// glomer-clock are slower, so for them shrinking also stops after this many seconds of real
+    /// time.
     #[arg(long, value_name = "SECONDS", default_value_t = SHRINK_LIMIT, value_parser = positive::<u64>)]
     #[arg(help_heading = "Seeds and searches", hide_short_help = true)]
     pub shrink_limit: u64,
 
-    /// Show the standard error of nodes
+    /// Show the nodes' standard error
     #[arg(long)]
     #[arg(help_heading = "Output")]
     pub log_stderr: bool,

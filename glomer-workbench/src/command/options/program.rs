@@ -50,12 +50,12 @@ pub struct ProgramOptions {
     #[arg(help_heading = "What to run")]
     bin: Option<PathBuf>,
 
-    /// Package of the workspace to build in release mode and run
+    /// Workspace package to build in release mode and run
     #[arg(long, value_name = "NAME")]
     #[arg(help_heading = "What to run")]
     package: Option<String>,
 
-    /// Example of the workspace, or of --package, to build in release mode and run
+    /// Example to build in release mode and run, from the workspace or from --package
     #[arg(long, value_name = "NAME")]
     #[arg(help_heading = "What to run")]
     example: Option<String>,

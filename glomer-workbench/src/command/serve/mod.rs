@@ -41,12 +41,12 @@ pub struct Args {
     #[arg(short, long, value_name = "NUM", default_value_t = 8080)]
     pub port: u16,
 
-    /// Directory of the results
+    /// Directory with the stored runs
     #[arg(long, value_name = "DIR", default_value = "store")]
     pub store: PathBuf,
 
-    /// Name or address of this server besides localhost, for example that of a proxy in front of it.
-    /// May be repeated
+    /// Host name or address to accept besides localhost, such as that of a reverse proxy. May be
+    /// repeated
     #[arg(long, value_name = "NAME")]
     pub host: Vec<String>,
 }

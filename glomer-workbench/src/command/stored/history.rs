@@ -70,7 +70,7 @@ pub(super) fn add_probes(dir: &Path, entries: usize, run: &mut Run) -> io::Resul
     let mut history = History::open(&file)?;
     if history.0.len() != entries {
         let text = format!(
-            "the file is cut or changed: it has {} entries, but the run had {entries}",
+            "the file is truncated or changed: it has {} entries, but the run had {entries}",
             history.0.len()
         );
         return Err(folder::with_path(&file)(io::Error::other(text)));
@@ -122,7 +122,7 @@ fn require_whole(
     }
     let verdict = Validity::of(recorded).unwrap_or(Validity::Unknown);
     Err(io::Error::other(format!(
-        "{}: the file is cut or changed: it has {found} {what}, but {other} counts {stated}. The \
+        "{}: the file is truncated or changed: it has {found} {what}, but {other} counts {stated}. The \
          stored verdict is {verdict}. To check the file as it is, copy it out of the folder",
         file.display()
     )))

@@ -35,7 +35,9 @@ pub(super) fn print_verdict(tested: &Tested, progress: &Progress) {
 /// Prints why the seed may not reproduce a run, if there is a reason.
 pub(crate) fn warn_of_unrepeatable(timing: &Timing, progress: &Progress) {
     if let Some(why) = timing.unrepeatable() {
-        progress.print_always(&fitted(format!("The seed may not repeat this run: {why}")));
+        progress.print_always(&fitted(format!(
+            "The seed may not reproduce this run: {why}"
+        )));
     }
 }
 

@@ -52,7 +52,7 @@ impl Nodes for Job<'_> {
             )),
             // A full disk must not hide the failure.
             Err(error) => tested.amended(|_, remarks| {
-                remarks.warnings.push(format!("the run could not be repeated, so its seed may not repeat it: {error}"));
+                remarks.warnings.push(format!("the run could not be repeated, so its seed may not reproduce it: {error}"));
             }),
         }
     }

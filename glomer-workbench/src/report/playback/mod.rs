@@ -59,7 +59,7 @@ pub(super) fn controls(marked: &str) -> Markup {
                 (Swatch::Box, "nemesis", "fault"),
                 (Swatch::Dot, "cited", marked),
             ]))
-            div.timeline tabindex="0" role="slider" aria-label="Time line" { svg xmlns=(SVG) {} }
+            div.timeline tabindex="0" role="slider" aria-label="Timeline" { svg xmlns=(SVG) {} }
         }
     }
 }
@@ -77,7 +77,7 @@ pub(super) fn stage_legend(marked: &str) -> Markup {
         (Swatch::Dot, "fail", "error"),
         (Swatch::Cross, "fail", "dropped"),
         (Swatch::Dot, "cited", marked),
-        (Swatch::Dashes, "fail", "cut link"),
+        (Swatch::Dashes, "fail", "partitioned link"),
         (Swatch::Box, "ok", "has the followed value"),
     ])
 }
