@@ -170,7 +170,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
                 dir.display()
             )));
         }
-        let how: &str = if was_virtual {
+        let how = if was_virtual {
             "with this program, so there is nothing to shrink"
         } else {
             "in virtual time. In real time, it may fail, since messages arrive in another order each time"
@@ -215,7 +215,7 @@ fn shrink(job: &Job<'_>, whole: &Tested, dir: &Path) -> io::Result<Option<String
         (small, is_nested) = (small.join(SMALLEST), true);
     }
     // A damaged smallest run is not worth keeping.
-    let earlier: Option<Schedule> = match settings::schedule(&small) {
+    let earlier = match settings::schedule(&small) {
         Ok(stored) if replays.fails(&stored.schedule)? || job.is_interrupted() => {
             Some(stored.schedule)
         }

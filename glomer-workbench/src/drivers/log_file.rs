@@ -128,7 +128,7 @@ impl LogFile {
                     if start as u64 >= length || spared.len() as u64 > self.limit / 16 {
                         break;
                     }
-                    let line: &[u8] = &piece[start..piece.len().min(start + LINE as usize)];
+                    let line = &piece[start..piece.len().min(start + LINE as usize)];
                     let end = memchr(b'\n', &line[1..]).map_or(line.len(), |end| end + 1);
                     spared.extend_from_slice(&line[..end]);
                 }

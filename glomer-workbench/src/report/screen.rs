@@ -96,7 +96,7 @@ fn keys() -> Markup {
 fn panes(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
     let sections = sections(run, shown);
     let tabs = tabs(&sections);
-    let wanted: Option<&str> = if shown.logs.iter().any(|log| log.is_traceback_of(run.exited)) {
+    let wanted = if shown.logs.iter().any(|log| log.is_traceback_of(run.exited)) {
         Some("logs")
     } else {
         (!shown.opening.conflict.is_empty()).then_some("operations")

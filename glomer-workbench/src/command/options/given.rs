@@ -121,7 +121,7 @@ mod tests {
             let given = parse(command).case.to_case().unwrap();
             let stored = to_value(&given).unwrap();
             let read: Case = serde_json::from_value(stored.clone()).unwrap();
-            let printed: Given = parse(&read.arguments(&workload, &[]).join(" "));
+            let printed = parse(&read.arguments(&workload, &[]).join(" "));
             for case in [printed.case.to_case().unwrap(), read] {
                 assert_eq!(plan(&case), plan(&given));
                 assert_eq!(to_value(case).unwrap(), stored);

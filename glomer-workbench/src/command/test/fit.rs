@@ -52,7 +52,7 @@ pub(in crate::command) fn checked_plan(
         nodes: plan.setting.nodes.clone(),
         ..Schedule::default()
     };
-    let changed: Schedule = case.what_if.iter().fold(unchanged, Schedule::with_message);
+    let changed = case.what_if.iter().fold(unchanged, Schedule::with_message);
     changed.messages().map_err(io::Error::other)?;
     Ok(plan)
 }

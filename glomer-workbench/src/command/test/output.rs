@@ -51,7 +51,7 @@ pub(super) fn show(
     let (run, ending, results) = (&tested.run, tested.ending(), &tested.results.map);
     // The first warnings appeared during the run. Caught panics are known only from the logs, after the run.
     let caught = run.node_errors.caught_panics.len();
-    let printed: &[String] = &run.warnings[..run.warnings.len().saturating_sub(caught)];
+    let printed = &run.warnings[..run.warnings.len().saturating_sub(caught)];
     for warning in tested
         .results
         .warnings

@@ -133,7 +133,7 @@ impl Job<'_> {
             .unwrap_or(&original.run.schedule)
             .clone();
         locked(&self.originals).insert(thread, original);
-        let schedule: Schedule = case.what_if.iter().fold(schedule, Schedule::with_message);
+        let schedule = case.what_if.iter().fold(schedule, Schedule::with_message);
         Arc::new(schedule).plan(&plan).map_err(io::Error::other)
     }
 
@@ -153,7 +153,7 @@ impl Job<'_> {
         }
         fs::rename(&first, logs)?;
         let (second, nodes) = (second?, node_names(&tested.plan)?);
-        let found: Option<String> = match &second.problem {
+        let found = match &second.problem {
             Some(problem) if !problem.depends_on_the_seed() => None,
             // An early end kills nodes while they may still write.
             end => difference::between(&tested.run, &second)

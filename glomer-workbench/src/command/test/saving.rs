@@ -166,7 +166,7 @@ impl Job<'_> {
         smallest: Smallest,
         dir: &Path,
     ) -> io::Result<Option<String>> {
-        let text: Option<String> = match smallest {
+        let text = match smallest {
             Ok(found) => Some(self.store_found(found, dir)?),
             Err(_) if self.is_interrupted() => None,
             Err(why) => Some(format!(

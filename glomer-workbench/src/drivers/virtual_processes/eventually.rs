@@ -81,7 +81,7 @@ impl Eventually {
     ) -> io::Result<()> {
         self.has_checked = true;
         if let Some((node, line)) = broken {
-            let node: &str = &self.states[node].0;
+            let node = &self.states[node].0;
             self.unknown = Some(format!(
                 "The last state of {node} is not JSON, so --eventually did not run: {line}"
             ));

@@ -175,7 +175,7 @@ fn run_as(
     let skipped = broken
         .filter(|_| nodes.checker.is_some())
         .map(|(node, line)| {
-            let node: &str = &nodes.slots[node].name;
+            let node = &nodes.slots[node].name;
             format!("--always skipped a state of {node} that is not JSON: {line}")
         });
     let origin = engine.origin().unwrap_or_default();
@@ -202,7 +202,7 @@ fn run_as(
         .and_then(StateLines::truncated_node)
         .filter(|_| states.are_checked())
     {
-        let node: &str = &nodes.slots[node].name;
+        let node = &nodes.slots[node].name;
         run.doubts.push(format!(
             "states of {node} may be unchecked, because it logged more in one turn than its log holds"
         ));
