@@ -74,7 +74,7 @@ pub(super) fn are_exhausted(error: &io::Error) -> bool {
 
 /// Raises the limit of open files towards `wanted`, and returns the new limit. Nodes inherit the
 /// limit, so it does not go to the maximum at once.
-pub(super) fn raise_limit(wanted: u64) -> u64 {
+fn raise_limit(wanted: u64) -> u64 {
     let Ok((soft, hard)) = getrlimit(Resource::RLIMIT_NOFILE) else {
         return wanted;
     };

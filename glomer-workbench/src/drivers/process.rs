@@ -296,12 +296,6 @@ impl Drop for NodeProcess {
     }
 }
 
-/// Raises the limit of open files for this number of nodes.
-#[deprecated(note = "each run raises the limit itself")]
-pub fn allow_open_files(nodes: usize) {
-    open_files::raise_limit(16 * nodes as u64 + 128);
-}
-
 /// Binds this thread and the processes that it starts to one of the allowed cores; `number` selects
 /// the core, modulo their count. Processes that take turns then wait less for each other, since
 /// waking a process on another core takes longer than most turns.
